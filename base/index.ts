@@ -28,6 +28,15 @@ export {
   withoutSecret,
   withoutSecrets,
 } from "./secret-words.ts";
+export {
+  looksLikeAction,
+  type ServedCounters,
+  type ServedGroup,
+  type ServedListener,
+  type ServedLog,
+  type ServedPage,
+  type ServedParts,
+} from "./served-parts.ts";
 export { andThen, inTurn, type Step, unchanged } from "./step.ts";
 export {
   canonicalJson,

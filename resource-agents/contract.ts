@@ -12,6 +12,7 @@ import {
   parseBoolean,
   parseJson,
   parseMs,
+  type ServedParts,
 } from "../base/index.ts";
 import type { BackendMode, BackendStates } from "./backend-states.ts";
 import type { LoadedServer } from "./loaded-server.ts";
@@ -411,28 +412,7 @@ export type ComparedItem =
       readonly value: string;
     };
 
-/** A place where a server waits for clients. */
-export interface ServedListener {
-  /** One address; `0.0.0.0` or `::` for all of one family, `*` for all of both. */
-  readonly host: string;
-  readonly port: number;
-  /** `tcp`: it takes no plain request, because of the PROXY protocol for example. */
-  readonly speaks: "http" | "https" | "tcp";
-  /** Paths that it passes on, each with the name of its site; "": the site has no name. */
-  readonly pages: readonly { readonly site: string; readonly path: string }[];
-}
-
-/** A named group of the servers behind a balancer. It works while any one member does. */
-export interface ServedGroup {
-  readonly name: string;
-  readonly members: readonly { readonly host: string; readonly port: number }[];
-}
-
-/** The listeners and members that a server's files name. */
-export interface ServedParts {
-  readonly listeners: readonly ServedListener[];
-  readonly groups: readonly ServedGroup[];
-}
+export type { ServedGroup, ServedListener, ServedParts } from "../base/index.ts";
 
 export type ResourceAgentAction = (context: ResourceAgentContext) => Promise<ResourceAgentResult>;
 

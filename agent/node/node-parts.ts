@@ -10,7 +10,7 @@ import type { Inspector } from "../shell/inspector/index.ts";
 import type { EventLog } from "../shell/log/index.ts";
 import type { OpenRequests } from "../shell/open-requests.ts";
 import type { ClusterFiles } from "../shell/read-cluster-files.ts";
-import type { RunningQuestions } from "../shell/service-questions/index.ts";
+import type { RunningProbes } from "../shell/service-probes/index.ts";
 import type { SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
 import type { MessageTransport } from "../shell/transport/index.ts";
 import type { UnitStops } from "../shell/unit-stops.ts";
@@ -49,7 +49,7 @@ export interface NodeParts {
   hints: Hints | null;
   unitStops: UnitStops | null;
   inspector: Inspector | null;
-  questions: RunningQuestions | null;
+  probes: RunningProbes | null;
   supervisor: Supervisor | null;
   api: ApiServer | null;
   deployments: DeploymentRelay | null;

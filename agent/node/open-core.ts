@@ -9,6 +9,7 @@ import {
   belongsInUnit,
   describeNode,
   describeWatched,
+  findPeerClients,
   hasSameStrayGrounds,
   hasSameWatchGrounds,
   initialAgent,
@@ -40,7 +41,7 @@ import { openFileReader } from "../shell/inspector/index.ts";
 import { openMonitorTrials } from "../shell/monitor-trials.ts";
 import { openAttributeWriter } from "../shell/open-requests.ts";
 import { openReportParts } from "../shell/report-parts.ts";
-import { RunningQuestions, type ServiceQuestionPorts } from "../shell/service-questions/index.ts";
+import { RunningProbes, type ServiceProbePorts } from "../shell/service-probes/index.ts";
 import { UnitStops } from "../shell/unit-stops.ts";
 import { openWitness } from "../shell/witness/index.ts";
 import { BackendKeeper } from "./backend-keeper.ts";
@@ -126,7 +127,7 @@ export function openCore(
       ...given,
       onLooked: (lookId, finding) => post(parts, { kind: "deepLooked", lookId, finding }),
     }),
-    serviceQuestions: { focus: (focus) => parts.questions?.focus(focus) },
+    serviceProbes: { focus: (focus) => parts.probes?.focus(focus) },
     monitorTrials: openMonitorTrials({
       ...given,
       onTried: (askId, problem) => post(parts, { kind: "monitorTried", askId, problem }),
@@ -152,7 +153,7 @@ export function openCore(
   });
   parts.driver = driver;
   openRehearsals(driver, log);
-  parts.questions = openQuestions(parts, { driver, given, link });
+  parts.probes = openProbes(parts, { driver, given, link });
   parts.inspector = openInspection({
     settings,
     ports: { ...given, listNotes: (resource) => listNotes(parts, resource) },
@@ -257,7 +258,6 @@ function openRunner(
     watch: (resource, watches) => {
       parts.hints?.watch(resource, watches);
       parts.unitStops?.watch(resource, watches);
-      if (watches.length === 0) parts.questions?.release(resource);
       for (const { nic } of watches.filter((each) => each.kind === "address")) {
         post(parts, { kind: "addressPlaced", resource, nic });
       }
@@ -320,17 +320,17 @@ function noteTurn(parts: NodeParts, now: number): void {
   parts.statusSeen = text;
 }
 
-interface QuestionParts {
+interface ProbeParts {
   readonly driver: Driver;
-  readonly given: Pick<ServiceQuestionPorts, keyof ActionPorts | "findResourceAgent" | "peerMacs">;
+  readonly given: Pick<ServiceProbePorts, keyof ActionPorts | "findResourceAgent" | "peerMacs">;
   readonly link: LinkQuestions;
 }
 
 /** Starts the questions of the service watch. They follow the core, and cost its steps nothing. */
-function openQuestions(parts: NodeParts, { driver, given, link }: QuestionParts) {
+function openProbes(parts: NodeParts, { driver, given, link }: ProbeParts) {
   let grounds = driver.state();
   let service = describeWatched(grounds, Date.now());
-  return new RunningQuestions({
+  return new RunningProbes({
     ...given,
     service: () => {
       const state = driver.state();
@@ -345,6 +345,7 @@ function openQuestions(parts: NodeParts, { driver, given, link }: QuestionParts)
     isPeerSteady: () => isPeerSteady(driver.state()),
     isTakeoverNear: () => isTakeoverNear(driver.state()),
     neighbours: link,
-    onAnswers: (answers) => post(parts, { kind: "serviceAnswered", answers }),
+    peerClients: () => findPeerClients(driver.state(), Date.now()),
+    onNews: (news) => post(parts, { kind: "serviceAnswered", ...news }),
   });
 }

@@ -33,7 +33,7 @@ export function runNode(settings: NodeSettings): void {
     hints: null,
     unitStops: null,
     inspector: null,
-    questions: null,
+    probes: null,
     supervisor: null,
     api: null,
     deployments: null,

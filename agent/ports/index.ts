@@ -11,7 +11,7 @@ export type {
   MonitorTrials,
   OutsidePorts,
   Replies,
-  ServiceQuestions,
+  ServiceProbes,
   Transport,
   WitnessStore,
 } from "./outside.ts";

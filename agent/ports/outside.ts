@@ -24,7 +24,7 @@ export interface OutsidePorts {
   readonly strays: { removeStray(address: AgentEffect & { readonly kind: "removeStray" }): void };
   readonly files: FileReader;
   readonly deepLooks: DeepLooks;
-  readonly serviceQuestions: ServiceQuestions;
+  readonly serviceProbes: ServiceProbes;
   readonly monitorTrials: MonitorTrials;
   readonly fenceDevices: FenceDevices;
   readonly drillFaults: DrillFaults;
@@ -65,10 +65,10 @@ export interface DeepLooks {
 }
 
 /**
- * Asks the questions of the service watch again and again, as `describeWatched` of the core lists
- * them. Changed answers, and all answers about suspects, come as `serviceAnswered` events.
+ * Reads what clients get and sends the probes of the service watch, for what `describeWatched` of
+ * the core lists. Changes, and all answers about suspects, come as `serviceAnswered` events.
  */
-export interface ServiceQuestions {
+export interface ServiceProbes {
   focus(focus: WatchFocus): void;
 }
 

@@ -3,8 +3,6 @@
  * that cannot be read is unknown and yields no finding.
  */
 
-import http from "node:http";
-import https from "node:https";
 import { hostname, release } from "node:os";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { asList, isObject, parseJson } from "../../base/index.ts";
@@ -16,6 +14,7 @@ import {
   readText,
   readUnitState,
 } from "../../resource-agents/host-checks/index.ts";
+import { fetchPage } from "../../resource-agents/web-checks/page.ts";
 import { findServers } from "./check-units.ts";
 
 const COMMAND_MAX_MS = 10_000;
@@ -220,18 +219,10 @@ export function parseDenials(log: string): readonly string[] {
 }
 
 /** Asks for one status page. Its certificate is not the subject; a password is not shown. */
-export function askStatusPage(url: URL): Promise<DoctorFacts["pages"]> {
-  return new Promise((resolve) => {
-    const { get } = url.protocol === "https:" ? https : http;
-    const request = get(url, { timeout: PAGE_MAX_MS, rejectUnauthorized: false }, (response) => {
-      response.destroy();
-      const isHttpd = /apache/i.test(String(response.headers["server"]));
-      const status = response.statusCode ?? 0;
-      resolve(isHttpd ? [{ url: `${url.origin}${url.pathname}`, status }] : []);
-    });
-    request.on("timeout", () => request.destroy());
-    request.on("error", () => resolve([]));
-  });
+export async function askStatusPage(url: URL): Promise<DoctorFacts["pages"]> {
+  const page = await fetchPage(url, { timeoutMs: PAGE_MAX_MS, wants: "status" });
+  const isHttpd = page.kind === "answered" && /apache/i.test(String(page.server));
+  return isHttpd ? [{ url: `${url.origin}${url.pathname}`, status: page.status }] : [];
 }
 
 async function readVersions(): Promise<DoctorFacts["versions"]> {

@@ -59,6 +59,10 @@ export const DOCTOR_CODES = {
   "clocks-apart": ["nothing", "the logs of the two hosts do not line up, and certificates fail"],
   "hosts-differ": ["nothing", "what works on one host may not work after a takeover"],
   "outside-unit": ["nothing", "systemctl, logrotate and package updates do not reach it"],
+  "no-client-record": [
+    "nothing",
+    "the service watch cannot see what clients get, and probes in their place",
+  ],
   "no-watchdog": ["nothing", "a host that hangs, or cannot stop a resource, is not reset"],
 } as const satisfies Readonly<Record<string, readonly [FindingStake, string]>>;
 

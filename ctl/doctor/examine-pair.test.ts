@@ -5,7 +5,7 @@ import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed } from "../ctl-error.ts";
 import { doctorFinding, toReported, withoutAdvice } from "./doctor-finding.ts";
-import { examineByAgent, withoutReported } from "./examine-pair.ts";
+import { checkRecords, examineByAgent, withoutReported } from "./examine-pair.ts";
 import { addUp } from "./render-doctor.ts";
 
 const OWN = { name: "ip1", release: "1", settings: {}, findings: [] };
@@ -29,6 +29,15 @@ test("doctor: a node of an older release, and a damaged answer, are told as such
     assert.equal(findings[0]?.code, "peer-silent");
     assert.match(findings[0].text, says);
   }
+});
+
+test("doctor: a server that records nothing gets the line that would help", () => {
+  const known = EXAMPLE_STATUS.resources[0] ?? assert.fail();
+  const resources = [{ ...known, id: "web:0", agent: "ocf:heartbeat:nginx" }];
+  const clients = { node: "ip1", level: "unknown", good: 0, bad: 0, unrecorded: ["web"] } as const;
+  const [finding] = checkRecords({ clients, resources });
+  assert.deepEqual([finding?.code, finding?.affects], ["no-client-record", "nothing"]);
+  assert.match(finding?.fix ?? "", /access_log /);
 });
 
 test("doctor: what the agents have said is not said again", () => {

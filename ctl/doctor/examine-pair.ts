@@ -5,6 +5,7 @@ import {
   DOCTOR_FILE,
   type Finding,
   isReleasedWord,
+  withoutNumber,
 } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError } from "../ctl-error.ts";
@@ -16,6 +17,12 @@ import { askOwners } from "./examine-host.ts";
 import { type MeetingPlan, meetPeer } from "./meet-peer.ts";
 import { parseReport } from "./meeting.ts";
 import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
+
+const RECORD_LINES = [
+  [/apache|httpd/, String.raw`CustomLog logs/access_log "%h %t \"%r\" %>s"`],
+  [/nginx/, "access_log /var/log/nginx/access.log;"],
+  [/haproxy/, "stats socket /run/haproxy.sock mode 600"],
+] as const;
 
 type Asked = Pick<AgentClient, "getStatus" | "readFiles">;
 
@@ -47,7 +54,8 @@ export async function examineByAgent(agent: Asked, own: HostReport): Promise<Bes
   const status = await agent.getStatus();
   const peer = status.nodes.find(({ name }) => name !== status.localNode);
   // Their texts and commands name the node already.
-  const found = status.findings.map((one) => ({ ...one, node: "" }));
+  const told = status.findings.map((one) => ({ ...one, node: "" }));
+  const found = [...told, ...checkRecords(status)];
   const { localNode, isStonithEnabled: isFenced } = status;
   const beside = { hosts: [localNode], ways: [], roundTrips: [], findings: found, isFenced };
   if (peer === undefined || !peer.isOnline) return beside;
@@ -60,6 +68,19 @@ export async function examineByAgent(agent: Asked, own: HostReport): Promise<Bes
   const others = [...listReported(report), ...compareHosts(own, report)];
   const hosts = [status.localNode, peer.name];
   return { ...beside, hosts, findings: [...found, ...withoutReported(others, status)] };
+}
+
+/** Reports the servers that record nothing, each with the line that would make it do so. */
+export function checkRecords({ clients, resources }: Pick<ClusterStatus, "clients" | "resources">) {
+  return (clients?.unrecorded ?? []).map((resource) => {
+    const agent = resources.find(({ id }) => withoutNumber(id) === resource)?.agent ?? "";
+    const line = RECORD_LINES.find(([name]) => name.test(agent))?.[1];
+    return doctorFinding("no-client-record", {
+      resource,
+      text: `${resource} has no record of its clients that can be read while it runs`,
+      fix: line === undefined ? "" : `add to its configuration: ${line}`,
+    });
+  });
 }
 
 /** The report of the other node, or the reason why there is none. */

@@ -1,13 +1,13 @@
 /** Requests a page repeatedly, each time over a new connection, as new clients do. */
-import { request as askHttp } from "node:http";
-import { request as askHttps } from "node:https";
-import { messageOf } from "../../base/index.ts";
+import { fetchPage } from "../../resource-agents/web-checks/page.ts";
 import { type Answer, type Counted, countAnswer, NOTHING_COUNTED } from "./count-gaps.ts";
 
 /** A request that has no answer after this time is lost. */
 const ANSWER_MAX_MS = 1000;
 /** An HTTP status of this or above counts as a lost request. */
 const SERVER_ERROR = 500;
+/** These requests stand for clients, so they do not have the name that probes have. */
+const CLIENT = { "user-agent": "lbctl" };
 
 /** The page, the interval between requests, and the callback for results. */
 export interface Asking {
@@ -41,7 +41,7 @@ export function askAgainAndAgain({ url, intervalMs, onCounted }: Asking): AskedP
   const ask = (): void => {
     const entry: (typeof asked)[number] = { answer: null };
     asked.push(entry);
-    askOnce(url, (answer) => {
+    void askOnce(url).then((answer) => {
       entry.answer = answer;
       take();
     });
@@ -60,28 +60,11 @@ export function askAgainAndAgain({ url, intervalMs, onCounted }: Asking): AskedP
   };
 }
 
-/**
- * Sends one request and calls `done` once. The certificate is not checked: the question is only
- * whether the page is served, and the certificate may not list the address.
- */
-function askOnce(url: URL, done: (answer: Answer) => void): void {
+/** The certificate is not checked: it may not list the address. */
+async function askOnce(url: URL): Promise<Answer> {
   const startAt = performance.now();
-  const ask = url.protocol === "https:" ? askHttps : askHttp;
-  let isOver = false;
-  const end = (problem: string | null): void => {
-    if (isOver) return;
-    isOver = true;
-    clearTimeout(timer);
-    request.destroy();
-    done({ startAt, endAt: performance.now(), problem });
-  };
-  const request = ask(url, { agent: false, rejectUnauthorized: false }, (reply) => {
-    const { statusCode = 0 } = reply;
-    end(statusCode < SERVER_ERROR ? null : `status ${statusCode}`);
-  });
-  // If this process was held up, answers that are waiting in the sockets are read first.
-  const onLate = (): void => void setImmediate(() => end(`no answer within ${ANSWER_MAX_MS} ms`));
-  const timer = setTimeout(onLate, ANSWER_MAX_MS);
-  request.on("error", (error) => end(messageOf(error)));
-  request.end();
+  const page = await fetchPage(url, { timeoutMs: ANSWER_MAX_MS, wants: "status", headers: CLIENT });
+  const times = { startAt, endAt: performance.now() };
+  if (page.kind === "failed") return { ...times, problem: page.reason };
+  return { ...times, problem: page.status < SERVER_ERROR ? null : `status ${page.status}` };
 }

@@ -12,6 +12,7 @@ const MODULES = new Set(["ssl_module", "proxy_module", "mpm_event_module"]);
 const NO_FACTS: ConfigFacts = {
   listens: [],
   served: [],
+  accessLogs: [],
   statusPages: [],
   certificatePairs: [],
   loadedPairs: [],

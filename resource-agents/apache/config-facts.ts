@@ -1,18 +1,11 @@
 /** The facts that decide whether a server could start and where it shows its status. */
 
 import { dirname, isAbsolute, join } from "node:path";
-import { groupBy } from "../../base/index.ts";
-import type { ServedListener } from "../contract.ts";
+import { groupBy, type ServedListener, type ServedLog } from "../../base/index.ts";
 import type { CertificatePair, WantedPort } from "../host-checks/index.ts";
-import {
-  type FoundMember,
-  gatherGroups,
-  type Member,
-  type MemberGroup,
-  parseMember,
-} from "../web-checks/index.ts";
+import { type FoundMember, gatherGroups, type MemberGroup } from "../web-checks/index.ts";
 import type { Directive, Section } from "./directives.ts";
-import { findServedListeners } from "./served-listeners.ts";
+import { findServed, firstMember } from "./served-listeners.ts";
 
 /** One Listen directive. `host` is null when it listens on all addresses. */
 export interface Listen {
@@ -38,6 +31,7 @@ export interface ConfigFacts {
   readonly listens: readonly Listen[];
   /** The same places, with the pages that are passed on there. */
   readonly served: readonly ServedListener[];
+  readonly accessLogs: readonly ServedLog[];
   readonly statusPages: readonly StatusPage[];
   readonly certificatePairs: readonly CertificatePair[];
   /** Those that a start loads: TLS is on where they apply. */
@@ -75,20 +69,7 @@ const MEMBER_DIRECTIVES: ReadonlySet<string> = new Set([
 ]);
 const MEMBER_URL = /^(?:https?|wss?|h2c?|ajp|s?cgi|fcgi|uwsgi):\/\/(\[[^\]]+\]|[^/:[\]$%]+)/i;
 
-/** Default ports of proxy targets, by scheme. */
-const PORTS: ReadonlyMap<string, number> = new Map([
-  ["http", 80],
-  ["https", 443],
-  ["ws", 80],
-  ["wss", 443],
-  ["h2", 443],
-  ["h2c", 80],
-  ["ajp", 8009],
-  ["fcgi", 8000],
-  ["scgi", 4000],
-]);
 const BALANCER = /^balancer:\/\/([^/]+)/i;
-const PLACE = /^([a-z0-9]+):\/\/([^/]+)/i;
 
 export function findConfigFacts(
   directives: readonly Directive[],
@@ -116,7 +97,7 @@ export function findConfigFacts(
   );
   return {
     listens,
-    served: findServedListeners(listens, byVhost),
+    ...findServed(listens, byVhost, absolute),
     statusPages: findStatusPages(directives),
     certificatePairs: pairsOf(certificates),
     loadedPairs: pairsOf(certificates.filter(({ isLoaded }) => isLoaded)),
@@ -254,13 +235,4 @@ function membersOf(directive: Directive): FoundMember[] {
   const section = sections.findLast((each) => each.name === "proxy")?.args[0] ?? "";
   const balancer = [...args, section].map((word) => BALANCER.exec(word)?.[1]).find(Boolean);
   return balancer === undefined ? [] : [{ ...member, group: balancer.toLowerCase() }];
-}
-
-function firstMember(args: readonly string[]): Member | null {
-  for (const word of args) {
-    const [, scheme = "", place = ""] = PLACE.exec(word) ?? [];
-    const port = PORTS.get(scheme.toLowerCase());
-    if (port !== undefined) return parseMember(place, port);
-  }
-  return null;
 }

@@ -64,8 +64,13 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
   findDeep: async (context, settings) =>
     findServerDeep(await describeServer(context, settings, true)),
   describeServed: async (context, settings) => {
-    const facts = (await describeServer(context, settings, true)).config?.facts;
-    return facts === undefined ? null : { listeners: facts.served, groups: facts.memberGroups };
+    const server = await describeServer(context, settings, true);
+    if (server.config === null) return null;
+    const { served, memberGroups, accessLogs, statusPages } = server.config.facts;
+    const { url, host } = findStatusPlace(server);
+    const page = { kind: "page", url: new URL("?auto", url).href, host } as const;
+    const counters = statusPages.length > 0 && url.protocol === "http:" ? { counters: page } : {};
+    return { listeners: served, groups: memberGroups, logs: accessLogs, ...counters };
   },
   describeFiles: (settings, context) => ({
     configs: [settings.configFile],

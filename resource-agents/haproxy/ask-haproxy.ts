@@ -1,4 +1,4 @@
-import { type Answer, askSocket } from "../web-checks/index.ts";
+import { type Answer, askSocket, failureOf } from "../web-checks/index.ts";
 import { explainOutput, type HaproxyServer, masterSocket } from "./server.ts";
 
 const ANSWER_TIMEOUT_MAX_MS = 5000;
@@ -32,7 +32,7 @@ async function askThroughMaster(
   const answer = await ask(server, socket, "show proc");
   if (answer.kind === "failed") return answer;
   const worker = parseProcesses(answer.text).workers.at(-1);
-  if (worker === undefined) return { kind: "failed", reason: "the master names no worker" };
+  if (worker === undefined) return failureOf(new Error("the master names no worker"), true);
   return ask(server, socket, `@!${worker} ${command}`);
 }
 
@@ -87,7 +87,7 @@ async function ask({ context }: HaproxyServer, path: string, command: string): P
   for (;;) {
     const question = { text: `${command}\n`, timeoutMs, signal, until: "closed" } as const;
     const answer = await askSocket({ path }, question);
-    const isRefused = answer.kind === "failed" && answer.reason.includes("ECONNREFUSED");
+    const isRefused = answer.kind === "failed" && answer.cause === "refused";
     if (!isRefused || signal.aborted || performance.now() >= refusesUntil) return answer;
     await context.wait(ASK_AGAIN_MS);
   }

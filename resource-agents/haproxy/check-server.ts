@@ -1,9 +1,8 @@
 import { oneLine } from "../../base/index.ts";
 import { type DeepFinding, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
-import { isReachedHere } from "../host-checks/index.ts";
+import { explainClosed, isReachedHere } from "../host-checks/index.ts";
 import {
   type Answer,
-  askSocket,
   checkPage,
   fetchOptions,
   findDeepHere,
@@ -39,11 +38,7 @@ export async function explainServing(server: HaproxyServer): Promise<string | nu
   }
   // If no socket can be reached from this host, the process has to suffice.
   const bind = config.binds.find(({ host }) => host === null || isReachedHere(host));
-  if (bind === undefined) return null;
-  const place = { host: bind.host ?? "127.0.0.1", port: bind.port };
-  const { timeoutMs, signal } = options;
-  const reached = await askSocket(place, { text: "", timeoutMs, signal, until: "connected" });
-  return reached.kind === "answered" ? null : `port ${bind.port}: ${reached.reason}`;
+  return bind === undefined ? null : explainClosed(bind.port);
 }
 
 /** The monitor of check level 10; without any deep check configured there is nothing to fail. */

@@ -13,6 +13,7 @@ import {
   explainListening,
   explainOutput,
   findFittingUnit,
+  masterSocket,
   prepareStart,
   testHaproxyConfig,
 } from "./server.ts";
@@ -49,8 +50,13 @@ const SERVER = masterAgent({
   checkReadiness: checkHaproxyReadiness,
   findDeep: async (context, settings) => findHaproxyDeep(await describeHaproxy(context, settings)),
   describeServed: async (context, settings) => {
-    const { served, memberGroups } = (await describeHaproxy(context, settings)).config;
-    return { listeners: served, groups: memberGroups };
+    const server = await describeHaproxy(context, settings);
+    const parts = { listeners: server.config.served, groups: server.config.memberGroups };
+    const master = masterSocket(server);
+    const path = settings.statsSocket ?? master ?? server.config.statsSockets[0];
+    // The master passes a command with this prefix on to its newest worker.
+    const prefix = path === master ? "@1 " : "";
+    return path === undefined ? parts : { ...parts, counters: { kind: "socket", path, prefix } };
   },
   describeFiles: (settings, context) => ({
     configs: settings.configPaths,

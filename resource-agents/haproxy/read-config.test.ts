@@ -103,9 +103,32 @@ suite("configuration of haproxy", () => {
           { host: "10.0.0.1", port: 8080 },
           { host: "app2.example", port: 8080 },
         ],
+        speaks: "tcp",
       },
-      { name: "both", members: [{ host: "app.example", port: 90 }] },
+      { name: "both", members: [{ host: "app.example", port: 90 }], speaks: "tcp" },
     ]);
+  });
+
+  test("a page knows its site, its backend and its rate limit", async () => {
+    const path = join(folder, "pages.cfg");
+    const lines = [
+      ...["defaults web", "mode http", "defaults plain", "frontend web from web", "bind :80"],
+      "stick-table type ip size 1k store http_req_rate(10s)",
+      "http-request track-sc0 src",
+      "http-request deny if { sc0_http_req_rate gt 20 }",
+      "acl api path_beg /api/",
+      "use_backend app if api",
+      "use_backend app if { hdr(host) -i shop.example }",
+      ...["backend app from web", "server a 192.0.2.1:80"],
+    ];
+    writeFileSync(path, lines.join("\n"));
+    const config = await readHaproxyConfig(contextOf({}), settingsOf({ conffile: path }));
+    assert.deepEqual(config.served[0]?.pages, [
+      { site: "", path: "/api/", group: "app", spacingMs: 500 },
+      { site: "shop.example", path: "/", group: "app", spacingMs: 500 },
+      { site: "", path: "/", spacingMs: 500 },
+    ]);
+    assert.equal(config.memberGroups[0]?.speaks, undefined);
   });
 
   for (const [words, isOwn] of [

@@ -9,15 +9,9 @@ import {
   stampFiles,
   withoutBrackets,
 } from "../host-checks/index.ts";
-import { joinListeners, toPages } from "../server-process/served-parts.ts";
-import {
-  type FoundMember,
-  gatherGroups,
-  type MemberGroup,
-  originOf,
-  parseMember,
-} from "../web-checks/index.ts";
+import { type MemberGroup, originOf } from "../web-checks/index.ts";
 import { type ConfigLine, parseHaproxyConfig, splitLine } from "./parse-config.ts";
+import { findGroups, findServed } from "./served-listeners.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
@@ -146,7 +140,7 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
     statsSockets,
     global,
     binds: enabled.flatMap(bindsOf),
-    served: findServed(enabled),
+    served: findServed(enabled, parseBind),
     monitorUrl: findMonitorUrl(enabled),
     stateFile:
       stateFile === null || !loadsState
@@ -154,59 +148,12 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
         : resolve(global("server-state-base") ?? "/", stateFile),
     certificates: findCertificates(lines, global),
     namedFiles: findNamedFiles(lines, global("ca-base") ?? ""),
-    memberGroups: gatherGroups(lines.flatMap(memberOf)),
+    memberGroups: findGroups(lines),
   };
 }
 
 function bindsOf({ words }: ConfigLine): Bind[] {
   return words[0] === "bind" && !words.includes("namespace") ? parseBind(words.slice(1)) : [];
-}
-
-/** Paths are known from `path_beg`. A section without a mode has that of the last defaults. */
-function findServed(lines: readonly ConfigLine[]): readonly ServedListener[] {
-  const fronts: { mode: string; binds: (readonly string[])[]; paths: string[] }[] = [];
-  const defaults = { mode: "tcp" };
-  for (const line of lines) {
-    const section = line.section.kind;
-    const [first, ...rest] = line.words;
-    if (section === "defaults" && (first === section || first === "mode")) {
-      defaults.mode = first === section ? "tcp" : (rest[0] ?? "");
-    }
-    if (section !== "frontend" && section !== "listen") continue;
-    if (first === section) fronts.push({ ...defaults, binds: [], paths: ["/"] });
-    const front = fronts.at(-1);
-    if (front === undefined) continue;
-    if (first === "mode") front.mode = rest[0] ?? "";
-    if (first === "bind") front.binds.push(rest);
-    const at = rest.indexOf("path_beg");
-    if (at >= 0) front.paths.push(...rest.slice(at).filter((word) => word.startsWith("/")));
-  }
-  const all = fronts.flatMap(({ mode, binds, paths }) =>
-    binds.flatMap((words) =>
-      parseBind(words).map(({ host, port, isTls }): ServedListener => {
-        const isAsked =
-          mode === "http" && !words.includes("accept-proxy") && !words.includes("proto");
-        const isBoth = host === "::" && !words.includes("v6only");
-        return {
-          host: isBoth ? "*" : (host ?? "0.0.0.0"),
-          port,
-          speaks: isAsked ? (isTls ? "https" : "http") : "tcp",
-          pages: paths.flatMap((path) => toPages("", path)),
-        };
-      }),
-    ),
-  );
-  return joinListeners(all);
-}
-
-/** A server whose port depends on that of the client's connection cannot be asked. */
-function memberOf({ words, section: { kind, name } }: ConfigLine): FoundMember[] {
-  const [first, , second = "", third = ""] = words;
-  if (kind !== "backend" && kind !== "listen") return [];
-  if (words.includes("disabled")) return [];
-  const place = first === "server" ? second : first === "server-template" ? third : "";
-  const member = parseMember(place.replace(/^(?:ipv[46]|tcp[46]?)@/, ""), null);
-  return member === null ? [] : [{ ...member, group: name }];
 }
 
 function findMonitorUrl(lines: readonly ConfigLine[]): URL | null {

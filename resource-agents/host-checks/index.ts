@@ -17,6 +17,7 @@ export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
 export {
   checkPorts,
   checkSharedPorts,
+  explainClosed,
   findSocketOwners,
   isInTheWay,
   type ListeningSocket,

@@ -244,3 +244,11 @@ export function* socketsOf(pid: number): Generator<string> {
     folder?.closeSync();
   }
 }
+
+/**
+ * Null when the kernel has a listener on the port. A connection would prove no more, and a listener
+ * of plain TCP would pass it on to a backend.
+ */
+export function explainClosed(port: number): string | null {
+  return readListening().some((one) => one.port === port) ? null : `port ${port}: not open`;
+}

@@ -11,6 +11,7 @@ export interface NginxBuild {
   readonly configFile: string;
   readonly pidFile: string;
   readonly errorLog: string;
+  readonly accessLog: string;
 }
 
 /** The build of most packages: used while the binary cannot be asked. */
@@ -21,6 +22,7 @@ export const USUAL_BUILD: NginxBuild = {
   configFile: "/etc/nginx/nginx.conf",
   pidFile: "/run/nginx.pid",
   errorLog: "stderr",
+  accessLog: "/var/log/nginx/access.log",
 };
 
 /** Asks the binary once, and again only when the file has changed. */
@@ -55,5 +57,6 @@ export function parseBuild(text: string): NginxBuild {
     configFile: resolve(prefix, option("conf-path") ?? "conf/nginx.conf"),
     pidFile: resolve(prefix, option("pid-path") ?? "logs/nginx.pid"),
     errorLog: errorLog === "stderr" ? errorLog : resolve(prefix, errorLog),
+    accessLog: resolve(prefix, option("http-log-path") ?? "logs/access.log"),
   };
 }

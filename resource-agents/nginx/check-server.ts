@@ -6,7 +6,7 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../contract.ts";
-import { isReachedHere } from "../host-checks/index.ts";
+import { explainClosed, isReachedHere } from "../host-checks/index.ts";
 import { DEEP_CHECK_LEVEL } from "../server-process/server-agent.ts";
 import {
   askSocket,
@@ -132,11 +132,8 @@ function chooseListen({ settings, config }: NginxServer): Listen | null {
 
 async function askWorker(listen: Listen, options: FetchOptions): Promise<string | null> {
   const place = { host: hostOfListen(listen), port: listen.port };
-  const { timeoutMs, signal } = options;
-  // The requests of other protocols are not known here, so a connection has to suffice.
-  const text = listen.isHttp ? REFUSED_REQUEST : "";
-  const until = listen.isHttp ? "firstBytes" : "connected";
-  const answer = await askSocket(place, { text, timeoutMs, signal, until });
+  if (!listen.isHttp) return explainClosed(listen.port);
+  const answer = await askSocket(place, { ...options, text: REFUSED_REQUEST, until: "firstBytes" });
   if (answer.kind === "answered") return null;
   return `port ${listen.port} of ${place.host}: ${answer.reason}`;
 }

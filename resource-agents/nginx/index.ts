@@ -64,8 +64,11 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
   checkReadiness: checkNginxReadiness,
   findDeep: async (context, settings) => findNginxDeep(await describeNginx(context, settings)),
   describeServed: async (context, settings) => {
-    const { served, memberGroups } = (await describeNginx(context, settings)).config;
-    return { listeners: served, groups: memberGroups };
+    const { config } = await describeNginx(context, settings);
+    const { served, memberGroups, accessLogs, statusPage: page } = config;
+    const counters = page && ({ kind: "page", url: page.url.href, host: page.host } as const);
+    const parts = { listeners: served, groups: memberGroups, logs: accessLogs };
+    return counters === null ? parts : { ...parts, counters };
   },
   describeFiles: (settings, context) => ({
     configs: [settings.configFile],

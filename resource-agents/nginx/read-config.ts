@@ -1,5 +1,5 @@
 import { dirname, resolve } from "node:path";
-import type { ServedListener } from "../contract.ts";
+import type { ServedListener, ServedLog } from "../../base/index.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -9,10 +9,10 @@ import {
   withoutBrackets,
 } from "../host-checks/index.ts";
 import { expandGlob } from "../server-process/expand-glob.ts";
-import { joinListeners, toPages } from "../server-process/served-parts.ts";
-import { gatherGroups, type MemberGroup, originOf, parseMember } from "../web-checks/index.ts";
+import { type MemberGroup, originOf } from "../web-checks/index.ts";
 import type { NginxBuild } from "./build.ts";
 import { type Directive, parseNginxConfig } from "./parse-config.ts";
+import { findServed } from "./served-listeners.ts";
 import type { NginxSettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
@@ -64,6 +64,7 @@ export interface NginxConfig {
   readonly listens: readonly Listen[];
   /** The same places, with the pages that are passed on there. */
   readonly served: readonly ServedListener[];
+  readonly accessLogs: readonly ServedLog[];
   readonly statusPage: StatusPage | null;
   readonly certificates: readonly CertificatePair[];
   /** Other files that the configuration names. */
@@ -84,10 +85,6 @@ interface Reader {
 }
 
 const cached = new Map<string, { readonly stamps: FileStamps; readonly config: NginxConfig }>();
-
-const PASSES = /^(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass$/;
-const PORT_DEFAULT = 80;
-const PORT_TLS = 443;
 
 /**
  * Reads the configuration without asking nginx, which would not print one that cannot start now
@@ -193,7 +190,7 @@ function summarize(
     connectionsMax: Number(all.find(({ name }) => name === "worker_connections")?.args[0]),
     openFilesMax: Number(main("worker_rlimit_nofile") ?? Number.NaN),
     listens: findListens(directives),
-    served: findServed(directives),
+    ...findServed(directives, { parseListen, ofPrefix, accessLog: build.accessLog }),
     statusPage: findStatusPage(directives),
     certificates: findCertificates(directives, ofFolder),
     namedFiles: [...new Set(named.filter((path) => !path.includes("$")).map(ofFolder))],
@@ -201,7 +198,6 @@ function summarize(
       name === "auth_basic_user_file" ? args.map(ofFolder) : [],
     ),
     modules: all.filter(({ name }) => name === "load_module").flatMap(({ args }) => args[0] ?? []),
-    memberGroups: findMemberGroups(all),
   };
 }
 
@@ -236,37 +232,6 @@ function listensOf(server: readonly Directive[], isHttp: boolean): Listen[] {
     return [{ host: null, port: 80, isTls: false, isHttp, isUdp: false }];
   }
   return given.flatMap(({ args }) => parseListen(args, isHttp) ?? []);
-}
-
-function findServed(directives: readonly Directive[]): readonly ServedListener[] {
-  const all = (["http", "stream", "mail"] as const).flatMap((context) =>
-    serversOf(directives, context).flatMap((server) => {
-      const site = server.find(({ name }) => name === "server_name")?.args[0] ?? "";
-      const passed = listPassedPaths(server).flatMap((path) => toPages(site, path));
-      const pages = passed.length > 0 ? passed : toPages(site, "/");
-      const given = server.filter(({ name }) => name === "listen").map(({ args }) => args);
-      return (given.length === 0 && context === "http" ? [["80"]] : given).flatMap((args) => {
-        const listen = parseListen(args, context === "http");
-        if (listen === null || listen.isUdp) return [];
-        const isPlainHttp2 = args.includes("http2") && !listen.isTls;
-        const isAsked = listen.isHttp && !args.includes("proxy_protocol") && !isPlainHttp2;
-        const speaks = isAsked ? (listen.isTls ? "https" : "http") : "tcp";
-        const host = args.includes("ipv6only=off") ? "*" : (listen.host ?? "0.0.0.0");
-        return [{ host, port: listen.port, speaks, pages } as const];
-      });
-    }),
-  );
-  return joinListeners(all);
-}
-
-/** Locations with a fixed path that pass requests on. */
-function listPassedPaths(block: readonly Directive[]): readonly string[] {
-  return block.flatMap(({ name, args, block: inner }) => {
-    if (name !== "location" || inner === null || /^~/.test(args[0] ?? "")) return [];
-    const has = (wanted: RegExp): boolean => inner.some((one) => wanted.test(one.name));
-    const isAsked = has(/^(?:proxy|fastcgi|uwsgi|scgi)_pass$/) && !has(/^internal$/);
-    return [...(isAsked ? args.slice(-1) : []), ...listPassedPaths(inner)];
-  });
 }
 
 /** The first location with stub_status, at the first TCP socket of its server block. */
@@ -331,28 +296,4 @@ function optionValue(options: readonly string[], option: string): string | null 
   const at = options.indexOf(option);
   if (at >= 0) return options[at + 1] ?? null;
   return options.find((each) => each.startsWith(option))?.slice(option.length) ?? null;
-}
-
-/**
- * Members that requests are passed on to: the servers of each upstream that are not marked as down,
- * and targets outside of upstreams. Targets in variables and unix sockets are left out.
- */
-function findMemberGroups(directives: readonly Directive[]): readonly MemberGroup[] {
-  const upstreams = directives.filter(({ name, block }) => name === "upstream" && block !== null);
-  const names = new Set(upstreams.map(({ args }) => args[0] ?? ""));
-  const ofUpstreams = upstreams.flatMap(({ args, block }) =>
-    (block ?? []).flatMap((line) => {
-      const isUsed = line.name === "server" && !line.args.includes("down");
-      const member = isUsed ? parseMember(line.args[0] ?? "", PORT_DEFAULT) : null;
-      return member === null ? [] : [{ ...member, group: args[0] ?? "" }];
-    }),
-  );
-  const direct = directives.flatMap(({ name, args }) => {
-    if (!PASSES.test(name)) return [];
-    const [, scheme = "", place = ""] = /^(?:(\w+):\/\/)?([^/]*)/.exec(args[0] ?? "") ?? [];
-    if (names.has(place)) return [];
-    const member = parseMember(place, /s$/.test(scheme) ? PORT_TLS : PORT_DEFAULT);
-    return member === null ? [] : [{ ...member, group: null }];
-  });
-  return gatherGroups([...ofUpstreams, ...direct]);
 }

@@ -1,54 +1,110 @@
+/** Probes below HTTP: a connection, a command on a socket, and a TLS handshake. */
+import type { X509Certificate } from "node:crypto";
 import { connect } from "node:net";
+import { type ConnectionOptions, connect as connectTls } from "node:tls";
+import { codeOf } from "../../base/index.ts";
 
 const ANSWER_MAX_BYTES = 4 * 1024 * 1024;
+/** A server is reached by another name than its clients use. No authority is loaded for it. */
+export const UNVERIFIED: Pick<ConnectionOptions, "rejectUnauthorized" | "ca"> = {
+  rejectUnauthorized: false,
+  ca: [],
+};
+/**
+ * Errors of a connection that was not made. Others are this host's own, such as a lack of files.
+ */
+const CAUSES: Readonly<Record<string, Failure["cause"]>> = {
+  ECONNREFUSED: "refused",
+  EHOSTUNREACH: "noAnswer",
+  ETIMEDOUT: "noAnswer",
+  EACCES: "noAnswer",
+  ENETUNREACH: "noRoute",
+  EPERM: "unsent",
+};
+
+interface Address {
+  readonly host: string;
+  readonly port: number;
+  readonly localAddress?: string;
+  readonly localPort?: number;
+}
 
 /** The place where a socket listens: a file, or an address. */
-export type SocketPlace =
-  | { readonly path: string }
-  | { readonly host: string; readonly port: number };
+export type SocketPlace = { readonly path: string } | Address;
 
 /** A question to a socket, and how long its answer may take. */
 export interface Question {
-  readonly text: string;
+  readonly text?: string;
   readonly timeoutMs: number;
-  readonly signal: AbortSignal;
-  /** The point at which the answer is complete: on connect, at the first bytes, or on close. */
-  readonly until: "connected" | "firstBytes" | "closed";
+  readonly signal?: AbortSignal;
+  /**
+   * The point at which the answer is complete: on connect, at the first bytes, or on close.
+   * `reset` is on connect too, and then sends a reset in place of an orderly close.
+   */
+  readonly until: "connected" | "reset" | "firstBytes" | "closed";
+}
+
+/** No answer of any kind. `isLate`: not even a refusal came in time. */
+export interface Failure {
+  readonly kind: "failed";
+  readonly reason: string;
+  readonly isLate: boolean;
+  /** `stalled` and `cut`: after it had connected. Null: it says nothing about the other side. */
+  readonly cause: "refused" | "noAnswer" | "noRoute" | "unsent" | "stalled" | "cut" | null;
 }
 
 /** The result of a question. `answered` with "": the other side closed without sending anything. */
-export type Answer =
-  | { readonly kind: "answered"; readonly text: string }
-  | { readonly kind: "failed"; readonly reason: string };
+export type Answer = { readonly kind: "answered"; readonly text: string } | Failure;
+
+/** A failure from an error, or from the words for a time that has run out. */
+export function failureOf(error: Error | string, isConnected: boolean): Failure {
+  if (typeof error === "string") {
+    const cause = isConnected ? "stalled" : "noAnswer";
+    return { kind: "failed", reason: error, isLate: true, cause };
+  }
+  const cause = isConnected ? "cut" : (CAUSES[codeOf(error)] ?? null);
+  return { kind: "failed", reason: error.message, isLate: false, cause };
+}
+
+/** A timer that lets answers be read first, if this process was held up. Returns its cancelling. */
+export function afterReading(ms: number, act: () => unknown): () => void {
+  let isCancelled = false;
+  const timer = setTimeout(() => setImmediate(() => isCancelled || act()), ms);
+  return () => {
+    isCancelled = true;
+    clearTimeout(timer);
+  };
+}
 
 /** Connects, writes the question, ends its own side, and reads the answer. */
 export function askSocket(place: SocketPlace, question: Question): Promise<Answer> {
-  const { text, timeoutMs, signal, until } = question;
+  const { text = "", timeoutMs, signal, until } = question;
   return new Promise((resolve) => {
     const chunks: Buffer[] = [];
     let size = 0;
     let isConnected = false;
     const socket = connect({ ...place, allowHalfOpen: true });
     const finish = (answer: Answer): void => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", abort);
-      socket.destroy();
+      cancel();
+      signal?.removeEventListener("abort", abort);
+      if (until === "reset" && answer.kind === "answered") socket.resetAndDestroy();
+      else socket.destroy();
       resolve(answer);
     };
     const answered = (): void =>
       finish({ kind: "answered", text: Buffer.concat(chunks).toString("utf8") });
-    const abort = (): void => finish({ kind: "failed", reason: "no answer in time" });
-    const late = (): void => finish({ kind: "failed", reason: `no answer within ${timeoutMs} ms` });
-    const timer = setTimeout(late, timeoutMs);
-    signal.addEventListener("abort", abort, { once: true });
-    if (signal.aborted) abort();
+    const late = (time: string): void => finish(failureOf(`no answer ${time}`, isConnected));
+    const abort = (): void => late("in time");
+    const cancel = afterReading(timeoutMs, () => late(`within ${timeoutMs} ms`));
+    signal?.addEventListener("abort", abort, { once: true });
+    if (signal?.aborted) abort();
     socket.on("connect", () => {
       isConnected = true;
       // While waiting for the first bytes this side stays open: a server may treat a half-close as
       // an aborted request.
-      if (until === "connected") answered();
-      else if (until === "firstBytes") socket.write(text);
-      else socket.end(text);
+      if (until === "firstBytes") socket.write(text);
+      else if (until === "closed") socket.end(text);
+      else answered();
     });
     socket.on("data", (chunk) => {
       chunks.push(chunk);
@@ -56,10 +112,24 @@ export function askSocket(place: SocketPlace, question: Question): Promise<Answe
       if (until === "firstBytes" || size > ANSWER_MAX_BYTES) answered();
     });
     socket.on("end", answered);
-    socket.on("error", (error: NodeJS.ErrnoException) => {
+    socket.on("error", (error) => {
       // A connection that was accepted and then reset counts as answered.
-      if (isConnected && until === "firstBytes" && error.code === "ECONNRESET") answered();
-      else finish({ kind: "failed", reason: error.message });
+      if (isConnected && until === "firstBytes" && codeOf(error) === "ECONNRESET") answered();
+      else finish(failureOf(error, isConnected));
     });
   });
+}
+
+/** The certificate that a server has for a site ("": any); undefined: the handshake failed. */
+export function readServedCertificate(
+  place: Address,
+  site: string,
+  timeout: number,
+): Promise<X509Certificate | undefined> {
+  const socket = connectTls({ ...place, ...UNVERIFIED, timeout, servername: site });
+  return new Promise<X509Certificate | undefined>((resolve) => {
+    const none = (): void => resolve(undefined);
+    socket.on("error", none).once("timeout", none);
+    socket.once("secureConnect", () => resolve(socket.getPeerX509Certificate()));
+  }).finally(() => socket.destroy());
 }

@@ -1,5 +1,11 @@
 /** Pages of a web server: fetched and judged without a child process, for the balancers' agents. */
-export { type Answer, askSocket } from "./ask-socket.ts";
+export {
+  type Answer,
+  askSocket,
+  type Failure,
+  failureOf,
+  readServedCertificate,
+} from "./ask-socket.ts";
 export { parseExtendedRegex } from "./extended-regex.ts";
 export { findDeepHere, withGroups } from "./find-deep.ts";
 export {
@@ -8,6 +14,7 @@ export {
   type Member,
   type MemberGroup,
   parseMember,
+  showMember,
 } from "./member-groups.ts";
 export {
   checkPage,
@@ -16,6 +23,7 @@ export {
   fetchOptions,
   fetchPage,
   originOf,
+  type Page,
   portOf,
   REQUEST_TIMEOUT_MAX_MS,
   tryConnect,

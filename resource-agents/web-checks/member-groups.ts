@@ -1,3 +1,4 @@
+import type { ServedGroup } from "../../base/index.ts";
 import { showHostPort } from "../host-checks/index.ts";
 import { askSocket } from "./ask-socket.ts";
 
@@ -8,13 +9,10 @@ export interface Member {
 }
 
 /** A named group of members, such as a balancer. It works while any one member does. */
-export interface MemberGroup {
-  readonly name: string;
-  readonly members: readonly Member[];
-}
+export type MemberGroup = ServedGroup;
 
 /** A member as a configuration names it; `group` null: in none. */
-export interface FoundMember extends Member {
+export interface FoundMember extends Member, Pick<ServedGroup, "speaks"> {
   readonly group: string | null;
 }
 
@@ -33,14 +31,16 @@ const REACH_LEAST_MS = 500;
  */
 export function gatherGroups(found: readonly FoundMember[]): readonly MemberGroup[] {
   const groups = new Map<string, Map<string, Member>>();
-  for (const { group, host, port } of found) {
+  const protocols = new Map<string, Pick<ServedGroup, "speaks">>();
+  for (const { group, host, port, speaks } of found) {
     const shown = showMember({ host, port });
     const name = group ?? shown;
     const members = groups.get(name) ?? new Map<string, Member>();
     groups.set(name, members.set(shown, { host, port }));
+    if (speaks !== undefined) protocols.set(name, { speaks });
   }
   return [...groups]
-    .map(([name, members]) => ({ name, members: [...members.values()] }))
+    .map(([name, members]) => ({ name, members: [...members.values()], ...protocols.get(name) }))
     .filter(({ members }) => !members.some(isOnLoopback));
 }
 
@@ -58,18 +58,21 @@ export function parseMember(text: string, portDefault: number | null): Member | 
  * are too many, or the time is too short to tell. A member that accepts may still answer nonsense.
  */
 export async function findGroupsDown(
-  groups: readonly MemberGroup[],
+  all: readonly MemberGroup[],
   timeoutMs: number,
   signal: AbortSignal,
 ): Promise<readonly string[] | null> {
+  // A database counts a connection without a login against this host.
+  const groups = all.filter(({ speaks }) => speaks === undefined);
   const members = new Map(
     groups.flatMap((group) => group.members).map((each) => [showMember(each), each]),
   );
-  if (members.size > MEMBERS_MAX || timeoutMs < REACH_LEAST_MS) return null;
+  const isUnknown = groups.length === 0 && all.length > 0;
+  if (isUnknown || members.size > MEMBERS_MAX || timeoutMs < REACH_LEAST_MS) return null;
   const waitMs = Math.min(REACH_MAX_MS, timeoutMs);
   const reached = new Set<string>();
   const asked = [...members].map(async ([shown, place]) => {
-    const question = { text: "", timeoutMs: waitMs, signal, until: "connected" } as const;
+    const question = { timeoutMs: waitMs, signal, until: "connected" } as const;
     const answer = await askSocket({ host: place.host, port: place.port }, question);
     if (answer.kind === "answered") reached.add(shown);
   });
@@ -89,7 +92,8 @@ function showGroup({ name, members }: MemberGroup): string {
   return all.length === 1 && all[0] === name ? name : `${name} (${shown})`;
 }
 
-function showMember({ host, port }: Member): string {
+/** `host:port`, which is also the name of a group of one. */
+export function showMember({ host, port }: Member): string {
   return showHostPort(host, port);
 }
 

@@ -42,7 +42,7 @@ suite("pages", () => {
     const page = await fetchPage(url, OPTIONS);
     assert.match(page.kind === "answered" ? page.body : "", /Basic bWU6c2VjcmV0/);
     assert.doesNotMatch(
-      explainPage(url, { kind: "failed", reason: "x", isLate: false }, ANY) ?? "",
+      explainPage(url, { kind: "failed", reason: "x", isLate: false, cause: null }, ANY) ?? "",
       /cret/,
     );
   });

@@ -1,10 +1,14 @@
+/** The one way to request a page, for monitors, the service watch, deployments and drills. */
+import type { X509Certificate } from "node:crypto";
 import { request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
-import { connect, isIP } from "node:net";
+import { isIP, type Socket } from "node:net";
 import { unescape as unescapePercents } from "node:querystring";
+import { TLSSocket } from "node:tls";
 import { oneLine } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import { showHostPort, withoutBrackets } from "../host-checks/index.ts";
+import { showHostPort, withoutBrackets } from "../host-checks/plain-address.ts";
+import { afterReading, askSocket, type Failure, failureOf, UNVERIFIED } from "./ask-socket.ts";
 
 /** Only this much of a page is read. */
 const BODY_MAX_BYTES = 512 * 1024;
@@ -12,13 +16,17 @@ const BODY_MAX_BYTES = 512 * 1024;
 /** Longest time for one request of a monitor. */
 export const REQUEST_TIMEOUT_MAX_MS = 10_000;
 
-/**
- * The result of a request. `failed`: there was no answer of any kind; `isLate`: not even a refusal
- * came in time.
- */
+/** The result of a request. `failed`: there was no answer of any kind. */
 export type Page =
-  | { readonly kind: "answered"; readonly status: number; readonly body: string }
-  | { readonly kind: "failed"; readonly reason: string; readonly isLate: boolean };
+  | {
+      readonly kind: "answered";
+      readonly status: number;
+      readonly body: string;
+      /** The header `Server`. */
+      readonly server?: string | string[];
+      readonly certificate?: X509Certificate;
+    }
+  | Failure;
 
 /**
  * Bounds of a request. `timeoutMs` is for all addresses of a name together; `isIpv6First` decides
@@ -26,8 +34,13 @@ export type Page =
  */
 export interface FetchOptions {
   readonly timeoutMs: number;
-  readonly signal: AbortSignal;
-  readonly isIpv6First: boolean;
+  /** The part of that time in which the connection has to be made; by default all of it. */
+  readonly connectMs?: number;
+  readonly signal?: AbortSignal;
+  readonly isIpv6First?: boolean;
+  /** `head`: a request of that method. `status`: GET, without waiting for the body. */
+  readonly wants?: "head" | "status";
+  readonly headers?: Readonly<Record<string, string>>;
   /** The Host header, when it is not that of the address. */
   readonly host?: string | null;
   /** The server name of TLS; by default that of the Host header, or of the address. */
@@ -80,8 +93,8 @@ export function fetchOptions(
  */
 export async function fetchPage(url: URL, options: FetchOptions): Promise<Page> {
   const endsAt = performance.now() + options.timeoutMs;
-  const failures: Extract<Page, { kind: "failed" }>[] = [];
-  for (const host of hostsOf(url, options.isIpv6First)) {
+  const failures: Failure[] = [];
+  for (const host of hostsOf(url, options.isIpv6First === true)) {
     const timeoutMs = Math.ceil(endsAt - performance.now());
     if (timeoutMs <= 0) break;
     const page = await fetchFrom(host, url, { ...options, timeoutMs });
@@ -89,7 +102,8 @@ export async function fetchPage(url: URL, options: FetchOptions): Promise<Page> 
     failures.push(page);
   }
   const reason = failures.map((failure) => failure.reason).join("; ");
-  return { kind: "failed", reason, isLate: failures.some(({ isLate }) => isLate) };
+  const isLate = failures.some((failure) => failure.isLate);
+  return { kind: "failed", reason, isLate, cause: failures[0]?.cause ?? null };
 }
 
 /** Fetches a page. Null when it answers 200 and matches `text` (null: any); else the problem. */
@@ -122,71 +136,66 @@ export function showUrl(url: URL): string {
 }
 
 /** Resolves to null when a connection is accepted, else to the reason. */
-export function tryConnect(
+export async function tryConnect(
   url: URL,
-  { timeoutMs, isIpv6First }: Pick<FetchOptions, "timeoutMs" | "isIpv6First">,
+  { timeoutMs, isIpv6First = false }: Pick<FetchOptions, "timeoutMs" | "isIpv6First">,
 ): Promise<string | null> {
   const [host = url.hostname] = hostsOf(url, isIpv6First);
-  return new Promise((resolve) => {
-    const socket = connect({ host, port: portOf(url) });
-    const finish = (reason: string | null): void => {
-      socket.destroy();
-      resolve(reason);
-    };
-    socket.setTimeout(timeoutMs, () => finish(`no connection within ${timeoutMs} ms`));
-    socket.once("connect", () => finish(null));
-    socket.once("error", (error) => finish(error.message));
-  });
+  const answer = await askSocket({ host, port: portOf(url) }, { timeoutMs, until: "connected" });
+  return answer.kind === "failed" ? answer.reason : null;
 }
 
 function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page> {
+  const { timeoutMs, connectMs = timeoutMs, signal, wants } = options;
+  const headers = { connection: "close", "user-agent": "lb-cluster", ...options.headers };
+  const request = (url.protocol === "https:" ? requestHttps : requestHttp)({
+    host,
+    port: portOf(url),
+    method: wants === "head" ? "HEAD" : "GET",
+    path: `${url.pathname}${url.search}`,
+    agent: false,
+    ...UNVERIFIED,
+    ...serverName(url, options),
+    headers: { host: options.host ?? url.host, ...headers },
+    ...(url.username === "" ? {} : { auth: credentials(url) }),
+  });
   return new Promise((resolve) => {
-    const chunks: Buffer[] = [];
-    let size = 0;
-    let isLate = false;
-    const fail = ({ message: reason }: Error): void => resolve({ kind: "failed", reason, isLate });
-    const answered = (status: number): void => {
-      resolve({ kind: "answered", status, body: Buffer.concat(chunks).toString("utf8") });
+    let isConnected = false;
+    let awaited = "answer";
+    const end = (page: Page): void => {
+      for (const cancel of timers) cancel();
+      signal?.removeEventListener("abort", abort);
+      resolve(page);
       request.destroy();
     };
-    const send = url.protocol === "https:" ? requestHttps : requestHttp;
-    const request = send({
-      host,
-      port: portOf(url),
-      path: `${url.pathname}${url.search}`,
-      agent: false,
-      rejectUnauthorized: false,
-      ...serverName(url, options),
-      headers: { host: options.host ?? url.host, connection: "close", "user-agent": "lb-cluster" },
-      ...(url.username === "" ? {} : { auth: credentials(url) }),
-    });
-    let answer = "answer";
-    const endLate = (time: string): void => {
-      isLate = true;
-      const reason = new Error(`no ${answer} ${time}`);
-      fail(reason); // First, so that this reason wins over the response's own "aborted".
-      request.destroy(reason);
-    };
-    const timer = setTimeout(() => {
-      endLate(`within ${options.timeoutMs} ms`);
-    }, options.timeoutMs);
-    const abort = (): void => endLate("in time");
-    options.signal.addEventListener("abort", abort, { once: true });
-    request.on("close", () => {
-      clearTimeout(timer);
-      options.signal.removeEventListener("abort", abort);
-      fail(new Error("closed without an answer"));
-    });
-    request.on("error", fail);
+    const fail = (error: Error): void => end(failureOf(error, isConnected));
+    const late = (time: string): void => end(failureOf(`no ${awaited} ${time}`, isConnected));
+    const abort = (): void => late("in time");
+    const timers = [
+      afterReading(timeoutMs, () => late(`within ${timeoutMs} ms`)),
+      afterReading(connectMs, () => isConnected || late(`within ${connectMs} ms`)),
+    ];
+    signal?.addEventListener("abort", abort, { once: true });
+    request.on("socket", (socket: Socket) => socket.once("connect", () => (isConnected = true)));
+    request.on("error", fail).on("close", () => fail(new Error("closed without an answer")));
     request.on("response", (response) => {
-      answer = "end of its answer";
+      const { socket, statusCode: status = 0 } = response;
+      const isTls = url.protocol === "https:" && socket instanceof TLSSocket;
+      const certificate = isTls ? socket.getPeerX509Certificate() : undefined;
+      const { server } = response.headers;
+      const head = { status, ...(certificate && { certificate }), ...(server && { server }) };
+      const chunks: Buffer[] = [];
+      let size = 0;
+      const answered = (): void =>
+        end({ kind: "answered", ...head, body: Buffer.concat(chunks).toString("utf8") });
+      awaited = "end of its answer";
+      response.on("error", fail).on("end", answered);
       response.on("data", (chunk: Buffer) => {
         size += chunk.length;
         chunks.push(chunk);
-        if (size > BODY_MAX_BYTES) answered(response.statusCode ?? 0);
+        if (size > BODY_MAX_BYTES) answered();
       });
-      response.on("end", () => answered(response.statusCode ?? 0));
-      response.on("error", fail);
+      if (wants !== undefined) answered();
     });
     request.end();
   });

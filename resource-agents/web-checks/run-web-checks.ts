@@ -32,7 +32,7 @@ export async function runWebChecks(
   checks: readonly WebCheck[],
   options: FetchOptions,
 ): Promise<ResourceAgentResult> {
-  const signal = AbortSignal.any([options.signal]);
+  const signal = AbortSignal.any(options.signal ? [options.signal] : []);
   setMaxListeners(0, signal); // One for each check; Node.js would take that for a leak.
   const bounds = { ...options, signal };
   const outcomes = await Promise.all(checks.map((check) => runOne(check, bounds)));

@@ -27,6 +27,7 @@ const RECORDING = "agent/recording/";
 const AGENTS = "resource-agents/";
 const API = "proto/";
 const XML = "xml/";
+const PAGES = "resource-agents/web-checks/page.ts";
 const OUTSIDE = ["node:", "library:"];
 
 /** Resource agents import nothing of the daemon. */
@@ -124,6 +125,11 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "agent/shell/unit-stops.ts",
     mayImport: ["agent/core/execution/", "agent/shell/", MODEL, AGENTS, API, ...OUTSIDE],
   },
+  // Sends the probes that the core decides on, and reads what clients get.
+  {
+    files: "agent/shell/service-probes/",
+    mayImport: ["agent/core/service-watch/", "agent/shell/", MODEL, PORTS, AGENTS, ...OUTSIDE],
+  },
   // The process that drives the machine of a deployment.
   {
     files: "agent/shell/deployment/",
@@ -146,6 +152,7 @@ const IMPORT_TABLE: readonly Row[] = [
       "resource-agents/child-process.ts",
       "resource-agents/contract.ts",
       "resource-agents/host-checks/",
+      PAGES,
       ...OUTSIDE,
     ],
   },
@@ -172,6 +179,7 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "ctl/cluster-import/",
     mayImport: [CORE, WIRE, "ctl/", "resource-agents/server-process/expand-glob.ts", ...OUTSIDE],
   },
+  { files: "ctl/drill/", mayImport: [API, CORE, WIRE, "ctl/", PAGES, ...OUTSIDE] },
   { files: "ctl/", mayImport: [API, CORE, WIRE, ...OUTSIDE] },
   // Runs in a browser: of the product it has types and pure functions alone.
   {

@@ -92,6 +92,7 @@ export const EXAMPLE_STATUS: ClusterStatus = {
   certificates: [],
   oldCertificates: [],
   watched: [],
+  clients: null,
   readiness: [],
   drift: { comparedAtWallMs: 0, differences: [], differenceCount: 0, ignored: [], ignoredCount: 0 },
 };

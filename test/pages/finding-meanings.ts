@@ -22,9 +22,11 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "clients-not-served":
     "the host that serves answers with errors, or cannot reach its gateway or its members",
   "stepped-aside": "a host leaves the addresses to the other one during a restart or a deployment",
-  "standby-cannot-serve": "the host that would take over has a fault like `clients-not-served`",
+  "standby-cannot-serve": "the host that would take over has a fault that the active host lacks",
   "profile-overruled":
     "`profile` in cluster.yaml has no effect, because `token_timeout_ms` is set too",
+  "service-degraded": "a part fails, and most clients are served, or none was seen to use it",
+  "move-did-not-help": "clients fared no better after a move of the service watch, or worse",
   "service-moved": "the service has just left a host that served badly, and keeps away from it",
   "cannot-ask": "one host cannot reach a port of the other, although that port is not closed",
   "switched-on": "`maintenance-mode` or `stop-all-resources` is on, or every resource is disabled",

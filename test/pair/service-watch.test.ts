@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
-import type { ChildProcess } from "node:child_process";
-import { once } from "node:events";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import type { ClusterStatus } from "../../agent/core/model/index.ts";
-import { killGroup, pause, type ServerName, warmCommands } from "../lab/index.ts";
+import { pause, type ServerName, warmCommands } from "../lab/index.ts";
 import {
   formPair,
   holds,
@@ -15,17 +12,16 @@ import {
   untilServedBy,
   untilStatus,
 } from "./pair.ts";
+import {
+  CLIENT_ADDRESSES,
+  codesOf,
+  FIREWALL,
+  GATEWAY,
+  isReady,
+  openSite,
+  type Site,
+} from "./watched-site.ts";
 
-/** The client is also the gateway of both hosts, and the member of their balancers. */
-const GATEWAY = "192.168.33.1";
-const MEMBER = `
-  const names = { "192.168.33.18": "ip1", "192.168.33.19": "ip2" };
-  require("node:http")
-    .createServer((request, response) => response.end(names[request.socket.remoteAddress]))
-    .listen(8080, "${GATEWAY}", () => console.log("begun"));
-`;
-const FIREWALL =
-  "add table inet site; add chain inet site input { type filter hook input priority 0; }";
 const SHUT_IN =
   "add table inet out; add chain inet out output { type filter hook output priority 0; }; " +
   "add rule inet out output oif != lo tcp dport 80 drop";
@@ -49,6 +45,7 @@ const CASES: readonly Case[] = [
     edit: `cat >>/etc/httpd/conf/httpd.conf <<'END'
 LoadModule proxy_module modules/mod_proxy.so
 LoadModule proxy_http_module modules/mod_proxy_http.so
+CustomLog logs/access_log "%h %t \\"%r\\" %>s"
 ProxyPass /server-status !
 ProxyPass / http://${GATEWAY}:8080/
 END`,
@@ -60,7 +57,8 @@ END`,
   },
   {
     server: "nginx",
-    edit: `sed -i 's|index index.html;|location / { if (-f /run/503) { return 503; } \
+    edit: `sed -i 's|access_log off|access_log /var/log/httpd/nginx_access.log|; \
+s|index index.html;|location / { if (-f /run/503) { return 503; } \
 proxy_pass http://${GATEWAY}:8080; }|' /etc/nginx/nginx.conf`,
     fault: "503 for everything",
     plant: "touch /run/503",
@@ -75,7 +73,7 @@ proxy_pass http://${GATEWAY}:8080; }|' /etc/nginx/nginx.conf`,
     fault: "a firewall rule",
     plant: `nft '${FIREWALL}; add rule inet site input iif != lo tcp dport 80 drop'`,
     undo: "nft delete table inet site",
-    cause: /"cause":"wayIn","outcome":"noAnswer"/,
+    cause: /"cause":"(wayIn","outcome":"noAnswer|clients","outcome":"dropped)"/,
     code: "port-closed",
   },
 ];
@@ -83,25 +81,20 @@ proxy_pass http://${GATEWAY}:8080; }|' /etc/nginx/nginx.conf`,
 suite("pair: the service leaves a host that is alive and serves badly", function () {
   this.timeout(240_000);
   let pair: Pair;
-  let member: ChildProcess;
+  let site: Site;
 
   suiteSetup(async () => {
-    pair = await openPair();
-    member = pair.lab.client.spawn("node", ["-e", MEMBER]);
-    await once(member.stdout ?? assert.fail("no output"), "data");
+    pair = await openPair({ clientAddresses: CLIENT_ADDRESSES });
+    site = await openSite(pair);
     const edits = [`ip route replace default via ${GATEWAY}`, ...CASES.map(({ edit }) => edit)];
     for (const host of pair.lab.hosts) await must(host, edits.join("\n"));
     await formPair(pair);
   });
 
   suiteTeardown(async () => {
-    if (member !== undefined) killGroup(member);
+    site?.close();
     await pair?.lab.close();
   });
-
-  const codesOf = ({ findings }: ClusterStatus) => findings.map(({ code }) => code);
-  const isReady = ({ readiness }: ClusterStatus) =>
-    readiness.some(({ state }) => state === "ready");
 
   for (const { server, fault, plant, undo, cause, code } of CASES) {
     test(`${server}, ${fault}: it only warns, then moves, and the host is not ready`, async () => {
@@ -111,11 +104,15 @@ suite("pair: the service leaves a host that is alive and serves badly", function
       await untilStatus(pair.first, "a ready standby", isReady);
       const sick = (await holds(pair.first)) ? pair.first : pair.second;
       const well = pair.lab.peerOf(sick);
-      await untilServedBy(pair, sick.name);
+      await untilStatus(well, "served clients", ({ clients }) => (clients?.good ?? 0) > 30);
 
       await must(sick, plant);
       const warned = await untilStatus(well, "would move", ({ findings }) => {
-        return findings[0]?.affects === "service" && findings[0].fix !== "";
+        return (
+          findings[0]?.severity === "blocks" &&
+          findings[0].affects === "service" &&
+          findings[0].fix !== ""
+        );
       });
       assert.equal(warned.findings[0]?.node, sick.name);
       assert.equal((await run(well, "lbctl mon -s")).status, 1);
@@ -127,21 +124,19 @@ suite("pair: the service leaves a host that is alive and serves badly", function
       assert.equal(moved.readiness.find(({ node }) => node === sick.name)?.state, "notReady");
       const logs = pair.lab.hosts.map((host) => host.readFile(LOG));
       const lines = logs.join("").split("\n");
-      for (const event of ["clientsUnserved", "serviceLeaves"]) {
-        assert.ok(
-          lines.some((line) => line.includes(event) && cause.test(line)),
-          event,
-        );
-      }
+      assert.ok(lines.some((line) => line.includes("serviceLeaves") && cause.test(line)));
+      assert.ok(lines.some((line) => line.includes("clientsUnserved") && line.includes(sick.name)));
 
       await must(sick, undo);
       await untilStatus(well, "ready again", isReady);
       assert.ok(await holds(well));
       await must(well, "lbctl resource delete virtual_ip; lbctl resource delete webserver");
+      await must(well, "lbctl property set service-watch=off");
     });
   }
 
-  test("a standby whose questions do not leave it blames nobody else", async () => {
+  test("a standby whose probes do not leave it blames nobody else", async () => {
+    await must(pair.first, "lbctl property set service-watch=move");
     for (const line of warmCommands("nginx").slice(2)) await must(pair.first, line);
     await untilQuiet(pair);
     await untilStatus(pair.first, "a ready standby", isReady);
@@ -151,7 +146,7 @@ suite("pair: the service leaves a host that is alive and serves badly", function
     const before = countClaims();
     await must(standby, `nft '${SHUT_IN}'`);
     await untilStatus(standby, "named", (status) => codesOf(status).includes("cannot-ask"));
-    // The questions that were open by then have to end as well.
+    // The probes that were open by then have to end as well.
     await pause(4000);
     assert.equal(countClaims(), before);
     assert.equal(await holds(standby), false);

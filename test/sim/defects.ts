@@ -388,6 +388,27 @@ export const DEFECTS: readonly Defect[] = [
     by: "serves-badly",
   },
   {
+    name: "the service watch leaves a host for a fault that no client meets",
+    file: "service-watch/compare-hosts.ts",
+    right: 'isBetter && levelOf(fault) !== "degraded"',
+    wrong: "isBetter",
+    by: "serves-badly",
+  },
+  {
+    name: "the service watch does not undo a move that made things worse",
+    file: "service-watch/decide-move.ts",
+    right: "const WORSE_PERCENT = 30;",
+    wrong: "const WORSE_PERCENT = 300;",
+    by: "serves-badly",
+  },
+  {
+    name: "the service watch moves again for a cause that has followed the address",
+    file: "service-watch/decide-move.ts",
+    right: "!futile.includes(keyOf(one))",
+    wrong: "!futile.includes(one.detail)",
+    by: "serves-badly",
+  },
+  {
     name: "the service watch does not damp its moves",
     file: "service-watch/decide-move.ts",
     right: "const DAMPING_FIRST_MS = 15_000;",

@@ -11,7 +11,7 @@ import { Violation } from "./judge/violation.ts";
 import { checkExpectation } from "./scenario-expectations.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 import type { Side } from "./world/network.ts";
-import { SERVICE_FAULTS } from "./world/service-questions.ts";
+import { SERVICE_FAULTS } from "./world/service-probes.ts";
 
 /** A line of a scenario that no command understands, or an expectation that is not met. */
 export class ScenarioError extends Error {
@@ -121,11 +121,11 @@ const COMMANDS: readonly Command[] = [
   },
   { form: /^judge the watch$/, run: (sim) => sim.service.begin() },
   {
-    form: /^(break|fix) (way in|way out|members) of (a|b|both)$/,
+    form: new RegExp(`^(break|fix|begin|end) (${SERVICE_FAULTS.join("|")}) (?:of|on) (a|b|both)$`),
     run: ({ hosts, service }, [verb, name, node]) => {
       const fault = SERVICE_FAULTS.find((one) => one === name) ?? "members";
       for (const host of node === "both" ? hosts : [hosts[sideOf(node)]]) {
-        service.setFault(host, fault, verb === "break");
+        service.setFault(host, fault, verb === "break" || verb === "begin");
       }
     },
   },

@@ -316,7 +316,7 @@ export class Simulation {
             this.checks.noteJudged(where, String(fields["resource"]), String(fields["verdict"]));
           }
           this.write(where.name, [event, ...renderFields(fields)].join(" "));
-          this.service.noteLog(event, fields["node"]);
+          this.service.noteLog(event, fields);
         },
         onRun: (where, order) => this.checks.noteRun(where, order),
         onEnd: (where, order, outcome) => this.checks.noteEnd(where, order, outcome),

@@ -76,6 +76,8 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   cibCommitted: [TYPED],
   cibSetAside: [""],
   cibWriteFailed: ['problem="no space left on device"'],
+  clientsInDoubt: [`${CLOSED} clients=unknown`, `${CLOSED} clients=degraded`],
+  moveChecked: [`${CLOSED} result=same`, `${CLOSED} result=worse`],
   clientsServed: ["node=ip2 servedMsAgo=0"],
   clientsUnserved: [CLOSED],
   commandGiven: [TYPED, "by=signal"],

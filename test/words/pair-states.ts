@@ -152,14 +152,24 @@ export function watched(
   about: Pick<Subject, "kind"> & Partial<Subject>,
   seen: { readonly [Name in Side]?: Standing["outcome"] },
   detail = "",
+  impact: Standing["impact"] = "most",
 ): Edit {
   const subject = { resource: WEB.id, name: "/", port: 80, ...about };
-  const known = { subject, detail, certainty: "proven", wasBetter: true, goodAt: null } as const;
+  const times = { goodAt: null, provenAt: 0, heardAt: 0 };
+  const known = {
+    subject,
+    detail,
+    impact,
+    certainty: "proven",
+    wasBetter: true,
+    ...times,
+  } as const;
   return (state) => {
     const add = (side: Side) => {
       const outcome = seen[side];
-      const view = new Map(state.serviceWatch[side]);
-      return outcome ? view.set(subjectKey(subject), { ...known, outcome, sinceAt: 0 }) : view;
+      const standings = new Map(state.serviceWatch[side].standings);
+      if (outcome) standings.set(subjectKey(subject), { ...known, outcome, sinceAt: 0 });
+      return { standings, clients: null };
     };
     return within("serviceWatch", { here: add("here"), there: add("there") })(state);
   };

@@ -1,7 +1,7 @@
 /** Situations of a pair. Together they show every finding: a new code needs a row here. */
 import { noteBackends, noteDrafts } from "../../agent/core/deployment/index.ts";
 import { openChannel } from "../../agent/core/messaging/index.ts";
-import type { Constraint, RefusedPackets } from "../../agent/core/model/index.ts";
+import type { Constraint, Departure, RefusedPackets } from "../../agent/core/model/index.ts";
 import { EXAMPLE_RECORD } from "../agent/example-record.ts";
 import { EXAMPLE_START } from "../agent/example-start.ts";
 import { WELL } from "../agent/membership-world.ts";
@@ -192,21 +192,22 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
     watched({ kind: "wayIn", name: "192.0.2.10" }, { there: "unsent" }),
     watched({ kind: "wayBack", name: "192.0.2.10" }, { here: "ok" }),
   ],
-  "the service has moved": [
-    within("serviceWatch", {
-      departure: {
-        node: "ip2",
-        cause: {
-          subject: { kind: "largePackets", resource: "", name: "", port: 0 },
-          outcome: "dropped",
-          detail: "",
-        },
-        at: 0,
-        count: 1,
-        hold: "away",
-      },
-    }),
+  "a side path fails on both hosts": [
+    watched(
+      { kind: "page", name: "/suggest/" },
+      { here: "serverError", there: "serverError" },
+      "500",
+      "none",
+    ),
   ],
+  "some requests fail": [
+    watched({ kind: "answers", name: "/suggest/", port: 0 }, { here: "serverError" }, "20", "some"),
+  ],
+  "no client has seen a fault": [
+    watched({ kind: "page" }, { here: "serverError", there: "serverError" }, "503", "unknown"),
+  ],
+  "the service has moved": [moved({})],
+  "a move has not helped": [moved({ result: "same", futile: ["largePackets"] })],
 
   "a host steps aside": [
     set({
@@ -372,3 +373,19 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
     }),
   ],
 };
+
+function moved(more: Partial<Departure>): Edit {
+  const subject = { kind: "largePackets", resource: "", name: "", port: 0 } as const;
+  const cause = { subject, outcome: "dropped", detail: "" } as const;
+  const trial = { percent: 0, result: "better", futile: [] } as const;
+  const departure = {
+    node: "ip2",
+    cause,
+    at: 0,
+    count: 1,
+    hold: "away",
+    ...trial,
+    ...more,
+  } as const;
+  return within("serviceWatch", { departure });
+}

@@ -21,6 +21,7 @@ export {
 export { belongsInUnit, planUnitStop, withServerUnits } from "./queries/server-units.ts";
 export {
   describeWatched,
+  findPeerClients,
   hasSameWatchGrounds,
   isPeerSteady,
   isTakeoverNear,

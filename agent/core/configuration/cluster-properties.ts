@@ -6,6 +6,7 @@ const DURATION: ValueType = { kind: "duration" };
 const PERCENTAGE: ValueType = { kind: "percentage" };
 const TEXT: ValueType = { kind: "text" };
 const PATHS: ValueType = { kind: "paths" };
+const PORTS_AND_PATHS: ValueType = { kind: "portsAndPaths" };
 const WATCHDOG: ValueType = { kind: "durationOrAuto" };
 
 /** Properties that tune parts of Pacemaker which this cluster does not have. */
@@ -102,6 +103,12 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     default: "",
     description:
       "paths that the service watch asks for, separated by blanks; none: the proxied ones",
+  },
+  {
+    name: "service-watch-skip",
+    type: PORTS_AND_PATHS,
+    default: "",
+    description: "ports, and beginnings of paths, that the service watch leaves out",
   },
   flag("shutdown-lock", false, "whether resources wait for a node that was stopped cleanly"),
   duration("shutdown-lock-limit", "0", "how long they wait; 0 means forever"),

@@ -27,6 +27,7 @@ export type ValueType =
     }
   /** Paths of URLs, separated by blanks. */
   | { readonly kind: "paths" }
+  | { readonly kind: "portsAndPaths" }
   | { readonly kind: "text" };
 
 /** One name that may be set, with its type and what it means to people. */
@@ -115,6 +116,12 @@ export function normalValue(type: ValueType, text: string): string | null {
       return type.choices.find((choice) => choice.toLowerCase() === text.toLowerCase()) ?? null;
     case "paths":
       return text.split(" ").every((path) => /^(?:\/[!-~]*)?$/.test(path)) ? text : null;
+    case "portsAndPaths": {
+      const isPort = (word: string) => /^[1-9]\d*$/.test(word) && Number(word) <= 65_535;
+      return text.split(" ").every((one) => isPort(one) || /^(?:\/[!-~]*)?$/.test(one))
+        ? text
+        : null;
+    }
     case "text":
       return text;
   }
@@ -143,6 +150,8 @@ export function renderValueType(type: ValueType): string {
       return `one of ${type.choices.join(", ")}`;
     case "paths":
       return "paths that begin with /, separated by blanks";
+    case "portsAndPaths":
+      return "ports from 1 to 65535 and paths that begin with /, separated by blanks";
     case "text":
       return "a string";
   }

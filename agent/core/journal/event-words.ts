@@ -30,6 +30,8 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   cibCommitted: tellPerson,
   cibSetAside: () => "configuration of this node set aside after a split",
   cibWriteFailed: ({ problem = "" }) => `configuration not written: ${problem}`,
+  clientsInDoubt: (fields) =>
+    `${fields["clients"] === "degraded" ? "degraded" : "no client seen"}: ${causeOf(fields)}`,
   clientsServed: ({ node = "", servedMsAgo }) =>
     servedMsAgo === undefined ? null : `clients are served again, by ${node}`,
   clientsUnserved: (fields) => `clients are not served: ${causeOf(fields)}`,
@@ -65,6 +67,12 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   linkChanged: ({ nic = "", isUp }) => (isUp === "true" ? null : `link ${nic} is down`),
   meetingStalled: ({ problem = "" }) => `the nodes do not agree: ${problem}`,
   messageRefused: DETAIL,
+  moveChecked: ({ node = "", result }) =>
+    result === "worse"
+      ? `clients fare worse than before: the service returns to ${node}`
+      : result === "same"
+        ? "the move has not helped clients"
+        : null,
   operationAbandoned: DETAIL,
   operationFinished: tellOperation,
   operationRepaired: ({ resource = "", reason = "" }) => `${resource} repaired: ${reason}`,

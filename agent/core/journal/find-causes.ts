@@ -52,6 +52,7 @@ const RULES: Partial<Record<EventCode, Rule>> = {
       "dcChanged",
       "failuresForgotten",
       "fencingEnded",
+      "moveChecked",
       "operationFinished",
       "serviceLeaves",
       "stepsAside",

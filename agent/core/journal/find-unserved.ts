@@ -9,7 +9,7 @@ import {
 import { numberOf } from "./operation-end.ts";
 import type { Outage } from "./outage.ts";
 
-/** Subjects that are asked about only after another question has raised a doubt. */
+/** Subjects that an earlier release probed only after another probe had raised a doubt. */
 const ASKED_IN_DOUBT: ReadonlySet<Subject["kind"]> = new Set([
   "clients",
   "largePackets",
@@ -69,7 +69,9 @@ function begin(began: ClusterEvent, before: Unserved | undefined): Unserved {
   const cause = parseServiceCause(began.fields);
   // Where packets are lost, one good answer proves nothing.
   const isLate =
-    cause !== null && (ASKED_IN_DOUBT.has(cause.subject.kind) || cause.outcome === "lossy");
+    cause !== null &&
+    began.fields["clients"] === undefined &&
+    (ASKED_IN_DOUBT.has(cause.subject.kind) || cause.outcome === "lossy");
   const goodMsAgo = Math.max(numberOf(began, "servedMsAgo"), numberOf(began, "failedMsAgo"));
   const goodAtMs = isLate ? failedAtMs(began) - UNNOTICED_MS : began.atWallMs - goodMsAgo;
   return { began, fromWallMs: Math.max(goodAtMs, before?.end?.atWallMs ?? goodAtMs), end: null };
@@ -78,7 +80,10 @@ function begin(began: ClusterEvent, before: Unserved | undefined): Unserved {
 function toOutage({ began, fromWallMs, end }: Unserved, address: ResourceId | null): Outage {
   const { node = began.node, resource = "" } = began.fields;
   const cause = parseServiceCause(began.fields);
-  const isPartial = cause?.outcome === "lossy" || cause?.subject.kind === "workers";
+  const isPartial =
+    began.fields["clients"] === "some" ||
+    cause?.outcome === "lossy" ||
+    cause?.subject.kind === "workers";
   const repeatMs = cause !== null && SILENT.has(cause.outcome) ? REPEAT_MS : 0;
   const unseenMs = Math.max(0, failedAtMs(began) - fromWallMs);
   const wholeMs = end === null ? unseenMs : end.atWallMs - fromWallMs;

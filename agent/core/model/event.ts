@@ -10,7 +10,7 @@ import type { WitnessAnswer, WitnessQuestion } from "./heartbeat/witness-record.
 import type { OperationOutcome } from "./history.ts";
 import type { ResourceId } from "./names.ts";
 import type { ApiReply, ApiRequest } from "./request.ts";
-import type { ServiceAnswer, WatchFocus } from "./service-evidence.ts";
+import type { ClientReport, ServiceAnswer, WatchFocus } from "./service-evidence.ts";
 import type { LogEventName } from "./status/cluster-event.ts";
 import type { DeepFinding, HostFacts, Inspection, ShownFile } from "./status/inspection.ts";
 import type { OperationRequest } from "./transition.ts";
@@ -122,8 +122,13 @@ export type AgentEvent =
    * is the longest wait. Reported each second while it lasts; 0: the wait is over.
    */
   | { readonly kind: "connectionsWait"; readonly resource: ResourceId; readonly forMs: number }
-  /** Answers to the questions of the service watch. */
-  | { readonly kind: "serviceAnswered"; readonly answers: readonly ServiceAnswer[] }
+  /** New evidence of the service watch. */
+  | {
+      readonly kind: "serviceAnswered";
+      readonly answers: readonly ServiceAnswer[];
+      /** Absent: unchanged. Null: nothing is watched. */
+      readonly clients?: ClientReport | null;
+    }
   /** A monitor was run for a requested change; "": it works, or that cannot be found out. */
   | { readonly kind: "monitorTried"; readonly askId: number; readonly problem: string }
   /** `restarts`: the agent does not use that file yet. */

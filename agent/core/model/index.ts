@@ -247,10 +247,14 @@ export type {
 } from "./request.ts";
 export {
   ADDRESS_ONLY,
+  type ClientCounts,
+  type ClientReport,
   type Departure,
+  type Impact,
   OUTCOME_GRADES,
   parseServiceCause,
   type ServiceAnswer,
+  type ServiceCause,
   type ServiceNews,
   type ServiceOutcome,
   type Standing,
@@ -324,6 +328,7 @@ export {
   lookAtServiceCause,
 } from "./status/service-words.ts";
 export type {
+  ClientStatus,
   ClusterStatus,
   DifferenceStatus,
   DriftStatus,

@@ -1,20 +1,23 @@
-/** Questions of the service watch, and their answers: docs/decisions/0033. */
+/**
+ * The evidence of the service watch: what clients get, and what probes find. docs/decisions/0033.
+ */
 import type { Instant } from "../../../base/index.ts";
 import type { NodeName, ResourceId } from "./names.ts";
 
 /**
- * Things that a node asks about, causes before their effects.
+ * Things that a node watches, causes before their effects.
  *
- * - `link`: an interface of this host that goes down again and again.
+ * - `link`: the interface of an address. It has no carrier, or goes down again and again.
  * - `gateway`: the default route of one address family, and its router.
  * - `largePackets`: packets of full size, from and to this host.
- * - `members`: one group of the servers behind the balancer.
+ * - `members`: one group of the backends behind the balancer.
  * - `workers`: the processes of this host's server.
- * - `page`: one path of this host's server, asked on the host itself.
+ * - `page`: one path of this host's server, probed on the host itself.
  * - `deepCheck`: the deep checks of this host's server, after both nodes have run them.
  * - `clients`: connection requests of real clients for an address and port of this host.
- * - `wayIn`: an address and port that the peer holds, asked as a client would.
- * - `wayBack`: the same port at the peer's own address, asked by the node that holds the address.
+ * - `wayIn`: an address and port that the peer holds, probed as a client would.
+ * - `wayBack`: the same port at the peer's own address, probed by the node that holds the address.
+ * - `answers`: what real clients get from a server, or from one path or backend of it.
  */
 export const SUBJECT_KINDS = [
   "link",
@@ -27,9 +30,10 @@ export const SUBJECT_KINDS = [
   "clients",
   "wayIn",
   "wayBack",
+  "answers",
 ] as const;
 
-/** One thing that is asked about. Both nodes give the same thing the same name. */
+/** One thing that is watched. Both nodes give the same thing the same name. */
 export interface Subject {
   readonly kind: (typeof SUBJECT_KINDS)[number];
   /** The server; "": the subject belongs to the host. */
@@ -53,11 +57,19 @@ export const OUTCOME_GRADES = {
   wrongName: 1,
   /** No client was seen, neither served nor dropped. */
   quiet: 1,
+  /** Somebody tries a port in vain, and no client is missed. */
+  unanswered: 1,
+  /** An operator has taken the backends or the listener out of service. */
+  maintenance: 1,
+  /** Requests wait in the balancer's queue, or it is at its limit. */
+  busy: 1,
   serverError: 2,
   expired: 2,
   refused: 2,
   noAnswer: 2,
-  /** Connected, and then nothing came. */
+  /** No answer yet, and the server finishes no request of a client either. */
+  waiting: 2,
+  /** Connected, and then nothing came for as long as a probe waits. */
   stalled: 2,
   /** Connected, and then closed without an answer. */
   cut: 2,
@@ -65,45 +77,75 @@ export const OUTCOME_GRADES = {
   noNeighbour: 2,
   noName: 2,
   noRoute: 2,
-  /** The question did not leave the host that asked. */
+  /** The probe did not leave its host. */
   unsent: 2,
   lossy: 2,
   dropped: 2,
+  noCarrier: 2,
   failing: 2,
 } as const;
 
-/** The result of one question. */
+/** The result of one probe. */
 export type ServiceOutcome = keyof typeof OUTCOME_GRADES;
 
 /** Detail of a good `wayIn`: the port is open at the service's address, not at the host's. */
 export const ADDRESS_ONLY = "addressOnly";
 
 /**
- * One answer. Three outcomes are no evidence: `late` (still awaited), `slow` (it came late, or the
- * server is busy) and `gone` (the subject is no longer asked about).
+ * The clients that meet a bad outcome. `most`, `some`: they were seen to. `none`: they are served,
+ * or do not use that part. `unknown`: no client has come, or the server records nothing.
+ * `unrecorded`: the same for a side path, which may be unused.
+ */
+export type Impact = "most" | "some" | "none" | "unknown" | "unrecorded";
+
+/**
+ * One answer. Three outcomes are no evidence: `late` (still awaited), `slow` (it came late) and
+ * `gone` (the subject is no longer watched).
  */
 export interface ServiceAnswer {
   readonly subject: Subject;
   readonly outcome: ServiceOutcome | "late" | "slow" | "gone";
-  /** A status, a gateway, a member or a date; "": nothing. */
+  /** A status, a gateway, a count, a share or a date; "": nothing. */
   readonly detail: string;
-  /** Age of the question. */
+  readonly impact: Impact;
+  /** Age of the probe. */
   readonly askedMsAgo: number;
-  /** Age of the last question about this subject that had a good answer; null: none had. */
+  /** Age of the last good answer, to a client or else to a probe; null: there was none. */
   readonly goodMsAgo: number | null;
 }
 
-/**
- * Pace of questions. `calm`: few, and only changed answers are reported. `close`: four a second
- * for each suspect, and for one subject of each kind. `wary`: the same, once a second.
- */
-export interface WatchFocus {
-  readonly pace: "calm" | "close" | "wary";
-  /** Keys of subjects. Each answer about them is reported. */
-  readonly suspects: readonly string[];
+/** Subjects that are probed more often than usual. Each answer about them is reported. */
+export type WatchFocus = readonly { readonly key: string; readonly everyMs: number }[];
+
+/** What the clients of one server get. Resource "" counts the connections to the whole host. */
+export interface ClientCounts {
+  readonly resource: ResourceId;
+  /** `missing`: clients that came steadily have stopped. `quiet`: none is expected. */
+  readonly state: "served" | "failing" | "missing" | "quiet";
+  /** The share of good answers in the last seconds. */
+  readonly percent: number;
+  /** Answers in the last minute. */
+  readonly good: number;
+  readonly bad: number;
+  /** Good answers in 1,000 s, at the rate of the last minute that had any. */
+  readonly usual: number;
 }
 
-/** The parts of a cluster that decide which questions a node asks. */
+/** What the node that holds an address sees of real clients: numbers, and nothing of any client. */
+export interface ClientReport {
+  /** Empty on a node that holds none. */
+  readonly counts: readonly ClientCounts[];
+  /** Time since the last good answer, while clients fail or are missing; else 0. */
+  readonly silentMs: number;
+  /** Packets that the host usually drops in 1,000 s. They follow the address, as clients do. */
+  readonly drops: number;
+  /** Servers that record no errors of their clients, so that only probes can tell. */
+  readonly unrecorded: readonly ResourceId[];
+  /** Ports that clients use and no known server has, such as those of a container. */
+  readonly otherPorts: readonly { readonly ip: string; readonly port: number }[];
+}
+
+/** The parts of a cluster that decide what a node watches. */
 export interface WatchedService {
   /** Resources that may be servers, and the nodes on which they run undisturbed. */
   readonly servers: readonly {
@@ -117,10 +159,14 @@ export interface WatchedService {
     readonly nic: string;
     readonly holder: "here" | "there" | null;
   }[];
-  /** Own addresses of the peer; empty: it is not to be asked. */
+  /** Own addresses of the peer; empty: it is not to be probed. */
   readonly peerAddresses: readonly string[];
-  /** Paths to ask for; empty: those that the servers pass on. */
+  /** Paths to probe; empty: those that the servers pass on. */
   readonly paths: readonly string[];
+  /** Ports and beginnings of paths that are left out. */
+  readonly skipped: readonly string[];
+  /** True when routes are resources, so that a standby may lack them. */
+  readonly movesRoutes: boolean;
 }
 
 /** One node's present knowledge of a subject. */
@@ -134,12 +180,18 @@ export interface Standing {
    * than `outcome`. `proven`: several answers in a row have just confirmed `outcome`.
    */
   readonly certainty: "assumed" | "doubted" | "failing" | "proven";
+  /** That of the last bad answer. */
+  readonly impact: Impact;
   /** True when this node has seen a better outcome. */
   readonly wasBetter: boolean;
-  /** Time of the first question with this outcome. */
+  /** Time of the first probe with this outcome. */
   readonly sinceAt: Instant;
   /** Time of the last good answer before that; null: there was none. */
   readonly goodAt: Instant | null;
+  /** The last time at which it was `proven`; null: never. */
+  readonly provenAt: Instant | null;
+  /** The last time at which a probe ended; null: none has. */
+  readonly heardAt: Instant | null;
 }
 
 /** A fault, as far as people need to know it. */
@@ -154,6 +206,12 @@ export interface Departure {
   readonly count: number;
   /** The service is `leaving` the node, or is kept `away` from it. Null: it is free again. */
   readonly hold: "leaving" | "away" | null;
+  /** The share of good answers that clients got before; null: none was seen. */
+  readonly percent: number | null;
+  /** How clients fare since the move; null: not judged yet. After `worse` the service returns. */
+  readonly result: "better" | "same" | "worse" | "unknown" | null;
+  /** Keys of the causes that have followed the address. They move nothing. */
+  readonly futile: readonly string[];
 }
 
 /**
@@ -162,8 +220,10 @@ export interface Departure {
  */
 export interface ServiceNews {
   readonly changed: readonly Standing[];
-  /** Keys of subjects that the sender no longer asks about. */
+  /** Keys of subjects that the sender no longer watches. */
   readonly gone: readonly string[];
+  /** Absent: unchanged. Null: the sender watches nothing. */
+  readonly clients?: ClientReport | null;
   /** From the DC: its last verdict. Absent: unchanged. */
   readonly departure?: Departure | null;
 }

@@ -42,8 +42,8 @@ export interface Hello {
   readonly release: string;
   /** The sender answers `askDeep`; an older release does not say so, and is not asked. */
   readonly answersDeep?: true;
-  /** The sender takes part in the service watch; an older release is not asked. */
-  readonly watchesService?: true;
+  /** The sender's service watch judges by real clients; that of an older release is left alone. */
+  readonly watchesClients?: true;
   /** The sender takes part in deployments; an older release does not say so. */
   readonly deploys?: true;
   /** Digest of alerts and descriptions, which `stamp` leaves out; an older release lacks them. */

@@ -1,212 +1,275 @@
-/** Compares the standings of the two hosts. Only a difference counts against a host. */
+/**
+ * Compares the two hosts. A move needs three answers: clients meet a fault here, or none has come;
+ * its cause would stay behind; and the other host has just shown that it does better.
+ */
 import { compareText } from "../../../base/index.ts";
 import {
   ADDRESS_ONLY,
+  type ClientReport,
+  type Impact,
   type Standing,
   SUBJECT_KINDS,
   type Subject,
   subjectKey,
 } from "../model/index.ts";
-import { gradeOf } from "./tracks.ts";
+import { gradeOf, isMet } from "./tracks.ts";
+import { listTelling } from "./traffic.ts";
 
-/** The standings of one node, by the keys of their subjects. */
-export type View = ReadonlyMap<string, Standing>;
+/** What one node knows. `clients` null: it watches nothing. */
+export interface View {
+  /** By the keys of their subjects. */
+  readonly standings: ReadonlyMap<string, Standing>;
+  readonly clients: ClientReport | null;
+}
 
-/** Something that keeps a host from serving clients. */
+/** Something that is wrong with a host. */
 export interface Fault {
   readonly standing: Standing;
-  /** True when the other host has the same fault. */
+  /** True when the other host is no better. */
   readonly isShared: boolean;
   /** True when both hosts have just shown that it fails here and works there. */
   readonly isProven: boolean;
+  readonly impact: Impact;
 }
 
 /** Kinds that a host can only say of itself. A host that says nothing has no such fault. */
-const OWN_KINDS: ReadonlySet<Subject["kind"]> = new Set([
+const OWN_KINDS: readonly Subject["kind"][] = [
   "link",
   "workers",
   "deepCheck",
   "clients",
-]);
+  "answers",
+];
+
+/** An answer of the other host's server may be this much older than the fault that it is for. */
+const HEARD_MS = 1000;
+/** A fault of the network explains a failed probe between the hosts if it is found this soon. */
+const NOTICED_MS = 5000;
 
 /** The faults of the host whose view is `own`, causes before their effects. */
 export function listFaults(own: View, other: View): readonly Fault[] {
-  const local = [...own.values()].flatMap((one) => (isWay(one) ? [] : judgeOwn(one, own, other)));
-  const ways = [...other.values()].flatMap((one) => (isWay(one) ? judgeWay(one, own, other) : []));
+  const local = listAll(own).flatMap((one) => (isWay(one) ? [] : judgeOwn(one, own, other)));
+  const ways = listAll(other).flatMap((one) => (isWay(one) ? judgeWay(one, own, other) : []));
   const order = ({ standing }: Fault): number => SUBJECT_KINDS.indexOf(standing.subject.kind);
   const key = ({ standing }: Fault): string => subjectKey(standing.subject);
   return [...local, ...ways].toSorted((a, b) => order(a) - order(b) || compareText(key(a), key(b)));
 }
 
 /**
- * The fault for which clients would be served better by the other host; null: that is not proven.
- * The other host must have no fault of its own, so that the service never swaps one for another.
+ * What a fault of the host with the address means. `failing`: clients were seen to fail. `unknown`:
+ * they may, but none was seen. `degraded`: most are served, and a move would not help the others.
  */
-export function findReasonToLeave(own: View, other: View): Standing | null {
-  const proven = listFaults(own, other).filter(({ isProven }) => isProven);
-  // Dropped clients alone move the service only once in a while, so any other proof goes first.
-  const reason = proven.find(({ standing }) => standing.subject.kind !== "clients") ?? proven[0];
-  if (reason === undefined || listFaults(other, own).some(({ isShared }) => !isShared)) return null;
-  const there = [...other.values()].filter((one) => !isWay(one));
-  const mayFail = there.some(({ certainty }) => certainty === "failing");
-  const works = [...there, ...[...own.values()].filter(isWay)].some(isProvenGood);
-  return works && !mayFail ? reason.standing : null;
+export function levelOf({ impact, isShared }: Fault): "failing" | "unknown" | "degraded" {
+  if (impact === "most" || (impact === "some" && !isShared)) return "failing";
+  return impact === "unknown" || (impact === "unrecorded" && !isShared) ? "unknown" : "degraded";
 }
 
-/** Keys of this node's subjects that are worth close questions, the most urgent first. */
-export function listSuspects(own: View, other: View): readonly string[] {
-  const all = [...own.values(), ...other.values()];
-  const withCertainty = (wanted: Standing["certainty"]) =>
-    all.filter(({ certainty }) => certainty === wanted);
-  const faults = [...listFaults(own, other), ...listFaults(other, own)];
-  const suspects = [
-    ...faults.filter(({ isShared }) => !isShared).map(({ standing }) => standing),
-    ...withCertainty("failing"),
-    ...faults.map(({ standing }) => standing),
-    // Clients may yet be shut out, when the cause reaches them too.
-    ...[...listBlindSpots(own, other), ...listBlindSpots(other, own)].filter(
-      ({ outcome }) => outcome !== "unsent",
-    ),
-    ...withCertainty("doubted"),
-  ];
-  const keyOf = ({ subject }: Standing): string => {
-    const key = subjectKey(subject);
-    return own.has(key) ? key : subjectKey(counterpartOf(subject));
-  };
-  const withWay = (one: Standing): readonly Standing[] =>
-    one.subject.kind === "clients" && gradeOf(one) === 2
-      ? [one, { ...one, subject: { ...one.subject, kind: "wayBack" } }]
-      : [one];
-  return [...new Set(suspects.flatMap(withWay).map(keyOf))];
+/**
+ * The faults for which clients would be served better by the other host, the best proof first. The
+ * other host must have no fault of its own, so that the service never swaps one for another.
+ */
+export function listReasonsToLeave(own: View, other: View): readonly Standing[] {
+  const isWorse = listFaults(other, own).some(({ isShared }) => !isShared);
+  const there = listAll(other).filter((one) => !isWay(one));
+  if (isWorse || there.some(({ certainty }) => certainty === "failing")) return [];
+  const works = [...there, ...listAll(own).filter(isWay)].some(isProvenGood);
+  const pages = listWorkingPages(other);
+  const isWayFailing = listAll(own).some((one) => isWay(one) && one.certainty === "failing");
+  const reasons = listFaults(own, other).flatMap((fault) => {
+    const { standing, isProven } = fault;
+    // The other host has its link, or has passed the deep checks, or else it would say so.
+    const isSaid = ["link", "deepCheck"].includes(standing.subject.kind) && other.clients !== null;
+    const isAnswering = pages.some(({ heardAt }) => (heardAt ?? -1) > standing.sinceAt - HEARD_MS);
+    const mayBeClosed = isWayFailing && !isOfNetwork(standing);
+    const isBetter = (works || isSaid) && (isAnswering || pages.length === 0) && !mayBeClosed;
+    return isProven && isBetter && levelOf(fault) !== "degraded" ? [standing] : [];
+  });
+  const isGuess = ({ subject }: Standing): number => Number(subject.kind === "clients");
+  return reasons.toSorted((a, b) => isGuess(a) - isGuess(b));
 }
 
-/** Questions of the host with the view `own` that fail for a reason that clients do not share. */
+/** Probes of the host with the view `own` that fail for a reason that clients do not share. */
 export function listBlindSpots(own: View, other: View): readonly Standing[] {
-  return [...own.values()].filter((one) => {
-    const back = isWay(one) ? other.get(subjectKey(counterpartOf(one.subject))) : undefined;
+  return listAll(own).filter((one) => {
+    const back = isWay(one) ? find(other, counterpartOf(one.subject)) : undefined;
     if (back === undefined || gradeOf(one) < 2 || gradeOf(back) === 2) return false;
-    return (
-      one.outcome === "unsent" ||
-      (one.outcome !== "stalled" && areClientsServed(other, one.subject))
-    );
+    return one.outcome === "unsent" || areClientsServed(other, one.subject);
   });
 }
 
-/** True while the host with this view sees real clients served at the port of a way. */
+/** True while the host with this view sees real clients connect at the port of a way. */
 export function areClientsServed(view: View, way: Subject): boolean {
-  return view.get(subjectKey({ ...way, kind: "clients" }))?.outcome === "ok";
+  return find(view, { ...way, kind: "clients" })?.outcome === "ok";
 }
 
-/** The subject under which the other node asks the same question. */
+/** True when clients that came steadily to a host have stopped. */
+export function areClientsMissing({ clients }: View): boolean {
+  return clients?.counts.some(({ state }) => state === "missing") === true;
+}
+
+/** The subject under which the other node sends the same probe. */
 export function counterpartOf(subject: Subject): Subject {
   if (subject.kind === "wayIn") return { ...subject, kind: "wayBack" };
   return subject.kind === "wayBack" ? { ...subject, kind: "wayIn" } : subject;
 }
 
-/** True for a question that one host asks of the other. */
+/** True for a probe that one host sends to the other. */
 export function isWay({ subject }: Pick<Standing, "subject">): boolean {
   return subject.kind === "wayIn" || subject.kind === "wayBack";
 }
 
+/** The pages that a host is taken to serve. */
+export function listWorkingPages(view: View): readonly Standing[] {
+  return listAll(view).filter((one) => one.subject.kind === "page" && gradeOf(one) < 2);
+}
+
+/** All standings of a view. */
+export function listAll({ standings }: View): readonly Standing[] {
+  return [...standings.values()];
+}
+
 function judgeOwn(standing: Standing, own: View, other: View): readonly Fault[] {
+  const { subject, outcome, impact } = standing;
   const grade = gradeOf(standing);
-  if (grade === 0) return [];
-  const twin = other.get(subjectKey(standing.subject));
-  if (OWN_KINDS.has(standing.subject.kind)) {
-    if (grade < 2) return [];
-    const isProven = standing.certainty === "proven" && isUntouched(standing.subject, own, other);
-    return [{ standing, isShared: twin !== undefined && gradeOf(twin) === 2, isProven }];
+  if (grade === 0 || isIntended(standing)) return [];
+  const twin = find(other, subject);
+  if (OWN_KINDS.includes(subject.kind)) {
+    if (grade < 2 || listPages(own, subject).some(isIntended)) return [];
+    const isProven = standing.certainty === "proven" && isUntouched(standing, own, other);
+    // The answers of a server tell nothing about the other host. Its probes do.
+    const isShared = subject.kind === "answers" || (twin !== undefined && gradeOf(twin) === 2);
+    const isSeen = subject.kind === "clients";
+    return [
+      { standing, isShared, isProven: isProven && !isShared, impact: isSeen ? "most" : impact },
+    ];
   }
-  // A twin whose last answers are bad is no better: it may only have begun to ask later.
-  if (twin !== undefined && gradeOf(twin) < grade && twin.certainty !== "failing") {
+  // The twin is better only by probes that it has sent since this fault began.
+  const isFresh = twin?.provenAt != null && twin.provenAt >= standing.sinceAt;
+  if (twin !== undefined && isFresh && gradeOf(twin) < grade && !isIntended(twin)) {
     // A page may be missing on purpose, and the standby may have been given it first.
-    const isServing = [...own.values()].some(({ subject }) => subject.kind === "wayBack");
-    if (grade === 1 && isServing && !standing.wasBetter) return [];
+    if (grade === 1 && own.clients?.counts.length && !standing.wasBetter) return [];
     const isProven = standing.certainty === "proven" && twin.certainty === "proven";
-    return [{ standing, isShared: false, isProven }];
+    return [{ standing, isShared: false, isProven, impact }];
   }
   // An answer that neither host has ever bettered is how the service was set up.
   const isNews = standing.wasBetter || twin?.wasBetter === true || isAllDown(standing, own);
-  const isShared = twin !== undefined;
-  return grade === 2 && isNews ? [{ standing, isShared, isProven: false }] : [];
+  // A probe that is still open says "slow", unless the other host has long answered its own.
+  const isSeen = impact === "most" && subject.resource !== "";
+  if (grade < 2 || outcome === "waiting" || !(isNews || isSeen)) return [];
+  return [{ standing, isShared: twin !== undefined, isProven: false, impact }];
+}
+
+/** True for an operator's order, and for load: both would be the same after a move. */
+function isIntended({ outcome }: Standing): boolean {
+  return outcome === "maintenance" || outcome === "busy";
 }
 
 /** True when the other host shows no sign of a fault that a host can only say of itself. */
-function isUntouched(subject: Subject, own: View, other: View): boolean {
+function isUntouched({ subject, sinceAt }: Standing, own: View, other: View): boolean {
   if (subject.kind === "clients") {
     // The other host has no clients to drop, so its port has to be open to this host at least.
-    const back = own.get(subjectKey({ ...subject, kind: "wayBack" }));
-    return back !== undefined && isProvenGood(back);
+    const back = find(own, { ...subject, kind: "wayBack" });
+    const gateways = listOf(other, "gateway", "").filter(
+      (one) => one.wasBetter || gradeOf(one) === 0,
+    );
+    const isRouted = gateways.every(
+      (one) =>
+        gradeOf(one) === 0 &&
+        one.certainty !== "doubted" &&
+        (one.heardAt ?? -1) >= sinceAt - HEARD_MS,
+    );
+    return back !== undefined && isProvenGood(back) && isRouted;
   }
-  const twin = other.get(subjectKey(subject));
+  const twin = find(other, subject);
   return twin === undefined || (subject.kind === "workers" && isProvenGood(twin));
 }
 
-/** True when a server answers with errors and reaches none of its members. */
-function isAllDown({ subject }: Standing, view: View): boolean {
-  const [groups, pages] = [listOf(view, "members", subject), listOf(view, "page", subject)];
+/** True when a server answers with errors and reaches none of its backends. */
+function isAllDown({ subject: { resource } }: Standing, view: View): boolean {
+  const [groups, pages] = [listOf(view, "members", resource), listOf(view, "page", resource)];
   const isDown = (one: Standing): boolean => gradeOf(one) === 2;
   return groups.length > 0 && groups.every(isDown) && pages.some(isDown);
 }
 
-/** Judges the other host's question to this one. Each such question has two ends to blame. */
+/** Judges the other host's probe of this one. Each such probe has two ends to blame. */
 function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] {
   const { subject, outcome } = standing;
   if (gradeOf(standing) < 2 || outcome === "unsent") return [];
-  // The host's own questions explain it, and say more.
-  const pages = listOf(own, "page", subject).filter((one) => one.subject.port === subject.port);
+  // The host's own probes explain it, and say more.
+  const pages = listPages(own, subject);
   if (pages.some(explainsWay)) return [];
   // The files may name a port that the server opens only at its next reload.
   if (outcome === "refused" && pages.length === 0 && !standing.wasBetter) return [];
-  const isCutOff = [...other.values()].some(
-    (one) => isOfNetwork(one) && judgeOwn(one, other, own).some(({ isShared }) => !isShared),
+  const isCutOff = listAll(other).some(
+    (one) =>
+      isOfNetwork(one) &&
+      one.sinceAt < standing.sinceAt + NOTICED_MS &&
+      judgeOwn(one, other, own).some(({ isShared }) => !isShared),
   );
   if (isCutOff) return [];
-  const back = own.get(subjectKey(counterpartOf(subject)));
-  if (back === undefined) return judgeLostPort(standing, pages, other);
+  const impact = impactOfWay(standing, own);
+  const back = find(own, counterpartOf(subject));
+  if (back === undefined) {
+    // The files of the serving host have lost the port. A standby is the first to get such a
+    // change.
+    const isLost = subject.kind === "wayIn" && outcome === "refused" && standing.wasBetter;
+    const isThere = listPages(other, subject).some((one) => gradeOf(one) < 2);
+    const isProven = standing.certainty === "proven";
+    return isLost && isThere && pages.length === 0
+      ? [{ standing, isShared: false, isProven, impact }]
+      : [];
+  }
   // Both firewalls open the port for the service's address alone, which the standby does not have.
   if (back.detail === ADDRESS_ONLY && !standing.wasBetter) return [];
-  const isShared = gradeOf(back) === 2 && back.outcome !== "unsent";
+  const isShared = back.outcome !== "unsent" && (gradeOf(back) === 2 || back.provenAt === null);
   if (isShared && !standing.wasBetter && !back.wasBetter) return [];
-  if (outcome === "stalled") {
-    const isProven = standing.certainty === "proven" && isProvenGood(back);
-    return [{ standing, isShared, isProven: isProven && pages.some(isProvenGood) }];
-  }
+  // Packets are lost in both directions, and nothing tells at which end.
+  if (isShared && gradeOf(back) < 2 && !isMet({ impact })) return [];
   if (areClientsServed(own, subject)) return [];
-  const clients = own.get(subjectKey({ ...subject, kind: "clients" }));
+  const clients = find(own, { ...subject, kind: "clients" });
   const isProven = [standing, clients].every((one) => one?.certainty === "proven");
-  return [{ standing, isShared, isProven: isProven && isProvenGood(back) }];
+  return [{ standing, isShared, isProven: isProven && isProvenGood(back), impact }];
 }
 
 /**
- * Judges a port that the serving host no longer asks about, because its files have lost it. A
- * standby is not judged so: it is the first to get a change that removes a port on purpose.
+ * Clients meet a closed port if they try it in vain. Where they cannot even try, they are missed.
  */
-function judgeLostPort(standing: Standing, pages: readonly Standing[], other: View): Fault[] {
-  const { subject, outcome, wasBetter, certainty } = standing;
-  const twins = listOf(other, "page", subject).filter((one) => one.subject.port === subject.port);
-  const isLost = subject.kind === "wayIn" && outcome === "refused" && wasBetter;
-  if (!isLost || pages.length > 0 || !twins.some((one) => gradeOf(one) < 2)) return [];
-  return [{ standing, isShared: false, isProven: certainty === "proven" }];
+function impactOfWay({ subject, outcome, wasBetter }: Standing, own: View): Impact {
+  const states = listTelling(own.clients?.counts ?? []).map(({ state }) => state);
+  const port = find(own, { ...subject, kind: "clients" });
+  const isServed = states.includes("served");
+  if (port?.outcome === "dropped" || (states.includes("missing") && !isServed)) return "most";
+  if (port?.outcome === "unanswered" || states.includes("missing")) return "some";
+  const isUncounted = port === undefined && outcome === "refused";
+  const isHidden = isUncounted || (outcome === "noNeighbour" && wasBetter);
+  return isServed && !isHidden ? "none" : "unknown";
 }
 
 /** A page that was always cut off wants a client certificate, for example, and explains nothing. */
 function explainsWay(page: Standing): boolean {
-  const isIntended = page.outcome === "cut" && !page.wasBetter;
-  return gradeOf(page) === 2 && page.outcome !== "serverError" && !isIntended;
+  const isClosed = ["noAnswer", "refused"].includes(page.outcome);
+  return isClosed || isIntended(page) || (page.outcome === "cut" && page.wasBetter);
 }
 
-/** Faults of the network also break questions between the hosts, in both directions. */
+/** Faults of the network also break probes between the hosts, in both directions. */
 function isOfNetwork({ subject, outcome }: Standing): boolean {
-  return subject.kind === "gateway" || subject.kind === "largePackets" || outcome === "lossy";
+  return ["link", "gateway", "largePackets"].includes(subject.kind) || outcome === "lossy";
 }
 
 function isProvenGood(standing: Standing): boolean {
   return standing.certainty === "proven" && gradeOf(standing) < 2;
 }
 
-function listOf(view: View, kind: Subject["kind"], { resource }: Subject): readonly Standing[] {
-  return [...view.values()].filter(
+function find({ standings }: View, subject: Subject): Standing | undefined {
+  return standings.get(subjectKey(subject));
+}
+
+function listPages(view: View, { resource, port }: Subject): readonly Standing[] {
+  return listOf(view, "page", resource).filter(({ subject }) => subject.port === port);
+}
+
+function listOf(view: View, kind: Subject["kind"], resource: string): readonly Standing[] {
+  return listAll(view).filter(
     ({ subject }) => subject.kind === kind && subject.resource === resource,
   );
 }

@@ -1,21 +1,33 @@
 /**
- * The verdict, and its damping. A verdict is a preference for the other node, never a ban.
+ * The verdict, its check and its damping. A verdict is a preference for the other node, never a
+ * ban.
  *
  *   free ──the other host is proven better──▶ leaving ──the service has moved──▶ away
  *   leaving ──the proof has ended, and nothing has moved──▶ free
+ *   away ──clients fare worse, and the host that was left still serves──▶ leaving, once
  *   away ──the host has been well for long enough, or has the service again──▶ free
  */
 import type { Instant } from "../../../base/index.ts";
-import type { Departure, NodeName } from "../model/index.ts";
-import { findReasonToLeave, listFaults, type View } from "./compare-hosts.ts";
+import { type Departure, type NodeName, type ServiceCause, subjectKey } from "../model/index.ts";
+import { levelOf, listFaults, listReasonsToLeave, type View } from "./compare-hosts.ts";
+import { listTelling } from "./traffic.ts";
 
 /** Time for which a host that was left has to be well; it doubles with each move. */
 const DAMPING_FIRST_MS = 15_000;
 const DAMPING_MAX_MS = 960_000;
 /** After this long without a move, the next one counts as the first. */
-const PEACE_MS = 3_600_000;
+const BACKOFF_RESET_MS = 3_600_000;
 /** A move gets this long to begin, even if its proof wavers. */
 const MOVE_MS = 3000;
+/**
+ * A move is judged within this time, and not before the new host has had its clients for a while.
+ */
+const TRIAL = { leastMs: 5000, mostMs: 12_000 } as const;
+/** A change in the share of good answers, in points, that is more than noise. */
+const WORSE_PERCENT = 30;
+const BETTER_PERCENT = 10;
+/** A cause that follows the address is noted again this often, so that it is not forgotten. */
+const FUTILE_NOTED_MS = 600_000;
 
 /** One host, as the verdict needs it. */
 export interface WatchedHost {
@@ -34,12 +46,13 @@ export function decideMove(
   now: Instant,
 ): Departure | null {
   if (last === null || last.hold === null) {
-    return depart(last, [a, b], now) ?? depart(last, [b, a], now) ?? last;
+    return depart(last, [a, b], now) ?? depart(last, [b, a], now) ?? noteFutile(last, [a, b], now);
   }
   const [left, other] = a.node === last.node ? [a, b] : [b, a];
   if (last.hold === "leaving") return followMove(last, [left, other], now);
   // An operator or a failure has brought the service back: a preference would undo that.
   if (left.isServing && !other.isServing) return { ...last, hold: null };
+  if (last.result === null) return checkMove(last, [left, other], now);
   if (listFaults(left.view, other.view).some(({ isShared }) => !isShared)) {
     // Noted in steps, because each change is sent to the peer.
     return now - last.at < MOVE_MS ? last : { ...last, at: now };
@@ -50,8 +63,10 @@ export function decideMove(
 /** The next time at which a verdict changes without new evidence; null: it stays. */
 export function verdictDeadline(departure: Departure | null, now: Instant): Instant | null {
   if (departure === null || departure.hold === null) return null;
-  const at = departure.hold === "leaving" ? departure.at + MOVE_MS : dampedUntil(departure);
-  return at > now ? at : null;
+  const { hold, result, at } = departure;
+  const trial =
+    result === null ? [at + TRIAL.leastMs, at + TRIAL.mostMs] : [dampedUntil(departure)];
+  return (hold === "leaving" ? [at + MOVE_MS] : trial).find((time) => time > now) ?? null;
 }
 
 function dampedUntil({ at, count }: Departure): Instant {
@@ -63,17 +78,70 @@ function depart(
   [from, to]: readonly [WatchedHost, WatchedHost],
   now: Instant,
 ): Departure | null {
-  const reason = from.isServing && to.isEligible ? findReasonToLeave(from.view, to.view) : null;
-  if (reason === null) return null;
-  const recent = last !== null && now - last.at < PEACE_MS ? last : null;
-  // No question can prove that the other host would take the clients that this one drops. A flood,
-  // or a client that both hosts shut out, would follow the address.
-  const { subject, outcome, detail } = reason;
-  if (subject.kind === "clients" && recent?.cause.subject.kind === "clients") return null;
+  if (!from.isServing || !to.isEligible) return null;
+  const recent = last !== null && now - last.at < BACKOFF_RESET_MS ? last : null;
+  const { count = 0, futile = [] } = recent ?? {};
+  const reason = listReasonsToLeave(from.view, to.view).find((one) => !futile.includes(keyOf(one)));
+  if (reason === undefined) return null;
   // The service has come back early, so leaving again at once would be flapping.
   if (recent?.node === from.node && now < dampedUntil(recent)) return null;
-  const count = (recent?.count ?? 0) + 1;
-  return { node: from.node, cause: { subject, outcome, detail }, at: now, count, hold: "leaving" };
+  const { subject, outcome, detail } = reason;
+  const trial = { percent: percentOf(from.view), result: null, futile };
+  const cause = { subject, outcome, detail };
+  return { node: from.node, cause, at: now, count: count + 1, hold: "leaving", ...trial };
+}
+
+/** A move is an experiment: what do clients get from the new host? */
+function checkMove(
+  departure: Departure,
+  [left, other]: readonly [WatchedHost, WatchedHost],
+  now: Instant,
+): Departure {
+  const { at, cause, percent: before } = departure;
+  if (now - at < TRIAL.leastMs) return departure;
+  const after = percentOf(other.view);
+  const isSame = (one: ServiceCause): boolean => keyOf(one) === keyOf(cause);
+  const isMet = listFaults(other.view, left.view).some(
+    (fault) => levelOf(fault) !== "degraded" && isSame(fault.standing),
+  );
+  const faults = listFaults(left.view, other.view);
+  const isGood = after !== null && (after >= 50 || after > (before ?? 100) + BETTER_PERCENT);
+  const isWorse = before !== null && after !== null && after <= before - WORSE_PERCENT;
+  if (isGood && !isMet && !isWorse) return { ...departure, result: "better" };
+  const stillServes = faults.every((one) => one.isShared || isSame(one.standing));
+  const isFailing = other.view.clients?.counts.some(({ state }) => state === "failing") === true;
+  const futile = [...departure.futile, keyOf(cause)];
+  if (isWorse && stillServes && left.isEligible && (isFailing || now - at >= TRIAL.mostMs)) {
+    return { ...departure, node: other.node, at: now, hold: "leaving", result: "worse", futile };
+  }
+  if (now - at < TRIAL.mostMs) return departure;
+  if (!isMet && (after === null || before === null)) return { ...departure, result: "unknown" };
+  // A fault that has stayed behind has not followed the address: once it is fixed, it counts again.
+  const hasStayed = faults.some(({ standing }) => isSame(standing));
+  return { ...departure, result: "same", ...(hasStayed ? {} : { futile }) };
+}
+
+function noteFutile(
+  last: Departure | null,
+  [a, b]: readonly [WatchedHost, WatchedHost],
+  now: Instant,
+): Departure | null {
+  if (last === null || last.futile.length === 0 || now - last.at < FUTILE_NOTED_MS) return last;
+  const faults = [...listFaults(a.view, b.view), ...listFaults(b.view, a.view)];
+  if (faults.some(({ standing }) => last.futile.includes(keyOf(standing))))
+    return { ...last, at: now };
+  return now - last.at < BACKOFF_RESET_MS ? last : { ...last, futile: [] };
+}
+
+/** The lowest share of good answers on a host; null: it has no clients. */
+function percentOf({ clients }: View): number | null {
+  const counts = listTelling(clients?.counts ?? []);
+  return counts.length === 0 ? null : Math.min(...counts.map(({ percent }) => percent));
+}
+
+/** One cause may show as several outcomes. */
+function keyOf({ subject }: ServiceCause): string {
+  return subjectKey(subject);
 }
 
 function followMove(
@@ -84,7 +152,7 @@ function followMove(
   if (!left.isServing && other.isServing) return { ...departure, at: now, hold: "away" };
   const isUnderWay = left.isServing === other.isServing && now < dampedUntil(departure);
   if (isUnderWay || now < departure.at + MOVE_MS) return departure;
-  if (other.isEligible && findReasonToLeave(left.view, other.view) !== null) return departure;
+  if (other.isEligible && listReasonsToLeave(left.view, other.view).length > 0) return departure;
   // Nothing has moved, because of a ban for example. So this verdict damps nothing.
-  return null;
+  return departure.futile.length === 0 ? null : { ...departure, hold: null, result: "same" };
 }

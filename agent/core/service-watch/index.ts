@@ -1,8 +1,33 @@
 /** Answers one question: would clients be served better by the other host? docs/decisions/0033. */
-export { type Fault, isWay, listBlindSpots, listFaults } from "./compare-hosts.ts";
-export { decideMove, verdictDeadline, type WatchedHost } from "./decide-move.ts";
-export { gradeOf } from "./tracks.ts";
+export type { Count, PortCount } from "./client-meters.ts";
 export {
+  type Fault,
+  isWay,
+  levelOf,
+  listAll,
+  listBlindSpots,
+  listFaults,
+  type View,
+} from "./compare-hosts.ts";
+export { decideMove, verdictDeadline, type WatchedHost } from "./decide-move.ts";
+export { type KnownServer, type Probe, type ProbeGrounds, partOf } from "./plan-probes.ts";
+export {
+  beatMs,
+  CONNECT_MS,
+  countMs,
+  NO_PROBES,
+  PAGE_MS,
+  type ProbeOrder,
+  type Prober,
+  type ProberEvent,
+  type Reply,
+  stepProber,
+  toAnswer,
+} from "./prober.ts";
+export { gradeOf } from "./tracks.ts";
+export { listTelling, type TrafficSample } from "./traffic.ts";
+export {
+  forgetTold,
   NOT_WATCHED,
   noteAnswers,
   noteLinkDown,

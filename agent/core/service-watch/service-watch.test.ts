@@ -2,13 +2,17 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import {
   ADDRESS_ONLY,
+  type ClientReport,
   type Departure,
+  type Impact,
   type ServiceAnswer,
   type Subject,
   subjectKey,
 } from "../model/index.ts";
 import {
   decideMove,
+  levelOf,
+  listAll,
   listBlindSpots,
   listFaults,
   NOT_WATCHED,
@@ -34,7 +38,18 @@ function subjectOf(name: Name, isServing: boolean): Subject {
   return { kind: name === "other" ? "page" : name, resource: "web", name, port: 80 };
 }
 
-/** Two hosts that ask four times a second, and move the service as the verdict says. */
+/** What the clients of the host with the address get: a share of good answers, or null for none. */
+type Clients = number | null;
+
+function reportOf(percent: Clients | undefined): ClientReport {
+  const state = percent === 0 ? "failing" : "served";
+  const numbers = { resource: "web", good: 60, bad: 0, usual: 1000 };
+  const counts = percent === null ? [{ ...numbers, state: "quiet", percent: 100 } as const] : [];
+  const seen = typeof percent === "number" ? [{ ...numbers, state, percent } as const] : counts;
+  return { counts: seen, silentMs: 0, drops: 0, otherPorts: [], unrecorded: [] };
+}
+
+/** Two hosts that probe four times a second, and move the service as the verdict says. */
 class TwoHosts {
   watches: [ServiceWatch, ServiceWatch] = [NOT_WATCHED, NOT_WATCHED];
   departure: Departure | null = null;
@@ -45,6 +60,10 @@ class TwoHosts {
   isBanned = false;
   /** Detail of the standby's answers about the way in. */
   wayDetail = "";
+  /** Who meets a bad answer of the host with the address. */
+  impact: Impact = "most";
+  /** By host. */
+  clients: readonly [Clients, Clients] = [null, null];
 
   run(ms: number, a: Answers = {}, b: Answers = {}): this {
     for (const end = this.now + ms; this.now < end; ) {
@@ -74,11 +93,17 @@ class TwoHosts {
       const told = name === "clients" && !isServing ? "gone" : (given[name] ?? "ok");
       const outcome = [told].flat().at((this.now / TICK_MS) % [told].flat().length) ?? "ok";
       const detail = name === "way" && !isServing ? this.wayDetail : "";
-      return { ...ANSWER, subject: subjectOf(name, isServing), outcome, detail };
+      const impact = isServing ? this.impact : "none";
+      return { ...ANSWER, subject: subjectOf(name, isServing), outcome, detail, impact };
     });
     const former = { ...ANSWER, subject: subjectOf("way", !isServing), outcome: "gone" } as const;
-    const noted = noteAnswers(this.watches[at], [former, ...answers], this.now);
-    const { watch, news } = reviewEvidence(noted, this.now);
+    const clients = reportOf(isServing ? this.clients[at] : undefined);
+    const noted = noteAnswers(
+      this.watches[at],
+      { answers: [former, ...answers], clients },
+      this.now,
+    );
+    const { watch, news } = reviewEvidence(noted, [], this.now);
     this.watches[at] = watch;
     const other = at === 0 ? 1 : 0;
     this.watches[other] = noteNews(this.watches[other], news, this.now);
@@ -90,7 +115,17 @@ class TwoHosts {
   }
 }
 
-const ANSWER = { detail: "", askedMsAgo: 0, goodMsAgo: null };
+const ANSWER = { detail: "", impact: "none", askedMsAgo: 0, goodMsAgo: null } as const;
+const ERROR = { page: "serverError" } as const;
+
+/** The host with the address has the fault, whichever it is. */
+function follow(hosts: TwoHosts, ms: number, fault: Answers): TwoHosts {
+  for (const end = hosts.now + ms; hosts.now < end; ) {
+    hosts.run(TICK_MS, hosts.serving === 0 ? fault : {}, hosts.serving === 1 ? fault : {});
+  }
+  return hosts;
+}
+
 const settled = (): TwoHosts => new TwoHosts().run(5000);
 
 suite("service watch: one fault", () => {
@@ -124,16 +159,17 @@ suite("service watch: one fault", () => {
     ["the standby's questions do not leave it", quiet, { way: "unsent" }, 0, []],
     ["neither reaches the other", { ...closed, ...quiet }, closed, 0, ["wayIn shared"]],
     ["the standby has no network", { ...closed, ...quiet }, { ...closed, gateway: "lossy" }, 0, []],
-    [
-      "luck in one direction",
-      { ...quiet, way: ["ok", "ok", "ok", "ok", "ok", "stalled"] },
-      { way: "stalled" },
-      0,
-    ],
+    ["luck in one direction", { ...quiet, way: ["ok", "ok", "ok", "noAnswer"] }, closed, 0],
+    ["a backend in maintenance", { page: "maintenance" }, {}, 0, []],
+    ["a queue in the balancer", { page: "busy", clients: "dropped" }, {}, 0, []],
+    ["errors, and the standby's backend is in maintenance", error, { page: "maintenance" }, 0],
+
+    ["a server that finishes nothing", { page: "waiting" }, {}, 1],
+    ["the same while the standby waits too", { page: "waiting" }, { page: "late" }, 0, []],
     ["dropped clients, and no word from the standby", { clients: "dropped", way: "late" }, {}, 0],
     ["slow answers", { page: ["late", "slow"] }, {}, 0, []],
     ["one error in five", { page: ["ok", "ok", "ok", "ok", "serverError"] }, {}, 0, []],
-    ["a standby that is slow", error, { page: "slow" }, 0, ["page"]],
+    ["a standby that is slow", error, { page: "slow" }, 0, ["page shared"]],
   ];
   for (const [name, active, standby, moves, faults] of rows) {
     test(`${name}: ${moves === 0 ? "nothing moves" : "it moves within 3 s"}`, () => {
@@ -152,11 +188,17 @@ suite("service watch: one fault", () => {
 
   test("what both hosts never had is no fault while a restarted peer still confirms it", () => {
     const unrouted = { gateway: "noRoute" } as const;
-    const hosts = new TwoHosts().run(10_000, unrouted, unrouted);
+    const hosts = Object.assign(new TwoHosts(), { impact: "none" }).run(10_000, unrouted, unrouted);
     hosts.watches[1] = NOT_WATCHED;
     for (let tick = 0; tick < 20; tick++) {
       assert.deepEqual(hosts.run(TICK_MS, unrouted, unrouted).faults(0), [], `tick ${tick}`);
     }
+  });
+
+  test("nothing moves to a server that has not answered since the fault began", () => {
+    const hanging = { page: "late", other: "late" } as const;
+    const hosts = settled().run(2000, {}, hanging).run(9000, { gateway: "noRoute" }, hanging);
+    assert.deepEqual(hosts.movesAt, []);
   });
 
   test("a fault of less than a second is not one", () => {
@@ -164,7 +206,8 @@ suite("service watch: one fault", () => {
   });
 
   test("an error that both always gave is no fault, unless their members are down", () => {
-    assert.deepEqual(new TwoHosts().run(5000, error, error).faults(0), []);
+    const unseen = Object.assign(new TwoHosts(), { impact: "unknown" });
+    assert.deepEqual(unseen.run(5000, error, error).faults(0), []);
     const down = { ...error, members: "refused" } as const;
     assert.deepEqual(new TwoHosts().run(5000, down, down).faults(0), [
       "members shared",
@@ -229,23 +272,21 @@ suite("service watch: one fault", () => {
 });
 
 suite("service watch: damping", () => {
-  const follow = (hosts: TwoHosts, ms: number, fault: Answers): TwoHosts => {
-    for (const end = hosts.now + ms; hosts.now < end; ) {
-      hosts.run(TICK_MS, hosts.serving === 0 ? fault : {}, hosts.serving === 1 ? fault : {});
+  test("faults that take turns on the hosts move the service ever more rarely", () => {
+    const hosts = Object.assign(settled(), { clients: [100, 100] });
+    while (hosts.movesAt.length < 5) {
+      const { length } = hosts.movesAt;
+      while (hosts.movesAt.length === length) follow(hosts, TICK_MS, ERROR);
+      hosts.run(6000);
     }
-    return hosts;
-  };
-
-  test("a fault that follows the address moves it ever more rarely", () => {
-    const { movesAt } = follow(settled(), 300_000, { page: "stalled" });
-    const gaps = movesAt.slice(1).map((at, index) => at - (movesAt[index] ?? 0));
+    const gaps = hosts.movesAt.slice(1).map((at, index) => at - (hosts.movesAt[index] ?? 0));
     assert.deepEqual(
       gaps.map((gap) => Math.floor(gap / 15_000)),
       [1, 2, 4, 8],
     );
   });
 
-  test("dropped clients move it once", () => {
+  test("dropped clients that follow the address move it once", () => {
     assert.equal(follow(settled(), 300_000, { clients: "dropped" }).movesAt.length, 1);
   });
 
@@ -263,27 +304,119 @@ suite("service watch: damping", () => {
   });
 });
 
+suite("service watch: who meets a fault", () => {
+  for (const [impact, isShared, level, moves] of [
+    ["most", false, "failing", 1],
+    ["most", true, "failing", 0],
+    ["some", false, "failing", 1],
+    ["some", true, "degraded", 0],
+    ["none", false, "degraded", 0],
+    ["unknown", false, "unknown", 1],
+    ["unknown", true, "unknown", 0],
+    ["unrecorded", false, "unknown", 1],
+    ["unrecorded", true, "degraded", 0],
+  ] as const) {
+    test(`${impact}, ${isShared ? "on both hosts" : "only here"}: ${level}, ${moves} moves`, () => {
+      const run = (isBanned: boolean) =>
+        Object.assign(settled(), { impact, isBanned }).run(4000, ERROR, isShared ? ERROR : {});
+      const { here, there } = run(true).watches[0];
+      assert.deepEqual(listFaults(here, there).map(levelOf), [level]);
+      assert.equal(run(false).movesAt.length, moves);
+    });
+  }
+
+  test("a closed port that nobody tries moves nothing while clients are served at others", () => {
+    const moves = (clients: Outcome): number =>
+      Object.assign(settled(), { clients: [100, 100] }).run(9000, { clients }, { way: "noAnswer" })
+        .movesAt.length;
+    assert.deepEqual([moves("quiet"), moves("unanswered")], [0, 1]);
+  });
+
+  test("a page that fails on the standby now and then is no fault of it", () => {
+    const flaky = { page: ["serverError", "ok", "serverError", "serverError"] } as const;
+    assert.deepEqual(settled().run(20_000, {}, flaky).faults(1), []);
+  });
+
+  test("a path that has always failed is no duty after a few good answers", () => {
+    const after = (goodMs: number) =>
+      new TwoHosts().run(9000, ERROR, ERROR).run(goodMs).run(9000, ERROR, ERROR).watches[0].here;
+    const isDuty = (goodMs: number) => listAll(after(goodMs)).some(({ wasBetter }) => wasBetter);
+    assert.deepEqual([isDuty(8000), isDuty(70_000)], [false, true]);
+  });
+
+  test("a link without a carrier moves the service, unless neither host has one", () => {
+    for (const isBoth of [false, true]) {
+      const views = [true, isBoth].map((isDead) => {
+        const watch = noteAnswers(NOT_WATCHED, { answers: [], clients: reportOf(null) }, 0);
+        return reviewEvidence(watch, isDead ? [{ nic: "eth0", at: 0 }] : [], 1).watch.here;
+      });
+      const hostOf = (at: number) => {
+        const view = views[at] ?? assert.fail();
+        return { node: `${at}`, view, isServing: at === 0, isEligible: true };
+      };
+      assert.equal(decideMove(null, [hostOf(0), hostOf(1)], 1)?.node, isBoth ? undefined : "0");
+    }
+  });
+});
+
+suite("service watch: a move is an experiment", () => {
+  // The shares of good answers on both hosts, the result, and the moves within five minutes.
+  for (const [clients, result, moves] of [
+    [[0, 100], "better", 1],
+    [[0, 0], "same", 1],
+    [[40, 40], "same", 1],
+    [[40, 0], "worse", 2],
+    [[null, null], "unknown", 1],
+  ] as const) {
+    test(`${clients[0]} % of the clients served before, ${clients[1]} % after: ${result}`, () => {
+      const hosts = Object.assign(settled(), { clients });
+      if (result === "same" || result === "worse") follow(hosts, 300_000, ERROR);
+      else hosts.run(300_000, ERROR);
+      assert.deepEqual([hosts.departure?.result, hosts.movesAt.length], [result, moves]);
+    });
+  }
+
+  test("a cause that has followed the address is futile an hour later; others are not", () => {
+    const hosts = follow(Object.assign(settled(), { clients: [0, 0] }), 4_000_000, ERROR);
+    assert.equal(hosts.movesAt.length, 1);
+    assert.equal(hosts.run(20_000).run(3000, {}, { gateway: "noRoute" }).movesAt.length, 2);
+  });
+
+  test("a fault that stays behind, and then comes to the new host too, counts again", () => {
+    const hosts = Object.assign(settled(), { clients: [0, 0] }).run(3000, ERROR);
+    assert.equal(hosts.run(15_000, ERROR, ERROR).departure?.result, "same");
+    assert.equal(hosts.run(40_000, {}, ERROR).movesAt.length, 2);
+  });
+});
+
 suite("service watch: pace", () => {
-  test("calm while all is well, close after one late answer, and calm again", () => {
+  const periods = ({ watches }: TwoHosts) => watches.map(({ focus }) => focus[0]?.everyMs);
+
+  test("calm while all is well, a burst on both hosts after a late answer, calm again", () => {
     const hosts = settled();
-    const paces = () => hosts.watches.map(({ focus }) => focus.pace);
-    assert.deepEqual(paces(), ["calm", "calm"]);
+    assert.deepEqual(periods(hosts), [undefined, undefined]);
     hosts.run(TICK_MS, { page: "late" });
-    assert.deepEqual(paces(), ["close", "close"]);
-    assert.deepEqual(hosts.watches[1].focus.suspects, [subjectKey(subjectOf("page", false))]);
-    hosts.run(3000);
-    assert.deepEqual(paces(), ["calm", "calm"]);
+    const key = subjectKey(subjectOf("page", false));
+    assert.deepEqual(hosts.watches[1].focus, [{ key, everyMs: 250 }]);
+    assert.deepEqual(periods(hosts.run(4000)), [undefined, undefined]);
   });
 
-  test("a fault that lasts is asked about warily", () => {
-    assert.equal(settled().run(9000, {}, { page: "cut" }).watches[0].focus.pace, "wary");
+  test("a burst ends although its doubt goes on", () => {
+    assert.deepEqual(periods(settled().run(9000, {}, { page: "late" })), [5000, 5000]);
   });
 
-  test("only a few of many suspects are asked closely", () => {
+  test("a gateway that fails beside served clients gets no burst", () => {
+    assert.deepEqual(
+      periods(settled().run(2 * TICK_MS, {}, { gateway: "noAnswer" })),
+      [2000, 2000],
+    );
+  });
+
+  test("only a few of many suspects are probed closely", () => {
     const answers = Array.from({ length: 100 }, (_, port): ServiceAnswer => {
       return { ...ANSWER, subject: { ...subjectOf("page", true), port }, outcome: "cut" };
     });
-    const { watch } = reviewEvidence(noteAnswers(NOT_WATCHED, answers, 0), 0);
-    assert.equal(watch.focus.suspects.length, SUSPECTS_MAX);
+    const { watch } = reviewEvidence(noteAnswers(NOT_WATCHED, { answers }, 0), [], 0);
+    assert.equal(watch.focus.length, SUSPECTS_MAX);
   });
 });

@@ -1,6 +1,6 @@
 /**
  * Turns single answers into a standing. One answer changes nothing: it raises a doubt, the subject
- * is asked closely, and only a run of answers confirms another outcome.
+ * is probed closely, and only a run of answers confirms another outcome.
  *
  *   assumed ──late or different answer──▶ doubted, failing ──run of answers──▶ proven ──▶ assumed
  */
@@ -13,8 +13,14 @@ import {
   type Subject,
 } from "../model/index.ts";
 
+/** Time between two probes of a burst. */
+export const BURST_MS = 250;
+/** Bad answers in a row that confirm a fault of a page which no client was seen to meet. */
+export const RUN_UNSEEN = 8;
+/** A page that has always failed is expected to work once it has done so for this long. */
+const DUTY_MS = 60_000;
 /** Time for which one odd answer keeps its subject in doubt. */
-const DOUBT_MS = 2500;
+const DOUBT_MS = 3200;
 /** A run proves something for this long after its last answer. */
 const FRESH_MS = 3500;
 /** A fault has to last this long, however many answers show it: a reload or a hiccup is shorter. */
@@ -30,6 +36,7 @@ const RECOVERY_MS = 12_000;
 const TAINT_MS: Partial<Record<Subject["kind"], number>> = {
   page: RECOVERY_MS,
   members: RECOVERY_MS,
+  gateway: 4000,
   wayIn: 4000,
   wayBack: 4000,
 };
@@ -39,13 +46,23 @@ const RUNS: Readonly<Record<Subject["kind"], number>> = {
   link: 1,
   deepCheck: 1,
   workers: 1,
+  answers: 1,
   gateway: 2,
   largePackets: 2,
   clients: 2,
   members: 4,
   wayIn: 4,
   wayBack: 4,
-  page: 5,
+  page: 4,
+};
+/** The same for a fault that no client was seen to meet. Applications fail, and routers limit. */
+const UNSEEN_RUNS: Partial<typeof RUNS> = { page: RUN_UNSEEN, gateway: 3, largePackets: 3 };
+/** The same by outcome, where one answer has taken long, or is the balancer's own word. */
+const OUTCOME_RUNS: Partial<Record<ServiceOutcome, number>> = {
+  waiting: 2,
+  stalled: 4,
+  maintenance: 1,
+  busy: 1,
 };
 
 /** The recent answers about one subject. */
@@ -53,7 +70,17 @@ export interface Track extends Omit<Standing, "certainty" | "wasBetter"> {
   /** The best confirmed grade so far. */
   readonly best: number;
   /** The last answers, as far as they have the same grade. */
-  readonly run: { readonly grade: number; readonly count: number; readonly sinceAt: Instant };
+  readonly run: {
+    readonly grade: number;
+    readonly count: number;
+    readonly sinceAt: Instant;
+    /** The count that confirms the last answer. */
+    readonly needed: number;
+  };
+  /** Answers in a row that have agreed with `outcome`, however far apart. */
+  readonly agreed: number;
+  /** True until another outcome than the first has been confirmed. */
+  readonly isFirst: boolean;
   /** For each of the last answers, oldest first: true for a fault. */
   readonly faults: readonly boolean[];
   readonly answeredAt: Instant;
@@ -68,36 +95,57 @@ export function gradeOf({ outcome }: { readonly outcome: ServiceOutcome }): numb
 
 /** The track after one more answer; `known` undefined: the first. */
 export function addAnswer(known: Track | undefined, answer: ServiceAnswer, now: Instant): Track {
-  const track = known ?? firstTrack(answer, now);
+  const before = known ?? firstTrack(answer, now);
+  const heardAt = answer.outcome === "late" ? before.heardAt : now;
+  const track = { ...before, impact: answer.impact, heardAt };
   const { outcome, detail } = answer;
   if (outcome === "late" || outcome === "slow" || outcome === "gone") {
-    // A question that is still open may yet join a run of faults.
+    // A probe that is still open may yet join a run of faults.
     const count = outcome === "late" && track.run.grade === 2 ? track.run.count : 0;
     return { ...track, run: { ...track.run, count }, doubtedUntilAt: now + DOUBT_MS };
   }
-  const noted = noteGrade(track, { grade: gradeOf({ outcome }), answer }, now);
-  if (gradeOf({ outcome }) === gradeOf(track)) {
+  const noted = noteGrade(track, { outcome, answer }, now);
+  const { run, subject } = noted;
+  // One good answer of a path that has always failed does not make it a duty.
+  const isDuty = track.isFirst || subject.kind !== "page" || now - track.sinceAt >= DUTY_MS;
+  const best = isDuty ? Math.min(track.best, gradeOf(track)) : track.best;
+  const proof = (next: Track): Track => {
+    const isProven = next.agreed >= run.needed && (run.grade === 2 || now >= next.recoveredAt);
+    return { ...next, provenAt: isProven ? now - answer.askedMsAgo : null };
+  };
+  if (run.grade === gradeOf(track)) {
     // A fault keeps its first description, unless the answers have settled on another.
-    const isSettled = noted.run.count >= RUNS[track.subject.kind];
-    const best = Math.min(track.best, gradeOf(track));
-    return isSettled || known === undefined ? { ...noted, outcome, detail, best } : noted;
+    const agreed = { ...noted, agreed: track.agreed + 1 };
+    const isSettled = run.count >= run.needed || known === undefined;
+    return proof(isSettled ? { ...agreed, outcome, detail, best } : agreed);
   }
-  if (!isConfirmed(noted, now)) {
-    const goodAt = answer.goodMsAgo === null ? null : now - answer.goodMsAgo;
-    return { ...noted, doubtedUntilAt: now + DOUBT_MS, ...(gradeOf(track) === 0 && { goodAt }) };
-  }
-  const best = Math.min(track.best, noted.run.grade);
-  const recoveredAt = gradeOf(track) === 2 ? now + RECOVERY_MS : noted.recoveredAt;
-  const sinceAt = noted.run.sinceAt;
-  return { ...noted, outcome, detail, best, sinceAt, recoveredAt, doubtedUntilAt: now + DOUBT_MS };
+  // Clients come and go, and their counts are no probe that could be repeated.
+  const isCount = subject.kind === "answers" || (subject.kind === "clients" && run.grade < 2);
+  const doubtedUntilAt = isCount ? track.doubtedUntilAt : now + DOUBT_MS;
+  const goodAt = answer.goodMsAgo === null ? null : now - answer.goodMsAgo;
+  const doubted = { ...noted, doubtedUntilAt, ...(gradeOf(track) === 0 && { goodAt }) };
+  if (!isConfirmed(noted, now)) return { ...doubted, agreed: 0, provenAt: null };
+  return proof({
+    ...doubted,
+    ...{ outcome, detail, sinceAt: run.sinceAt, agreed: run.count, isFirst: false },
+    best: track.isFirst ? track.best : best,
+    recoveredAt: gradeOf(track) === 2 ? now + RECOVERY_MS : noted.recoveredAt,
+  });
 }
 
 /** The standing that a track amounts to at this time. */
 export function standingOf(track: Track, now: Instant): Standing {
-  const { subject, outcome, detail, sinceAt, goodAt } = track;
+  const { subject, outcome, detail, sinceAt, goodAt, provenAt, heardAt } = track;
   const wasBetter = track.best < gradeOf(track);
   const certainty = certaintyOf(track, now);
-  return { subject, outcome, detail, certainty, wasBetter, sinceAt, goodAt };
+  const impact = gradeOf(track) > 0 || certainty === "failing" ? track.impact : "none";
+  const times = { sinceAt, goodAt, provenAt, heardAt };
+  return { subject, outcome, detail, certainty, impact, wasBetter, ...times };
+}
+
+/** True when clients were seen to meet what a probe has found. */
+export function isMet({ impact }: Pick<Standing, "impact">): boolean {
+  return impact === "most" || impact === "some";
 }
 
 /** The next time at which the standing changes without an answer; null: it stays. */
@@ -114,9 +162,14 @@ function firstTrack({ subject, outcome }: ServiceAnswer, now: Instant): Track {
     outcome: subject.kind === "clients" && outcome !== "ok" ? "quiet" : "ok",
     detail: "",
     sinceAt: now,
+    impact: "none",
     goodAt: null,
+    provenAt: null,
+    heardAt: null,
     best: 2,
-    run: { grade: 0, count: 0, sinceAt: now },
+    run: { grade: 0, count: 0, sinceAt: now, needed: RUNS[subject.kind] },
+    agreed: 0,
+    isFirst: true,
     faults: [],
     answeredAt: now - FRESH_MS,
     doubtedUntilAt: now,
@@ -126,18 +179,20 @@ function firstTrack({ subject, outcome }: ServiceAnswer, now: Instant): Track {
 
 function noteGrade(
   track: Track,
-  { grade, answer }: { readonly grade: number; readonly answer: ServiceAnswer },
+  { outcome, answer }: { readonly outcome: ServiceOutcome; readonly answer: ServiceAnswer },
   now: Instant,
 ): Track {
   const { run, subject } = track;
-  // Questions that hang are asked rarely, so their run goes on over a gap.
+  const grade = gradeOf({ outcome });
+  const needed = neededRun(track, outcome);
+  // Probes that hang are rare, so their run goes on over a gap.
   const isRecent = now - track.answeredAt < FRESH_MS || grade === 2;
   const goesOn = grade === run.grade && run.count > 0 && isRecent;
   return {
     ...track,
     run: goesOn
-      ? { ...run, count: run.count + 1 }
-      : { grade, count: 1, sinceAt: now - answer.askedMsAgo },
+      ? { ...run, count: run.count + 1, needed }
+      : { grade, count: 1, sinceAt: now - answer.askedMsAgo, needed },
     faults: [...(isRecent ? track.faults : []), grade === 2].slice(-WINDOW.answers),
     answeredAt: now,
     recoveredAt: Math.max(track.recoveredAt, grade === 2 ? now + (TAINT_MS[subject.kind] ?? 0) : 0),
@@ -146,7 +201,7 @@ function noteGrade(
 
 function isConfirmed(track: Track, now: Instant): boolean {
   const { run } = track;
-  const needed = neededRun(track);
+  const { needed } = run;
   if (needed === 1) return true;
   if (run.grade === 2 && isUnsteady(track)) return true;
   // A fault that comes and goes has not ended with a few good answers.
@@ -155,12 +210,18 @@ function isConfirmed(track: Track, now: Instant): boolean {
   return run.grade < gradeOf(track) || now - run.sinceAt >= FAULT_LEAST_MS;
 }
 
-/** Served and dropped clients are counts of many requests. Their absence needs time to show. */
-function neededRun({ subject, run }: Track): number {
-  return subject.kind === "clients" && run.grade !== 1 ? 1 : RUNS[subject.kind];
+function neededRun(track: Track, outcome: ServiceOutcome): number {
+  const { kind } = track.subject;
+  // Served and dropped clients are counts of many requests. Their absence needs time to show.
+  if (kind === "clients") return outcome === "quiet" ? RUNS.clients : 1;
+  const isUnseen = outcome !== "ok" && !isMet(track);
+  return OUTCOME_RUNS[outcome] ?? (isUnseen ? UNSEEN_RUNS[kind] : undefined) ?? RUNS[kind];
 }
 
-function isUnsteady({ faults }: Track): boolean {
+/** A page that fails now and then is the application's business, unless clients say otherwise. */
+function isUnsteady(track: Track): boolean {
+  const { faults, subject } = track;
+  if (subject.kind === "page" && !isMet(track)) return false;
   return isBroken(faults) && faults.filter((isFault) => isFault).length >= WINDOW.faults;
 }
 
@@ -174,7 +235,7 @@ function certaintyOf(track: Track, now: Instant): Standing["certainty"] {
   const grade = gradeOf(track);
   const isDoubted = now < track.doubtedUntilAt;
   if (isDoubted && run.grade > grade && run.count > 0) return "failing";
-  const isRepeated = run.count >= neededRun(track) || (grade === 2 && isUnsteady(track));
+  const isRepeated = run.count >= run.needed || (grade === 2 && isUnsteady(track));
   const isFresh = now - track.answeredAt < FRESH_MS;
   const hasRecovered = grade === 2 || now >= track.recoveredAt;
   if (run.grade === grade && isRepeated && isFresh && hasRecovered) return "proven";

@@ -1,40 +1,65 @@
 /** The state of the service watch, and the evidence that changes it. */
-import { canonicalJson, earliest, type Instant } from "../../../base/index.ts";
+import { canonicalJson, compareText, earliest, type Instant } from "../../../base/index.ts";
 import {
+  type ClientReport,
   type Departure,
   type ServiceAnswer,
   type ServiceNews,
   type Standing,
+  type Subject,
   subjectKey,
   type WatchFocus,
 } from "../model/index.ts";
 import {
+  areClientsMissing,
   areClientsServed,
   counterpartOf,
+  type Fault,
   isWay,
-  listSuspects,
+  levelOf,
+  listAll,
+  listBlindSpots,
+  listFaults,
+  listWorkingPages,
   type View,
 } from "./compare-hosts.ts";
-import { addAnswer, gradeOf, standingOf, type Track, trackDeadline } from "./tracks.ts";
+import {
+  addAnswer,
+  BURST_MS,
+  gradeOf,
+  isMet,
+  standingOf,
+  type Track,
+  trackDeadline,
+} from "./tracks.ts";
 
-/** Length of a burst of close questions after a subject has become suspect. */
-const CLOSE_MS = 4000;
-/** Most suspects that are asked closely; the others wait for their turn. */
-export const SUSPECTS_MAX = 6;
-/** Answers in a row after which a closed port may count as intended: about half a minute. */
-const INTENDED_AFTER_ANSWERS = 40;
+/** Length of a burst, and the least time from its start to that of the next for the same reason. */
+const BURST = { forMs: 4000, againMs: 20_000 } as const;
+/** Time between two probes of a suspect outside a burst, by what depends on the answer. */
+const EVERY_MS = { clients: 1000, move: 2000, readiness: 5000, status: 30_000 } as const;
+/** Most suspects; the others wait for their turn. */
+export const SUSPECTS_MAX = 12;
+/** Answers in a row after which a closed port may count as intended. */
+const INTENDED_AFTER_ANSWERS = 8;
 /** A link flaps if it has gone down this often within that time. */
 const FLAPS = { losses: 2, withinMs: 20_000 } as const;
+const NO_VIEW: View = { standings: new Map(), clients: null };
 
 /** The evidence of both nodes, and the last verdict. */
 export interface ServiceWatch {
   readonly tracks: ReadonlyMap<string, Track>;
+  readonly clients: ClientReport | null;
   readonly linkLosses: readonly { readonly nic: string; readonly at: Instant }[];
-  /** This node's standings, as the peer was told them. */
+  /** This node's view, as the peer was told it. */
   readonly here: View;
   readonly there: View;
+  /** The peer's last report with clients in it. They come here with the address. */
+  readonly peerClients: { readonly report: ClientReport; readonly at: Instant } | null;
+  /** The time of the last good answer while clients fail, and else that of the first after it. */
+  readonly turnedAt: Instant;
   readonly focus: WatchFocus;
-  readonly closeUntilAt: Instant;
+  /** The starts of recent bursts, by their reasons. */
+  readonly bursts: ReadonlyMap<string, Instant>;
   /** Time to work out `here` and `focus` again; null: only after new evidence. */
   readonly dueAt: Instant | null;
   /** The last verdict; it outlasts its cause, for damping. */
@@ -43,32 +68,37 @@ export interface ServiceWatch {
   readonly quietUntilAt: Instant;
 }
 
-/** Nothing has been asked yet. */
+/** Nothing is known yet. */
 export const NOT_WATCHED: ServiceWatch = {
   tracks: new Map(),
+  clients: null,
   linkLosses: [],
-  here: new Map(),
-  there: new Map(),
-  focus: { pace: "calm", suspects: [] },
-  closeUntilAt: 0,
+  here: NO_VIEW,
+  there: NO_VIEW,
+  peerClients: null,
+  turnedAt: 0,
+  focus: [],
+  bursts: new Map(),
   dueAt: null,
   departure: null,
   quietUntilAt: 0,
 };
 
-/** Takes in answers to this node's questions. */
+/** Takes in this node's own evidence. `clients` absent: unchanged. */
 export function noteAnswers(
   watch: ServiceWatch,
-  answers: readonly ServiceAnswer[],
+  news: { readonly answers: readonly ServiceAnswer[]; readonly clients?: ClientReport | null },
   now: Instant,
 ): ServiceWatch {
+  const { answers, clients = watch.clients } = news;
   const tracks = new Map(watch.tracks);
   for (const answer of answers) {
     const key = subjectKey(answer.subject);
     if (answer.outcome === "gone") tracks.delete(key);
     else tracks.set(key, addAnswer(tracks.get(key), answer, now));
   }
-  return { ...watch, tracks, dueAt: now };
+  const turnedAt = findTurn(watch.clients, clients, now) ?? watch.turnedAt;
+  return { ...watch, tracks, clients, turnedAt, dueAt: now };
 }
 
 /** Notes that the link of an address went down. */
@@ -80,52 +110,82 @@ export function noteLinkDown(watch: ServiceWatch, nic: string, now: Instant): Se
 
 /** Takes in the changes of the peer's view. */
 export function noteNews(watch: ServiceWatch, news: ServiceNews, now: Instant): ServiceWatch {
-  const there = new Map(watch.there);
-  for (const key of news.gone) there.delete(key);
-  for (const one of news.changed) there.set(subjectKey(one.subject), shiftStanding(one, now));
-  const { departure: told } = news;
-  const departure = told === undefined ? watch.departure : told && { ...told, at: told.at + now };
-  return { ...watch, there, departure, dueAt: now };
+  const standings = new Map(watch.there.standings);
+  for (const key of news.gone) standings.delete(key);
+  for (const one of news.changed) standings.set(subjectKey(one.subject), shiftStanding(one, now));
+  const { departure: told, clients = watch.there.clients } = news;
+  return {
+    ...watch,
+    there: { standings, clients },
+    peerClients: news.clients?.counts[0] ? { report: news.clients, at: now } : watch.peerClients,
+    turnedAt: findTurn(watch.there.clients, clients, now) ?? watch.turnedAt,
+    departure: told === undefined ? watch.departure : told && { ...told, at: told.at + now },
+    dueAt: now,
+  };
 }
 
 /** The ring has ended: the peer's view is void. */
 export function watchAfterRing(watch: ServiceWatch): ServiceWatch {
-  return watch.there.size === 0 ? watch : { ...watch, there: new Map(), dueAt: 0 };
+  const { standings, clients } = watch.there;
+  return standings.size === 0 && clients === null ? watch : { ...watch, there: NO_VIEW, dueAt: 0 };
 }
 
-/** Works out this node's view and its next questions; `news` is for the peer. */
+/** Makes the next review tell the peer everything. */
+export function forgetTold(watch: ServiceWatch): ServiceWatch {
+  return { ...watch, here: NO_VIEW };
+}
+
+/**
+ * Works out this node's view and its suspects; `news` is for the peer. `deadLinks`: interfaces of
+ * addresses without a carrier, each with the time from which that counts.
+ */
 export function reviewEvidence(
   watch: ServiceWatch,
+  deadLinks: ServiceWatch["linkLosses"],
   now: Instant,
 ): { readonly watch: ServiceWatch; readonly news: ServiceNews } {
   const linkLosses = watch.linkLosses.filter(({ at }) => now - at < FLAPS.withinMs);
   const tracks = withIntendedWays(watch);
-  const standings = [
+  const all = [
     ...[...tracks.values()].map((track) => standingOf(track, now)),
-    ...linkLosses.map(({ nic }) => standingOfLink(nic, linkLosses)),
+    ...linkLosses.map(({ nic, at }) => {
+      const isFlapping = linkLosses.filter((one) => one.nic === nic).length >= FLAPS.losses;
+      return standingOfLink(nic, isFlapping ? "failing" : "ok", at);
+    }),
+    ...deadLinks.flatMap(({ nic, at }) => (at > now ? [] : standingOfLink(nic, "noCarrier", at))),
   ];
-  const here = new Map(standings.map((one) => [subjectKey(one.subject), one]));
-  const changed = [...here].filter(([key, one]) => !isSame(one, watch.here.get(key)));
-  const { focus, closeUntilAt } = chooseFocus({ ...watch, here }, now);
-  const dueAt = earliest([
+  const { clients, here: told } = watch;
+  const standings = new Map(all.map((one) => [subjectKey(one.subject), one]));
+  const here = { standings, clients };
+  const changed = [...standings].filter(([key, one]) => !isSame(one, told.standings.get(key)));
+  const { focus, bursts } = chooseFocus({ ...watch, here }, now);
+  const times = [
     ...[...tracks.values()].map((track) => trackDeadline(track, now)),
     ...linkLosses.map(({ at }) => at + FLAPS.withinMs),
-    closeUntilAt > now ? closeUntilAt : null,
-  ]);
+    ...deadLinks.map(({ at }) => at),
+    ...[...bursts.values()].map((at) => at + BURST.forMs),
+  ];
+  const dueAt = earliest(times.filter((at) => at !== null && at > now));
   return {
-    watch: { ...watch, tracks, linkLosses, here, focus, closeUntilAt, dueAt },
+    watch: { ...watch, tracks, linkLosses, here, focus, bursts, dueAt },
     news: {
       changed: changed.map(([, one]) => shiftStanding(one, -now)),
-      gone: [...watch.here.keys()].filter((key) => !here.has(key)),
+      gone: [...told.standings.keys()].filter((key) => !standings.has(key)),
+      ...(clients === told.clients ? {} : { clients }),
     },
   };
+}
+
+function findTurn(before: ClientReport | null, next: ClientReport | null, now: Instant) {
+  const isSilent = (report: ClientReport | null): boolean => (report?.silentMs ?? 0) > 0;
+  return isSilent(before) === isSilent(next) ? null : now - (next?.silentMs ?? 0);
 }
 
 /** A port that is closed between the hosts in both directions, and open to clients, is intended. */
 function withIntendedWays({ tracks, here, there }: ServiceWatch): ServiceWatch["tracks"] {
   const intended = [...tracks].filter(([, track]) => {
     if (!isWay(track) || gradeOf(track) < 2 || track.best === 2) return false;
-    const back = there.get(subjectKey(counterpartOf(track.subject)));
+    const back = there.standings.get(subjectKey(counterpartOf(track.subject)));
     const isServed = [here, there].some((view) => areClientsServed(view, track.subject));
     const isClosed = [track, back].every((one) => one?.outcome === "noAnswer");
     return isServed && isClosed && track.run.count >= INTENDED_AFTER_ANSWERS;
@@ -134,37 +194,134 @@ function withIntendedWays({ tracks, here, there }: ServiceWatch): ServiceWatch["
   return new Map([...tracks, ...intended.map(([key, one]) => [key, { ...one, best: 2 }] as const)]);
 }
 
-function standingOfLink(nic: string, all: ServiceWatch["linkLosses"]): Standing {
-  const own = all.filter((one) => one.nic === nic);
+/** No client gets through a link that is down, and none has to be seen for that. */
+function standingOfLink(nic: string, outcome: Standing["outcome"], sinceAt: Instant): Standing {
   const subject = { kind: "link", resource: "", name: nic, port: 0 } as const;
-  const base = { subject, detail: "", sinceAt: own[0]?.at ?? 0, goodAt: null };
-  return own.length >= FLAPS.losses
-    ? { ...base, outcome: "failing", certainty: "proven", wasBetter: true }
-    : { ...base, outcome: "ok", certainty: "assumed", wasBetter: false };
+  const base = {
+    subject,
+    outcome,
+    detail: "",
+    sinceAt,
+    goodAt: null,
+    provenAt: null,
+    heardAt: null,
+  };
+  return outcome === "ok"
+    ? { ...base, certainty: "assumed", impact: "none", wasBetter: false }
+    : { ...base, certainty: "proven", impact: "most", wasBetter: true };
 }
 
-function chooseFocus(
-  { here, there, focus: before, closeUntilAt: untilAt }: ServiceWatch,
-  now: Instant,
-): Pick<ServiceWatch, "focus" | "closeUntilAt"> {
-  const suspects = listSuspects(here, there).slice(0, SUSPECTS_MAX).toSorted();
-  if (suspects.length === 0) {
-    // A state that a replay has read has its own copy of the calm focus.
-    return { focus: before.pace === "calm" ? before : NOT_WATCHED.focus, closeUntilAt: 0 };
+/** A subject that is worth more probes. `burst`: the reason for one; "": there is none. */
+interface Suspect {
+  readonly subject: Subject;
+  readonly everyMs: number;
+  readonly burst: string;
+  /** Time between the probes of that burst, where no probe has failed yet. */
+  readonly burstMs?: number;
+}
+
+/** Both nodes find the same suspects, so the two sides of a comparison are of the same moment. */
+function chooseFocus(watch: ServiceWatch, now: Instant): Pick<ServiceWatch, "focus" | "bursts"> {
+  const { here, there } = watch;
+  const suspects = [...listSuspects(here, there), ...listSuspects(there, here)];
+  if (suspects.length + watch.focus.length + watch.bursts.size === 0) return watch;
+  const bursts = new Map([...watch.bursts].filter(([, at]) => now - at < BURST.againMs));
+  const periods = new Map<string, number>();
+  for (const { subject, everyMs, burst, burstMs = BURST_MS } of suspects.flatMap(withPort)) {
+    const isOwn = here.standings.has(subjectKey(subject));
+    const key = subjectKey(isOwn ? subject : counterpartOf(subject));
+    const reason = `${key} ${burst}`;
+    if (burst !== "" && !bursts.has(reason)) bursts.set(reason, now);
+    const isBurst = now < (bursts.get(reason) ?? -BURST.forMs) + BURST.forMs;
+    periods.set(key, Math.min(periods.get(key) ?? everyMs, isBurst ? burstMs : everyMs));
   }
-  const isNew = suspects.some((key) => !before.suspects.includes(key));
-  const closeUntilAt = isNew ? now + CLOSE_MS : untilAt;
-  const isOpen = [...here.values(), ...there.values()].some((one) => one.certainty === "failing");
-  const focus: WatchFocus = { pace: isOpen || now < closeUntilAt ? "close" : "wary", suspects };
-  return { focus: canonicalJson(focus) === canonicalJson(before) ? before : focus, closeUntilAt };
+  const focus = [...periods]
+    .map(([key, everyMs]) => ({ key, everyMs }))
+    .sort((a, b) => a.everyMs - b.everyMs || compareText(a.key, b.key))
+    .slice(0, SUSPECTS_MAX);
+  const isSameFocus = canonicalJson(focus) === canonicalJson(watch.focus);
+  return { focus: isSameFocus ? watch.focus : focus, bursts };
+}
+
+function listSuspects(own: View, other: View): readonly Suspect[] {
+  const doubted = listAll(own).flatMap((one): readonly Suspect[] => {
+    const { subject, certainty, outcome } = one;
+    if (outcome === "unanswered")
+      return [{ subject, everyMs: EVERY_MS.status, burst: "tried", burstMs: EVERY_MS.move }];
+    if (certainty !== "doubted" && certainty !== "failing") return [];
+    // Routers limit what they answer, and a burst would use that up.
+    if (isOfRouter(subject) && !isMet(one)) return [{ subject, everyMs: EVERY_MS.move, burst: "" }];
+    const everyMs = isMet(one) ? EVERY_MS.clients : EVERY_MS.readiness;
+    return [{ subject, everyMs, burst: `${outcome} ${isMet(one)}` }];
+  });
+  const faults = listFaults(own, other).flatMap((fault): readonly Suspect[] => {
+    const { subject } = fault.standing;
+    if (["link", "deepCheck", "answers"].includes(subject.kind)) return [];
+    return [
+      { subject, everyMs: periodOf(fault), burst: levelOf(fault) === "failing" ? "met" : "" },
+    ];
+  });
+  // Clients may yet be shut out, when the cause reaches them too.
+  const blind = listBlindSpots(own, other).map(({ subject, outcome }) => {
+    return { subject, everyMs: EVERY_MS[outcome === "unsent" ? "status" : "readiness"], burst: "" };
+  });
+  const ways = areClientsMissing(own) ? listAll(other).filter(isWay).slice(0, 2) : [];
+  const missed = ways.map(({ subject }) => ({
+    subject,
+    everyMs: EVERY_MS.status,
+    burst: "missed",
+    burstMs: EVERY_MS.move,
+  }));
+  // The server that would get the clients, its port and its gateway have to answer first.
+  const isInTrouble =
+    Boolean(own.clients?.counts[0]) &&
+    ([...doubted, ...faults].some(({ everyMs }) => everyMs < EVERY_MS.readiness) ||
+      listAll(own).some(({ impact }) => impact === "most"));
+  const gateways = listAll(other).filter(({ subject }) => subject.kind === "gateway");
+  const needed = isInTrouble
+    ? [
+        ...[listWorkingPages(other), listAll(own).filter(isWay)].flatMap((all) => all.slice(0, 1)),
+        ...gateways,
+      ]
+    : [];
+  const targets = needed.map(({ subject }) => ({ subject, everyMs: EVERY_MS.move, burst: "" }));
+  return [...doubted, ...faults, ...blind, ...missed, ...targets];
+}
+
+function isOfRouter({ kind }: Subject): boolean {
+  return kind === "gateway" || kind === "largePackets";
+}
+
+function periodOf(fault: Fault): number {
+  const level = levelOf(fault);
+  if (level === "failing") return EVERY_MS.clients;
+  if (level === "unknown") return fault.isShared ? EVERY_MS.readiness : EVERY_MS.move;
+  return fault.isShared && !isWay(fault.standing) ? EVERY_MS.status : EVERY_MS.readiness;
+}
+
+/** The way to a port, and the clients at it, are judged together. */
+function withPort(suspect: Suspect): readonly Suspect[] {
+  const { subject } = suspect;
+  const other = isWay(suspect) ? "clients" : subject.kind === "clients" ? "wayBack" : null;
+  return other === null
+    ? [suspect]
+    : [suspect, { ...suspect, subject: { ...subject, kind: other } }];
 }
 
 function isSame(a: Standing, b: Standing | undefined): boolean {
   if (b === undefined || a.outcome !== b.outcome || a.detail !== b.detail) return false;
-  return a.certainty === b.certainty && a.wasBetter === b.wasBetter;
+  // The times of good answers count against a fault of the other host.
+  const isHeardAgain = gradeOf(a) < 2 && a.heardAt !== b.heardAt && a.subject.kind !== "clients";
+  const isAlike = a.certainty === b.certainty && a.impact === b.impact;
+  return isAlike && a.wasBetter === b.wasBetter && !isHeardAgain;
 }
 
 function shiftStanding(standing: Standing, byMs: number): Standing {
-  const { sinceAt, goodAt } = standing;
-  return { ...standing, sinceAt: sinceAt + byMs, goodAt: goodAt === null ? null : goodAt + byMs };
+  const shift = (at: Instant | null) => (at === null ? null : at + byMs);
+  const [goodAt, provenAt, heardAt] = [
+    shift(standing.goodAt),
+    shift(standing.provenAt),
+    shift(standing.heardAt),
+  ];
+  return { ...standing, sinceAt: standing.sinceAt + byMs, goodAt, provenAt, heardAt };
 }

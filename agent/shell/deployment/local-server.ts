@@ -32,7 +32,7 @@ import {
 import { renderResourceAgentName } from "../../core/model/index.ts";
 import { withinMs } from "../clock/index.ts";
 import { questionContext, reasonLine } from "../executor/index.ts";
-import { MemberSample, ServerLine } from "../service-questions/index.ts";
+import { BackendSample, probePage } from "../service-probes/index.ts";
 import { Stopped } from "./stopped.ts";
 
 /** Folders of certificates and keys, which other programs use too. */
@@ -162,18 +162,14 @@ export function askPages(pages: readonly AskedPage[], gapMs: number): Promise<Pa
     }
     nextProbeAtMs = atMs + gapMs;
     if (gapMs > 0) await sleep(atMs - performance.now());
-    return new ServerLine({ ...target, ip }).ask({
-      path,
-      waitMs: ANSWER_MAX_MS,
-      tellsStatus: true,
-    });
+    return probePage({ ...target, ip, path }, ANSWER_MAX_MS);
   });
 }
 
 /** Connects to each backend: the outcome of the service watch, "ok" where nothing is known. */
 export function askMembers(members: readonly Member[]): Promise<string[]> {
   return inTurns(members, async (member) => {
-    return (await new MemberSample({ name: "", members: [member] }).ask())?.outcome ?? "ok";
+    return (await new BackendSample({ name: "", members: [member] }).probe())?.outcome ?? "ok";
   });
 }
 

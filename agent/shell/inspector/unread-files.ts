@@ -5,6 +5,7 @@ import { isIP } from "node:net";
 import type { Obstacle } from "../../../base/index.ts";
 import type { LoadedServer, ServedListener } from "../../../resource-agents/contract.ts";
 import { checkDates, readCertificates } from "../../../resource-agents/host-checks/index.ts";
+import { readServedCertificate } from "../../../resource-agents/web-checks/index.ts";
 import type { ComparedFact, ResourceInspection } from "../../core/model/index.ts";
 import { renderLocalTime } from "../clock/index.ts";
 
@@ -128,20 +129,11 @@ async function askServed({ facts, listListeners }: Running, unread: readonly str
 
 /** The expiry of the certificate that this host's listener has for a site; infinite: none. */
 async function shakeHands({ host, port }: ServedListener, site: string): Promise<number> {
-  const { connect } = await import("node:tls");
   const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
-  const isNamed = site !== "" && isIP(site) === 0;
-  const options = { host: ip, port, ca: [], rejectUnauthorized: false, timeout: HANDSHAKE_MS };
+  const name = isIP(site) === 0 ? site : "";
   // From the listener's own address: on the standby a virtual one would lead to the other host.
-  const local = { ...options, localAddress: ip };
-  const socket = connect(isNamed ? { ...local, servername: site } : local);
-  return new Promise<number>((resolve) => {
-    const none = (): void => resolve(Number.POSITIVE_INFINITY);
-    socket.on("error", none).once("timeout", none);
-    socket.once("secureConnect", () => {
-      const served = socket.getPeerX509Certificate();
-      const isOther = served === undefined || (isNamed && served.checkHost(site) === undefined);
-      resolve(isOther ? Number.POSITIVE_INFINITY : Date.parse(served.validTo));
-    });
-  }).finally(() => socket.destroy());
+  const place = { host: ip, port, localAddress: ip };
+  const served = await readServedCertificate(place, name, HANDSHAKE_MS);
+  const isOther = served === undefined || (name !== "" && served.checkHost(name) === undefined);
+  return isOther ? Number.POSITIVE_INFINITY : Date.parse(served.validTo);
 }

@@ -82,6 +82,20 @@ suite("lbctl timeline, and explain of the past", () => {
     ]);
   });
 
+  test("a message that repeats stands once, with its count", async () => {
+    const twice = [1, 3, 5].flatMap((at) => [
+      `${at}000 ip1 serverSlow resource=web`,
+      `${at}500 ip1 serverTakesConnections resource=web`,
+    ]);
+    const agent = agentWith(exampleEvents(...twice, "7000 ip1 stopping"));
+    const { out } = await runWithAgent(["timeline", "--since", "1970-01-01"], agent);
+    assert.deepEqual(withoutTimes(out).slice(1), [
+      "…  ip1      3 times since …: web leaves clients waiting",
+      "…  ip1      3 times since …: web serves its clients again",
+      "…  ip1      leaves the cluster",
+    ]);
+  });
+
   test("programs get each event with its cause", async () => {
     const line = ["timeline", "--since", "1970-01-01", "--output-format", "json"];
     const { out } = await runWithAgent(line, agentWith(EVENTS));

@@ -15,6 +15,14 @@ import { listWords } from "../../list-words.ts";
 const COLUMNS_MAX = 80;
 /** Shown in place of a node name, for events that clients noticed. */
 const CLIENTS = "clients";
+/** Events of a state that comes and goes. */
+const REPEATED: ReadonlySet<string> = new Set<ClusterEvent["code"]>([
+  "clientsInDoubt",
+  "readinessChanged",
+  "readinessWarned",
+  "serverSlow",
+  "serverTakesConnections",
+]);
 const DAYS = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
 /** One line. `key` identifies it, so that it is printed only once. */
@@ -46,7 +54,34 @@ export function listLines(
     return [...(own === null ? [] : [own]), ...linesOf(endings.get(event.id) ?? [], byId)];
   });
   const open = outages.filter(({ untilWallMs }) => untilWallMs === null);
-  return [...lines, ...open.flatMap((outage) => linesOf([outage], byId))];
+  const shown = isFull ? lines : fold(lines, ({ key }) => REPEATED.has(byId.get(key)?.code ?? ""));
+  return [...shown, ...open.flatMap((outage) => linesOf([outage], byId))];
+}
+
+/** In a run of lines that may repeat, each text stands once, at its last time, with its count. */
+function fold(
+  lines: readonly TimelineLine[],
+  mayRepeat: (line: TimelineLine) => boolean,
+): readonly TimelineLine[] {
+  const folded: TimelineLine[] = [];
+  const run = new Map<string, { readonly line: TimelineLine; count: number; sinceMs: number }>();
+  const endRun = (): void => {
+    for (const { line, count, sinceMs } of run.values()) {
+      const times = `${count} times since ${renderTime(new Date(sinceMs))}: `;
+      folded.push(count === 1 ? line : { ...line, text: `${times}${line.text}` });
+    }
+    run.clear();
+  };
+  for (const line of lines) {
+    if (!mayRepeat(line)) endRun();
+    const same = `${line.who} ${line.text}`;
+    const { count = 0, sinceMs = line.atWallMs } = run.get(same) ?? {};
+    run.delete(same);
+    run.set(same, { line, count: count + 1, sinceMs });
+    if (!mayRepeat(line)) endRun();
+  }
+  endRun();
+  return folded;
 }
 
 /** The text of lines; a line with the date goes before the first one of each day. */

@@ -31,6 +31,9 @@ const OTHER_COUNTERS: ReadonlySet<string> = new Set<keyof HeartbeatCounters | "e
   "eventsDropped",
 ]);
 
+const LEVELS = ["served", "degraded", "failing", "unknown"] as const;
+const ANSWERS = ["good", "bad"] as const;
+
 /** Events that mark an interruption as requested. */
 const ASKED_FOR: ReadonlySet<string> = new Set<EventCode>([
   "commandGiven",
@@ -49,7 +52,20 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
   gauge(
     "clients_unserved",
     "1: the service watch sees that the host with the address does not serve its clients.",
-    ({ findings }) => [[{}, Number(findings.some(isAboutClients))]],
+    ({ findings }) => [
+      [{}, Number(findings.some((one) => isAboutClients(one) && one.severity === "blocks"))],
+    ],
+  ),
+  gauge(
+    "clients",
+    "1 for what the service watch has seen of real clients: served, degraded, failing or unknown.",
+    ({ clients }) =>
+      clients ? LEVELS.map((level) => [{ level }, +(level === clients.level)]) : [],
+  ),
+  gauge(
+    "client_answers",
+    "Answers to real clients in the last minute, as the servers record them: good or bad.",
+    ({ clients }) => (clients ? ANSWERS.map((result) => [{ result }, clients[result]]) : []),
   ),
   gauge("info", "Always 1. Name of the cluster, and this node with its release.", (status) => [
     [{ name: status.clusterName, node: status.localNode, release: status.release }, 1],

@@ -71,12 +71,15 @@ export function renderMonLine(status: ClusterStatus): { line: string; isOk: bool
     ...findings.filter(isAboutClients).map(({ text }) => text),
     ...findings.filter((one) => !isAboutClients(one)).map(({ summary }) => summary),
   ];
+  // A part that is degraded while clients are served is told, and is no alarm.
+  const degraded = findingsOf(status).find(({ code }) => code === "service-degraded");
+  const note = degraded === undefined ? "" : `; degraded: ${degraded.summary}`;
   if (troubles.length > 0) {
-    return { line: `CLUSTER WARN: ${troubles.join(", ")}`, isOk: false };
+    return { line: `CLUSTER WARN: ${troubles.join(", ")}${note}`, isOk: false };
   }
   const instances = counted(status.resourceCount, "resource instance");
   const counts = `${status.nodes.length} nodes online, ${instances} configured`;
-  return { line: `CLUSTER OK: ${counts}`, isOk: true };
+  return { line: `CLUSTER OK: ${counts}${note}`, isOk: true };
 }
 
 function byNode(status: ClusterStatus): readonly string[] {

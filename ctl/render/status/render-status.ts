@@ -2,6 +2,7 @@
 
 import { listOtherWarnings } from "../../../agent/core/inspection/index.ts";
 import {
+  type ClientStatus,
   type ClusterStatus,
   commandOf,
   type DiskFacts,
@@ -135,6 +136,7 @@ function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
       "Placement:",
       reasons.map(({ id, reason }) => `  * ${id}: ${reason}`),
     ),
+    titled("Clients:", status.clients ? [bullet(renderClients(status.clients))] : []),
     titled(
       "Repairs in Place:",
       repaired.map(({ id, repairs }) => `  * ${id}: ${repairs}`),
@@ -161,6 +163,17 @@ function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
     [`Timing (profile ${status.profile}):`, `  * ${renderTiming(status.tokenTimeoutMs)}`],
     titled("Failures:", renderCoverage(coverage).map(bullet)),
   ];
+}
+
+function renderClients({ node, level, good, bad }: ClientStatus): string {
+  const words = {
+    served: "served",
+    degraded: "served, but a part is degraded",
+    failing: "seen to FAIL",
+    unknown: "nothing is known, because none was seen",
+  }[level];
+  const numbers = good + bad === 0 ? "" : ` (last minute: ${good} good answers, ${bad} errors)`;
+  return `${node}: ${words}${numbers}`;
 }
 
 function renderDaemon({ isActive, isEnabled }: DaemonState): string {

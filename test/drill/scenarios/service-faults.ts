@@ -48,15 +48,16 @@ export const answersErrors: FaultScenario = {
 
 const lost = breaking("default route lost", "active", { plant: "ip route del default", undo: ":" });
 
-/** The client is on the link and misses nothing; those behind the gateway would. */
+/** The client is on the link and misses nothing, so nothing must move. */
 export const routeLost: FaultScenario = {
   ...lost,
+  service: "stays",
   needs: { kind: "namespaces", why: "it changes the default route" },
   async act(context, parts) {
     for (const host of [parts.active, parts.passive]) {
       await mustShow(host, `ip route replace default via ${GATEWAY}`, context);
     }
-    // The lab's hosts have no gateway of their own, and a standby asks its one every 4 s.
+    // The lab's hosts have no gateway of their own, and each looks for one now and then.
     await observe(context, { ms: 9_000 });
     return lost.act(context, parts);
   },

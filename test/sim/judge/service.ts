@@ -3,7 +3,7 @@
 import type { Simulation } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
 import { otherSide } from "../world/network.ts";
-import { SERVICE_FAULTS, type ServiceFault } from "../world/service-questions.ts";
+import { HOST_FAULTS, percentServed, type ServiceFault } from "../world/service-probes.ts";
 import { Violation } from "./violation.ts";
 
 /** Time that the watch gets to notice that a fault has begun or ended. */
@@ -15,6 +15,12 @@ const WELL_MS = 20_000;
 /** Least time between the first two moves; it doubles with each move. */
 const DAMPING = { firstMs: 15_000, mostMs: 960_000 } as const;
 const LOOK_MS = 1000;
+/** Time within which a move that has made things worse is undone. */
+const RETURNED_WITHIN_MS = 14_000;
+/** What makes clients fail, and so may be reported and acted on. */
+const HARMFUL: readonly ServiceFault[] = [...HOST_FAULTS, "poison", "cold"];
+/** While clients are few or wait anyway, a fault takes longer to show: service-watch.md, Limits. */
+const BLURRING: readonly ServiceFault[] = ["night", "slow", "peak", "knocks", "flaky", "cache"];
 
 interface Period {
   readonly host: Host;
@@ -31,6 +37,9 @@ export class ServiceJudge {
   #verdictAtMs: number | null = null;
   #moves = 0;
   #movedAtMs = Number.NEGATIVE_INFINITY;
+  /** The causes that a check has found to follow the address. */
+  readonly #futile = new Set<unknown>();
+  #isReturning = false;
 
   constructor(sim: Simulation) {
     this.#sim = sim;
@@ -61,40 +70,95 @@ export class ServiceJudge {
     if (open !== undefined) open.untilMs = nowMs;
   }
 
-  /** An agent has logged an event about this node. */
-  noteLog(event: string, node: unknown): void {
+  /** An agent has logged an event. */
+  noteLog(event: string, { node, cause, result }: Readonly<Record<string, unknown>>): void {
     const host = this.#sim.hosts.find(({ name }) => name === node);
     if (!this.#isJudging || host === undefined) return;
-    if (event === "clientsUnserved" && this.#since(host, NOTICE_MS).length === 0) {
-      this.#fail(`${host.name} is said not to serve, and has no fault`);
+    if (event === "clientsUnserved" && !this.#haveClientsFailed(host, NOTICE_MS)) {
+      this.#fail(`${host.name} is said not to serve, and no client has failed`);
     }
-    if (event === "serviceLeaves") this.#judgeVerdict(host);
+    if (event === "serviceLeaves") this.#judgeVerdict(host, cause);
+    if (event !== "moveChecked" || (result !== "same" && result !== "worse")) return;
+    const sinceMs = this.#sim.timeline.nowMs - this.#movedAtMs + 1;
+    const isExplained = this.#since(this.#peerOf(host), sinceMs, ["night", "slow"]).length > 0;
+    if (!isExplained && !this.#haveClientsFailed(this.#peerOf(host), sinceMs)) {
+      this.#fail("a move is said not to have helped, and no client has failed since");
+    }
+    this.#futile.add(cause);
+    this.#isReturning = result === "worse";
   }
 
   /** A host has got the address. */
   noteMove(): void {
     if (!this.#isJudging) return;
     const { nowMs } = this.#sim.timeline;
-    if (this.#verdictAtMs === null) this.#fail("the address moves without a verdict");
-    if (nowMs - this.#movedAtMs < this.#dampingMs()) {
+    if (this.#verdictAtMs === null && !this.#isReturning) {
+      this.#fail("the address moves without a verdict");
+    }
+    if (!this.#isReturning && nowMs - this.#movedAtMs < this.#dampingMs()) {
       this.#fail(`move ${this.#moves + 1} comes ${nowMs - this.#movedAtMs} ms after the last`);
     }
+    this.#moves += this.#isReturning ? 0 : 1;
     this.#verdictAtMs = null;
-    this.#moves += 1;
     this.#movedAtMs = nowMs;
+    if (!this.#isReturning) this.#sim.timeline.after(RETURNED_WITHIN_MS, () => this.#judgeMove());
+    this.#isReturning = false;
   }
 
-  #judgeVerdict(left: Host): void {
+  /** No move leaves clients worse off, unless the site has changed since. */
+  #judgeMove(): void {
+    const { hosts, timeline } = this.#sim;
+    const holder = hosts.find(({ active }) => active.has("ip"));
+    const fromMs = timeline.nowMs - RETURNED_WITHIN_MS - NOTICE_MS;
+    const hasChanged = this.#periods.some((one) =>
+      [one.fromMs, one.untilMs].some((atMs) => atMs > fromMs && atMs <= timeline.nowMs),
+    );
+    if (!this.#isJudging || holder === undefined || hasChanged) return;
+    const [now, before] = [percentServed(holder), percentServed(this.#peerOf(holder))];
+    if (now < before && !holder.serviceFaults.has("night")) {
+      this.#fail(`after a move ${now} % of the clients are served, and ${before} % were before`);
+    }
+  }
+
+  #haveClientsFailed(host: Host, withinMs: number): boolean {
+    const isCached = ({ fault, fromMs, untilMs }: Period): boolean =>
+      fault === "members" &&
+      this.#since(host, withinMs, ["cache"]).some(
+        (one) => one.fromMs <= fromMs && one.untilMs >= untilMs,
+      );
+    return !this.#since(host, withinMs).every(isCached) || this.#isAmbiguous(host);
+  }
+
+  /** Clients that stop at the very moment at which a probe begins to fail look shut out. */
+  #isAmbiguous(host: Host): boolean {
+    const harmless = this.#since(host, NOTICE_MS, ["no gateway", "knocks", "members"]);
+    return this.#since(host, WELL_MS, ["night", "slow"]).some((pause) =>
+      harmless.some(({ fromMs }) => Math.abs(fromMs - pause.fromMs) <= NOTICE_MS),
+    );
+  }
+
+  #judgeVerdict(left: Host, cause: unknown): void {
     const { nowMs } = this.#sim.timeline;
     this.#verdictAtMs = nowMs;
     const own = this.#since(left, NOTICE_MS);
     const others = this.#since(this.#peerOf(left), NOTICE_MS);
+    // No probe can tell beforehand that these would be the same on the other host: one move does.
+    const isHidden = (fault: ServiceFault): boolean =>
+      ["poison", "cold", "outside"].includes(fault);
     const isShared = ({ fault, fromMs, untilMs }: Period): boolean =>
+      !(isHidden(fault) && !(this.#futile.has(cause) && this.#hasLasted(left, fault))) &&
       others.some((one) => one.fault === fault && one.fromMs <= fromMs && one.untilMs >= untilMs);
-    if (own.every(isShared)) this.#fail(`the service leaves ${left.name} for no fault of its own`);
+    // Where no client comes, a probe that fails here and works there is enough.
+    const isUnseen = this.#since(left, NOTICE_MS, ["night", "no gateway"]).length >= 2;
+    if (own.every(isShared) && !isUnseen && !this.#isAmbiguous(left)) {
+      this.#fail(`the service leaves ${left.name} for no fault of its own`);
+    }
     const worse = others.find(
       ({ fault, fromMs, untilMs }) =>
-        fromMs <= nowMs - NOTICE_MS && untilMs > nowMs && own.every((one) => one.fault !== fault),
+        !isHidden(fault) &&
+        fromMs <= nowMs - NOTICE_MS &&
+        untilMs > nowMs &&
+        own.every((one) => showsAs(one.fault) !== showsAs(fault)),
     );
     if (worse !== undefined) this.#fail(`the service moves to a host with bad ${worse.fault}`);
   }
@@ -107,8 +171,9 @@ export class ServiceJudge {
     if (holder === undefined || second !== undefined) return;
     const waitMs = this.#dampingMs() + WELL_MS + MOVED_WITHIN_MS;
     if (timeline.nowMs - this.#movedAtMs < waitMs) return;
-    if (this.#since(this.#peerOf(holder), waitMs).length > 0) return;
-    const fault = SERVICE_FAULTS.find((kind) =>
+    if (this.#since(this.#peerOf(holder), waitMs).length > 0 || this.#futile.size > 0) return;
+    if (this.#since(holder, WELL_MS + MOVED_WITHIN_MS, BLURRING).length > 0) return;
+    const fault = HOST_FAULTS.find((kind) =>
       this.#since(holder, 0).some(
         (one) => one.fault === kind && one.fromMs <= timeline.nowMs - MOVED_WITHIN_MS,
       ),
@@ -123,10 +188,17 @@ export class ServiceJudge {
       : Math.min(DAMPING.firstMs * 2 ** (this.#moves - 1), DAMPING.mostMs);
   }
 
-  /** The faults that a host has had within this time. */
-  #since(host: Host, ms: number): readonly Period[] {
+  /** The faults of these kinds that a host has had within this time. */
+  #since(host: Host, ms: number, kinds = HARMFUL): readonly Period[] {
     const fromMs = this.#sim.timeline.nowMs - ms;
-    return this.#periods.filter((one) => one.host === host && one.untilMs > fromMs);
+    return this.#periods.filter(
+      (one) => one.host === host && one.untilMs > fromMs && kinds.includes(one.fault),
+    );
+  }
+
+  /** True for a fault that has been there since before the last move. */
+  #hasLasted(host: Host, fault: ServiceFault): boolean {
+    return this.#since(host, 0, [fault]).some(({ fromMs }) => fromMs < this.#movedAtMs);
   }
 
   #peerOf({ side }: Host): Host {
@@ -136,4 +208,9 @@ export class ServiceJudge {
   #fail(rule: string): never {
     throw new Violation(rule, this.#sim.timeline.nowMs);
   }
+}
+
+/** Faults that the same probe finds are the same to the watch. */
+function showsAs(fault: ServiceFault): string {
+  return ["errors", "workers", "poison", "members"].includes(fault) ? "page" : fault;
 }

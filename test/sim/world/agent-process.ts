@@ -41,7 +41,7 @@ import { LeaseClient } from "./lease-client.ts";
 import { Life } from "./life.ts";
 import type { Network } from "./network.ts";
 import { findDeepTrouble, SimulatedRunner, standsStill } from "./runner.ts";
-import { isWatched, SimulatedQuestions } from "./service-questions.ts";
+import { isWatched, SimulatedProbes } from "./service-probes.ts";
 import type { Appointment, Timeline } from "./timeline.ts";
 import type { SimulatedWitness } from "./witness.ts";
 
@@ -98,7 +98,7 @@ export class AgentProcess {
   readonly #ports: AgentPorts;
   readonly #driver: Driver;
   readonly #runner: SimulatedRunner;
-  readonly #questions: SimulatedQuestions;
+  readonly #probes: SimulatedProbes;
   readonly #leases: LeaseClient;
   readonly #recordings: AgentRecordings | null;
   readonly #replies = new Map<number, (reply: ApiReply) => void>();
@@ -118,11 +118,11 @@ export class AgentProcess {
       clockMs: () => host.clockMs(),
     });
     this.#runner = this.#openRunner();
-    this.#questions = new SimulatedQuestions({
+    this.#probes = new SimulatedProbes({
       ...ports,
       life: this.life,
       state: () => this.state(),
-      onAnswers: (answers) => this.#take({ kind: "serviceAnswered", answers }),
+      onNews: (news) => this.#take({ kind: "serviceAnswered", ...news }),
     });
     this.#recordings = ports.isRecorded ? new AgentRecordings() : null;
     const initial = initialAgent(
@@ -288,7 +288,7 @@ export class AgentProcess {
   /** As in a real agent, each ping causes a step. Only two properties act on inspections. */
   #takePing(ping: number): void {
     this.#take({ kind: "timePassed", wallMs: this.#ports.host.wallMs() });
-    this.#questions.beat();
+    this.#probes.beat();
     const state = this.#driver.state();
     const isInspected = state.cib.properties["auto-recovery"] === "true" || isWatched(state);
     if (isInspected && ping % PINGS_OF_INSPECTION === 0) this.#inspect(0);
@@ -341,7 +341,7 @@ export class AgentProcess {
       transport: { send: (packet) => network.sendPacket(host.side, packet) },
       runner: this.#runner,
       disk: host.disk.open(this.life, host.kernel),
-      serviceQuestions: this.#questions,
+      serviceProbes: this.#probes,
       deepLooks: { look: (lookId, order) => this.#lookDeep(lookId, order) },
       // Hosts of the simulation have no files that could be shown.
       files: { read: () => {} },

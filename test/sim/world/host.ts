@@ -10,7 +10,7 @@ import { HostWatchdog } from "./host-watchdog.ts";
 import { SimulatedKernel } from "./kernel.ts";
 import { Life } from "./life.ts";
 import type { Side } from "./network.ts";
-import type { ServiceFault } from "./service-questions.ts";
+import type { ServiceFault } from "./service-probes.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** Each boot starts the monotonic clock anew: instants of two hosts can never be mixed up. */

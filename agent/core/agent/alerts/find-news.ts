@@ -22,11 +22,13 @@ export interface SubjectNews extends News {
 
 const NEWS: Partial<Record<EventCode, AlertSubject>> = {
   agentFailed: "nodes",
+  clientsInDoubt: "resources",
   clientsUnserved: "resources",
   fencingEnded: "fencing",
   hostResets: "fencing",
   leaseLost: "resources",
   meetingStalled: "nodes",
+  moveChecked: "resources",
   operationFinished: "resources",
   readinessChanged: "nodes",
   ringChanged: "nodes",

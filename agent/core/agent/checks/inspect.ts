@@ -222,7 +222,7 @@ export function checksAfterRing({
   inspections,
   slowServers,
   serviceWatch,
-}: ChecksPart): Omit<ChecksPart, "deepQuestions" | "unserved"> {
+}: ChecksPart): Omit<ChecksPart, "deepQuestions" | "unserved" | "doubtsLogged"> {
   return {
     serviceWatch: watchAfterRing(serviceWatch),
     isWatchShared: false,

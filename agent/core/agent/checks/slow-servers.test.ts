@@ -3,6 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { type AgentEffect, type Cib, emptyCib, type NameValues } from "../../model/index.ts";
+import { toAnswer } from "../../service-watch/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { explainSlow } from "../status/describe-slow.ts";
 import { stepAgent } from "../step-agent.ts";
@@ -48,14 +49,15 @@ suite("connections that wait for a server", () => {
 
   test("make the service watch look closer at its pages", () => {
     const subject = { kind: "page", resource: "web", name: "http://www/", port: 80 } as const;
-    const answers = [
-      { subject, outcome: "ok", detail: "", askedMsAgo: 0, goodMsAgo: null } as const,
-    ];
+    const answers = [toAnswer(subject, "ok")];
     const calm = stepAgent(withServer(), { kind: "serviceAnswered", answers }, NOW).state;
     const paceAfter = (forMs: number) =>
-      stepAgent(calm, { kind: "connectionsWait", resource: "web", forMs }, NOW + 60_000).state
-        .serviceWatch.focus.pace;
-    assert.deepEqual([paceAfter(400), paceAfter(1050)], ["calm", "close"]);
+      stepAgent(
+        calm,
+        { kind: "connectionsWait", resource: "web", forMs },
+        NOW + 60_000,
+      ).state.serviceWatch.focus.map(({ everyMs }) => everyMs);
+    assert.deepEqual([paceAfter(400), paceAfter(1050)], [[], [250]]);
   });
 
   const rows: readonly (readonly [string, NameValues, NameValues, readonly number[]])[] = [

@@ -1,5 +1,5 @@
 /**
- * Feeds the service watch, and acts on it: steers the questions, keeps the peer informed, logs what
+ * Feeds the service watch, and acts on it: steers the probes, keeps the peer informed, logs what
  * clients get, and on the DC passes the verdict to the plan. docs/decisions/0033.
  */
 import { earlier, type Instant } from "../../../../base/index.ts";
@@ -9,7 +9,6 @@ import {
   type Departure,
   type OperationReport,
   type ResourceId,
-  type ServiceAnswer,
   type ServiceNews,
   type Subject,
   serviceCauseFields,
@@ -18,25 +17,28 @@ import {
 } from "../../model/index.ts";
 import {
   decideMove,
+  forgetTold,
   gradeOf,
+  listAll,
   noteAnswers,
   noteLinkDown,
   noteNews,
   reviewEvidence,
   type ServiceWatch,
+  toAnswer,
   verdictDeadline,
   type WatchedHost,
 } from "../../service-watch/index.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { nodeAttributes } from "../queries/effective-values.ts";
-import { isDcHere, isMeetingOver } from "../queries/ring-members.ts";
+import { hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import {
   awaitsAddress,
+  findWorstFault,
   hasClients,
   holdsAddress,
   isPeerWatching,
-  listServiceFaults,
   listWatchedIds,
   watchMode,
 } from "../queries/watched-service.ts";
@@ -49,40 +51,56 @@ import { send } from "../updates/ring-updates.ts";
 /** After maintenance the monitors get this long to put right in place what was left stopped. */
 const MONITORS_FIRST_MS = 3000;
 
-/** Takes in answers to this node's questions. */
+/** Before clients were first seen to fail they may have done so for this long: most, or some. */
+const SAMPLE_MS = 1000;
+const UNNOTICED_MS = 3000;
+/** A doubt about clients is logged once it has lasted, and the same one not again for a while. */
+const DOUBT = { afterMs: 5000, againMs: 3_600_000, mostKept: 16 } as const;
+/** A link counts as dead a moment after the peer would have been lost over it. */
+const DEAD_LINK = { leastMs: 1000, moreMs: 500 } as const;
+
+/** Takes in this node's own evidence. */
 export function acceptAnswers(
   state: AgentState,
-  answers: readonly ServiceAnswer[],
+  news: Parameters<typeof noteAnswers>[1],
   now: Instant,
 ): AgentStep {
-  return withoutEffects(withWatch(state, noteAnswers(state.serviceWatch, answers, now)));
+  return withoutEffects(withWatch(state, noteAnswers(state.serviceWatch, news, now)));
 }
 
-/** Takes in the changes of the peer's view. */
+/** Takes in the changes of the peer's view. That of an earlier release means something else. */
 export function acceptServiceNews(state: AgentState, news: ServiceNews, now: Instant): AgentStep {
+  if (!isPeerWatching(state)) return withoutEffects(state);
   return withoutEffects(withWatch(state, noteNews(state.serviceWatch, news, now)));
 }
 
 /** Connections wait for a server of this node, so its pages are in doubt. */
 export function doubtPages(state: AgentState, resource: ResourceId, now: Instant): AgentStep {
-  const page = [...state.serviceWatch.here.values()].find(
+  const page = listAll(state.serviceWatch.here).find(
     ({ subject }) => subject.kind === "page" && subject.resource === resource,
   );
   if (page === undefined) return withoutEffects(state);
-  return acceptAnswers(state, [answerOf(page.subject, "late")], now);
+  return acceptAnswers(
+    state,
+    { answers: [{ ...toAnswer(page.subject, "late"), impact: page.impact }] },
+    now,
+  );
 }
 
-/** An interface has lost its carrier. That counts if an address is configured on it. */
-export function noteLinkLoss(state: AgentState, nic: string, now: Instant): AgentState {
-  const isFresh = listDeadNics(state, now).some((one) => one.nic === nic && one.downAt === now);
-  if (!isFresh || !isAsking(state)) return state;
-  return withWatch(state, noteLinkDown(state.serviceWatch, nic, now));
+/** An interface has lost or found its carrier. That counts if an address is configured on it. */
+export function noteLinkChange(state: AgentState, nic: string, now: Instant): AgentState {
+  if (!isWatching(state)) return state;
+  const isLoss = listDeadNics(state, now).some((one) => one.nic === nic && one.downAt === now);
+  const { serviceWatch: watch } = state;
+  return withWatch(state, isLoss ? noteLinkDown(watch, nic, now) : { ...watch, dueAt: now });
 }
 
 /** A deep check fails here and passes on the peer, and no threshold would move the service. */
 export function noteDeepFault(state: AgentState, resource: ResourceId, now: Instant): AgentState {
-  if (!isAsking(state)) return state;
-  return acceptAnswers(state, [answerOf(deepCheckOf(resource), "failing")], now).state;
+  if (!isWatching(state)) return state;
+  // The operator has said that this page stands for clients.
+  const answer = { ...toAnswer(deepCheckOf(resource), "failing"), impact: "most" } as const;
+  return acceptAnswers(state, { answers: [answer] }, now).state;
 }
 
 /** The fault of a deep check ends when that check passes, or its server is stopped. */
@@ -91,12 +109,14 @@ export function noteOperation(
   { open, report }: { readonly open: OpenOrder | undefined; readonly report: OperationReport },
   now: Instant,
 ): AgentStep {
-  if (open === undefined || !isAsking(state)) return withoutEffects(state);
+  if (open === undefined || !isWatching(state)) return withoutEffects(state);
   const { resource, operation, checkLevel } = open.order;
   const deep = deepCheckOf(resource);
   const hasPassed = operation === "stop" || (checkLevel > 0 && report.deep === undefined);
   const isOver = hasPassed && state.serviceWatch.tracks.has(subjectKey(deep));
-  return isOver ? acceptAnswers(state, [answerOf(deep, "gone")], now) : withoutEffects(state);
+  return isOver
+    ? acceptAnswers(state, { answers: [toAnswer(deep, "gone")] }, now)
+    : withoutEffects(state);
 }
 
 /** Draws the conclusions. While all is well, there is nothing to do. */
@@ -104,12 +124,13 @@ export function settleServiceWatch(state: AgentState, now: Instant): AgentStep {
   const { dueAt, focus, departure } = state.serviceWatch;
   const isDue = dueAt !== null && dueAt <= now;
   const isUntold = !state.isWatchShared && isPeerWatching(state) && isMeetingOver(state);
-  const isOpen = focus.pace !== "calm" || Boolean(departure?.hold) || state.unserved !== null;
+  const isOpen = focus.length > 0 || Boolean(departure?.hold) || state.unserved !== null;
   if (!isDue && !isUntold && !isOpen) return withoutEffects(state);
   return inTurn(state, [
     (next) => (isUntold ? shareAll(next, now) : withoutEffects(next)),
     (next) => (isDue || isUntold ? review(next, now) : withoutEffects(next)),
     (next) => logClients(next, now),
+    (next) => logDoubt(next, now),
     (next) => judge(next, now),
   ]);
 }
@@ -121,10 +142,7 @@ export function serviceWatchDeadline({ serviceWatch }: AgentState, now: Instant)
 
 /** With an empty view, the next review tells the peer everything. */
 function shareAll(state: AgentState, now: Instant): AgentStep {
-  const shared = {
-    ...withWatch(state, { ...state.serviceWatch, here: new Map() }),
-    isWatchShared: true,
-  };
+  const shared = { ...withWatch(state, forgetTold(state.serviceWatch)), isWatchShared: true };
   const { departure } = state.serviceWatch;
   return departure !== null && isDcHere(state)
     ? shareVerdict(shared, departure, now)
@@ -132,11 +150,16 @@ function shareAll(state: AgentState, now: Instant): AgentStep {
 }
 
 function review(state: AgentState, now: Instant): AgentStep {
-  const { watch, news } = reviewEvidence(state.serviceWatch, now);
+  const { leastMs, moreMs } = DEAD_LINK;
+  const afterMs = Math.max(leastMs, state.identity.config.tokenTimeoutMs) + moreMs;
+  const dead = isWatching(state) && hasPeer(state) ? listDeadNics(state, now) : [];
+  const deadLinks = dead.map(({ nic, downAt }) => ({ nic, at: downAt + afterMs }));
+  const { watch, news } = reviewEvidence(state.serviceWatch, deadLinks, now);
   const { focus } = watch;
   const steering: readonly AgentEffect[] =
     focus === state.serviceWatch.focus ? [] : [{ kind: "focusWatch", focus }];
-  const isNews = state.isWatchShared && news.changed.length + news.gone.length > 0;
+  const isNews =
+    state.isWatchShared && (news.changed.length + news.gone.length > 0 || "clients" in news);
   return inTurn(withWatch(state, watch), [
     (next) => perform(next, ...steering),
     (next) => (isNews ? send(next, { kind: "serviceNews", ...news }, now) : withoutEffects(next)),
@@ -159,9 +182,16 @@ function judge(state: AgentState, now: Instant): AgentStep {
   }
   if (isBegun && now < state.serviceWatch.quietUntilAt) return withoutEffects(state);
   const noted = withWatch(state, { ...state.serviceWatch, departure });
-  const fields = isBegun && { node: departure.node, ...serviceCauseFields(departure.cause) };
-  const lines = fields ? [log("warning", "serviceLeaves", fields)] : [];
-  const isPlanned = Boolean(departure?.hold) === Boolean(before?.hold);
+  const fields = departure && { node: departure.node, ...serviceCauseFields(departure.cause) };
+  const result =
+    departure?.result !== before?.result && before?.hold === "away" && departure?.result;
+  const lines = [
+    ...(result && fields
+      ? [log("info", "moveChecked", { ...fields, node: before.node, result })]
+      : []),
+    ...(isBegun && fields && !result ? [log("warning", "serviceLeaves", fields)] : []),
+  ];
+  const isPlanned = Boolean(departure?.hold) === Boolean(before?.hold) && !isBegun;
   return inTurn(isPlanned ? noted : withPlanDue(noted), [
     (next) => perform(next, ...lines),
     (next) => shareVerdict(next, departure, now),
@@ -202,24 +232,25 @@ function describeHost(state: AgentState, isHere: boolean): WatchedHost {
 
 /** Both nodes follow the outage, so that either can log its end. Only the DC logs. */
 function logClients(state: AgentState, now: Instant): AgentStep {
-  const { unserved: before, identity } = state;
-  const [found] = [true, false].flatMap((isHere) => {
-    const [fault] = hasClients(state, isHere) ? listServiceFaults(state, isHere) : [];
-    const { name: node } = isHere ? identity.local : identity.peer;
-    return fault === undefined ? [] : [{ node, cause: fault.standing }];
-  });
+  const { unserved: before, identity, serviceWatch } = state;
+  const worst = findWorst(state);
+  const found =
+    worst?.level === "failing" ? { node: worst.node, cause: worst.fault.standing } : undefined;
   const tell = (next: AgentState, line: AgentEffect): AgentStep =>
     isDcHere(state) ? perform(next, line) : withoutEffects(next);
   if (before === null && found !== undefined) {
-    const { sinceAt, goodAt } = found.cause;
-    const served = goodAt === null ? {} : { servedMsAgo: now - goodAt };
-    const fields = {
+    const { here, there, turnedAt } = serviceWatch;
+    const isSilent = [here, there].some(({ clients }) => (clients?.silentMs ?? 0) > 0);
+    // Probes are rare, so the last good answer to a client tells better when it began.
+    const failedAt = isSilent ? Math.min(turnedAt, found.cause.sinceAt) : found.cause.sinceAt;
+    const line = log("error", "clientsUnserved", {
       node: found.node,
       ...serviceCauseFields(found.cause),
-      failedMsAgo: now - sinceAt,
-    };
-    const line = log("error", "clientsUnserved", { ...fields, ...served });
-    return tell({ ...state, unserved: found }, line);
+      clients: worst?.fault.impact ?? "",
+      failedMsAgo: now - failedAt,
+      servedMsAgo: now - failedAt + (isSilent ? SAMPLE_MS : UNNOTICED_MS),
+    });
+    return tell({ ...state, unserved: { ...found, at: now } }, line);
   }
   if (before === null) return withoutEffects(state);
   const wasHere = before.node === identity.local.name;
@@ -228,36 +259,70 @@ function logClients(state: AgentState, now: Instant): AgentStep {
   if (found !== undefined) {
     // The fault that is left last tells when the outage ends.
     const isSame = found.node === before.node && found.cause === before.cause;
-    return withoutEffects(isSame ? state : { ...state, unserved: found });
+    return withoutEffects(isSame ? state : { ...state, unserved: { ...before, ...found } });
   }
-  if (isNowhere) return withoutEffects(state);
+  // A fault that comes and goes is over when the service has left it.
+  const isLeaving = serviceWatch.departure?.hold === "leaving" && !hasMoved;
+  if (isNowhere || isLeaving) return withoutEffects(state);
   const { name: node } = hasMoved === wasHere ? identity.peer : identity.local;
-  const servedAt = hasMoved ? now : recoveredAt(state, before.cause.subject);
+  const servedAt = hasMoved ? now : recoveredAt(state, before.cause.subject, before.at);
   const seen = servedAt === null ? {} : { servedMsAgo: now - servedAt };
   return tell({ ...state, unserved: null }, log("info", "clientsServed", { node, ...seen }));
 }
 
-/** The time of the first good answer after a fault; null: the subject is no longer asked about. */
-function recoveredAt({ serviceWatch }: AgentState, subject: Subject): Instant | null {
-  const times = [serviceWatch.here, serviceWatch.there].flatMap((view) => {
-    const standing = view.get(subjectKey(subject));
+/** The time of the first good answer after a fault; null: none has been seen. */
+function recoveredAt(
+  { serviceWatch }: AgentState,
+  subject: Subject,
+  sinceAt: Instant,
+): Instant | null {
+  const { here, there, turnedAt } = serviceWatch;
+  const isSilent = [here, there].some(({ clients }) => (clients?.silentMs ?? 0) > 0);
+  if (!isSilent && turnedAt > sinceAt) return turnedAt;
+  const times = [here, there].flatMap(({ standings }) => {
+    const standing = standings.get(subjectKey(subject));
     const isFresh = standing !== undefined && standing.certainty !== "assumed";
     return isFresh && gradeOf(standing) < 2 ? [standing.sinceAt] : [];
   });
   return times.length === 0 ? null : Math.max(...times);
 }
 
-function answerOf(subject: Subject, outcome: ServiceAnswer["outcome"]): ServiceAnswer {
-  return { subject, outcome, detail: "", askedMsAgo: 0, goodMsAgo: null };
+/**
+ * The DC logs a degraded part, and a fault that no client was seen to meet. Neither is an outage.
+ */
+function logDoubt(state: AgentState, now: Instant): AgentStep {
+  const worst = isDcHere(state) && state.unserved === null ? findWorst(state) : undefined;
+  // The probes need a moment to confirm what the clients have shown.
+  const sinceAt = Math.max(worst?.fault.standing.sinceAt ?? now, state.serviceWatch.turnedAt);
+  if (worst === undefined || now - sinceAt < DOUBT.afterMs) return withoutEffects(state);
+  const { level, node, fault } = worst;
+  const key = `${level} ${subjectKey(fault.standing.subject)}`;
+  const recent = state.doubtsLogged.filter(({ at }) => now - at < DOUBT.againMs);
+  if (recent.length >= DOUBT.mostKept || recent.some((one) => one.key === key))
+    return withoutEffects(state);
+  const line = log("warning", "clientsInDoubt", {
+    node,
+    clients: level,
+    ...serviceCauseFields(fault.standing),
+  });
+  return perform({ ...state, doubtsLogged: [...recent, { key, at: now }] }, line);
+}
+
+function findWorst(state: AgentState) {
+  const { local, peer } = state.identity;
+  return [local, peer].flatMap(({ name: node }) => {
+    const worst = findWorstFault(state, node === local.name);
+    return worst === null ? [] : [{ ...worst, node }];
+  })[0];
 }
 
 function deepCheckOf(resource: ResourceId): Subject {
   return { kind: "deepCheck", resource, name: "", port: 0 };
 }
 
-/** False where the watch is off, or the cluster has no server and address to ask about. */
-function isAsking({ serviceWatch }: AgentState): boolean {
-  return serviceWatch.tracks.size > 0;
+/** False where the watch is off, or the cluster has no address. */
+function isWatching({ serviceWatch }: AgentState): boolean {
+  return serviceWatch.clients !== null;
 }
 
 function withWatch(state: AgentState, serviceWatch: ServiceWatch): AgentState {

@@ -12,7 +12,7 @@ import { endFileChange } from "../checks/file-change.ts";
 import { acceptInspection, closeQuestion, noteClockSet } from "../checks/inspect.ts";
 import { acceptWaiting } from "../checks/slow-servers.ts";
 import { endTrial } from "../checks/try-monitor.ts";
-import { acceptAnswers, noteLinkLoss, noteOperation } from "../checks/watch-service.ts";
+import { acceptAnswers, noteLinkChange, noteOperation } from "../checks/watch-service.ts";
 import { acceptFenceEnd } from "../fencing/fence-peer.ts";
 import { retryFailed } from "../operations/retry-failed.ts";
 import { acceptPacket } from "../ring/channel-packets.ts";
@@ -56,7 +56,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "witnessAnswered":
       return acceptWitness(state, event, now);
     case "nicChanged":
-      return withoutEffects(noteLinkLoss(noteNic(state, event, now), event.nic, now));
+      return withoutEffects(noteLinkChange(noteNic(state, event, now), event.nic, now));
     case "addressPlaced":
       return withoutEffects(noteAddress(state, event));
     case "inspected":
@@ -75,7 +75,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "connectionsWait":
       return acceptWaiting(state, event, now);
     case "serviceAnswered":
-      return acceptAnswers(state, event.answers, now);
+      return acceptAnswers(state, event, now);
     case "filesRead":
       return closeQuestion(state, event.askId, { kind: "files", files: event.files }, now);
     case "monitorTried":

@@ -15,18 +15,18 @@ import {
 import { describePresent, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { withoutDoubted } from "./addresses-elsewhere.ts";
+import { withAvoided } from "./avoided-hosts.ts";
 import { lacksDevice } from "./fencing-due.ts";
-import { withoutHandoversBehindStops, withoutTroubledPlaces } from "./hanging-copies.ts";
+import { withoutHandoversBehindStops } from "./hanging-copies.ts";
 import { countVotes, hasPeer, isDcHere } from "./ring-members.ts";
 import { usesWatchdog } from "./self-fencing.ts";
-import { preferBetterHost } from "./watched-service.ts";
 
 export function schedulerInput(state: AgentState, now: Instant): SchedulerInput {
   const { local, peer } = state.identity;
   const presence = hasPeer(state) ? "online" : decidePresence(state.arbitration);
   const isUnclean = presence === "held" && (state.isFencingDue || lacksDevice(state));
   const peerPresence = isUnclean ? "unclean" : presence;
-  const known = withConstraints(withoutTroubledPlaces(state, now), preferBetterHost(state));
+  const known = withAvoided(state, now);
   const leftByPeer = peerPresence === "held" ? { leavesToOthers: state.ownAtLoss } : {};
   const peerHistory = presence === "offline" ? historyOfGone(state) : state.peerHistory;
   // A peer that is fenced first has no address any more.
@@ -44,10 +44,6 @@ export function schedulerInput(state: AgentState, now: Instant): SchedulerInput 
     now,
     wallNowMs: now + state.wallAheadMs,
   };
-}
-
-function withConstraints(cib: Cib, more: Cib["constraints"]): Cib {
-  return more.length === 0 ? cib : { ...cib, constraints: [...cib.constraints, ...more] };
 }
 
 /**

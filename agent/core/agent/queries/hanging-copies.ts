@@ -9,10 +9,7 @@ import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
 import { isFailure } from "../../history/index.ts";
 import {
   type Cib,
-  INFINITY_SCORE,
-  type LocationConstraint,
   type NodeHistory,
-  ownConstraintId,
   primitivesOf,
   type Resource,
   type ResourceId,
@@ -20,32 +17,27 @@ import {
 import type { AgentState } from "../state/agent-state.ts";
 import type { SlowServer } from "../state/checks-part.ts";
 import { hasSucceeded, newestRecordOf } from "./active.ts";
-import { cloneOf, findPrimitive, isForEveryNode } from "./clone-instances.ts";
+import { isForEveryNode } from "./clone-instances.ts";
 import { isAutoRecovering } from "./effective-values.ts";
 import { hasPeer } from "./ring-members.ts";
-import { avoidPeer } from "./unsteady-peer.ts";
 
 /** A copy that fails this soon after its recovery is not worth another try with clients waiting. */
 const AGAIN_WITHIN_MS = 60_000;
 
-/**
- * The configuration with temporary constraints: a copy that hangs, starts slowly or keeps ending is
- * banned from its node, and resources avoid a node whose agent keeps crashing. Meanwhile there are
- * no handovers, in which both nodes hold the address: its connections are not worth that.
- */
-export function withoutTroubledPlaces(state: AgentState, now: Instant): Cib {
-  const { cib } = state;
-  const hanging = state.slowServers.flatMap((slow) => keepAway(state, slow));
-  const starting = state.slowStarts.flatMap((slow) => stayAway(state, slow, "starting"));
-  const ending = listEndingAgain(state, now).flatMap((copy) => stayAway(state, copy, "ending"));
-  const away = [...hanging, ...starting, ...ending, ...avoidPeer(state)];
-  if (away.length === 0) return cib;
-  const constraints = [...cib.constraints, ...away];
-  return { ...cib, constraints, resources: cib.resources.map(withoutHandover) };
+/** Copies that have failed while their clients waited, where the other copy works. */
+export function listHanging({ cib, localHistory, peerHistory, slowServers }: AgentState) {
+  return slowServers.filter(({ resource, isHere }) => {
+    const [own, other] = isHere ? [localHistory, peerHistory] : [peerHistory, localHistory];
+    const isOtherSlow = slowServers.some(
+      (one) => one.resource === resource && one.isHere !== isHere,
+    );
+    const isBetter = !isOtherSlow && isWell(other, resource);
+    return isBetter && isForEveryNode(cib, resource) && isFailingThere(own, resource);
+  });
 }
 
 /** Copies that have just failed again, while the other copy has been well for as long. */
-function listEndingAgain(
+export function listCrashing(
   state: AgentState,
   now: Instant,
 ): readonly Pick<SlowServer, "resource" | "isHere">[] {
@@ -72,7 +64,8 @@ function hasFailedAfterStart(history: NodeHistory, id: ResourceId): boolean {
   return newest.changedAt - start.changedAt < AGAIN_WITHIN_MS;
 }
 
-function withoutHandover(resource: Resource): Resource {
+/** The resource, to be moved by a stop and a start. */
+export function withoutHandover(resource: Resource): Resource {
   if (resource.kind === "clone") return resource;
   const meta = { ...resource.meta, "allow-migrate": "false" };
   if (resource.kind === "primitive") return { ...resource, meta };
@@ -118,32 +111,6 @@ export function hangsHere(
 ): boolean {
   const isSlow = slowServers.some((slow) => slow.isHere && slow.resource === resource);
   return isSlow && isFailingThere(localHistory, resource);
-}
-
-function keepAway(
-  { cib, identity, localHistory, peerHistory, slowServers }: AgentState,
-  { resource, isHere }: SlowServer,
-): readonly LocationConstraint[] {
-  const [own, other] = isHere ? [localHistory, peerHistory] : [peerHistory, localHistory];
-  if (!isForEveryNode(cib, resource) || !isFailingThere(own, resource)) return [];
-  const isOtherSlow = slowServers.some(
-    (slow) => slow.resource === resource && slow.isHere !== isHere,
-  );
-  if (isOtherSlow || !isWell(other, resource)) return [];
-  return stayAway({ cib, identity }, { resource, isHere }, "hanging");
-}
-
-function stayAway(
-  { cib, identity }: Pick<AgentState, "cib" | "identity">,
-  { resource, isHere }: Pick<SlowServer, "resource" | "isHere">,
-  cause: "hanging" | "starting" | "ending",
-): readonly LocationConstraint[] {
-  const primitive = findPrimitive(cib, resource);
-  const clone = primitive === null ? null : cloneOf(cib, primitive.id);
-  if (clone === null) return [];
-  const { name: node } = isHere ? identity.local : identity.peer;
-  const id = ownConstraintId(resource, cause, node);
-  return [{ kind: "location", id, resource: clone.clone.id, node, score: -INFINITY_SCORE }];
 }
 
 /** True when the last thing known of the resource is that it was started, or passed its monitor. */

@@ -3,13 +3,7 @@
  * monitored for long enough to notice a failure. So they leave that node until its agent is stable.
  */
 import type { Instant } from "../../../../base/index.ts";
-import {
-  type Finding,
-  findingOf,
-  INFINITY_SCORE,
-  type LocationConstraint,
-  ownConstraintId,
-} from "../../model/index.ts";
+import { type Finding, findingOf } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { hasPeer } from "./ring-members.ts";
 
@@ -25,21 +19,6 @@ export function avoidedUntil({ peerEnds }: Pick<AgentState, "peerEnds">): Instan
   const last = peerEnds.at(-1);
   if (last === undefined || peerEnds.length < ENDS || last - first > WITHIN_MS) return null;
   return last + AVOIDED_FOR_MS;
-}
-
-/**
- * Resources that run in one place only prefer this node. A score against the peer would also forbid
- * them there, where they have to go when they cannot run here.
- */
-export function avoidPeer(state: AgentState): readonly LocationConstraint[] {
-  if (avoidedUntil(state) === null) return [];
-  const { local, peer } = state.identity;
-  return state.cib.resources
-    .filter(({ kind }) => kind !== "clone")
-    .map(({ id: resource }) => {
-      const id = ownConstraintId(resource, "unsteady", peer.name);
-      return { kind: "location", id, resource, node: local.name, score: INFINITY_SCORE - 1 };
-    });
 }
 
 export function explainUnsteadyPeer(state: AgentState): readonly Finding[] {

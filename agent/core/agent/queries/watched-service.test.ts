@@ -29,7 +29,8 @@ function stateOf(constraints: readonly Constraint[], properties: NameValues = {}
     constraints: [TOGETHER, ...constraints],
   };
   const cause = { subject: LINK, outcome: "failing", detail: "" } as const;
-  const departure = { node: "ip1", cause, at: NOW, count: 1, hold: "leaving" } as const;
+  const trial = { percent: null, result: "better", futile: [] } as const;
+  const departure = { node: "ip1", cause, at: NOW, count: 1, hold: "leaving", ...trial } as const;
   const ring = { representative: 1, seq: 4 };
   return {
     ...initialAgent(EXAMPLE_START, NOW, 1),

@@ -1,31 +1,25 @@
-/** The service as its watch sees it: what is asked, what is wrong, and where it should run. */
+/** The service as its watch sees it: what is watched, and what is wrong. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { findWhole } from "../../configuration/index.ts";
-import {
-  INFINITY_SCORE,
-  type LocationConstraint,
-  type NodeHistory,
-  ownConstraintId,
-  type ResourceId,
-  type Subject,
-  type WatchedService,
-} from "../../model/index.ts";
+import type { ClientReport, NodeHistory, ResourceId, WatchedService } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
-import { type Fault, listFaults } from "../../service-watch/index.ts";
+import { type Fault, levelOf, listFaults } from "../../service-watch/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, historyOf, isActive, newestRecord } from "./active.ts";
 import { listAddressIds } from "./addresses-elsewhere.ts";
-import { asideOf, isInForce } from "./asides.ts";
+import { asideOf } from "./asides.ts";
 import { cloneOf } from "./clone-instances.ts";
 import { propertiesOf, viewAt } from "./effective-values.ts";
 import { isWell } from "./hanging-copies.ts";
 import { isWorkUnderWay } from "./inspected.ts";
 import { hasPeer } from "./ring-members.ts";
 
-const NOTHING: WatchedService = { servers: [], addresses: [], peerAddresses: [], paths: [] };
-/** Faults that may move the service, and that have findings and outages of their own. */
-const TOLD_ELSEWHERE: ReadonlySet<Subject["kind"]> = new Set(["link", "deepCheck"]);
+const NOTHING: WatchedService = {
+  ...{ servers: [], addresses: [], peerAddresses: [] },
+  ...{ paths: [], skipped: [], movesRoutes: false },
+};
+/** What the peer's clients got is expected of them here for this long. */
+const PEER_CLIENTS_MS = 60_000;
 
 /** A link that flaps is trusted again this long after it last went down. */
 const FLAP_MS = 5000;
@@ -40,7 +34,7 @@ export function watchMode(state: AgentState, now: Instant): "move" | "warn" | "o
 
 /** True when the peer is a member, and takes part in the watch. */
 export function isPeerWatching(state: AgentState): boolean {
-  return hasPeer(state) && state.meeting.peerHello?.watchesService === true;
+  return hasPeer(state) && state.meeting.peerHello?.watchesClients === true;
 }
 
 /** True while the peer is a member, is not suspected, and nothing is being moved. */
@@ -62,7 +56,7 @@ export function isLinkFlapping(state: AgentState, now: Instant): boolean {
   return now - state.meeting.beganAt < FLAP_WAIT_MAX_MS && watchMode(state, now) === "move";
 }
 
-/** The parts of the cluster that this node's questions follow from. */
+/** The parts of the cluster that this node's probes follow from. */
 export function describeWatched(state: AgentState, wallMs: number): WatchedService {
   const now = wallMs - state.wallAheadMs;
   if (state.survey !== "done" || watchMode(state, now) === "off") return NOTHING;
@@ -81,13 +75,24 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
       const runsThere = isPeerAsked && !isCrowded && isWell(state.peerHistory, resource);
       return { resource, runsHere: isRunning(state.localHistory, resource), runsThere };
     });
-  const paths = propertiesOf(state, now)["service-watch-paths"] ?? "";
+  const wordsOf = (name: string) => propertiesOf(state, now)[name]?.match(/[!-~]+/g) ?? [];
   return {
     servers,
     addresses,
     peerAddresses: (isPeerAsked && state.inspections.there?.inspection.host?.addresses) || [],
-    paths: paths.split(/\s+/).filter((path) => /^\/[!-~]*$/.test(path)),
+    paths: wordsOf("service-watch-paths").filter((path) => path.startsWith("/")),
+    skipped: wordsOf("service-watch-skip"),
+    movesRoutes: primitives.some(({ agent }) => agent.type.toLowerCase() === "route"),
   };
+}
+
+/** What the peer's clients got a moment ago; null: it has had none. */
+export function findPeerClients(state: AgentState, wallMs: number): ClientReport | null {
+  const { peerClients: last, there } = state.serviceWatch;
+  if (there.clients?.counts[0] !== undefined) return there.clients;
+  return last !== null && wallMs - state.wallAheadMs - last.at < PEER_CLIENTS_MS
+    ? last.report
+    : null;
 }
 
 /** True when `describeWatched` gives the same for both states. It is far cheaper. */
@@ -127,35 +132,20 @@ export function hasClients(state: AgentState, isHere: boolean): boolean {
 export function listServiceFaults({ serviceWatch }: AgentState, isHere: boolean): readonly Fault[] {
   const { here, there } = serviceWatch;
   const faults = isHere ? listFaults(here, there) : listFaults(there, here);
-  return faults.filter(({ standing }) => !TOLD_ELSEWHERE.has(standing.subject.kind));
-}
-
-/**
- * A preference of each address for the other node, if one serves badly or has stepped aside. All of
- * them together weigh less than one constraint with an infinite score, so that an operator has the
- * last word.
- */
-export function preferBetterHost(state: AgentState): readonly LocationConstraint[] {
-  const { cib, identity } = state;
-  const left = findLeftNode(state);
-  if (left === null) return [];
-  const { name: node } = left.node === identity.local.name ? identity.peer : identity.local;
-  const wholes = new Set([...listWatchedIds(state)].flatMap((id) => findWhole(cib, id)?.id ?? []));
-  const score = Math.floor((INFINITY_SCORE - 1) / Math.max(1, wholes.size));
-  return [...wholes].map((resource) => {
-    const id = ownConstraintId(resource, left.cause, left.node);
-    return { kind: "location", id, resource, node, score };
+  // A link that flaps, and a deep check, have findings and outages of their own.
+  return faults.filter(({ standing: { subject, outcome } }) => {
+    return subject.kind !== "deepCheck" && (subject.kind !== "link" || outcome === "noCarrier");
   });
 }
 
-/** The newer of the two counts: a verdict may have outlasted its cause, or have a new one. */
-function findLeftNode({ asides, serviceWatch: { departure } }: AgentState) {
-  const aside = asides.find(isInForce);
-  const verdict = departure?.hold ? departure : null;
-  if (verdict !== null && (aside === undefined || verdict.at > aside.sinceAt)) {
-    return { node: verdict.node, cause: "unserved" } as const;
-  }
-  return aside === undefined ? null : ({ node: aside.order.node, cause: "aside" } as const);
+/** The worst fault of a node that has the clients, with what it means for them; null: none. */
+export function findWorstFault(state: AgentState, isHere: boolean) {
+  const faults = hasClients(state, isHere) ? listServiceFaults(state, isHere) : [];
+  const levels = (["failing", "unknown", "degraded"] as const).flatMap((level) => {
+    const own = faults.filter((one) => levelOf(one) === level);
+    return own[0] === undefined ? [] : [{ level, fault: own[0], faults: own }];
+  });
+  return levels[0] ?? null;
 }
 
 /** The addresses that are in no clone. */
@@ -178,7 +168,7 @@ function findHolders(state: AgentState): (id: ResourceId) => "here" | "there" | 
   };
 }
 
-/** A monitor that is under way does not interrupt the questions. */
+/** A monitor that is under way does not interrupt the probes. */
 function isRunning(history: NodeHistory, resource: ResourceId): boolean {
   const own = history.resources.find((one) => one.resource === resource);
   const newest = own === undefined ? null : newestRecord(own);

@@ -45,7 +45,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     history: packHistory(state.localHistory, now),
     release: state.identity.release,
     answersDeep: true,
-    watchesService: true,
+    watchesClients: true,
     deploys: true,
     ...describeNewer(state.cib),
     takesBack: true,

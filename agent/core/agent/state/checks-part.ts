@@ -117,7 +117,13 @@ export interface ChecksPart {
   /** True once the peer of this ring was sent the whole view of the watch. */
   readonly isWatchShared: boolean;
   /** The outage that the watch has seen begin; null: clients are served, as far as it knows. */
-  readonly unserved: { readonly node: NodeName; readonly cause: Standing } | null;
+  readonly unserved: {
+    readonly node: NodeName;
+    readonly cause: Standing;
+    readonly at: Instant;
+  } | null;
+  /** Doubts about clients that were logged lately, by level and subject. */
+  readonly doubtsLogged: readonly { readonly key: string; readonly at: Instant }[];
 }
 
 export const NOTHING_CHECKED: ChecksPart = {
@@ -127,4 +133,5 @@ export const NOTHING_CHECKED: ChecksPart = {
   serviceWatch: NOT_WATCHED,
   isWatchShared: false,
   unserved: null,
+  doubtsLogged: [],
 };

@@ -3,6 +3,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import {
   type Aside,
+  type ClientStatus,
   describeServiceCause,
   type Finding,
   findingOf,
@@ -12,24 +13,39 @@ import {
   tellAside,
   type WatchedPath,
 } from "../../model/index.ts";
-import { isWay, listBlindSpots, listFaults } from "../../service-watch/index.ts";
+import {
+  isWay,
+  listAll,
+  listBlindSpots,
+  listFaults,
+  listTelling,
+} from "../../service-watch/index.ts";
 import { isInForce } from "../queries/asides.ts";
-import { hasClients, listServiceFaults, watchMode } from "../queries/watched-service.ts";
+import {
+  findWorstFault,
+  hasClients,
+  listServiceFaults,
+  watchMode,
+} from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
-/** Says that clients are not served, that the service has moved, and what cannot be asked. */
+/** Most degraded parts that are reported. */
+const DEGRADED_MAX = 3;
+
+/** Says what clients get, that the service has moved, and what cannot be probed. */
 export function explainService(state: AgentState, now: Instant): readonly Finding[] {
   return [
-    ...[true, false].flatMap((isHere) => explainUnserved(state, isHere, now)),
+    ...[true, false].flatMap((isHere) => explainClients(state, isHere, now)),
     ...explainDeparture(state),
     ...state.asides.filter(isInForce).map(explainAside),
     ...[true, false].flatMap((isHere) => explainBlindSpot(state, isHere)),
   ];
 }
 
-/** The reason why a standby would not serve clients, if there is one. */
+/** The reason why a standby would serve clients worse than the active host, if there is one. */
 export function findServiceObstacle(state: AgentState, node: NodeName): readonly Finding[] {
-  const [fault] = listServiceFaults(state, node === state.identity.local.name);
+  const faults = listServiceFaults(state, node === state.identity.local.name);
+  const fault = faults.find(({ isShared }) => !isShared);
   if (fault === undefined) return [];
   const { standing } = fault;
   const resource = standing.subject.resource || "network";
@@ -39,13 +55,13 @@ export function findServiceObstacle(state: AgentState, node: NodeName): readonly
   return [findingOf(code, { ...about, ...told })];
 }
 
-/** Everything that the watch knows. A way to a host is asked by the other one. */
+/** Everything that the watch knows. A way to a host is probed by the other one. */
 export function listWatched(state: AgentState): readonly WatchedPath[] {
   const { here, there } = state.serviceWatch;
   const all = [...listFaults(here, there), ...listFaults(there, here)];
   const faults = new Set(all.map(({ standing }) => standing));
   return [here, there].flatMap((view, side) =>
-    [...view.values()].map((one) => {
+    listAll(view).map((one) => {
       const { subject, outcome, detail } = one;
       const node = nameOf(state, (side === 0) !== isWay(one));
       return { node, subject, outcome, detail, isFault: faults.has(one) };
@@ -57,45 +73,69 @@ export function listWatched(state: AgentState): readonly WatchedPath[] {
 export function isNetworkWatched(state: AgentState, now: Instant): boolean {
   const { here, there } = state.serviceWatch;
   const hasGateway = (view: typeof here): boolean =>
-    [...view.values()].some(
+    listAll(view).some(
       ({ subject, outcome }) => subject.kind === "gateway" && outcome !== "noRoute",
     );
   return watchMode(state, now) === "move" && hasGateway(here) && hasGateway(there);
 }
 
-function explainUnserved(state: AgentState, isHere: boolean, now: Instant): readonly Finding[] {
-  const faults = hasClients(state, isHere) ? listServiceFaults(state, isHere) : [];
-  const [first] = faults;
-  if (first === undefined) return [];
-  const { standing, isShared } = first;
+/** The level of the clients, and their numbers. */
+export function describeClients(state: AgentState): ClientStatus | null {
+  const { here, there } = state.serviceWatch;
+  const isHere = hasClients(state, true);
+  const { clients } = isHere ? here : there;
+  if (clients === null || !hasClients(state, isHere)) return null;
+  const isServed = listTelling(clients.counts).some((one) => one.state === "served");
+  const worst = findWorstFault(state, isHere);
+  const isUnseen = worst?.level === "degraded" && worst.fault.impact !== "some" && !isServed;
+  const level = worst === null || isUnseen ? (isServed ? "served" : "unknown") : worst.level;
+  const sum = (name: "good" | "bad"): number =>
+    clients.counts.reduce((total, one) => total + (one.resource === "" ? 0 : one[name]), 0);
+  const { unrecorded } = clients;
+  return { node: nameOf(state, isHere), level, good: sum("good"), bad: sum("bad"), unrecorded };
+}
+
+function explainClients(state: AgentState, isHere: boolean, now: Instant): readonly Finding[] {
+  const worst = findWorstFault(state, isHere);
+  if (worst === null) return [];
+  const { level, faults } = worst;
   const node = nameOf(state, isHere);
-  const cause = describeServiceCause(standing, isShared ? "both hosts" : node);
-  // When neither host reaches the other, clients may still reach one of them.
-  const isUnsure = isShared && isWay(standing);
-  const age = renderAge(now - Math.min(...faults.map((one) => one.standing.sinceAt)));
-  const wouldMove = watchMode(state, now) === "warn" && faults.some(({ isProven }) => isProven);
-  return [
-    findingOf(isPortClosed(standing) ? "clients-shut-out" : "clients-not-served", {
-      node,
-      resource: standing.subject.resource,
-      severity: isUnsure ? "warns" : "blocks",
-      summary: cause,
-      text: `Clients ${isUnsure ? "may not be" : "are not"} served: ${cause} (began ${age} ago)`,
+  return faults.slice(0, level === "degraded" ? DEGRADED_MAX : 1).map(({ standing, isShared }) => {
+    const isOfBoth = isShared && standing.subject.kind !== "answers";
+    const cause = describeServiceCause(standing, isOfBoth ? "both hosts" : node);
+    const lookAt = `on ${node}: ${lookAtServiceCause(standing)}`;
+    const about = { node, resource: standing.subject.resource, summary: cause, lookAt };
+    if (level === "degraded") {
+      const unmet = standing.impact === "some" ? "" : ". No client was seen to fail by it";
+      return findingOf("service-degraded", { ...about, text: `Degraded: ${cause}${unmet}` });
+    }
+    const age = renderAge(now - Math.min(...faults.map((one) => one.standing.sinceAt)));
+    const verb = level === "failing" ? "are not" : "may not be";
+    const wouldMove = watchMode(state, now) === "warn" && faults.some(({ isProven }) => isProven);
+    return findingOf(isPortClosed(standing) ? "clients-shut-out" : "clients-not-served", {
+      ...about,
+      severity: level === "failing" ? "blocks" : "warns",
+      text: `Clients ${verb} served: ${cause} (began ${age} ago)`,
       fix: wouldMove ? "lbctl property set service-watch=move" : "",
-      lookAt: `on ${node}: ${lookAtServiceCause(standing)}`,
-    }),
-  ];
+    });
+  });
 }
 
 /** Some causes show only while a host has the clients, so the last one is kept in sight. */
 function explainDeparture(state: AgentState): readonly Finding[] {
   const { departure } = state.serviceWatch;
-  if (departure?.hold !== "away") return [];
-  const { node, cause } = departure;
-  if (listServiceFaults(state, node === state.identity.local.name).length > 0) return [];
+  if (departure === null) return [];
+  const { node, cause, result, hold, futile } = departure;
+  const lookAt = `on ${node}: ${lookAtServiceCause(cause)}`;
+  if ((result === "same" || result === "worse") && (hold !== null || futile.length > 0)) {
+    const summary = result === "same" ? "the last move did not help" : "the last move was undone";
+    const more = futile.length > 0 ? ", and this moves nothing again" : "";
+    const text = `A move did not help clients${more}: ${describeServiceCause(cause, "a host")}`;
+    return [findingOf("move-did-not-help", { summary, text, lookAt: "lbctl timeline" })];
+  }
+  if (hold !== "away" || findServiceObstacle(state, node).length > 0) return [];
   const summary = `the service has left ${node}`;
   const text = `The service has left ${node}, because ${describeServiceCause(cause, node)}`;
-  const lookAt = `on ${node}: ${lookAtServiceCause(cause)}`;
   return [findingOf("service-moved", { node, summary, text, lookAt })];
 }
 
@@ -110,7 +150,7 @@ function explainBlindSpot(state: AgentState, isHere: boolean): readonly Finding[
   const [spot] = isHere ? listBlindSpots(here, there) : listBlindSpots(there, here);
   if (spot === undefined) return [];
   const [node, other] = [nameOf(state, isHere), nameOf(state, !isHere)];
-  const summary = `${node} cannot ask port ${spot.subject.port} of ${other}`;
+  const summary = `${node} cannot probe port ${spot.subject.port} of ${other}`;
   const text = `${summary}, so it would not notice if that port closed`;
   return [findingOf("cannot-ask", { node, summary, text, lookAt: `on ${node}: nft list ruleset` })];
 }

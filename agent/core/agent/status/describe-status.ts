@@ -46,7 +46,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
 import { describeDrift, describeReadiness } from "./describe-readiness.ts";
 import { describeWatchdogs, watchdogCoverage } from "./describe-self-fencing.ts";
-import { isNetworkWatched, listWatched } from "./describe-service.ts";
+import { describeClients, isNetworkWatched, listWatched } from "./describe-service.ts";
 import { explainSlow, explainSlowStarts, listSlow } from "./describe-slow.ts";
 import { explainUnmonitored } from "./describe-unmonitored.ts";
 import { findTroubles } from "./describe-warnings.ts";
@@ -118,6 +118,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
       ({ servedUntil = [] }) => servedUntil,
     ),
     watched: listWatched(state),
+    clients: describeClients(state),
   };
   const troubles = [
     ...findTroubles(state, now),

@@ -16,6 +16,7 @@ export const NEWER_PROPERTIES: NameValues = {
   "server-units": "true",
   "service-watch": "move",
   "service-watch-paths": "",
+  "service-watch-skip": "",
   "witness-backs-fencing": "true",
 };
 

@@ -7,7 +7,7 @@ export function describeServiceCause(cause: ServiceCause, host: string): string 
   const { resource, name, port } = subject;
   switch (subject.kind) {
     case "link":
-      return `link ${name} of ${host} keeps going down`;
+      return `link ${name} of ${host} ${outcome === "noCarrier" ? "is down" : "keeps going down"}`;
     case "gateway":
       if (outcome === "noRoute") return `the default route for ${name} is missing on ${host}`;
       return outcome === "lossy"
@@ -25,12 +25,16 @@ export function describeServiceCause(cause: ServiceCause, host: string): string 
       return `the deep checks of ${resource} fail only on ${host}`;
     case "clients":
       return `connections of clients to port ${port} are dropped on ${host}`;
+    case "answers":
+      if (name === "") return `${resource} answers its clients with errors on ${host}`;
+      if (name === "*") return `about ${detail} % of the requests fail on ${host}`;
+      return `about ${detail} % of the requests for ${name} fail on ${host}`;
     default:
       return describeWay(cause, host);
   }
 }
 
-/** Names what is asked. The ways to a port have one name, whichever host has the address. */
+/** Names what is watched. The ways to a port have one name, whichever host has the address. */
 export function describeSubject({ kind, resource, name, port }: Subject): string {
   return {
     link: `link ${name}`,
@@ -43,6 +47,7 @@ export function describeSubject({ kind, resource, name, port }: Subject): string
     clients: `clients on port ${port}`,
     wayIn: `way in to port ${port}`,
     wayBack: `way in to port ${port}`,
+    answers: `answers of ${name === "" || name === "*" ? resource : name}`,
   }[kind];
 }
 
@@ -64,7 +69,13 @@ export function isPortClosed({ subject, outcome }: Omit<ServiceCause, "detail">)
 
 function describeMembers({ subject, outcome, detail }: ServiceCause, host: string): string {
   if (outcome === "lossy") return `packets are lost between ${host} and members of ${subject.name}`;
-  const verb = outcome === "noName" ? "resolves on" : "accepts connections from";
+  if (outcome === "maintenance")
+    return `the members of ${subject.name} are in maintenance on ${host}`;
+  const verbs: Partial<Record<string, string>> = {
+    noName: "resolves on",
+    failing: "passes its checks on",
+  };
+  const verb = verbs[outcome] ?? "accepts connections from";
   const some = Number(detail) > 1 ? `none of the ${detail} members` : "no member";
   return `${some} of ${subject.name} ${verb} ${host}`;
 }
@@ -79,8 +90,13 @@ function describePage({ subject, outcome, detail }: ServiceCause, host: string):
       return `the certificate of port ${port} on ${host} expired on ${detail}`;
     case "wrongName":
       return `the certificate of port ${port} on ${host} is not for ${detail}`;
+    case "waiting":
     case "stalled":
-      return `${name} on port ${port} gives no answer on ${host}: its workers or members hang`;
+      return `${name} on port ${port} is slow or hangs on ${host}`;
+    case "maintenance":
+      return `${name} on port ${port} is in maintenance on ${host}`;
+    case "busy":
+      return `requests for ${name} on port ${port} wait in a queue on ${host}`;
     case "cut":
       return `port ${port} of ${host} closes connections without an answer`;
     default:

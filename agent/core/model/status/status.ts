@@ -67,9 +67,23 @@ export interface ClusterStatus {
   readonly oldCertificates?: readonly ServedCertificate[];
   /** What the service watch sees of each host. Absent: from an older release. */
   readonly watched?: readonly WatchedPath[];
+  /** What real clients get. Null or absent: the service watch is off, or no host has an address. */
+  readonly clients?: ClientStatus | null;
 }
 
-/** The last confirmed answer to one question of the service watch. */
+/** What the service watch has seen of real clients. */
+export interface ClientStatus {
+  readonly node: string;
+  /** `degraded`: most are served. `unknown`: none has come, or nothing records what they get. */
+  readonly level: "served" | "degraded" | "failing" | "unknown";
+  /** Answers in the last minute, as far as the servers record them. */
+  readonly good: number;
+  readonly bad: number;
+  /** Servers that record no errors of their clients, so that only probes can tell. */
+  readonly unrecorded: readonly string[];
+}
+
+/** The last confirmed answer to one probe of the service watch. */
 export interface WatchedPath extends ServiceCause {
   /** The host that it is about, whichever has asked. */
   readonly node: string;

@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { suite, teardown, test } from "mocha";
-import { MemberSample } from "./ask-members.ts";
-import { ServerLine, type Target } from "./ask-server.ts";
-import { afterWait } from "./question.ts";
+import { BackendSample, probePage } from "./send-probes.ts";
+import { findGrounds } from "./service-probes.ts";
 
-const REQUEST = { path: "/app", waitMs: 60_000 };
+type Target = Parameters<typeof probePage>[0];
+
+const WAIT_MS = 60_000;
 const servers: Server[] = [];
 const sockets: Socket[] = [];
 
@@ -19,7 +20,7 @@ async function listen(answer: (socket: Socket, request: string) => void): Promis
   await once(server.listen(0, "127.0.0.1"), "listening");
   const place = server.address();
   assert.ok(place !== null && typeof place === "object");
-  return { ip: "127.0.0.1", port: place.port, speaks: "http", site: "www.test" };
+  return { ip: "127.0.0.1", port: place.port, speaks: "http", site: "www.test", path: "/app" };
 }
 
 async function closedTarget(): Promise<Target> {
@@ -28,7 +29,7 @@ async function closedTarget(): Promise<Target> {
   return target;
 }
 
-suite("questions to servers and members", () => {
+suite("probes of servers and backends", () => {
   teardown(() => {
     for (const socket of sockets.splice(0)) socket.destroy();
     for (const server of servers.splice(0)) server.close();
@@ -39,55 +40,41 @@ suite("questions to servers and members", () => {
     ["HTTP/1.0 301 Moved", "ok"],
     ["HTTP/1.1 429 Slow down", "ok"],
     ["HTTP/1.1 501 No HEAD", "ok"],
-    ["SSH-2.0", "ok"],
     ["HTTP/1.1 404 Not Found", "notFound"],
     ["HTTP/1.1 103 Hints\r\n\r\nHTTP/1.1 503 Sorry", "serverError"],
   ]) {
     test(`${JSON.stringify(head)} is ${outcome}`, async () => {
       const target = await listen((socket) => socket.end(`${head}\r\n\r\n`));
-      assert.equal((await new ServerLine(target).ask(REQUEST))?.outcome, outcome);
+      assert.equal((await probePage(target, WAIT_MS))?.outcome, outcome);
     });
   }
 
   test("a closed port, a cut connection and silence are told apart", async () => {
     const targets = [await closedTarget(), await listen((one) => one.end())];
-    const replies = await Promise.all(targets.map((one) => new ServerLine(one).ask(REQUEST)));
+    const replies = await Promise.all(targets.map((one) => probePage(one, WAIT_MS)));
     assert.deepEqual(replies, [{ outcome: "refused" }, { outcome: "cut" }]);
-    const silent = new ServerLine(await listen(() => {}));
-    let reply = null; // Null: this process stood still meanwhile.
-    while (reply === null) reply = await silent.ask({ ...REQUEST, waitMs: 20 });
-    assert.equal(reply.outcome, "stalled");
+    const silent = await listen(() => {});
+    let reply = null; // On a busy machine the time may be over before it has connected.
+    while (reply?.outcome !== "stalled") reply = await probePage(silent, 50);
   });
 
-  test("requests are HEAD, name the site and the watch, and share a kept connection", async () => {
-    const requests: string[] = [];
+  test("requests are HEAD, name the site and the watch, and fill a packet", async () => {
+    let text = "";
     const target = await listen((socket, request) => {
-      requests.push(request);
-      socket.write("HTTP/1.1 200 OK\r\n\r\n");
+      text += request;
+      if (text.endsWith("\r\n\r\n")) socket.end("HTTP/1.1 200 OK\r\n\r\n");
     });
-    const closed = new Promise<void>((resolve) => {
-      const line = new ServerLine(target, resolve);
-      const ask = () => line.ask({ ...REQUEST, isKept: true });
-      void ask()
-        .then(ask)
-        .then(() => sockets[0]?.end());
-    });
-    await closed;
-    const request = "HEAD /app HTTP/1.1\r\nHost: www.test\r\nUser-Agent: lb-cluster-watch\r\n\r\n";
-    assert.deepEqual([requests, sockets.length], [[request, request], 1]);
-  });
-
-  test("a wait that this process slept through proves nothing", async () => {
-    const wasAwake = new Promise((resolve) => afterWait(1, resolve));
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
-    assert.equal(await wasAwake, false);
+    await probePage(target, WAIT_MS);
+    assert.match(text, /^HEAD \/app HTTP\/1\.1\r\nhost: www\.test\r\n/i);
+    assert.deepEqual(text.match(/^user-agent: [^\r]*/gim), ["user-agent: lb-cluster-watch"]);
+    assert.ok(text.length > 1500);
   });
 
   test("a group of 1000 costs one connection while its usual member answers", async () => {
     const { ip: host, port } = await listen(() => {});
     const members = Array.from({ length: 1000 }, () => ({ host, port }));
     const accepted = once(servers[0] ?? assert.fail(), "connection");
-    assert.deepEqual(await new MemberSample({ name: "app", members }).ask(), { outcome: "ok" });
+    assert.deepEqual(await new BackendSample({ name: "app", members }).probe(), { outcome: "ok" });
     await accepted;
     assert.equal(sockets.length, 1);
   });
@@ -102,8 +89,25 @@ suite("questions to servers and members", () => {
       ],
       [dead, ["slow", "refused"]],
     ] as const) {
-      const sample = new MemberSample({ name: "app", members });
-      assert.deepEqual([(await sample.ask())?.outcome, (await sample.ask())?.outcome], expected);
+      const sample = new BackendSample({ name: "app", members });
+      assert.deepEqual(
+        [(await sample.probe())?.outcome, (await sample.probe())?.outcome],
+        expected,
+      );
     }
   });
+});
+
+test("the peer is probed only at its own address in the network of the service", () => {
+  const networks = [
+    { nic: "eth1", has: (ip: string) => ip.startsWith("10.") },
+    { nic: "eth0", has: (ip: string) => ip.startsWith("192.0.2.") },
+  ];
+  const addresses = [{ ip: "192.0.2.20", nic: "", holder: "here" }] as const;
+  const service = { servers: [], addresses, paths: [], skipped: [], movesRoutes: false };
+  const find = (peerAddresses: readonly string[]) =>
+    findGrounds({ ...service, peerAddresses }, [], () => networks).addresses[0];
+  const found = { ...addresses[0], nic: "eth0", peerIp: "192.0.2.19" };
+  assert.deepEqual(find(["10.0.0.2", "192.0.2.20", "192.0.2.19"]), found);
+  assert.equal(find(["10.0.0.2"])?.peerIp, "");
 });

@@ -6,7 +6,7 @@ import { type Cib, emptyCib, type NodeHistory } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import type { SlowServer } from "../state/checks-part.ts";
 import { explainSlowStarts } from "../status/describe-slow.ts";
-import { withoutTroubledPlaces } from "./hanging-copies.ts";
+import { withAvoided } from "./avoided-hosts.ts";
 
 const NOW = 5_000_000;
 const WEB = {
@@ -64,7 +64,7 @@ function withLast(history: NodeHistory, [operation, status]: Last): NodeHistory 
 suite("a server that runs on both nodes and hangs on one", () => {
   test("is kept away from that node, and the address is not handed over", () => {
     const state = stateOf(HANGS);
-    const { constraints, resources } = withoutTroubledPlaces(state, 0);
+    const { constraints, resources } = withAvoided(state, 0);
     const kept = { kind: "location", resource: "web-clone", node: "ip1", score: -1_000_000 };
     assert.deepEqual(constraints, [{ ...kept, id: "web-hangs-on-ip1" }]);
     const address = resources.find(({ id }) => id === "vip");
@@ -85,7 +85,7 @@ suite("a server that runs on both nodes and hangs on one", () => {
   for (const [name, difference, count] of rows) {
     test(`${name}: ${count === 0 ? "stays what it is" : "is kept away"}`, () => {
       const state = stateOf({ ...HANGS, ...difference });
-      const cib = withoutTroubledPlaces(state, 0);
+      const cib = withAvoided(state, 0);
       assert.equal(cib.constraints.length, count);
       if (count === 0) assert.equal(cib, state.cib);
     });

@@ -1,0 +1,96 @@
+/**
+ * Every reason for which the agent keeps a resource off a host for a while, in one list. The
+ * scheduler gets each as a constraint, whose name lets `lbctl explain` tell the reason.
+ */
+import type { Instant } from "../../../../base/index.ts";
+import { findWhole } from "../../configuration/index.ts";
+import {
+  type Cib,
+  INFINITY_SCORE,
+  type LocationConstraint,
+  type NodeName,
+  ownConstraintId,
+  type ResourceId,
+} from "../../model/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { isInForce } from "./asides.ts";
+import { cloneOf, findPrimitive } from "./clone-instances.ts";
+import { listCrashing, listHanging, withoutHandover } from "./hanging-copies.ts";
+import { avoidedUntil } from "./unsteady-peer.ts";
+import { listWatchedIds } from "./watched-service.ts";
+
+/** One reason to keep a resource off a node. */
+export interface Avoided {
+  readonly resource: ResourceId;
+  readonly node: NodeName;
+  readonly cause: "hanging" | "starting" | "ending" | "unsteady" | "unserved" | "aside";
+  /** Infinite: the copy there is banned. Less: the other node is preferred by as much. */
+  readonly score: number;
+}
+
+/** All reasons that hold now. */
+export function listAvoided(state: AgentState, now: Instant): readonly Avoided[] {
+  const { cib, identity } = state;
+  const copies = [
+    ["hanging", listHanging(state)],
+    ["starting", state.slowStarts],
+    ["ending", listCrashing(state, now)],
+  ] as const;
+  const banned = copies.flatMap(([cause, all]) =>
+    all.map(({ resource, isHere }) => {
+      const { name: node } = isHere ? identity.local : identity.peer;
+      return { resource, node, cause, score: INFINITY_SCORE };
+    }),
+  );
+  const single =
+    avoidedUntil(state) === null ? [] : cib.resources.filter(({ kind }) => kind !== "clone");
+  const unsteady = single.map(({ id: resource }): Avoided => {
+    return { resource, node: identity.peer.name, cause: "unsteady", score: INFINITY_SCORE - 1 };
+  });
+  return [...banned, ...unsteady, ...listLeft(state)];
+}
+
+/**
+ * The configuration with those reasons as constraints. Away from a host that is broken there is no
+ * handover, in which both nodes hold the address: its connections are not worth that.
+ */
+export function withAvoided(state: AgentState, now: Instant): Cib {
+  const { cib } = state;
+  const avoided = listAvoided(state, now);
+  const more = avoided.flatMap((one) => toConstraint(state, one));
+  if (more.length === 0) return cib;
+  const isBroken = avoided.some(({ cause }) => cause !== "unserved" && cause !== "aside");
+  const resources = isBroken ? cib.resources.map(withoutHandover) : cib.resources;
+  return { ...cib, constraints: [...cib.constraints, ...more], resources };
+}
+
+/**
+ * The addresses of a host that serves badly or has stepped aside; of the two the newer counts. All
+ * of them together weigh less than one infinite score, so that an operator has the last word.
+ */
+function listLeft(state: AgentState): readonly Avoided[] {
+  const { cib, asides, serviceWatch } = state;
+  const aside = asides.find(isInForce);
+  const verdict = serviceWatch.departure?.hold ? serviceWatch.departure : null;
+  const isVerdict = verdict !== null && (aside === undefined || verdict.at > aside.sinceAt);
+  const node = isVerdict ? verdict.node : aside?.order.node;
+  if (node === undefined) return [];
+  const wholes = new Set([...listWatchedIds(state)].flatMap((id) => findWhole(cib, id)?.id ?? []));
+  const score = Math.floor((INFINITY_SCORE - 1) / Math.max(1, wholes.size));
+  const cause = isVerdict ? "unserved" : "aside";
+  return [...wholes].map((resource) => ({ resource, node, cause, score }));
+}
+
+/**
+ * A score against a node would also forbid it, where a resource has to go if the other one fails.
+ */
+function toConstraint({ cib, identity }: AgentState, avoided: Avoided): LocationConstraint[] {
+  const { resource, node, cause, score } = avoided;
+  const base = { kind: "location", id: ownConstraintId(resource, cause, node) } as const;
+  if (score < INFINITY_SCORE) {
+    const { name } = node === identity.local.name ? identity.peer : identity.local;
+    return [{ ...base, resource, node: name, score }];
+  }
+  const clone = cloneOf(cib, findPrimitive(cib, resource)?.id ?? "");
+  return clone === null ? [] : [{ ...base, resource: clone.clone.id, node, score: -score }];
+}

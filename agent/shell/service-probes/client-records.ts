@@ -1,0 +1,313 @@
+/**
+ * Turns what a server records anyway into numbers: the end of its access logs, HAProxy's counters,
+ * or a status page. No address, path or header of a client leaves this file.
+ */
+import { type FileHandle, open, stat } from "node:fs/promises";
+import { groupBy, type ServedCounters, type ServedPage } from "../../../base/index.ts";
+import { askSocket, fetchPage } from "../../../resource-agents/web-checks/index.ts";
+import { type KnownServer, partOf, type TrafficSample } from "../../core/service-watch/index.ts";
+
+/** Most bytes that one reading takes from all logs of a server. The rest is estimated from them. */
+const READ_MAX_BYTES = 32 * 1024;
+const READ_LEAST_BYTES = 4096;
+const LOGS_MAX = 64;
+const ANSWER_MS = 500;
+/** A status page is read after this many segments: fewer are those of the last reading itself. */
+const PAGE_SEGMENTS = 30;
+/** Most backends that are down and are asked why. */
+const DOWN_MAX = 8;
+/** The client has given up: the request was neither served nor refused. */
+const ABANDONED: readonly number[] = [408, 499];
+
+type Sample = TrafficSample["servers"][number];
+type Row = Readonly<Record<string, string>>;
+
+/** The answers of one interval, in the form of a sample. */
+class Tally {
+  good = 0;
+  bad = 0;
+  readonly #parts = new Map<string, { name: string; good: number; bad: number }>();
+
+  /** `part` null: only in the total. */
+  add(part: string | null, status: number, count: number): void {
+    if (ABANDONED.includes(status) || status < 100) return;
+    this[status < 500 ? "good" : "bad"] += count;
+    if (part !== null && (status < 400 || status >= 500)) this.addToPart(part, status < 400, count);
+  }
+
+  addToPart(name: string, isGood: boolean, count: number): void {
+    const part = this.#parts.get(name) ?? { name, good: 0, bad: 0 };
+    part[isGood ? "good" : "bad"] += count;
+    this.#parts.set(name, part);
+  }
+
+  toSample(resource: string, isBlind = false): Sample {
+    const whole = ({ good, bad }: { good: number; bad: number }) => {
+      return { good: Math.max(0, Math.round(good)), bad: Math.max(0, Math.round(bad)) };
+    };
+    const parts = [...this.#parts.values()].map((one) => ({ name: one.name, ...whole(one) }));
+    return { resource, isBlind, ...whole(this), parts };
+  }
+}
+
+/** The records of one server. */
+export class ClientRecords {
+  readonly #server: KnownServer;
+  readonly #logs: readonly LogEnd[];
+  /** Counters include this host's probes, which are taken out here. */
+  #tally = new Tally();
+  #counts: ReadonlyMap<string, number> | null = null;
+  #segments = Number.NEGATIVE_INFINITY;
+
+  constructor(server: KnownServer) {
+    this.#server = server;
+    const files = [...groupBy(server.logs ?? [], ({ file }) => file).keys()].slice(0, LOGS_MAX);
+    this.#logs = files.map((file) => new LogEnd(server, file));
+  }
+
+  /** Notes the answer to a probe of this host. */
+  noteProbe(page: ServedPage, status: number): void {
+    if (this.#logs.length === 0 && this.#counts !== null) {
+      this.#tally.add(partOf(this.#server, page), status, -1);
+    }
+  }
+
+  /**
+   * The answers since the last reading; null: none are recorded. `segments`: the kernel's count of
+   * those received. `isOwn`: true for an address of either host.
+   */
+  async read(segments: number, isOwn: (ip: string) => boolean): Promise<Sample | null> {
+    const { resource, counters } = this.#server;
+    const isBlind = this.#logs.length === 0 && counters?.kind === "page";
+    if (this.#logs.length === 0 && counters === undefined) return null;
+    if (segments - this.#segments <= (isBlind ? PAGE_SEGMENTS : 0)) {
+      return new Tally().toSample(resource, isBlind);
+    }
+    this.#segments = segments;
+    const limit = Math.max(READ_LEAST_BYTES, Math.floor(READ_MAX_BYTES / this.#logs.length));
+    await Promise.all(this.#logs.map((log) => log.read(this.#tally, limit, isOwn)));
+    if (this.#logs.length === 0 && counters?.kind === "socket") await this.#readSocket(counters);
+    // A server whose workers are all busy cannot tell that it works.
+    if (isBlind && !(await this.#readPage(counters))) return null;
+    const sample = this.#tally.toSample(resource, isBlind);
+    this.#tally = new Tally();
+    return sample;
+  }
+
+  close(): void {
+    for (const log of this.#logs) log.close();
+  }
+
+  async #readPage({ url, host }: ServedCounters & { kind: "page" }): Promise<boolean> {
+    const page = await fetchPage(new URL(url), { host, timeoutMs: ANSWER_MS });
+    const count = page.kind === "answered" ? parseFinished(page.body) : null;
+    if (count !== null) this.#tally.good += this.#grow(new Map([["", count]]))("") - 1;
+    return count !== null;
+  }
+
+  /** A 503 for a site without a backend is intended, so only errors of backends count. */
+  async #readSocket(socket: ServedCounters & { kind: "socket" }): Promise<void> {
+    const rows = await showStat(socket, "-1 3 -1");
+    if (rows.length === 0) return;
+    const held = await findMaintained(this.#server, rows);
+    const keyOf = (row: Row, name: string): string => `${row["pxname"]} ${row["svname"]} ${name}`;
+    const grown = this.#grow(
+      new Map(
+        rows.flatMap((row) => COLUMNS.map((name) => [keyOf(row, name), Number(row[name]) || 0])),
+      ),
+    );
+    for (const row of rows) {
+      const of = (...names: string[]) =>
+        names.reduce((sum, one) => sum + grown(keyOf(row, one)), 0);
+      const [name = "", isHttp] = [row["pxname"], row["mode"] === "http"];
+      const good = isHttp ? of("hrsp_1xx", "hrsp_2xx", "hrsp_3xx") : of("stot");
+      if (row["svname"] === "FRONTEND") {
+        this.#tally.good += Math.max(0, good + of("hrsp_4xx") - of("ereq", "intercepted"));
+        continue;
+      }
+      const bad = isHttp ? of("hrsp_5xx") : of("econ");
+      this.#tally.good -= isHttp ? Math.min(of("cli_abrt"), of("hrsp_4xx")) : bad;
+      this.#tally.addToPart(name, true, isHttp ? good : good - bad);
+      if (!held.includes(name)) this.#tally.add(name, 503, bad);
+    }
+  }
+
+  /** Takes new counts, and tells by how much each has grown. A reload starts them over. */
+  #grow(counts: ReadonlyMap<string, number>): (key: string) => number {
+    const before = this.#counts ?? counts;
+    this.#counts = counts;
+    const isNew = [...counts].some(([key, count]) => count < (before.get(key) ?? 0));
+    return (key) => (counts.get(key) ?? 0) - (isNew ? 0 : (before.get(key) ?? 0));
+  }
+}
+
+const COLUMNS =
+  `stot ereq econ intercepted cli_abrt hrsp_1xx hrsp_2xx hrsp_3xx hrsp_4xx hrsp_5xx`.split(" ");
+
+/** The requests that httpd or nginx has finished, by its status page; null: it does not say. */
+export function parseFinished(page: string): number | null {
+  const accesses = /^Total Accesses: (\d+)/m.exec(page)?.[1];
+  const [, begun, reading, writing] = /(\d+) *\nReading: (\d+) Writing: (\d+)/.exec(page) ?? [];
+  if (accesses !== undefined) return Number(accesses);
+  return begun === undefined ? null : Number(begun) - Number(reading) - Number(writing);
+}
+
+/** HAProxy's word on why a request for a group ("": any) may fail although nothing is broken. */
+export async function findExcuse(
+  server: KnownServer,
+  group: string,
+): Promise<"maintenance" | "busy" | null> {
+  if (server.counters?.kind !== "socket" || server.pid === null) return null;
+  const rows = await showStat(server.counters, "-1 3 -1");
+  const own = rows.filter(
+    (row) => row["svname"] === "FRONTEND" || [row["pxname"], ""].includes(group),
+  );
+  const isPaused = own.some(({ status = "" }) => /^(?:STOP|PAUSED)/.test(status));
+  if (isPaused || (await findMaintained(server, own)).length > 0) return "maintenance";
+  const isFull = ({ status, qcur, scur, slim, svname }: Row): boolean =>
+    status === "FULL" ||
+    Number(qcur) > 0 ||
+    (svname === "FRONTEND" && Number(scur) >= Number(slim));
+  return own.some(isFull) ? "busy" : null;
+}
+
+/** HAProxy's verdict on a group by its own checks; null: it has none. */
+export async function readVerdict(server: KnownServer, group: string) {
+  if (server.counters?.kind !== "socket" || server.pid === null) return null;
+  const states = (await showStat(server.counters, `${group} 4 -1`)).map(({ status }) => status);
+  if (isMaintained(server, group, states)) return "maintenance";
+  if (states.length === 0 || states.includes("no check")) return null;
+  // "UP 1/3" has begun to fail its checks.
+  return states.includes("UP") ? "up" : "down";
+}
+
+/** The backends that are down because an operator has said so. */
+async function findMaintained(
+  server: KnownServer,
+  rows: readonly Row[],
+): Promise<readonly string[]> {
+  const down = rows.filter(({ svname, status }) => svname === "BACKEND" && status === "DOWN");
+  const names = down.slice(0, DOWN_MAX).map(({ pxname = "" }) => pxname);
+  const verdicts = await Promise.all(names.map((name) => readVerdict(server, name)));
+  return names.filter((_, at) => verdicts[at] === "maintenance");
+}
+
+/** Servers that the files disable show the same state, and are in no group. */
+function isMaintained(
+  { groups }: KnownServer,
+  name: string,
+  states: readonly (string | undefined)[],
+) {
+  const used = groups.find((group) => group.name === name)?.members.length ?? states.length;
+  const held = states.filter((state) => state === "MAINT" || state === "DRAIN").length;
+  const isServing = states.some((state) => /^(?:UP|no check)/.test(state ?? ""));
+  return !isServing && held > Math.max(0, states.length - used);
+}
+
+async function showStat({ path, prefix }: ServedCounters & { kind: "socket" }, filter: string) {
+  const text = `${prefix}show stat ${filter}\n`;
+  const answer = await askSocket({ path }, { text, timeoutMs: ANSWER_MS, until: "closed" });
+  const [head = "", ...lines] = answer.kind === "answered" ? answer.text.split("\n") : [];
+  const names = head.startsWith("# ") ? head.slice(2).split(",") : [];
+  const wanted = [...COLUMNS, "pxname", "svname", "status", "mode", "qcur", "scur", "slim"];
+  const places = wanted.map((name) => [name, names.indexOf(name)] as const);
+  return lines.flatMap((line): Row[] => {
+    // A description with a comma stands between quotes.
+    const values = line.replace(/"[^"]*"/g, "").split(",");
+    const row = Object.fromEntries(places.map(([name, at]) => [name, values[at] ?? ""]));
+    return names.length > 0 && values.length >= names.length ? [row] : [];
+  });
+}
+
+/**
+ * The end of one access log. It is read asynchronously: its disk may hang, and the agent must not.
+ */
+class LogEnd {
+  readonly #path: string;
+  readonly #patterns: readonly RegExp[];
+  /** The longest path first. */
+  readonly #pages: readonly (ServedPage & { readonly part: string })[];
+  #file: { readonly handle: FileHandle; readonly inode: number } | null = null;
+  /** Null: nothing has been read yet, so all that is there is old. */
+  #position: number | null = null;
+  #isClosed = false;
+
+  constructor(server: KnownServer, path: string) {
+    this.#path = path;
+    const own = server.logs?.filter(({ file }) => file === path) ?? [];
+    this.#patterns = own.map(({ pattern }) => new RegExp(pattern));
+    const pages = server.listeners.flatMap((one) => one.pages).filter(({ log }) => log === path);
+    const named = pages.map((page) => ({ ...page, part: partOf(server, page) ?? "" }));
+    const unique = [...new Map(named.map((page) => [page.part, page])).values()];
+    this.#pages = unique.sort((a, b) => b.path.length - a.path.length);
+  }
+
+  async read(tally: Tally, limitBytes: number, isOwn: (ip: string) => boolean): Promise<void> {
+    try {
+      const named = await stat(this.#path).catch(() => null);
+      const isOther = named?.isFile() === true && named.ino !== this.#file?.inode;
+      const isSame = named !== null && !isOther;
+      // After a rotation the server goes on writing to the old file, until it is told.
+      const size = isSame ? named.size : ((await this.#file?.handle.stat())?.size ?? 0);
+      await this.#readUpTo(size, { tally, limitBytes, isOwn });
+      if (!isOther || (named.size === 0 && this.#file !== null)) return;
+      this.#release();
+      this.#file = { handle: await open(this.#path, "r"), inode: named.ino };
+      this.#position = this.#position === null ? named.size : 0;
+      await this.#readUpTo(named.size, { tally, limitBytes, isOwn });
+    } catch {
+      this.#release(); // It cannot be read now, which leaves the probes to tell.
+      this.#position = null;
+    } finally {
+      if (this.#isClosed) this.#release();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#release();
+  }
+
+  #release(): void {
+    void this.#file?.handle.close().catch(() => {});
+    this.#file = null;
+  }
+
+  async #readUpTo(
+    size: number,
+    {
+      tally,
+      limitBytes,
+      isOwn,
+    }: { tally: Tally; limitBytes: number; isOwn: (ip: string) => boolean },
+  ): Promise<void> {
+    if (this.#file === null || this.#position === null || size === this.#position) return;
+    // A file that has shrunk was emptied in place.
+    const start = size < this.#position ? 0 : this.#position;
+    const from = Math.max(start, size - limitBytes);
+    const bytes = Buffer.allocUnsafe(size - from);
+    const { bytesRead } = await this.#file.handle.read(bytes, 0, bytes.length, from);
+    const text = bytes.toString("latin1", 0, bytesRead);
+    const [first, end] = [from > start ? text.indexOf("\n") + 1 : 0, text.lastIndexOf("\n") + 1];
+    this.#position = from + end;
+    const weight = (from + end - start) / (end - first);
+    for (const line of text.slice(first, end).split("\n")) {
+      const fields = this.#match(line);
+      if (fields === undefined) continue;
+      const { status, client, agent = "", method, path = "", site } = fields;
+      const isProbe = client ? isOwn(client) : agent.startsWith("lb-cluster") || method === "HEAD";
+      if (isProbe) continue;
+      const fits = (page: ServedPage): boolean =>
+        path.startsWith(page.path) && (!site || !page.site || site.toLowerCase() === page.site);
+      tally.add(this.#pages.find(fits)?.part ?? "", Number(status), weight);
+    }
+  }
+
+  #match(line: string): Record<string, string | undefined> | undefined {
+    for (const pattern of this.#patterns) {
+      const fields = pattern.exec(line)?.groups;
+      if (fields !== undefined) return fields;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,2 @@
+export { BackendSample, probePage } from "./send-probes.ts";
+export { RunningProbes, type ServiceProbePorts } from "./service-probes.ts";

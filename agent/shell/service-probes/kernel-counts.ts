@@ -1,0 +1,206 @@
+/**
+ * The kernel's counts of clients. Its statistics cost nothing and are read each second. A table of
+ * nft counts by port, and shows what no probe from the same network can: a rule that drops only
+ * clients from outside, and a probe that never left its host.
+ */
+import { existsSync, openSync, readSync } from "node:fs";
+import { rm, writeFile } from "node:fs/promises";
+import { isIP } from "node:net";
+import { join } from "node:path";
+import { isDone } from "../../../resource-agents/contract.ts";
+import { runCommand } from "../../../resource-agents/index.ts";
+import type { PortCount } from "../../core/service-watch/index.ts";
+
+const TABLE = "inet lb_cluster_watch";
+const REMOVAL = `add table ${TABLE}\ndelete table ${TABLE}\n`;
+const NFT = { timeoutMs: 2000, outputBytesMax: 512 * 1024 } as const;
+/** Source ports of knocks. No service is assigned to them, and the kernel never hands them out. */
+export const KNOCK_PORTS = { first: 288, count: 20 } as const;
+/** A short connection through a gateway, or to a container, has about this many packets. */
+const PACKETS_PER_CONNECTION = 10;
+const BYTES = Buffer.allocUnsafe(8192);
+const files = new Map<string, number>();
+
+/** Counts since the boot. */
+export interface KernelCounts {
+  /** Connections that were made to this host, or about as many through it. */
+  readonly opened: number;
+  /** Packets that were received and then neither delivered nor forwarded, or had no route. */
+  readonly dropped: number;
+  /** Segments of TCP. */
+  readonly received: number;
+  readonly sent: number;
+  readonly resent: number;
+}
+
+export function readKernelCounts(hasIpv6: boolean): KernelCounts {
+  const six = hasIpv6 ? readKernelFile("/proc/net/snmp6") : "";
+  return parseKernelCounts(readKernelFile("/proc/net/snmp"), six);
+}
+
+/** Takes the texts of /proc/net/snmp and /proc/net/snmp6. */
+export function parseKernelCounts(snmp: string, snmp6: string): KernelCounts {
+  const lines = snmp.split("\n");
+  const tableOf = (title: string) => {
+    const at = lines.findIndex((line) => line.startsWith(title));
+    const [names = [], values = []] = lines.slice(at, at + 2).map((line) => line.split(" "));
+    return (name: string): number => Number(values[names.indexOf(name)] ?? 0);
+  };
+  const [four, tcp] = [tableOf("Ip:"), tableOf("Tcp:")];
+  const six = (name: string): number =>
+    snmp6 === "" ? 0 : Number(new RegExp(`Ip6${name}\\s+(\\d+)`).exec(snmp6)?.[1] ?? 0);
+  // Kernels that have `OutTransmits` count a forwarded packet before the firewall has seen it.
+  const left = four("OutTransmits") - four("OutRequests");
+  const isEarly = four("OutTransmits") > 0 && four("ForwDatagrams") > 0;
+  const forwarded = (isEarly ? left : four("ForwDatagrams")) + six("OutForwDatagrams");
+  const lost = (of: typeof four): number => of("InReceives") - of("InDelivers") + of("OutNoRoutes");
+  return {
+    opened: tcp("PassiveOpens") + Math.floor(forwarded / PACKETS_PER_CONNECTION),
+    dropped: lost(four) + lost(six) - forwarded,
+    ...{ received: tcp("InSegs"), sent: tcp("OutSegs"), resent: tcp("RetransSegs") },
+  };
+}
+
+/** The beginning of a file in /proc that is read each second. It stays open; "": it is missing. */
+function readKernelFile(path: string): string {
+  try {
+    const file = files.get(path) ?? openSync(path, "r");
+    files.set(path, file);
+    return BYTES.toString("latin1", 0, readSync(file, BYTES, 0, BYTES.length, 0));
+  } catch {
+    return "";
+  }
+}
+
+/** The addresses to count for, and the ports of known servers. The peer is no client. */
+export interface CountedPlaces {
+  readonly addresses: readonly string[];
+  readonly peerAddresses: readonly string[];
+  readonly ports: readonly number[];
+}
+
+/** One reading. `sent`: places to which a request of this host has left it, as `IP PORT`. */
+export interface TableCounts {
+  readonly ports: readonly PortCount[];
+  readonly sent: ReadonlySet<string>;
+}
+
+/**
+ * The table, which exists only while it is needed. It counts before and after all other rules. Its
+ * one verdict is for knocks: it drops their last packet of the handshake, so that the other side
+ * never accepts a connection.
+ */
+export class WatchTable {
+  /** The rules in the kernel; "": none; null: unknown, an earlier agent may have left some. */
+  #rules: string | null = "";
+  #work: Promise<unknown> = Promise.resolve();
+  #isWanted = false;
+  /** This file exists while the table may, for the next agent and the removal of the package. */
+  readonly #mark: string;
+
+  constructor(runFolder: string) {
+    this.#mark = join(runFolder, "watch-table");
+    if (!existsSync(this.#mark)) return;
+    this.#rules = null;
+    void this.#inTurn(() => this.#load(""));
+  }
+
+  /** False: nft is missing or refuses. */
+  open(places: CountedPlaces): Promise<boolean> {
+    this.#isWanted = true;
+    return this.#inTurn(() => this.#load(renderRules(places)));
+  }
+
+  /** The counts since it was opened; null: there are none. */
+  read(places: CountedPlaces): Promise<TableCounts | null> {
+    this.#isWanted = true;
+    return this.#inTurn(async () => {
+      const rules = renderRules(places);
+      if (rules !== this.#rules) return (await this.#load(rules)) ? parseCounts("") : null;
+      const listed = await runCommand("nft", ["-n", `list table ${TABLE}`], NFT);
+      if (isDone(listed)) return parseCounts(listed.stdout);
+      this.#rules = null; // A reload of the firewall may have removed it.
+      return null;
+    });
+  }
+
+  remove(): Promise<unknown> {
+    if (this.#isWanted) void this.#inTurn(() => this.#load(""));
+    this.#isWanted = false;
+    return this.#work;
+  }
+
+  #inTurn<Result>(act: () => Promise<Result>): Promise<Result> {
+    const result = this.#work.then(act);
+    this.#work = result;
+    return result;
+  }
+
+  async #load(rules: string): Promise<boolean> {
+    if (rules === this.#rules) return true;
+    // Without the mark a killed agent leaves a table that does no harm, and is replaced when
+    // needed.
+    if (rules !== "") await writeFile(this.#mark, "").catch(() => {});
+    const isLoaded = isDone(
+      await runCommand("nft", ["-f", "-"], { ...NFT, input: REMOVAL + rules }),
+    );
+    this.#rules = isLoaded ? rules : null;
+    if (this.#rules === "") await rm(this.#mark).catch(() => {});
+    return isLoaded;
+  }
+}
+
+function renderRules({ addresses, peerAddresses, ports }: CountedPlaces): string {
+  const lines = (["ip", "ip6"] as const).flatMap((ip) => {
+    // The peer's addresses come from the network, and nft takes no zones.
+    const ofFamily = (all: readonly string[]) =>
+      all.filter((one) => isIP(one) === (ip === "ip6" ? 6 : 4) && !one.includes("%"));
+    if (ofFamily(addresses).length === 0) return [];
+    const peers = ofFamily(peerAddresses);
+    const count = (what: string, isIn: boolean, own: "d" | "s", flags: string) => {
+      const places = ofFamily(what === "sent" ? [...addresses, ...peerAddresses] : addresses);
+      const far = `${ip} ${own === "d" ? "s" : "d"}addr != { ${peers} }`;
+      const match = `${isIn ? "iif" : "oif"} != lo tcp flags & (fin|syn|rst|psh|ack) == ${flags}`;
+      const hook = isIn ? "prerouting priority -500" : "postrouting priority 500";
+      // A scan of all ports must not fill the set in which the known ones are counted.
+      return ["", "!="].flatMap((not) => {
+        const name = `${what}_${ip}${not && "_other"}`;
+        return [
+          `set ${name} { type ${ip === "ip" ? "ipv4" : "ipv6"}_addr . inet_service;`,
+          "flags dynamic; size 512; }",
+          `chain ${name} { type filter hook ${hook};`,
+          `${match} ${ip} ${own}addr { ${places} } tcp ${own}port ${not} { ${[0, ...ports]} } ` +
+            `${what === "sent" || peers.length === 0 ? "" : far} ` +
+            `add @${name} { ${ip} ${own}addr . tcp ${own}port counter }`,
+          "}",
+        ];
+      });
+    };
+    return [
+      ...count("arrived", true, "d", "syn"),
+      ...count("acknowledged", true, "d", "ack"),
+      ...count("answered", false, "s", "syn | ack"),
+      ...count("sent", false, "d", "syn"),
+    ];
+  });
+  const { first, count } = KNOCK_PORTS;
+  const knocks = `tcp sport ${first}-${first + count - 1} tcp flags & (syn | rst) == 0 drop`;
+  const chain = `chain knocks { type filter hook output priority -500; ${knocks}; }`;
+  return [`table ${TABLE} {`, ...lines, chain, "}", ""].join("\n");
+}
+
+/** Parses the output of `nft list table`. */
+export function parseCounts(listing: string): TableCounts {
+  const ports = new Map<string, PortCount>();
+  const sent = new Set<string>();
+  for (const [, what = "", body = ""] of listing.matchAll(/set ([a-z]+)_ip\w* \{([^}]*)\}/g)) {
+    const elements = body.matchAll(/([0-9a-f.:]+) \. (\d+) counter packets (\d+)/g);
+    for (const [, ip = "", port, packets] of elements) {
+      const key = `${ip} ${port}`;
+      const none = { ip, port: Number(port), arrived: 0, answered: 0, acknowledged: 0 };
+      if (what === "sent") sent.add(key);
+      else ports.set(key, { ...none, ...ports.get(key), [what]: Number(packets) });
+    }
+  }
+  return { ports: [...ports.values()], sent };
+}

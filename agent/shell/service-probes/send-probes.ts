@@ -1,0 +1,312 @@
+/** Sends the probes of the service watch, and says what came back. */
+import { lookup } from "node:dns/promises";
+import { isIP } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ServedGroup } from "../../../base/index.ts";
+import { readText } from "../../../resource-agents/host-checks/index.ts";
+import { askSocket, fetchPage, originOf } from "../../../resource-agents/web-checks/index.ts";
+import { ADDRESS_ONLY } from "../../core/model/index.ts";
+import {
+  CONNECT_MS,
+  type KnownServer,
+  PAGE_MS,
+  type Probe,
+  type ProbeOrder,
+  type Reply,
+} from "../../core/service-watch/index.ts";
+import { childrenOf } from "../host-lists.ts";
+import { type ClientRecords, findExcuse, readVerdict } from "./client-records.ts";
+import { KNOCK_PORTS, type TableCounts } from "./kernel-counts.ts";
+import { probeGateway, probeLargePackets, readDefaultRoute } from "./probe-gateway.ts";
+
+/** The padding fills more than one packet, and is far below the limits of servers. */
+const HEADERS = { "user-agent": "lb-cluster-watch", "x-padding": "x".repeat(1500) };
+const NOT_FOUND: readonly number[] = [403, 404, 410];
+/** The server works, and does not like the request. */
+const NOT_IMPLEMENTED: readonly number[] = [501, 505];
+/** Time between two looks at whether a port is open at the peer's own address too. */
+const OWN_ADDRESS_MS = 60_000;
+/** Backends that are tried together when the usual one fails. The next probe takes the next. */
+const SAMPLE = 8;
+const LOSS_MS = 3000;
+/** A name service that has not answered after this long counts as dead. */
+const LOOKUP_MS = 3000;
+/** A failed lookup is not repeated for this long, and a good one for ten times as long. */
+const LOOKUP_KEPT_MS = 3000;
+/** Signs within that time that show crashing workers. A reload replaces all workers once. */
+const SIGNS = { count: 4, withinMs: 5000 } as const;
+/** Workers that were all killed are more of a sign than workers that were all replaced. */
+const WEIGHTS = { killed: 2, replaced: 1 } as const;
+const WORKERS_READ_MAX = 64;
+
+/** Tries a port. Null: nothing is known. */
+type Connect = (host: string, port: number) => Promise<Reply | null>;
+type Means<Kind> = Probe["means"] & { readonly kind: Kind };
+
+/** Things that the probes of one host share. */
+export interface Surroundings {
+  readonly findServer: (resource: string) => KnownServer | undefined;
+  readonly findRecords: (resource: string) => ClientRecords | undefined;
+  /** Runs `act` while the table of the watch is in the kernel; null: it cannot be. */
+  readonly withTable: (act: () => Promise<Reply | null>) => Promise<Reply | null>;
+  /** A reading of the table, if it has been counting since that time. */
+  readonly countsSince: (atMs: number) => Promise<TableCounts | null>;
+  /** Makes the kernel ask for the hardware address again, with the next packet. */
+  readonly forgetNeighbour: (ip: string, nic: string) => Promise<void>;
+  /** True: the peer answers ARP or NDP for the address. Null: unknown, or a third host does. */
+  readonly isPeerFound: (ip: string, nic: string) => Promise<boolean | null>;
+  /** True when this host's packets for the address go to a third machine. */
+  readonly isStrangerAsked: (ip: string, nic: string) => Promise<boolean>;
+  /** Notes a connection to this host itself, which the kernel counts like a client's. */
+  readonly noteConnection: () => void;
+}
+
+/** Sends one probe as often as it is ordered, and remembers what it needs between two. */
+export type Sender = (order: ProbeOrder) => Promise<Reply | null>;
+
+let knocks = 0;
+
+/** Makes the sender of a probe. That opens nothing. */
+export function makeSender({ subject, means }: Probe, around: Surroundings): Sender {
+  const knock: Connect = (host, port) =>
+    around.withTable(() => connect(host, port, KNOCK_PORTS.first + (knocks++ % KNOCK_PORTS.count)));
+  const server = () => around.findServer(subject.resource);
+  switch (means.kind) {
+    case "gateway":
+      return ({ isLossSeen }) => probeGateway(readDefaultRoute(means.family), isLossSeen);
+    case "largePackets":
+      return () => probeLargePackets(readDefaultRoute(means.family));
+    case "page":
+      return async () => {
+        const { speaks, ip, group = "" } = means;
+        const target = { ...means, port: subject.port };
+        const reply = await (speaks === "tcp"
+          ? knock(ip, subject.port)
+          : probePage(target, PAGE_MS));
+        if (speaks !== "tcp" && !["refused", "noAnswer"].includes(reply?.outcome ?? "")) {
+          around.noteConnection();
+        }
+        const status = reply !== null && "status" in reply ? Number(reply.status) : 0;
+        if (status > 0) around.findRecords(subject.resource)?.noteProbe(means, status);
+        const known = reply === null || (status > 0 && status < 500) ? undefined : server();
+        const excuse = known && reply?.outcome !== "ok" ? await findExcuse(known, group) : null;
+        return excuse ? { outcome: excuse } : reply;
+      };
+    case "members":
+      return sendToGroup(means.group, means.group.speaks === "tcp" ? knock : connect, server);
+    case "way":
+      return sendToPeer({ ...means, ...subject, kind: subject.kind }, knock, around);
+    case "workers": {
+      const lives = new WorkerLives();
+      return async () => lives.look(means.pid);
+    }
+    case "clients":
+      return async () => null;
+  }
+}
+
+/** Requests the head of a page from this host's server. The reply has the status, if one came. */
+export async function probePage(
+  target: Pick<Means<"page">, "ip" | "speaks" | "site" | "path"> & { readonly port: number },
+  timeoutMs: number,
+): Promise<(Reply & { readonly status?: number }) | null> {
+  const { ip, port, speaks, site, path } = target;
+  const url = `${originOf(ip, { port, isTls: speaks === "https" })}${path}`;
+  if (!URL.canParse(url)) return null;
+  // The same on both hosts, whose addresses differ.
+  const host = site || (isIP(ip) === 6 ? "[::1]" : "127.0.0.1");
+  const how = { host, timeoutMs, connectMs: CONNECT_MS, wants: "head", headers: HEADERS } as const;
+  const page = await fetchPage(new URL(url), how);
+  if (page.kind === "failed") return page.cause && { outcome: page.cause };
+  const { status, certificate } = page;
+  const endsAtMs = Date.parse(certificate?.validTo ?? "");
+  const detail = String(status);
+  if (status >= 500 && !NOT_IMPLEMENTED.includes(status)) {
+    return { outcome: "serverError", detail, status };
+  }
+  // The chain is not verified: a private authority is as good as a public one here.
+  if (endsAtMs <= Date.now()) {
+    return { outcome: "expired", detail: new Date(endsAtMs).toISOString().slice(0, 10), status };
+  }
+  if (certificate && site !== "" && isIP(site) === 0 && !certificate.checkHost(site)) {
+    return { outcome: "wrongName", detail: site, status };
+  }
+  return NOT_FOUND.includes(status)
+    ? { outcome: "notFound", detail, status }
+    : { outcome: "ok", status };
+}
+
+/** With a `localPort` it is a knock, and the table of the watch keeps it from being completed. */
+async function connect(host: string, port: number, localPort?: number): Promise<Reply | null> {
+  const until = localPort === undefined ? "connected" : "reset";
+  const place = localPort === undefined ? { host, port } : { host, port, localPort };
+  const answer = await askSocket(place, { timeoutMs: CONNECT_MS, until });
+  return answer.kind === "answered" ? { outcome: "ok" } : answer.cause && { outcome: answer.cause };
+}
+
+/** The way in. Any answer is good: each host judges its own pages. */
+function sendToPeer(
+  way: Omit<Means<"way">, "kind"> & Probe["subject"],
+  knock: Connect,
+  around: Surroundings,
+): Sender {
+  const { kind, ip, name, port, nic, speaks, mustListen } = way;
+  const isIn = kind === "wayIn";
+  let own = { isClosed: false, dueAtMs: 0 };
+  /** The last explanation of a silence. It holds until the next closer look. */
+  let silence: Reply | null = null;
+  const explainSilence = async (sentAtMs: number): Promise<Reply | null> => {
+    const isFound = isIn ? await around.isPeerFound(name, nic) : true;
+    if (isFound !== true) return isFound === null ? null : { outcome: "noNeighbour" };
+    const counts = await around.countsSince(sentAtMs);
+    if (counts === null) return silence ?? { outcome: "noAnswer" };
+    return { outcome: counts.sent.has(`${ip} ${port}`) ? "noAnswer" : "unsent" };
+  };
+  return async ({ isClose }) => {
+    const plain = speaks === "tcp" ? knock : connect;
+    // A knock is no client to the host that counts its own.
+    const send: Connect = async (host) =>
+      (isClose && (await knock(host, port))) || plain(host, port);
+    // A router that has just lost its entry has to ask, and so does this host.
+    if (isIn) await around.forgetNeighbour(name, nic);
+    const sentAtMs = performance.now();
+    const reply = await send(ip, port);
+    if (reply?.outcome === "noAnswer") {
+      const explained = await explainSilence(sentAtMs);
+      silence = explained ?? silence;
+      return explained;
+    }
+    silence = null;
+    // Readiness reports a third machine that has the address. A move would not end that.
+    const isRefused = reply?.outcome === "refused";
+    if (isRefused && mustListen)
+      return isIn && (await around.isStrangerAsked(name, nic)) ? null : reply;
+    if (reply?.outcome !== "ok" && !isRefused) return reply;
+    if (isIn && sentAtMs >= own.dueAtMs) {
+      own = { ...own, dueAtMs: sentAtMs + OWN_ADDRESS_MS };
+      own.isClosed = (await plain(way.peerIp, port))?.outcome === "noAnswer";
+    }
+    return own.isClosed ? { outcome: "ok", detail: ADDRESS_ONLY } : { outcome: "ok" };
+  };
+}
+
+/** The balancer's own verdict costs the backends nothing. It lags, so a burst also connects. */
+function sendToGroup(
+  group: ServedGroup,
+  how: Connect,
+  server: () => KnownServer | undefined,
+): Sender {
+  const sample = new BackendSample(group, how);
+  return async ({ isClose }) => {
+    const known = server();
+    const verdict = known === undefined ? null : await readVerdict(known, group.name);
+    if (verdict === "maintenance") return { outcome: verdict };
+    if (verdict === "up" && !isClose) return { outcome: "ok" };
+    const reply = await sample.probe();
+    const isFailing = verdict === "down" && reply?.outcome === "ok";
+    return isFailing ? { outcome: "failing", detail: String(group.members.length) } : reply;
+  };
+}
+
+/** One lookup at a time: each may hang, in one of the four threads that also read files. */
+let lookups: Promise<unknown> = Promise.resolve();
+
+/** Probes one group: the backend that answered last, and others only when that one fails. */
+export class BackendSample {
+  readonly #members: ServedGroup["members"];
+  readonly #connect: Connect;
+  /** `ip`: the last address of a name, which a running server still uses; null: it has none. */
+  readonly #names = new Map<string, { ip: string | null | undefined; dueAtMs: number }>();
+  #usual = 0;
+  #next = 0;
+  /** Backends that have failed in a row. */
+  #failed = 0;
+  #silentAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor({ members }: ServedGroup, how: Connect = connect) {
+    this.#members = members;
+    this.#connect = how;
+  }
+
+  async probe(): Promise<Reply | null> {
+    const usual = this.#usual;
+    const first = await this.#try(usual);
+    if (first === null || first.outcome === "ok") return first && this.#note(usual, first);
+    // One backend that falls silent has gone. When the next one does so too, packets are lost.
+    const isAgain = first.outcome === "noAnswer" && performance.now() - this.#silentAtMs < LOSS_MS;
+    const { length } = this.#members;
+    const places = Array.from({ length: Math.min(SAMPLE, length) }, () => this.#next++ % length);
+    const tries = places.map(async (at) => {
+      if ((await this.#try(at))?.outcome === "ok") return at;
+      throw new RangeError("no answer");
+    });
+    const found = await Promise.any(tries).catch(() => null);
+    // Probes overlap: those to a backend that has gone count once.
+    const isNews = found !== null && (found === usual || this.#usual === usual);
+    if (isNews && first.outcome === "noAnswer") this.#silentAtMs = performance.now();
+    if (found !== null) return this.#note(found, { outcome: isAgain && isNews ? "lossy" : "ok" });
+    this.#failed += places.length;
+    // A large group is down only when all of it has been tried.
+    return this.#failed < length ? { outcome: "slow" } : { ...first, detail: String(length) };
+  }
+
+  #note(at: number, reply: Reply): Reply {
+    this.#usual = at;
+    this.#failed = 0;
+    return reply;
+  }
+
+  async #try(at: number): Promise<Reply | null> {
+    const member = this.#members[at];
+    if (member === undefined) return null;
+    const ip = isIP(member.host) === 0 ? await this.#resolve(member.host) : member.host;
+    if (ip === null || ip === undefined) return ip === null ? { outcome: "noName" } : null;
+    return this.#connect(ip, member.port);
+  }
+
+  /** Null: it has no address. Undefined: its first lookup is under way. */
+  async #resolve(host: string): Promise<string | null | undefined> {
+    const known = this.#names.get(host) ?? { ip: undefined, dueAtMs: 0 };
+    if (performance.now() < known.dueAtMs) return known.ip;
+    this.#names.set(host, { ...known, dueAtMs: Number.POSITIVE_INFINITY });
+    lookups = lookups.then(async () => {
+      const found = await lookup(host).catch(() => null);
+      const dueAtMs = performance.now() + LOOKUP_KEPT_MS * (found === null ? 1 : 10);
+      this.#names.set(host, { ip: found?.address ?? known.ip ?? null, dueAtMs });
+    });
+    if (known.ip !== undefined) return known.ip;
+    await Promise.race([lookups, sleep(LOOKUP_MS, null, { ref: false })]);
+    const { ip = null, dueAtMs } = this.#names.get(host) ?? known;
+    this.#names.set(host, { ip, dueAtMs });
+    return ip;
+  }
+}
+
+/** Tells workers that keep crashing from workers that live. */
+class WorkerLives {
+  #known: readonly number[] = [];
+  #killed: readonly number[] = [];
+  #signs: readonly { readonly atMs: number; readonly weight: number }[] = [];
+
+  look(parent: number): Reply {
+    const atMs = performance.now();
+    const workers = childrenOf(parent).slice(0, WORKERS_READ_MAX);
+    const areNew = workers.length > 0 && !this.#known.some((pid) => workers.includes(pid));
+    const isReplaced = areNew && this.#known.length > 0;
+    const isKilled = workers.some((pid) => !this.#killed.includes(pid)) && workers.every(wasKilled);
+    const weight = isKilled ? WEIGHTS.killed : isReplaced ? WEIGHTS.replaced : 0;
+    const recent = this.#signs.filter((sign) => atMs - sign.atMs < SIGNS.withinMs);
+    this.#signs = weight > 0 ? [...recent, { atMs, weight }] : recent;
+    if (workers.length > 0) this.#known = workers;
+    if (isKilled) this.#killed = workers;
+    const total = this.#signs.reduce((sum, sign) => sum + sign.weight, 0);
+    return { outcome: total >= SIGNS.count ? "failing" : weight > 0 ? "slow" : "ok" };
+  }
+}
+
+/** True for a process that a signal has ended, and whose parent has not collected it yet. */
+function wasKilled(pid: number): boolean {
+  const stat = readText(`/proc/${pid}/stat`);
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return fields[0] === "Z" && (Number(fields[49]) & 0x7f) !== 0;
+}

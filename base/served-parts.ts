@@ -1,0 +1,67 @@
+/** The parts of a server that clients meet, as its files name them. */
+
+/** A proxied path of one site. */
+export interface ServedPage {
+  /** "": the site has no name. */
+  readonly site: string;
+  readonly path: string;
+  /** The group that gets its requests. Absent: none, or unknown. */
+  readonly group?: string;
+  /** The least time between two requests that its rate limit allows. Absent: it has no limit. */
+  readonly spacingMs?: number;
+  /** The file of the `ServedLog` that records its requests. Absent: no usable one does. */
+  readonly log?: string;
+}
+
+/** A place where a server waits for clients. */
+export interface ServedListener {
+  /** One address; `0.0.0.0` or `::` for all of one family, `*` for all of both. */
+  readonly host: string;
+  readonly port: number;
+  /** `tcp`: it takes no plain request, because of the PROXY protocol for example. */
+  readonly speaks: "http" | "https" | "tcp";
+  readonly pages: readonly ServedPage[];
+}
+
+/** A named group of the backends behind a balancer. It works while any one of them does. */
+export interface ServedGroup {
+  readonly name: string;
+  readonly members: readonly { readonly host: string; readonly port: number }[];
+  /** Absent: HTTP. A backend of plain TCP may count a connection without a login against a host. */
+  readonly speaks?: "tcp" | "udp";
+}
+
+/** An access log that gets a line as soon as a request has ended. */
+export interface ServedLog {
+  readonly file: string;
+  /**
+   * Matches a line. Its groups: `status`, and perhaps `client`, `method`, `path`, `site`, `agent`.
+   */
+  readonly pattern: string;
+}
+
+/** The place where a server counts its answers: HAProxy's socket, or a status page. */
+export type ServedCounters =
+  | { readonly kind: "socket"; readonly path: string; readonly prefix: string }
+  | { readonly kind: "page"; readonly url: string; readonly host: string | null };
+
+/** The listeners and backends of a server, and its records of what clients get. */
+export interface ServedParts {
+  readonly listeners: readonly ServedListener[];
+  readonly groups: readonly ServedGroup[];
+  readonly logs?: readonly ServedLog[];
+  readonly counters?: ServedCounters;
+}
+
+/** Words in a path whose request may do something: many frameworks run GET's handler for HEAD. */
+const ACTIONS = `log-?(?:in|on|out|off) sign-?(?:in|on|out|off|up) jobs? cron tasks? run exec
+  trigger delete remove purge flush reset clear send notify (?:un)?subscribe checkout
+  pay(?:ment)?s? orders?
+  (?:web)?hooks? callbacks? o?auth2? token sso saml import export sync backup upload admin deploy
+  shutdown restart reload refresh rebuild reindex migrate start stop acme-challenge`;
+const ACTION = new RegExp(`(?:^|[^a-z])(?:${ACTIONS.split(/\s+/).join("|")})(?![a-z])`, "i");
+
+/** True for a path that a probe must not request for no reason, such as `/logout`. */
+export function looksLikeAction(path: string): boolean {
+  return ACTION.test(path);
+}
