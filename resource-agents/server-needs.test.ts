@@ -42,14 +42,15 @@ suite("what a configuration needs beyond its server's test", () => {
           BalancerMember http://b
         </Proxy>
         ProxyPass /b balancer://own
-        RewriteRule ^/(.*) balancer://t$1/ [P]
+        RewriteRule ^/(.*) balancer://ma$1/ [P]
+        ProxyPassMatch ^(/d.*) balancer://mian$1
         RewriteRule ^/c balancer://typo/c [P]
       </VirtualHost>
       <VirtualHost *:81>
         ProxyPass /a balancer://main/a
         ProxyPass /b balancer://own
       </VirtualHost>`);
-    assert.deepEqual(undefinedNames, ["balancer://typo", "balancer://own"]);
+    assert.deepEqual(undefinedNames, ["balancer://mian", "balancer://typo", "balancer://own"]);
   });
 
   test("httpd: passwords, maps, modules, roots, logins and limits", () => {

@@ -2,10 +2,10 @@
 import {
   type DeployNews,
   type DeployStop,
-  type Draft,
   REVISION_BYTES_MAX,
   REVISION_FILES_MAX,
   type Revision,
+  type ShownDraft,
   type ShownPlan,
   type StepNote,
   type StopCode,
@@ -197,7 +197,7 @@ export function renderStop({ stop, revision, edit }: DeployNews & { kind: "stopp
 }
 
 /** The drafts of a host, each with the command that brings it back. */
-export function renderDrafts(drafts: readonly Draft[], id: string): readonly string[] {
+export function renderDrafts(drafts: readonly ShownDraft[], id: string): readonly string[] {
   return drafts.map((draft) => {
     const which = draft === drafts.at(-1) ? id : `${id} ${draft.revision}`;
     return visibleLine(`${tellDraft(draft)}. ${renderRestore(which)} (or --drop)`);
@@ -257,6 +257,7 @@ export function renderDeployPlan(plan: ShownPlan): string {
       : [`Revision ${restores} was withdrawn by revision ${plan.withdrawnBy}. This restores it.`]),
     ...plan.outside.map(renderOutside),
     ...renderUnseen("Cannot be compared", plan.unseen),
+    ...renderDrafts(plan.drafts, resource),
     ...(plan.needsRestart
       ? ["A reload is not enough for this change: the server is restarted."]
       : []),

@@ -4,8 +4,8 @@ import { GAP_MAX_MS, type NeededFile, type ServerNeeds } from "../server-process
 import type { Directive } from "./directives.ts";
 import type { RunConfig } from "./run-config.ts";
 
-/** A name with a variable or a back reference is known only at the time of a request. */
-const BALANCER = /^balancer:\/\/([^/$%?]+)(?:\/|$)/i;
+/** With a variable or a back reference, only the start of a name is known. */
+const BALANCER = /^balancer:\/\/([^/$%?]+[$%]?)/i;
 const USES_BALANCER = /^(?:proxypass(?:match|reverse)?|rewriterule|sethandler)$/;
 const FILE_KINDS: readonly (readonly [RegExp, NeededFile["kind"]])[] = [
   [/^auth(?:user|group)file$/, "data"],
@@ -50,6 +50,8 @@ function findUndefined(directives: readonly Directive[]): readonly string[] {
   const missing = directives.flatMap((one) => {
     const names = USES_BALANCER.test(one.name) ? one.args.flatMap((arg) => nameIn(arg) ?? []) : [];
     return names.filter((name) => {
+      const start = /^(.*)[$%]$/.exec(name)?.[1];
+      if (start !== undefined) return ![...hostsOf.keys()].some((known) => known.startsWith(start));
       const hosts = hostsOf.get(name);
       return (
         hosts === undefined || (hostOf(one) !== "" && !hosts.has("") && !hosts.has(hostOf(one)))
@@ -58,7 +60,7 @@ function findUndefined(directives: readonly Directive[]): readonly string[] {
   });
   // mod_cluster's backends register their balancers while the server runs.
   if (directives.some(({ name }) => name === "enablemcpmreceive")) return [];
-  return [...new Set(missing)].map((name) => `balancer://${name}`);
+  return [...new Set(missing)].map((name) => `balancer://${name.replace(/[$%]$/, "")}`);
 }
 
 function fileOf({ name, args }: Directive): readonly NeededFile[] {

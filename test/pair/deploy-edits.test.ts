@@ -18,8 +18,8 @@ import { must, refused, run, statusOf, untilTrue } from "./pair.ts";
 const IS_LONG = process.env["LB_DEPLOY"] !== undefined;
 const RESTORE = "lbctl resource draft webserver --restore";
 const VERIFY = "dpkg --verify";
-/** The lines that a deployment prints between its plan and the comparison on the second host. */
-const STEPS = 7;
+/** The lines that a deployment prints between its plan and its end. */
+const STEPS = IS_LONG ? 8 : 7;
 
 /** Builds and installs a package with these files, in the host's own database of dpkg. */
 function install(host: Host, name: string, paths: readonly string[]): Promise<string> {
@@ -96,7 +96,7 @@ suite("pair: a deployment keeps a person's work", function () {
           );
         }
         if (isTakenBack) {
-          assert.ok((await run(host, `${DEPLOY} --plan`)).stderr.includes(RESTORE));
+          assert.ok((await run(host, `${DEPLOY} --plan`)).stdout.includes(RESTORE));
           await untilTrue("the status has it", async () =>
             (await codesOn(hosts[0])).includes("edit-taken-back"),
           );
@@ -125,6 +125,22 @@ suite("pair: a deployment keeps a person's work", function () {
       await untilTrue("it is over", async () => !(await codesOn(host)).includes(code));
     });
   }
+
+  test("going back does not load an edit that was refused before", async () => {
+    const [active, standby] = await byRole(site);
+    const t1 = site.tenantFile("t1");
+    const good = active.readFile(t1);
+    await refused(standby, `sed -i '$s,//t1,//tl,' ${t1}; ${DEPLOY}`, {
+      status: 1,
+      says: ["//tl"],
+    });
+    const slip = `sed -i '${site.slips.scheme[1]}' ${t1}; ${DEPLOY}`;
+    await refused(active, slip, { status: 1, says: ["/t1/ gave 200"] });
+    assert.equal(standby.readFile(t1), good);
+    await must(standby, RESTORE);
+    assert.match(standby.readFile(t1) ?? "", /tl\/$/m);
+    for (const host of [active, standby]) await must(host, `cat >${t1}`, good);
+  });
 
   test("an unknown name and a package of one host leave all files alone", async () => {
     const [active, standby] = await byRole(site);
@@ -175,6 +191,7 @@ suite("pair: a deployment keeps a person's work", function () {
 
   test("a second rollback goes further back, and a withdrawn revision is called so", async () => {
     const { first } = site;
+    await must(first, `echo '# none' >>${mine}; ${DEPLOY}`);
     const texts = [first.readFile(mine), `${first.readFile(mine)}# one\n`];
     await must(first, `echo '# one' >>${mine}; ${DEPLOY}; echo '# two' >>${mine}; ${DEPLOY}`);
     const { inForce } = await revisionsOf(first);

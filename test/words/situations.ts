@@ -29,7 +29,7 @@ import {
 
 const ORDER = { resource: "webserver", name: "app/a", mode: "maint", count: 1, node: "" } as const;
 const DRAFTS = {
-  takenBack: [{ revision: 6, files: "", base: "", path: "/etc/httpd/conf.d/a.conf", pathCount: 2 }],
+  takenBack: [{ revision: 6, files: "", base: "", isBad: true, path: "/etc/a.conf", pathCount: 2 }],
   refused: { stamps: { "/etc/httpd/conf.d/b.conf": "" } },
 };
 const LOST = alone("tokenLost", "lost");

@@ -8,7 +8,7 @@ import type {
 } from "../model/index.ts";
 import type { PageWish, Unseen } from "./compare-answers.ts";
 import type { DeployStop } from "./deploy-stop.ts";
-import type { Draft } from "./drafts.ts";
+import type { ShownDraft } from "./drafts.ts";
 import type { FileChange, RevisionList } from "./revision.ts";
 import type { DeployStep } from "./step-deployment.ts";
 
@@ -72,6 +72,8 @@ export interface ShownPlan {
   }[];
   /** Files that a running server has not read yet, where no file differs. */
   readonly unread: readonly { readonly node: NodeName; readonly path: string }[];
+  /** Earlier edits that were taken back on this host. */
+  readonly drafts: readonly ShownDraft[];
   /** The rollback that has withdrawn the files which this one brings; 0: none. */
   readonly withdrawnBy: number;
   readonly needsRestart: boolean;
@@ -107,9 +109,9 @@ export type EditFate = "inPlace" | "takenBack" | "none";
 /** Lines to a client. It answers `plan` and `doubt` with `true` or `false`; it may `cancel`. */
 export type DeployNews =
   | { readonly kind: "list"; readonly resource: ResourceId; readonly list: RevisionList }
-  | { readonly kind: "drafts" | "reminder"; readonly drafts: readonly Draft[] }
-  | { readonly kind: "restored" | "dropped"; readonly draft: Draft; readonly kept: string }
-  | { readonly kind: "same"; readonly revision: number; readonly outside: ShownPlan["outside"] }
+  | { readonly kind: "drafts"; readonly drafts: readonly ShownDraft[] }
+  | { readonly kind: "restored" | "dropped"; readonly draft: ShownDraft; readonly kept: string }
+  | ({ readonly kind: "same" } & Pick<ShownPlan, "revision" | "outside" | "drafts">)
   | { readonly kind: "plan"; readonly plan: ShownPlan }
   | { readonly kind: "note"; readonly note: StepNote }
   | { readonly kind: "doubt"; readonly pages: readonly DeployStop[]; readonly areRemoved: boolean }

@@ -20,10 +20,15 @@ export interface Draft {
   /** The digests of the host's list of files with the edit, and without it. */
   readonly files: string;
   readonly base: string;
-  /** The first of the paths that it changes, and the number of all. */
+  /** True: the edit itself was found bad. */
+  readonly isBad: boolean;
+  /** One of the paths that it changes, and the number of all. */
   readonly path: string;
   readonly pathCount: number;
 }
+
+/** A draft as people see it. */
+export type ShownDraft = Pick<Draft, "revision" | "path" | "pathCount">;
 
 /** The stopped edits of one resource on one host. */
 export interface Drafts {
@@ -90,8 +95,8 @@ export function noteDrafts(resource: string, drafts: Drafts, isUntouched: boolea
   const [path] = isUntouched ? Object.keys(drafts.refused?.stamps ?? {}) : [];
   const refused: ResourceNote = {
     kind: "edit-refused",
-    text: `A deployment refused the edit of ${path}. The next reload would load it`,
-    fix: `correct it, then run lbctl resource deploy ${resource}`,
+    text: `A deployment refused the edit of ${path}, and the next reload would load it. Correct it`,
+    fix: `lbctl resource deploy ${resource}`,
   };
   const last = drafts.takenBack.at(-1);
   const back: ResourceNote = {
@@ -103,7 +108,7 @@ export function noteDrafts(resource: string, drafts: Drafts, isUntouched: boolea
 }
 
 /** A draft in a sentence, without its full stop. */
-export function tellDraft({ revision, path, pathCount }: Draft): string {
+export function tellDraft({ revision, path, pathCount }: ShownDraft): string {
   const more = pathCount > 1 ? ` and ${pathCount - 1} more` : "";
   return `The edit of ${path}${more} was taken back with revision ${revision}`;
 }

@@ -44,6 +44,7 @@ export {
   type Drafts,
   decideUndo,
   noteDrafts,
+  type ShownDraft,
   tellDraft,
 } from "./drafts.ts";
 export { decideAfterRefusal, decideLeave, type Leaving } from "./leave-host.ts";

@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import type { BackendStates } from "../../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../../resource-agents/contract.ts";
+import { areUnchanged } from "../../../resource-agents/host-checks/index.ts";
 import type { ServerNeeds } from "../../../resource-agents/server-process/server-files.ts";
 import {
   type AskedPage,
@@ -65,6 +66,8 @@ export interface Survey {
   readonly absent?: readonly string[];
   /** Its own names and addresses. */
   readonly identity?: readonly string[];
+  /** True: its files have an edit that a deployment has found bad. */
+  readonly isRefused?: boolean;
   /** The words of `deploy_include`. */
   readonly included?: readonly string[];
   /** Files that were touched since the running server read them. */
@@ -247,6 +250,7 @@ async function survey(host: Host, asked: Questions["survey"][0]): Promise<Survey
     const isLeft = isExcluded(scope, path) || isExcluded(scope, name);
     return isHere && !exits.has(name) ? [] : [{ path, name, kind, isExcluded: isLeft, isHere }];
   });
+  const { refused } = host.store.readDrafts(asked.resource);
   return {
     ...{ scope, names, files, outside: Object.fromEntries(digests), problem, needs, wanted },
     served: await server.readServed(),
@@ -254,6 +258,7 @@ async function survey(host: Host, asked: Questions["survey"][0]): Promise<Survey
     absent: (asked.paths ?? []).filter((path) => !fs.existsSync(path)),
     identity: listIdentity(host.node, (await host.link.describe(asked.resource)).addresses),
     included: server.included,
+    isRefused: refused !== null && areUnchanged(new Map(Object.entries(refused.stamps))),
     unread: await server.findUnread(own),
   };
 }

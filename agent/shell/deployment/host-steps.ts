@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
+  blamesEdit,
   type DeployedServer,
   type Deployment,
   decideUndo,
@@ -90,15 +91,19 @@ export async function undo(doing: Doing): Promise<void> {
   // A resource that was deleted meanwhile has no server, and its files go back all the same.
   const cluster = await host.link.describe(resource).catch(() => null);
   const server = await serverOf(host, resource).catch(() => null);
-  const hasEdit = own.fallback !== own.files;
+  const read = (digest: string) => host.store.readFiles(host.store.has(digest) ? digest : "");
+  const isReplaced = listChanges(read(own.files), read(revision.files)).length > 0;
+  const hasEdit = own.fallback !== own.files && !isReplaced;
   const work = decideUndo(deployment, {
     ...{ node: host.node, hasEdit, isCloned: cluster?.isCloned === true },
     ...{ pidBefore: own.pid, pid: (await server?.findPid()) ?? 0 },
   });
   if (work === "nothing") return void host.link.tell({ kind: "filesWhole" });
-  const draft = { revision: revision.number, files: own.files, base: own.fallback };
-  if (hasEdit) keepDraft(host, resource, draft);
-  replaceFiles(doing, own.fallback, []);
+  // An earlier edit that the revision has replaced comes back, unless the server would load it now.
+  const base = isReplaced && work === "files" ? own.files : own.fallback;
+  const isBad = isReplaced || (deployment.stop !== null && blamesEdit(deployment.stop, host.node));
+  keepDraft(host, resource, { revision: revision.number, files: own.files, base, isBad });
+  replaceFiles(doing, base, []);
   host.link.tell({ kind: "filesWhole" });
   try {
     await until(doing, ({ isSettled }) => isSettled);

@@ -13,6 +13,7 @@ import {
   type FileEntry,
   listChanges,
   type Revision,
+  type ShownDraft,
 } from "../../core/deployment/index.ts";
 import { type Host, serverOf } from "./deploy-host.ts";
 import { putFiles } from "./put-files.ts";
@@ -38,10 +39,7 @@ export function noteRefused(
   changes: Revision["changes"],
 ) {
   if (!blamesEdit(stop, host.node) || changes.length === 0) return;
-  const stamps = Object.fromEntries(
-    stampFiles(changes.slice(0, STAMPED_MAX).map(({ path }) => path)),
-  );
-  update(host, resource, (old) => ({ ...old, refused: { stamps } }));
+  update(host, resource, (old) => ({ ...old, refused: stampEdit(changes) }));
 }
 
 /** Forgets the drafts whose changes are part of a revision that has come into force. */
@@ -50,6 +48,12 @@ export function closeDrafts(host: Host, resource: string, { files }: Revision): 
   const isOpen = (draft: Draft): boolean =>
     listChanges(inForce, applyDraft(inForce, readDraft(host, draft))).length > 0;
   update(host, resource, (old) => ({ takenBack: old.takenBack.filter(isOpen), refused: null }));
+}
+
+/** The edits that were taken back on this host, without the digests of their files. */
+export function listDrafts({ store }: Host, resource: string): readonly ShownDraft[] {
+  const { takenBack } = store.readDrafts(resource);
+  return takenBack.map(({ revision, path, pathCount }) => ({ revision, path, pathCount }));
 }
 
 /** Serves `lbctl resource draft`: lists the drafts, or brings one back, or drops it. */
@@ -74,8 +78,15 @@ export async function serveDraft(host: Host, wish: DeployWish): Promise<DeployNe
   };
   const kept = wish.kind === "restore" && restore() ? keptFolder : "";
   const takenBack = drafts.takenBack.filter((one) => one !== draft);
-  store.writeDrafts(resource, { ...drafts, takenBack });
+  const isBad = wish.kind === "restore" && draft.isBad;
+  const refused = isBad ? stampEdit(listChanges(sides.base, sides.files)) : drafts.refused;
+  store.writeDrafts(resource, { takenBack, refused });
   return { kind: wish.kind === "restore" ? "restored" : "dropped", draft, kept };
+}
+
+function stampEdit(changes: Revision["changes"]): Drafts["refused"] {
+  const paths = changes.slice(-STAMPED_MAX).map(({ path }) => path);
+  return { stamps: Object.fromEntries(stampFiles(paths.toReversed())) };
 }
 
 function readDraft({ store }: Host, draft: Draft): Record<"base" | "files", readonly FileEntry[]> {

@@ -14,6 +14,7 @@ import type {
 } from "../../../resource-agents/contract.ts";
 import {
   isInTheWay,
+  readHostsLines,
   readInterfaces,
   readListening,
 } from "../../../resource-agents/host-checks/index.ts";
@@ -179,7 +180,8 @@ export function listIdentity(node: string, service: readonly string[]): readonly
   const ips = own.map(({ address }) => address).filter((ip) => !/^(?:127\.|::1$)/.test(ip));
   const names = [node, hostname()].flatMap((name) => (isIP(name) ? name : name.split(".", 1)));
   const fixed = ips.filter((ip) => !service.some((one) => isSameAddress(one, ip)));
-  return [...new Set([...names.filter((name) => name !== "localhost"), ...fixed])];
+  const aliases = readHostsLines().flatMap((line) => (fixed.includes(line.ip) ? line.names : []));
+  return [...new Set([...names, ...aliases, ...fixed])].filter((name) => name !== "localhost");
 }
 
 /** For each name, whether this host finds an address for it. */

@@ -11,19 +11,21 @@ import {
   type Unseen,
 } from "../../core/deployment/index.ts";
 import { ask, type Host, type Plan, type PlannedHost } from "./deploy-host.ts";
+import { findPackages } from "./packages.ts";
 import { chooseBackends, findDown, listUntried, planProbes, probe } from "./probe-hosts.ts";
 import { readText } from "./read-changes.ts";
+import { realOf } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";
 
 /** What the files say against the plan. `former`: the undefined names of the revision in force. */
-export async function listObjections(
+export function listObjections(
   host: Host,
   { hosts, revision }: Plan,
   given: {
     readonly former: readonly string[];
     readonly read: (digest: string) => readonly FileEntry[];
   },
-): Promise<readonly DeployStop[]> {
+): readonly DeployStop[] {
   const [here, there] = hosts;
   const next = given.read(revision.files);
   const ownLines = hosts.flatMap((one) => {
@@ -56,15 +58,18 @@ export async function listObjections(
       ...(there.needs?.files ?? []).map(({ path }) => path),
     ],
   });
-  return [...ownLines, ...(await nameWays(host, here, unmet))];
+  return [...ownLines, ...nameWays(here, unmet)];
 }
 
 /** Adds the way to bring a file over: its package, or the new value of `deploy_include`. */
-export async function nameWays(host: Host, here: PlannedHost, stops: readonly DeployStop[]) {
+export function nameWays(here: PlannedHost, stops: readonly DeployStop[]) {
   const isLacking = ({ code }: DeployStop) => /^(?:lacks(?:File|Module)|leftOut)$/.test(code);
   const paths = stops.filter(isLacking).map(({ subject }) => subject);
   if (paths.length === 0) return stops;
-  const packages = await ask(host, host.node, { kind: "packages", paths });
+  const found = findPackages([...paths, ...paths.map(realOf)]);
+  const packages = Object.fromEntries(
+    paths.map((path) => [path, found[path] ?? found[realOf(path)]]),
+  );
   const loose = stops.filter((one) => isLacking(one) && one.code !== "lacksModule");
   const added = loose.map(({ subject }) => subject).filter((path) => packages[path] === undefined);
   const include = [...new Set([...(here.included ?? []), ...added])].join(" ");

@@ -1,6 +1,6 @@
 /** Looks at both hosts, and works out a deployment. It changes nothing but the store. */
 import { randomUUID } from "node:crypto";
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync } from "node:fs";
 import {
   byPath,
   type DeployedServer,
@@ -27,11 +27,12 @@ import {
   type Survey,
   serverOf,
 } from "./deploy-host.ts";
-import { noteRefused } from "./keep-drafts.ts";
+import { listDrafts, noteRefused } from "./keep-drafts.ts";
 import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
 import { planProbes, probeFormer, runTrials } from "./probe-hosts.ts";
 import { checkFiles } from "./put-files.ts";
 import { type Files, isRestartDue, readText, showChange } from "./read-changes.ts";
+import { realOf } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";
 
 /** Changes that are named, and those of them whose lines are shown. */
@@ -54,26 +55,29 @@ export async function makePlan(host: Host, wish: DeployWish) {
   const outside = Object.keys(here.outside).filter(
     (one) => here.outside[one] !== there.outside[one],
   );
+  const drafts = listDrafts(host, resource);
   const isRestartUnread = [here, there].some(({ unread }) => unread?.needsRestart);
   const stale =
     base === undefined || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
   if (base === undefined && isKnown && !wish.isForced && stale.length === 0) {
-    return { kind: "same", revision: known.lists[0].inForce, outside } as const;
+    return { kind: "same", revision: known.lists[0].inForce, outside, drafts } as const;
   }
   const changes = listChanges(base ?? next, next, gone);
   const [old, target] = [byPath(base ?? next), byPath(next)];
-  const named = changes.find(({ path }) =>
-    server.hostOnly?.test(readText(store, target.get(path))),
-  );
-  if (named !== undefined) throw new Stopped("namesHost", named.path);
+  for (const { path } of server.hostOnly ? changes : []) {
+    if (server.hostOnly?.test(readText(store, target.get(path))))
+      throw new Stopped("namesHost", path);
+  }
   const first = chooseFirst(host, cluster, [here, there]);
   // Where both hosts were edited the same way, only the revision in force leads back.
   const both = base === inForce ? current?.files : undefined;
-  const fallback = both ?? (await chooseFallback(host, { ...known, here, there, first }));
-  const hosts = [
-    { ...here, fallback },
-    { ...there, fallback: both ?? there.files },
-  ] as const;
+  // Going back must not load an edit that is known to be bad.
+  const [own, other] = [here, there].map(
+    (one) => both ?? (one.isRefused ? current?.files : undefined),
+  );
+  const follower = { ...there, fallback: other ?? there.files };
+  const fallback = own ?? (await chooseFallback(host, { ...known, here, there: follower, first }));
+  const hosts = [{ ...here, fallback }, follower] as const;
   const edited = hosts
     .filter((one) => one.files !== files && base !== inForce)
     .map((one) => ({ ...one, edits: listEdits(inForce, read(one.files)) }));
@@ -97,7 +101,7 @@ export async function makePlan(host: Host, wish: DeployWish) {
     replaced: replaced.slice(0, NAMED_MAX),
     owned: owned.slice(0, NAMED_MAX),
     unread: base === undefined ? unread.slice(0, NAMED_MAX) : [],
-    ...{ outside, unseen },
+    ...{ outside, unseen, drafts },
   };
   return { kind: "plan", plan, shown, objections } as const;
 }
@@ -184,9 +188,9 @@ async function check(
   });
   const former = given.current?.undefinedNames ?? [];
   const read = [
-    ...(await listObjections(host, plan, { former, read: given.read })),
+    ...listObjections(host, plan, { former, read: given.read }),
     ...lone,
-    ...(await nameWays(host, hosts[0], leftOut)),
+    ...nameWays(hosts[0], leftOut),
   ];
   refuse(read);
   const { unseen, down, failed } = await tryAhead(host, plan);
@@ -198,10 +202,6 @@ async function check(
 /** What was edited on the leader since its files served. */
 export function listOwnChanges({ store }: Host, { hosts: [own] }: Plan): Revision["changes"] {
   return listChanges(store.readFiles(own.fallback), store.readFiles(own.files));
-}
-
-function realOf(path: string): string {
-  return existsSync(path) ? realpathSync(path) : path;
 }
 
 function checkWishes({ checks }: DeployWish, { served }: Survey): void {
@@ -272,14 +272,17 @@ function chooseFirst(host: Host, { holders }: DeployedServer, [here, there]: rea
 /** The leader's files were edited in place, so its disk no longer has those that served. */
 async function chooseFallback(
   host: Host,
-  given: Known & { readonly here: Survey; readonly there: Survey; readonly first: string },
+  given: Known & { readonly here: Survey; readonly there: PlannedHost; readonly first: string },
 ): Promise<string> {
   const { store, node, peer } = host;
   const { current, restored, lists, here, there, first } = given;
   if (restored !== undefined) return here.files;
   if (current !== undefined) {
     if (lists[0].inForce !== current.number) return current.files;
-    const sides = { revision: store.readFiles(current.files), other: store.readFiles(there.files) };
+    const sides = {
+      revision: store.readFiles(current.files),
+      other: store.readFiles(there.fallback),
+    };
     return store.write(withoutEdits(store.readFiles(here.files), sides));
   }
   // Before the first revision, the peer's files count only if they serve as well as this host.

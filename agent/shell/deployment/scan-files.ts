@@ -91,6 +91,11 @@ export function scanFiles(scope: FileScope, names: readonly string[], isLimited 
   return { files: sortEntries(files), outside };
 }
 
+/** The place to which a path leads; itself if nothing is there. */
+export function realOf(path: string): string {
+  return fs.existsSync(path) ? fs.realpathSync(path) : path;
+}
+
 /** The names in /etc/passwd or /etc/group by their numbers; the first of several counts. */
 export function readAccounts(file: string): ReadonlyMap<number, string> {
   const lines = fs.readFileSync(file, "utf8").split("\n").reverse();

@@ -123,7 +123,6 @@ class DeploymentDriver {
         tell(news);
       } else {
         refuseSecond();
-        tell({ kind: "reminder", drafts: host.store.readDrafts(resource).takenBack });
         // A server that is still starting could be neither asked nor reloaded.
         await until({ host, plan: wish }, (now) => now.isSettled && !now.isBusy, SETTLE_MAX_MS);
         const made = await makePlan(host, wish);

@@ -29,7 +29,8 @@ interface Staging extends Staged {
 /** The complaint of the server; "": none. Null: this host cannot stage files. */
 export function testStaged(described: DeployedServer, staged: Staged): Promise<string | null> {
   const [program = "", , ...places] = process.argv.slice(1);
-  const words = ["--mount", "--propagation=private", process.execPath, program, "stage", ...places];
+  const node = [process.execPath, ...process.execArgv];
+  const words = ["--mount", "--propagation=private", ...node, program, "stage", ...places];
   const input: Staging = { ...staged, described, namespace: readNamespace() };
   return new Promise((resolve) => {
     const options = { timeout: STAGING_MAX_MS };

@@ -164,9 +164,6 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
     case "drafts":
       terminal.out(renderDrafts(news.drafts, id).join("\n") || `This host has no draft of ${id}.`);
       return "end";
-    case "reminder":
-      for (const line of renderDrafts(news.drafts, id)) terminal.err(`Warning: ${line}`);
-      return null;
     case "restored":
       if (news.kept !== "") terminal.out(`Later changes of these files are kept in ${news.kept}`);
       terminal.out(
@@ -177,10 +174,11 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
       terminal.out(`The draft of revision ${news.draft.revision} is dropped.`);
       return "end";
     case "same": {
-      const { revision, outside } = news;
+      const { revision, outside, drafts } = news;
       const same = `Nothing to deploy: both hosts have revision ${revision} of ${id}.`;
-      const facts = { resource: id, revision, changes: [], changeCount: 0, outside };
-      call.show(facts, (shown) => [same, ...shown.outside.map(renderOutside)].join("\n"));
+      const facts = { resource: id, revision, changes: [], changeCount: 0, outside, drafts };
+      const lines = [same, ...outside.map(renderOutside), ...renderDrafts(drafts, id)];
+      call.show(facts, () => lines.join("\n"));
       return "end";
     }
     case "plan":
