@@ -119,6 +119,8 @@ test                              /usr/lib/nginx/modules/ngx_stream_module.so  l
 test,haproxy                      haproxy             haproxy                haproxy
 certbot                           certbot             certbot                -
 certbot                           pebble              pebble                 -
+test                              spin                spin                   -
+test                              gcc                 gcc                    gcc
 test,keepalived                   keepalived          keepalived             keepalived
 test,witness,systemd              openssl             openssl                openssl
 test,witness,systemd              etcd                etcd-server            -
