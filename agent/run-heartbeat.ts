@@ -9,6 +9,7 @@ import type { ClusterNode, HeartbeatCommand, HeartbeatReport } from "./core/mode
 import { HeartbeatDriver, type HeartbeatPorts } from "./driver/index.ts";
 import { exitAfterReports, fatal, report } from "./heartbeat-output.ts";
 import {
+  ArpNotices,
   hostMonotonicMs,
   IpBatch,
   type LinkAddresses,
@@ -50,6 +51,7 @@ interface Running {
   readonly incarnation: string;
   readonly batch: IpBatch;
   readonly neighbours: PeerNeighbours;
+  readonly notices: ArpNotices;
   readonly tally: PacketTally;
   readonly links: UdpLinks;
   readonly watchdog: WatchdogFeeder;
@@ -74,6 +76,7 @@ export function runHeartbeat(configure: Configure, scheduling: Scheduling): Hear
   const batch = new IpBatch(realtime);
   const sender = { incarnation, nodeId: local.id };
   const keys = { ...configure, clusterName: config.clusterName };
+  const ids = { localId: local.id, peerId: peer.id };
   const running: Running = {
     codec: createTokenCodec(keys, sender),
     openMessage: createOpener({ ...keys, packetKind: "message" }),
@@ -82,6 +85,12 @@ export function runHeartbeat(configure: Configure, scheduling: Scheduling): Hear
     incarnation,
     batch,
     neighbours: new PeerNeighbours(batch, peer.addresses),
+    notices: new ArpNotices(batch, {
+      ...configure,
+      ...ids,
+      port: config.port,
+      onWarning: (text) => report({ kind: "warning", text }),
+    }),
     tally: new PacketTally(peer.addresses),
     watchdog: new WatchdogFeeder(config.watchdog, {
       report: (facts) => report({ kind: "watchdog", facts }),
@@ -96,7 +105,7 @@ export function runHeartbeat(configure: Configure, scheduling: Scheduling): Hear
   };
   report({ kind: "ready", scheduling: scheduling.text, links: names, incarnation });
   const settings = {
-    localId: local.id,
+    ...ids,
     nodes: config.nodes,
     linkCount: local.addresses.length,
     tokenTimeoutMs: config.tokenTimeoutMs,
@@ -166,7 +175,7 @@ function receiveToken(running: Running, packet: Uint8Array, from: string): void 
 }
 
 function openPorts(running: Running): HeartbeatPorts {
-  const { batch, codec, links, neighbours, tally, watchdog } = running;
+  const { batch, codec, links, neighbours, notices, tally, watchdog } = running;
   return {
     now: nowMs,
     wakeAt: openTimer(() => running.driver.wake()),
@@ -190,6 +199,7 @@ function openPorts(running: Running): HeartbeatPorts {
     },
     placeOf,
     kernel: openKernelAddresses(batch),
+    notices,
     watchdog,
     beginFarewell: () => setTimeout(() => process.exit(0), LEAVE_TIMEOUT_MS),
     finish: () => finish(running),

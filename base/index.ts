@@ -7,6 +7,7 @@ export {
   addressFamily,
   canonicalAddress,
   isHostAddress,
+  isLinkLocal,
   isMulticast,
   isSameAddress,
 } from "./ip-address.ts";
@@ -37,7 +38,7 @@ export {
   type ServedPage,
   type ServedParts,
 } from "./served-parts.ts";
-export { andThen, inTurn, type Step, unchanged } from "./step.ts";
+export { andThen, inTurn, joinSteps, type Step, unchanged } from "./step.ts";
 export {
   canonicalJson,
   compareText,

@@ -42,3 +42,8 @@ function isIpv4(text: string): boolean {
     parts.length === 4 && parts.every((part) => /^(0|[1-9]\d{0,2})$/.test(part) && +part < 256)
   );
 }
+
+/** True for an address in fe80::/10: it belongs to one link, and may be on another one too. */
+export function isLinkLocal(ip: string): boolean {
+  return /^fe[89ab][0-9a-f]:/i.test(ip);
+}

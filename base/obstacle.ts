@@ -21,6 +21,8 @@ export interface Obstacle {
     | "certificate-expired"
     | "device-says-off"
     | "files-unread"
+    | "nft-missing"
+    | "owner-hidden"
     | "port-taken"
     | "program-replaced"
     | "second-server"

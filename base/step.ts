@@ -11,15 +11,19 @@ export function unchanged<State>(state: State): Step<State, never> {
   return { state, effects: NO_EFFECTS };
 }
 
-/**
- * Runs the next part of a step on the state that the first part left, and joins the effects. Most
- * steps have no effects and run many times a second, so that case copies nothing.
- */
+/** Runs the next part of a step on the state that the first part left, and joins the effects. */
 export function andThen<State, Effect>(
   first: Step<State, Effect>,
   next: (state: State) => Step<State, Effect>,
 ): Step<State, Effect> {
-  const second = next(first.state);
+  return joinSteps(first, next(first.state));
+}
+
+/** The state of the second step with the effects of both. Most have none: that copies nothing. */
+export function joinSteps<State, Effect>(
+  first: Step<State, Effect>,
+  second: Step<State, Effect>,
+): Step<State, Effect> {
   if (first.effects.length === 0) return second;
   if (second.effects.length === 0) return { state: second.state, effects: first.effects };
   return { state: second.state, effects: [...first.effects, ...second.effects] };

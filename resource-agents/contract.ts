@@ -250,8 +250,6 @@ export interface AddressTable {
   noteOwners?(place: { readonly ip: string; readonly nic: string }, macs: readonly string[]): void;
   /** Reports that the interface of a held address has lost its network, or that this is over. */
   noteCutOff?(ip: string, isCutOff: boolean): void;
-  /** Reports that another host answers for an address that this host holds for the resource. */
-  noteRival?(held: { readonly resource: string; readonly ip: string }, mac: string): void;
   /**
    * Sends gratuitous ARP or an unsolicited neighbour advertisement at once, and repeats it in the
    * background, until the address is gone or `signal` aborts.

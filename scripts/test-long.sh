@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # The runs that take too long for continuous integration: `npm run test:long -- [PART]...`.
-#   sim                   100 simulated hours
+#   sim                   200 simulated hours
+#   sim-search            every sequence of up to three events
+#   sim-defects           each planted defect has to be found
 #   sim-calm              60 seeds with calm times between faults, some with watchdogs
 #   debian-11, debian-12  the package on two hosts of that release, with the upgrades from the
 #                         released packages where ../shared/released has them
@@ -17,8 +19,8 @@
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
-all=(sim sim-calm rolling debian-11 debian-12 debian-testing el deploy ansible selinux watchdogs
-  init init-el vagrant)
+all=(sim sim-search sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy
+  ansible selinux watchdogs init init-el vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -33,7 +35,9 @@ for file in ../shared/released/{,*/}lb-cluster_*_all.deb; do older+=(--older "$f
 results=() failed=0
 for name in "$@"; do
   case $name in
-    sim) words=(sim -- --hours 100) ;;
+    sim) words=(sim -- --hours 200) ;;
+    sim-search) words=(sim -- --search) ;;
+    sim-defects) words=(sim -- --defects) ;;
     sim-calm) words=(sim -- --seeds 1-60) ;;
     debian-testing) words=(test:systemd -- --release testing) ;;
     el) words=(test:systemd -- --release el) ;;

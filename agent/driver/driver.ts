@@ -74,6 +74,7 @@ const PERFORM: { readonly [Kind in EffectKind]: Perform<Kind> } = {
   peerSilent: tellHeartbeat,
   keepAddresses: tellHeartbeat,
   boundLeases: tellHeartbeat,
+  viewOwners: tellHeartbeat,
   watchdog: tellHeartbeat,
   leave: tellHeartbeat,
   muteTokens: tellHeartbeat,

@@ -31,6 +31,7 @@ import {
   nextDeadline,
   nextJudgement,
   stepMembership,
+  tokenOverdueAt,
 } from "../core/membership/index.ts";
 import type {
   AddressPlace,
@@ -40,7 +41,7 @@ import type {
   KernelTask,
   Token,
 } from "../core/model/index.ts";
-import type { KernelAddresses, Watchdog } from "../ports/index.ts";
+import type { HoldNotices, KernelAddresses, Watchdog } from "../ports/index.ts";
 
 /** The process's ports to the outside world. */
 export interface HeartbeatPorts {
@@ -58,6 +59,7 @@ export interface HeartbeatPorts {
   readonly report: (report: HeartbeatReport) => void;
   readonly placeOf: (ip: string, nic: string) => AddressPlace;
   readonly kernel: KernelAddresses;
+  readonly notices: HoldNotices;
   readonly watchdog: Watchdog;
   /** Called when the farewell begins. The process must end even if the farewell cannot be sent. */
   readonly beginFarewell: () => void;
@@ -178,6 +180,11 @@ export class HeartbeatDriver {
       case "boundLeases":
         this.#tellGuard({ kind: "leasesBound", forMs: command.forMs });
         break;
+      case "viewOwners": {
+        const handed = command.view.handed.map((ip) => this.#ports.placeOf(ip, "").address);
+        this.#tellGuard({ kind: "ownersViewed", view: { ...command.view, handed } });
+        break;
+      }
       case "watchdog":
         this.#tellGuard({ kind: "watchdogTold", feeding: command.feeding });
         break;
@@ -253,6 +260,10 @@ export class HeartbeatDriver {
     if (isPeerHeard !== this.#guard.isPeerHeard) {
       this.#stepGuard({ kind: "hearingChanged", isPeerHeard });
     }
+    const isPeerLate = this.#ports.now() >= (tokenOverdueAt(state) ?? 0);
+    if (isPeerLate !== this.#guard.owning.isPeerLate) {
+      this.#stepGuard({ kind: "latenessChanged", isPeerLate });
+    }
     // Work that may be a little late is done in a wake-up that happens anyway.
     this.#stepGuard({ kind: "timePassed" });
   }
@@ -289,6 +300,17 @@ export class HeartbeatDriver {
         break;
       case "report":
         this.#report(effect.report);
+        break;
+      case "exchangeNotices": {
+        const askedAt = this.#ports.now();
+        this.#ports.notices.say(effect.say);
+        this.#ports.notices.listen(effect.listenFor, (heard) =>
+          this.#tellGuard({ kind: "noticesHeard", heard, askedAt }),
+        );
+        break;
+      }
+      case "stopNotices":
+        this.#ports.notices.stop();
         break;
       case "feedWatchdog":
         this.#ports.watchdog.feed();
@@ -331,7 +353,9 @@ export class HeartbeatDriver {
   /** Both machines share one timer: each further timer would cost wake-ups of its own. */
   #arm(): void {
     const deadline = nextDeadline(this.#membership);
-    this.#wakesAt = deadline === null ? null : earlier(deadline, guardDeadline(this.#guard));
+    const overdueAt = this.#guard.owning.isPeerLate ? null : tokenOverdueAt(this.#membership);
+    const guardAt = earlier(guardDeadline(this.#guard), overdueAt);
+    this.#wakesAt = deadline === null ? null : earlier(deadline, guardAt);
     this.#ports.wakeAt(this.#wakesAt);
   }
 }

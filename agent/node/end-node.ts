@@ -4,8 +4,8 @@ import { unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf, visibleLine } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/index.ts";
-import { describeNode, findLeftRing, isPeerFenced, isWorkUnderWay } from "../core/agent/index.ts";
-import { leaveFencedMark } from "../shell/fenced-mark.ts";
+import { describeNode, findLeftRing, isWorkUnderWay } from "../core/agent/index.ts";
+import { takeFencedMark } from "../shell/fenced-mark.ts";
 import { endsInRestart, endTools } from "../shell/supervisor/index.ts";
 import type { NodeParts } from "./node-parts.ts";
 
@@ -89,9 +89,8 @@ export async function closeNode(
   if (leftRing !== null) await parts.settings.disk.writeLeftRing(leftRing);
   await parts.supervisor?.stopping(describeEnd(parts, status, holdForSec));
   if (status === 0) await parts.heartbeat?.leave(holdForSec);
-  if (holdForSec !== undefined && parts.driver !== null && isPeerFenced(parts.driver.state())) {
-    leaveFencedMark(parts.settings.runFolder);
-  }
+  // A node that was stopped does not hear its peer come back.
+  if (isLeaving) takeFencedMark(parts.settings.runFolder);
   parts.transport?.close();
   parts.deployments?.close();
   parts.hints?.close();

@@ -13,6 +13,7 @@ import {
   hasSameStrayGrounds,
   hasSameWatchGrounds,
   initialAgent,
+  isPeerFenced,
   isPeerSteady,
   isSettled,
   isTakeoverNear,
@@ -36,6 +37,7 @@ import { openDeepLooks } from "../shell/deep-looks.ts";
 import { openDrillFaults } from "../shell/drill-faults.ts";
 import { type ActionPorts, Executor } from "../shell/executor/index.ts";
 import { openFenceDevices } from "../shell/fence-devices.ts";
+import { keepFencedMark } from "../shell/fenced-mark.ts";
 import { Hints } from "../shell/hints/index.ts";
 import { openFileReader } from "../shell/inspector/index.ts";
 import { openMonitorTrials } from "../shell/monitor-trials.ts";
@@ -78,7 +80,6 @@ export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddres
     announce: link.announce,
     expect: link.expect,
     noteOwners: link.noteOwners,
-    noteRival: (held, answeredBy) => post(parts, { kind: "rivalSeen", ...held, answeredBy }),
     noteCutOff: (ip, isCutOff) => parts.hints?.noteCutOff(ip, isCutOff),
     log,
   });
@@ -198,6 +199,7 @@ async function postConnections(parts: NodeParts, ips: readonly string[]): Promis
 /** Lets other parts act at the end of each turn of the core, when the driver arms its timer. */
 function withTurnEnds(clock: Clock, parts: NodeParts, strays: StrayAddresses): Clock {
   let before: AgentState | undefined;
+  const noteFenced = keepFencedMark(parts.settings.runFolder);
   return {
     ...clock,
     wakeAt: (at) => {
@@ -206,6 +208,7 @@ function withTurnEnds(clock: Clock, parts: NodeParts, strays: StrayAddresses): C
       parts.heartbeat?.noteWork();
       const state = parts.driver?.state();
       if (before && state && !hasSameStrayGrounds(before, state)) strays.lookAgain();
+      if (state) noteFenced(isPeerFenced(state) && state.stopping === null, clock.now());
       before = state;
     },
   };

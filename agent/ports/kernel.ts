@@ -1,5 +1,5 @@
 import type { Instant } from "../../base/index.ts";
-import type { KernelAnswer, KernelTask } from "../core/model/index.ts";
+import type { HeardNotice, HoldNotice, KernelAnswer, KernelTask } from "../core/model/index.ts";
 
 /** The addresses of this host, as the heartbeat process holds them. */
 export interface KernelAddresses {
@@ -12,6 +12,19 @@ export interface KernelTalk {
   /** Called right before the task goes to the kernel. Returns a reason to refuse it, or null. */
   refuse(): string | null;
   answer(writtenAt: Instant, answer: KernelAnswer): void;
+}
+
+/** Notices of what each host holds, on the links of the addresses. All calls return at once. */
+export interface HoldNotices {
+  /** Sends each once. They may get lost. */
+  say(notices: readonly HoldNotice[]): void;
+  /**
+   * Answers later with those that the peer has said within the last second, since the first such
+   * call. A call is dropped while the one before is open.
+   */
+  listen(listenFor: readonly HoldNotice[], answer: (heard: readonly HeardNotice[]) => void): void;
+  /** Nothing is heard until the next call of `listen`. */
+  stop(): void;
 }
 
 /** The watchdog of this host. All calls return at once; their results are reported. */

@@ -3,10 +3,11 @@
  * Priorities and tracked checks become positive scores: a negative sum would forbid a host, and the
  * addresses must always have one.
  */
+
 import { firstCib } from "../../agent/core/configuration/index.ts";
 import type { Cib, NodeName, Primitive, Rule } from "../../agent/core/model/index.ts";
 import { INFINITY_SCORE } from "../../agent/core/model/index.ts";
-import { addressFamily } from "../../base/index.ts";
+import { addressFamily, isLinkLocal } from "../../base/index.ts";
 import { idPool } from "../cib-xml/index.ts";
 import {
   compare,
@@ -222,8 +223,10 @@ function readAddresses(reading: Reading, instances: readonly Statement[], id: st
   const entries = instances.flatMap((instance) => {
     const announced = readAnnouncements(reading, instance);
     return ADDRESSES.flatMap((each) => entriesOf(instance, each)).flatMap((entry) => {
-      const parameters = { ...readAddress(reading, instance, entry), ...announced.parameters };
-      const key = `address ${entry.keyword.split("/")[0]}`;
+      const placed = readAddress(reading, instance, entry);
+      const parameters = { ...placed, ...announced.parameters };
+      const [ip = ""] = entry.keyword.split("/");
+      const key = `address ${ip}${isLinkLocal(ip) ? `%${placed["nic"] ?? ""}` : ""}`;
       // Two resources for one address would take it from each other.
       if (seen.has(key)) {
         lines.drop(`address ${entry.keyword}`, "is listed twice", entry.line);

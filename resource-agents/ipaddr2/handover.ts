@@ -16,6 +16,7 @@ import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import type { AddressRequest, ResourceAgentContext } from "../contract.ts";
 import { hasConnections } from "./connections.ts";
+import { inRounds } from "./in-rounds.ts";
 import { runNft } from "./run-nft.ts";
 import { silenceTable } from "./silence.ts";
 
@@ -31,6 +32,13 @@ const DRAIN_POLL_MS = 20;
 const CONNECTIONS_MAX = 1_048_575;
 /** A connection that began at the target is remembered this long after its client has closed. */
 const CLOSED_MS = 120_000;
+
+/** An address that leaves this host; `nic` as it is configured. */
+interface Leaving {
+  readonly ip: string;
+  readonly nic: string | null;
+  readonly forMs: number;
+}
 
 /** The source notes that its next stop is the end of a planned move. */
 export function markHandover(context: ResourceAgentContext): void {
@@ -91,7 +99,13 @@ export async function passOnToSource(
   const type = isIPv6(ip) ? "ipv6_addr" : "ipv4_addr";
   const table = `netdev ${tableName(context, "from")}`;
   const sender = `${family} saddr . tcp sport`;
-  return load(context, table, [
+  // The source may still pass packets on itself, as the target of the move before.
+  const isOfClient = `ether saddr != ${sourceMac}`;
+  const passed = `${family} daddr @open meta l4proto tcp ${sender} != @begun ${isOfClient}`;
+  const linesOf = (counts: boolean): readonly string[] => [
+    ...(counts
+      ? ["counter unanswered {}", ...["once", "twice"].map((name) => setOfSent(name, sender))]
+      : []),
     `set begun { type ${type} . inet_service; flags dynamic,timeout; timeout ${2 * forMs}ms;`,
     `size ${CONNECTIONS_MAX}; }`,
     `set open { type ${type}; flags timeout; elements = { ${ip} timeout ${forMs}ms }; }`,
@@ -100,11 +114,45 @@ export async function passOnToSource(
     // An hour of connections would not fit into the set.
     `${family} daddr @open tcp flags & (fin|rst) != 0 ${sender} @begun ` +
       `update @begun { ${sender} timeout ${Math.min(CLOSED_MS, 2 * forMs)}ms }`,
-    // The source may still pass packets on itself, as the target of the move before.
-    `${family} daddr @open meta l4proto tcp ${sender} != @begun ether saddr != ${sourceMac} ` +
-      `ether saddr set ${ownMac} ether daddr set ${sourceMac} fwd to "${nic}"`,
+    ...(counts ? countUnanswered(passed, sender) : []),
+    `${passed} ether saddr set ${ownMac} ether daddr set ${sourceMac} fwd to "${nic}"`,
     "}",
-  ]);
+  ];
+  // An older nft cannot keep sequence numbers in a set.
+  return (await load(context, table, linesOf(true))) && load(context, table, linesOf(false));
+}
+
+function setOfSent(name: string, sender: string): string {
+  const kept = "flags dynamic,timeout; timeout 3s; size 4096;";
+  return `set ${name} { typeof ${sender} . tcp sequence; ${kept} }`;
+}
+
+/** Counts data that a client sends for the third time: the source has not got it. */
+function countUnanswered(passed: string, sender: string): readonly string[] {
+  const [data, key] = [`${passed} tcp flags & psh == psh`, `${sender} . tcp sequence`];
+  return [
+    `${data} ${key} @twice counter name unanswered`,
+    `${data} ${key} @once update @twice { ${key} }`,
+    `${data} update @once { ${key} }`,
+  ];
+}
+
+/** All counters of nft, for all addresses that ask together; "": they cannot be read. */
+const listCounters = inRounds(async ([first]: readonly ResourceAgentContext[]) => {
+  const result = await first?.run("nft", ["list", "counters", "netdev"], { timeoutMs: 2000 });
+  return result?.kind === "exited" ? result.stdout : "";
+});
+
+async function sayUnanswered(context: ResourceAgentContext): Promise<void> {
+  const own = new RegExp(
+    `${tableName(context, "from")} \\{\\s*counter unanswered \\{\\s*packets (\\d+)`,
+  );
+  const count = Number(own.exec(await listCounters(context))?.[1] ?? 0);
+  if (count === 0) return;
+  context.log(
+    `open connections were cut in the handover: what was passed on to the former host got no ` +
+      `answer, ${count} times; a filter against spoofing on this host's port may drop it`,
+  );
 }
 
 /**
@@ -113,9 +161,11 @@ export async function passOnToSource(
  */
 export async function letConnectionsEnd(
   context: ResourceAgentContext,
-  { ip, forMs }: { readonly ip: string; readonly forMs: number },
+  { ip, nic, forMs }: Leaving,
 ): Promise<void> {
-  const problem = await fallSilent(context, { ip, forMs, isWithTarget: false });
+  // The heartbeat process removes it when the target is lost: clients wait for the next start.
+  if ((await context.addresses.list()).every((address) => address.ip !== ip)) return;
+  const problem = await fallSilent(context, { ip, nic, forMs, isWithTarget: false });
   if (problem !== null) {
     context.log(`ip "${ip}": handed over without waiting for connections: ${problem}`);
     return;
@@ -140,6 +190,7 @@ export async function clearHandover(
     const ageMs = sinceBootMs() - Number(atMs);
     // A note that seems to come from the future was made before the host was last started.
     if (ageMs >= 0 && ageMs < olderThanMs) continue;
+    if (side === "from") await sayUnanswered(context);
     await runNft(context, removalOf(table.join(" ")));
     rmSync(path, { force: true });
   }
@@ -152,10 +203,10 @@ export async function clearHandover(
  */
 export function fallSilent(
   context: ResourceAgentContext,
-  silence: { readonly ip: string; readonly forMs: number; readonly isWithTarget: boolean },
+  silence: Leaving & { readonly isWithTarget: boolean },
 ): Promise<string | null> {
   const how = { forMs: silence.forMs + KEPT_AT_LEAST_MS, isWithOther: silence.isWithTarget };
-  const { family, lines } = silenceTable(silence.ip, how);
+  const { family, lines } = silenceTable(silence.ip, { ...how, nic: silence.nic });
   return load(context, `${family} ${tableName(context, "silent")}`, lines);
 }
 

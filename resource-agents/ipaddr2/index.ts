@@ -1,6 +1,6 @@
 /** ocf:heartbeat:IPaddr2, see README.md of this folder. */
 
-import { OCF_STATUS } from "../../base/index.ts";
+import { isLinkLocal, OCF_STATUS } from "../../base/index.ts";
 import {
   type AddressRequest,
   blocks,
@@ -141,8 +141,9 @@ async function migrateTo(
   const forMs = settings.handoverMs + drainMsOf(context);
   if (found.status !== OCF_STATUS.ok || forMs === 0) return found;
   markHandover(context);
+  const { ip, nic } = settings;
   // This is no failure: the stop tries again, and logs it. With a reason it is not held back.
-  const problem = await fallSilent(context, { ip: settings.ip, forMs, isWithTarget: true });
+  const problem = await fallSilent(context, { ip, nic, forMs, isWithTarget: true });
   return problem === null || drainMsOf(context) === 0 ? found : { ...found, reason: problem };
 }
 
@@ -250,7 +251,7 @@ async function stop(
   if (takeHandoverMark(context)) {
     // Never so long that the stop itself could run out of time: that would count as a failure.
     const forMs = Math.min(settings.handoverMs, Math.floor(context.timeoutMs / 2));
-    await letConnectionsEnd(context, { ip: settings.ip, forMs });
+    await letConnectionsEnd(context, { ip: settings.ip, nic: settings.nic, forMs });
   }
   const result = await remove(context, settings);
   if (result.status === OCF_STATUS.ok) forgetHandover(context);
@@ -411,7 +412,7 @@ interface Look {
 
 async function look(context: ResourceAgentContext, settings: IpSettings): Promise<Look> {
   const [addresses, nics] = await Promise.all([context.addresses.list(), context.addresses.nics()]);
-  const held = addresses.filter((address) => address.ip === settings.ip);
+  const held = addresses.filter((address) => isOwn(settings, address));
   const formerIp = context.isSupervised ? recallOwnIp(settings, addresses) : undefined;
   const place = findPlace(settings, { nics, addresses, formerIp });
   const isMissing = settings.nic !== null && !nics.some(({ name }) => name === settings.nic);
@@ -435,8 +436,13 @@ async function lookAsMonitor(context: ResourceAgentContext, settings: IpSettings
   return last.place.kind === "place" ? last : first;
 }
 
-async function heldAddresses(context: ResourceAgentContext, { ip }: IpSettings) {
-  return (await context.addresses.list()).filter((address) => address.ip === ip);
+async function heldAddresses(context: ResourceAgentContext, settings: IpSettings) {
+  return (await context.addresses.list()).filter((address) => isOwn(settings, address));
+}
+
+/** The same link-local address on another interface is another address. */
+function isOwn({ ip, nic }: IpSettings, address: KernelAddress): boolean {
+  return address.ip === ip && (nic === null || address.nic === nic || !isLinkLocal(ip));
 }
 
 function announce(

@@ -110,7 +110,7 @@ export async function findOtherOwners(
     const problem =
       `ip "${ip}": ${strangers.join(" and ")} on the link of ${nic} answers for it: ${who}, ` +
       `which is not a node of the cluster; ${harm}`;
-    return [blocks(problem, remedy)];
+    return [blocks(problem, remedy, isOwnerHeard ? {} : { code: "owner-hidden" })];
   }
   const isTwice = isHeld ? macs.length > 0 : macs.length > 1 && context.peerMacs === undefined;
   if (!isTwice) return [];
@@ -136,9 +136,6 @@ export async function listAnswering(
     const others = macs.filter((mac) => !own.includes(mac));
     // A host that has the address itself does not hear all of them.
     if (!isHeld) context.addresses.noteOwners?.({ ip, nic }, others);
-    const rivals = isHeld ? others : [];
-    for (const mac of rivals)
-      context.addresses.noteRival?.({ resource: context.resource, ip }, mac);
     return others;
   }
   // The kernel keeps one answer, and does not ask for an address that it has itself.

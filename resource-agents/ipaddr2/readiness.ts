@@ -42,6 +42,7 @@ export function checkReadiness(
   }
   const program = isIPv6(ip) ? "ndptool" : "arping";
   if (nic !== "lo" && findProgram(program) === null) findings.push(missing(program));
+  if (nic !== "lo" && findProgram("nft") === null) findings.push(missingNft());
   return findings;
 }
 
@@ -108,6 +109,13 @@ function missing(program: "arping" | "ndptool"): Obstacle {
     remedy,
     program === "arping" ? { code: "tool-missing" } : {},
   );
+}
+
+function missingNft(): Obstacle {
+  const remedy = `${findProgram("apt-get") === null ? "dnf" : "apt-get"} install nftables`;
+  const problem =
+    "nft: not found in PATH, this host cannot hear that the other one has an address too";
+  return warns(problem, remedy, { code: "nft-missing" });
 }
 
 function sysctl(name: string, value: string | null): ComparedItem[] {

@@ -1,5 +1,6 @@
 /** Rules of nft that drop ARP or neighbour requests for an address of this host for a while. */
 import { isIPv6 } from "node:net";
+import { isLinkLocal } from "../../base/index.ts";
 import { hexOfV6 } from "./connections.ts";
 
 /** A table for nft: its family, and what is in it. */
@@ -8,13 +9,20 @@ export interface SilenceTable {
   readonly lines: readonly string[];
 }
 
+interface Silence {
+  readonly forMs: number;
+  readonly isWithOther: boolean;
+  /** Counts for a link-local address, which another interface may keep. */
+  readonly nic?: string | null;
+}
+
 /**
  * Silent for `forMs`: from now on, or with `isWithOther` from the moment when another host
  * announces the address.
  */
 export function silenceTable(
   ip: string,
-  { forMs, isWithOther }: { readonly forMs: number; readonly isWithOther: boolean },
+  { forMs, isWithOther, nic = null }: Silence,
 ): SilenceTable {
   const { family, announced, asked } = packetsOf(ip);
   const elements = isWithOther ? "" : `elements = { ${family} timeout ${forMs}ms };`;
@@ -23,6 +31,7 @@ export function silenceTable(
   const lines = [
     `set silent { ${set} }`,
     "chain asked { type filter hook input priority 0; policy accept;",
+    ...(nic !== null && isLinkLocal(ip) ? [`iifname != "${nic}" accept`] : []),
     ...(isWithOther ? [`${announced} update @silent { meta protocol }`] : []),
     `${asked} meta protocol @silent drop`,
     "}",

@@ -11,6 +11,7 @@ import { runCommand, waitMs } from "../child-process.ts";
 import { type AddressRequest, isDone } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { readInterfaces } from "../host-checks/local-addresses.ts";
+import { readText } from "../host-checks/read-files.ts";
 import {
   type Announcer,
   announceDetached,
@@ -70,7 +71,10 @@ export function announceAddress(request: AddressRequest, announcement: Announcem
   const say = (error: unknown): void => log(`announcement of ${ip} on ${nic}: ${messageOf(error)}`);
   const hasProgram = findProgram(announcerProgram(kinds[0])) !== null;
   if (!hasProgram) logMissing(announcerProgram(kinds[0]), log);
-  if (announcer === null && hasProgram) {
+  // ndptool cannot set the router flag, and without it neighbours drop the address from their
+  // default routers (RFC 4861, 7.2.5). The kernel sets it.
+  const isRouter = isIPv6(ip) && Number(readText(`/proc/sys/net/ipv6/conf/${nic}/forwarding`)) > 0;
+  if (announcer === null && hasProgram && !isRouter) {
     announceDetached({ kinds, ip, nic, count, intervalMs }, say);
     return;
   }
@@ -79,6 +83,7 @@ export function announceAddress(request: AddressRequest, announcement: Announcem
   const isStillTrue = (): boolean => announcement.signal?.aborted !== true && isHere(request);
   repeat(announcement, isStillTrue, async (isFirst, sent) => {
     if (send === null) return askKernel(request, announcement);
+    if (isRouter && (await advertiseAll(nic))) return;
     const hasTwo = isFirst && kinds[0] !== kinds[1];
     const packet = { ip, nic, isStillTrue };
     if (hasTwo) send({ ...packet, kind: kinds[1], isFirst });

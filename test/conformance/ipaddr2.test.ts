@@ -59,6 +59,20 @@ suite("IPaddr2 on a real link", function () {
     });
   }
 
+  test("a host that forwards IPv6 announces itself as a router", async () => {
+    const forwarding = "/proc/sys/net/ipv6/conf/eth0/forwarding";
+    host.command("sh", "-c", `echo 1 >${forwarding}`);
+    try {
+      const wrong = ["lladdr", FORGED_MAC, "dev", "eth0", "router", "nud", "stale"];
+      host.peerCommand("ip", "neigh", "replace", IP6, ...wrong);
+      await host.act(AGENT, "start", V6);
+      await untilPeerKnows(host, { ip: IP6, mac: macOf("host") });
+      assert.match(host.peerCommand("ip", "neigh", "show", IP6), / router /);
+    } finally {
+      host.command("sh", "-c", `echo 0 >${forwarding}`);
+    }
+  });
+
   test("an address removed by hand is put back and announced by a repair", async () => {
     await host.act(AGENT, "start", V4);
     host.command("ip", "addr", "del", `${IP}/32`, "dev", "eth0");

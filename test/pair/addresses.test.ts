@@ -118,6 +118,24 @@ suite("pair: addresses and links", function () {
     assert.equal((await untilServing(pair)).name, other.name);
   });
 
+  test("one link-local address stands on two interfaces, and each is stopped alone", async () => {
+    const nics = ["eth0", "eth1"];
+    const untilOn = (wanted: readonly string[]) =>
+      untilTrue(`fe80::1 on ${wanted.join(" and ")}`, async () => {
+        const line = "ip -o address show to fe80::1";
+        const shown = await Promise.all(pair.lab.hosts.map((host) => must(host, line)));
+        return (shown.join().match(/eth\d/g) ?? []).join() === wanted.join();
+      });
+    for (const nic of nics) {
+      const words = `ocf:heartbeat:IPaddr2 ip=fe80::1 nic=${nic} cidr_netmask=64 --group routers`;
+      await must(pair.first, `lbctl resource create ll-${nic} ${words} --wait`);
+    }
+    await untilOn(nics);
+    await must(pair.first, "lbctl resource delete ll-eth1 --wait");
+    await untilOn(["eth0"]);
+    await must(pair.first, "lbctl resource delete ll-eth0 --wait");
+  });
+
   test("an IPv6 address deleted by hand is put back in place", async () => {
     const active = await untilServing(pair);
     await must(active, `ip -6 addr del ${IPV6_ADDRESS}/128 dev eth0`);

@@ -160,25 +160,6 @@ suite("pair: others that have the address", function () {
     assert.equal((await untilServing(pair)).name, active.name);
   });
 
-  test("both have it after a full cut, and the heartbeat stays cut: one gives way", async () => {
-    await untilServing(pair);
-    await findingsOf(pair); // The nodes know each other's hardware addresses by then.
-    const [first, second] = pair.lab.hosts;
-    const healHeartbeat = await pair.lab.strike({ cutUdpPorts: [5405, 5406] });
-    const healHosts = await pair.lab.strike({ cutHosts: true });
-    try {
-      await untilTrue("both have it", async () => (await holds(first)) && (await holds(second)));
-      await healHosts();
-      await run(second, "lbctl resource check");
-      await untilTrue("one has it", async () => !(await holds(second)));
-      assert.equal(await holds(first), true);
-    } finally {
-      await healHosts();
-      await healHeartbeat();
-    }
-    assert.equal((await untilServing(pair)).name, first.name);
-  });
-
   test("a third machine is named; a planned move and a takeover go on beside it", async () => {
     const active = await untilServing(pair);
     const standby = pair.lab.peerOf(active);

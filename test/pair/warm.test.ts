@@ -99,6 +99,30 @@ suite("pair: the server on both hosts, the address alone moves", function () {
     await must(first, "lbctl node unstandby ip2 --wait");
   });
 
+  test("a handover whose forwarded packets are dropped says so", async () => {
+    // Stands in for a switch port that passes only the addresses of its host.
+    const filter = `table netdev spoofing { chain arriving {
+      type filter hook ingress device eth0 priority -10;
+      ether saddr 02:00:00:00:02:00 ip saddr 192.168.33.1 drop; }; }`;
+    await must(first, "lbctl resource update virtual_ip handover_timeout=3 --wait");
+    await untilServedBy(pair, "ip1");
+    const hasSaid = (host: Host): boolean =>
+      /got no answer/.test(host.readFile("/var/log/lb-cluster/agent.log") ?? "");
+    assert.deepEqual(pair.lab.hosts.map(hasSaid), [false, false]);
+    await must(first, "nft -f -", filter);
+    const request = await beginRequest(pair);
+    await must(first, "lbctl node standby ip1");
+    await untilServedBy(pair, "ip2");
+    assert.match(await request.finish(), /^error /);
+    await untilTrue("ip2 says so", () => hasSaid(second));
+    await must(first, "nft delete table netdev spoofing");
+    await must(first, "lbctl node unstandby ip1 --wait");
+    await must(
+      first,
+      "lbctl resource move virtual_ip ip1 && lbctl resource clear virtual_ip --wait",
+    );
+  });
+
   test("a connection that does not end is cut, and nothing is left in the kernel", async () => {
     await must(first, "lbctl resource update virtual_ip handover_timeout=1 --wait");
     await untilServedBy(pair, "ip1");

@@ -4,8 +4,16 @@ import { type ChildProcess, fork } from "node:child_process";
 import type { Protection } from "./faults/protection.ts";
 import type { TwoOwners } from "./judge/owners.ts";
 import { RunFailure, type RunResult, runSeed } from "./random-run.ts";
+import { type SearchOrder, searchPart } from "./search.ts";
 
 const MS_IN_HOUR = 3_600_000;
+
+/** The core makes many short-lived objects, and most of its code never gets hot. */
+export const WORKER_FLAGS = [
+  "--max-semi-space-size=16",
+  "--always-sparkplug",
+  "--single-threaded-gc",
+];
 
 /** What the seeds of one protection did. */
 export interface ProtectionSum {
@@ -132,12 +140,16 @@ export function isEnough(batch: BatchResult, order: BatchOrder, nextSeed: number
 const FAILURES_MAX = 5;
 
 /** Runs a batch in worker processes, each of which gets the next seed when it is free. */
-export function runBatch(order: BatchOrder, scriptPath: string): Promise<BatchResult> {
+export function runBatch(
+  order: BatchOrder,
+  scriptPath: string,
+  onProgress: (batch: BatchResult) => void = () => {},
+): Promise<BatchResult> {
   const batch = emptyBatch();
   let nextSeed = order.first;
   const runWorker = (): Promise<void> =>
     new Promise((resolve, reject) => {
-      const worker = fork(scriptPath, { execArgv: [] });
+      const worker = fork(scriptPath, { execArgv: WORKER_FLAGS });
       const hand = (): void => {
         if (isEnough(batch, order, nextSeed)) worker.disconnect();
         else {
@@ -148,6 +160,7 @@ export function runBatch(order: BatchOrder, scriptPath: string): Promise<BatchRe
       };
       worker.on("message", (message) => {
         addReport(batch, readReport(message));
+        onProgress(batch);
         hand();
       });
       worker.on("error", reject);
@@ -161,12 +174,15 @@ export function runBatch(order: BatchOrder, scriptPath: string): Promise<BatchRe
   return Promise.all(workers).then(() => batch);
 }
 
-/** The worker's side: a seed comes, its report goes back. */
+/** The worker's side: a seed or a part of the search comes, its report goes back. */
 export function serveAsWorker(parent: NodeJS.Process | ChildProcess): void {
   parent.on("message", (message: unknown) => {
-    const { seed, tokenTimeoutMs, focus } = readOrder(message);
+    const order = readOrder(message);
     const before = process.cpuUsage();
-    const report = reportSeed(seed, tokenTimeoutMs, focus);
+    const report =
+      "search" in order
+        ? { broken: searchPart(order.search) }
+        : reportSeed(order.seed, order.tokenTimeoutMs, order.focus);
     const { user, system } = process.cpuUsage(before);
     process.send?.({ ...report, cpuMs: Math.round((user + system) / 1000) });
   });
@@ -179,10 +195,9 @@ export interface SeedOrder {
   readonly focus: string | null;
 }
 
-function readOrder(message: unknown): SeedOrder {
+function readOrder(message: unknown): SeedOrder | { readonly search: SearchOrder } {
   const text = JSON.stringify(message);
-  const order: SeedOrder = JSON.parse(text);
-  return order;
+  return JSON.parse(text);
 }
 
 /** What a worker has sent: the report of a seed, and the processor time that it took. */

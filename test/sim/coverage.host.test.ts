@@ -4,7 +4,12 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { describeStatus } from "../../agent/core/agent/index.ts";
 import { describeCoverage } from "../../agent/core/arbitration/index.ts";
-import { type Change, type Coverage, WITHOUT_END_MS } from "../../agent/core/model/index.ts";
+import {
+  type Change,
+  type Coverage,
+  SEVERAL_FAILURES,
+  WITHOUT_END_MS,
+} from "../../agent/core/model/index.ts";
 import { ask, FENCE_DEVICE, FIRST_CHANGES, WARM, WATCHDOG_CHANGES } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 import { SPARE_DEVICE } from "./world/fence-device.ts";
@@ -71,7 +76,26 @@ const CONFIGURATIONS: Readonly<Record<string, Protected>> = {
   "both, and a long one": { changes: FENCED, witness: "etcd", tokenTimeoutMs: 5000 },
 };
 
-type Fault = (sim: Simulation, active: Side) => void;
+type Fault = (sim: Simulation, active: Side, row: Coverage) => void;
+
+/** The host stands still until it has been replaced, and goes on. */
+function pausing(begin: (sim: Simulation, side: Side) => () => void): Fault {
+  return (sim, side, { outageMs }) => {
+    // A host that wakes up is an owner, whether or not it has been replaced.
+    sim.timeline.after(Math.max(0, outageMs) + WATCHED_MS / 2, begin(sim, side));
+  };
+}
+
+/** The heartbeat stays cut, and a cut of all paths has ended after these events. */
+function afterFullCut(during: (sim: Simulation, active: Side) => void): Fault {
+  return (sim, side) => {
+    for (const each of [0, 1] as const) sim.cutCluster(each, 1);
+    sim.partition(1);
+    during(sim, side);
+    sim.runMs(8000 + 3 * sim.tokenTimeoutMs);
+    sim.partition(-1);
+  };
+}
 
 /** The ways in which each failure happens to the active host. */
 const FAULTS: Readonly<Record<string, readonly Fault[]>> = {
@@ -82,7 +106,15 @@ const FAULTS: Readonly<Record<string, readonly Fault[]>> = {
   }),
   "agent crash": [(sim, side) => sim.killAgent(side), (sim, side) => sim.killHeartbeat(side)],
   "agent hang": [(sim, side) => sim.hangAgent(side)],
-  "pause of a host": [(sim, side) => sim.pause(side), (sim, side) => void sim.hosts[side].freeze()],
+  "pause of a host": [
+    ...[false, true].map((stopsClock) =>
+      pausing((sim, side) => {
+        sim.pause(side, stopsClock);
+        return () => sim.resume(side);
+      }),
+    ),
+    pausing((sim, side) => sim.hosts[side].freeze()),
+  ],
   "heartbeat path cut": [
     (sim) => {
       for (const side of [0, 1] as const) sim.cutTokens(side, 1);
@@ -106,6 +138,13 @@ const FAULTS: Readonly<Record<string, readonly Fault[]>> = {
     for (const { side } of sim.hosts) sim.crash(side);
     sim.boot(first);
   }),
+  [SEVERAL_FAILURES]: [
+    afterFullCut((sim, side) => sim.cutFrames(otherSide(side), 1)),
+    afterFullCut((sim, side) => {
+      sim.crash(otherSide(side));
+      sim.boot(otherSide(side));
+    }),
+  ],
 };
 
 function settle({ changes, spoil, tokenTimeoutMs = 1000, ...options }: Protected, seed: number) {
@@ -164,7 +203,7 @@ function listBroken(protection: Protected): readonly string[] {
     assert.ok(faults !== undefined, `no fault for "${row.failure}"`);
     return faults.flatMap((fault, way) => {
       const { sim, side } = settle(protection, 1 + index + way);
-      fault(sim, side);
+      fault(sim, side, row);
       const breach = judge(sim, row);
       return breach === null ? [] : [`${row.failure} (${way}): ${breach}`];
     });
@@ -180,7 +219,7 @@ suite("the promises of the status hold in the simulator", () => {
   test("with the service watch and a second link", () => {
     const facts = { tokenTimeoutMs: 1000, isFenced: false, aloneAfterMs: null, resetWaitMs: null };
     const row = describeCoverage({ ...facts, witness: null, secondLink: { isWatched: true } }).at(
-      -1,
+      -2,
     );
     assert.ok(row?.isCovered);
     const watched: Change = { kind: "setProperties", values: { "service-watch": "move" } };

@@ -19,6 +19,30 @@ export interface Defect {
 /** The list, by module. */
 export const DEFECTS: readonly Defect[] = [
   {
+    name: "one owner: a host says nothing of what it holds",
+    file: "guard/one-owner.ts",
+    right: "say: listSaid(state, named, now),",
+    wrong: "say: listSaid(state, [], now),",
+    in: "nothing",
+    by: "cut-in-cut",
+  },
+  {
+    name: "one owner: the host that stays first does so although it is not heard",
+    file: "guard/one-owner.ts",
+    right: "if (staysBefore(there, here) || isUnheard)",
+    wrong: "if (staysBefore(there, here))",
+    in: "nothing",
+    by: "cut-in-cut",
+  },
+  {
+    name: "one owner: each host gives way at once",
+    file: "guard/one-owner.ts",
+    right: "const isUnheard = word.at - namedAt > UNHEARD_MS;",
+    wrong: "const isUnheard = true;",
+    in: "nothing",
+    by: "cut-in-cut",
+  },
+  {
     name: "an agent that hangs is not noticed",
     file: "guard/agent-watch.ts",
     right: "due: silentMs >= watch.limitMs",
@@ -109,8 +133,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "both nodes keep what both have after a split",
     file: "replication/choose.ts",
-    right: "const keeper = byAge === 0 ? tie : byAge < 0 ? a.nodeId : b.nodeId;",
-    wrong: "const keeper = byAge === tie ? tie : a.nodeId;",
+    right: "staysBefore(rankOf(a), rankOf(b)) ? a.nodeId : b.nodeId;",
+    wrong: "staysBefore(rankOf(a), rankOf(a)) ? b.nodeId : a.nodeId;",
   },
   {
     name: "an action does not wait for those before it",
@@ -128,7 +152,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "the silence of addresses is enough where the peer has to be fenced",
-    file: "agent/takeover/weigh-evidence.ts",
+    file: "agent/takeover/peer-lost.ts",
     right: "mustFence: awaitsFencing(state, now),",
     wrong: "mustFence: false,",
     in: "fencing",
@@ -136,7 +160,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "the witness is not waited for",
-    file: "agent/takeover/weigh-evidence.ts",
+    file: "agent/takeover/peer-lost.ts",
     right: "lacksWitness: witness !== null && !mayTakeOver(witness, now),",
     wrong: "lacksWitness: false,",
     in: "witness",
@@ -211,13 +235,13 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "an address that is gone here is watched until it can be put back",
-    file: "agent/takeover/lost-address.ts",
+    file: "agent/takeover/give-way.ts",
     right: "return cancelRecurring(doubted, resource, () => true, now);",
     wrong: "return withoutEffects(doubted);",
   },
   {
     name: "an address that could not be started is not asked for",
-    file: "agent/takeover/lost-address.ts",
+    file: "agent/takeover/give-way.ts",
     right: 'return operation === "start" || (operation',
     wrong: "return (operation",
   },
@@ -229,7 +253,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "silence counts although the peer has no address",
-    file: "agent/takeover/weigh-evidence.ts",
+    file: "agent/takeover/peer-lost.ts",
     right: "isSilentEarly(arbitration, now) && hasPeerAddress(state)",
     wrong: "isSilentEarly(arbitration, now)",
   },

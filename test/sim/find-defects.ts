@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { build } from "esbuild";
 
-import { readReport, type SeedOrder } from "./batch.ts";
+import { readReport, type SeedOrder, WORKER_FLAGS } from "./batch.ts";
 import type { Defect } from "./defects.ts";
 import { DENSE_SEED_FIRST, protectionOf } from "./faults/protection.ts";
 
@@ -124,7 +124,7 @@ export class SeedRunner {
   }
 
   #run(order: SeedOrder): Promise<string | null> {
-    const worker = this.#worker ?? fork(this.#path, { execArgv: [] });
+    const worker = this.#worker ?? fork(this.#path, { execArgv: WORKER_FLAGS });
     this.#worker = worker;
     return new Promise((resolve) => {
       const end = (rule: string | null, cpuMs: number): void => {

@@ -12,9 +12,11 @@ import { DENSE_SEED_FIRST } from "./faults/protection.ts";
 import { bundleSimulator, type DefectResult, findDefect, SeedRunner } from "./find-defects.ts";
 import { FOCUSES, RunFailure, type RunResult, runSeed } from "./random-run.ts";
 import { renderReport, reportBatch } from "./report.ts";
+import { runSearch } from "./run-search.ts";
 
 const MS_IN_HOUR = 3_600_000;
 const HOURS_DEFAULT = 20;
+const SEARCH_LENGTH_DEFAULT = 3;
 
 interface Options {
   readonly seed?: number;
@@ -26,6 +28,7 @@ interface Options {
   readonly trace: boolean;
   readonly report: boolean;
   readonly defects?: string | true;
+  readonly search?: number | true;
   readonly minutes: number;
   readonly outputFormat: "text" | "json";
 }
@@ -56,6 +59,11 @@ async function main(): Promise<void> {
         "report",
       ]),
     )
+    .addOption(
+      new Option("--search [events]", "play every sequence of up to so many events (default: 3)")
+        .argParser(wholeNumber)
+        .conflicts(["seed", "seeds", "hours", "report", "defects", "token", "focus"]),
+    )
     .option("--minutes <n>", "processor time for each defect", wholeNumber, 10)
     .addOption(
       new Option("--output-format <format>", "of the report")
@@ -66,8 +74,28 @@ async function main(): Promise<void> {
     );
   const options: Options = program.parse().opts();
   if (options.seed !== undefined) return repeat(options.seed, options);
+  if (options.search !== undefined) {
+    return search(options.search === true ? SEARCH_LENGTH_DEFAULT : options.search, options);
+  }
   if (options.defects === undefined) await runMany(options);
   else await findAll(options.defects === true ? "" : options.defects, options);
+}
+
+/** Prints the shortest sequences that break a rule, as scenarios. */
+async function search(lengthMax: number, options: Options): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), "lb-sim-"));
+  const path = join(folder, "worker.cjs");
+  try {
+    await bundleSimulator(path, null);
+    const workers = Math.max(1, options.workers);
+    const { played, broken, cpuMs } = await runSearch(path, { lengthMax, workers });
+    for (const scenario of broken) console.log(scenario);
+    const took = `${Math.round(cpuMs / 1000)} s of processor time`;
+    console.log(`${played} sequences played, ${broken.length} broke a rule; ${took}`);
+    if (broken.length > 0) process.exitCode = 1;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
 }
 
 /** Plants each defect whose name has these words, and searches for so many at once. */
@@ -144,13 +172,24 @@ async function runMany(options: Options): Promise<void> {
   try {
     // As one file the sources are a third faster than module by module, and loaded once.
     await bundleSimulator(path, null);
-    const batch = await runBatch(order, path);
+    const batch = await runBatch(order, path, tellProgress());
     if (options.report) printReport(batch, options.outputFormat);
     else printBatch(batch, performance.now() - startedAtMs);
     if (batch.failures.length > 0) process.exitCode = 1;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** A long run says on standard error how far it is, and what has failed so far. */
+function tellProgress(): (batch: BatchResult) => void {
+  const told = { hours: 0, failures: 0 };
+  return ({ virtualMs, seeds, failures }) => {
+    for (const text of failures.slice(told.failures)) console.error(text.split("\n", 1)[0]);
+    const hours = Math.floor(virtualMs / MS_IN_HOUR / 5) * 5;
+    if (hours > told.hours) console.error(`${hours} cluster-hours in ${seeds} seeds so far`);
+    Object.assign(told, { hours, failures: failures.length });
+  };
 }
 
 function printReport(batch: BatchResult, format: Options["outputFormat"]): void {

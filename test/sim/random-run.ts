@@ -3,7 +3,7 @@
 import type { WitnessConfig } from "../../agent/core/model/index.ts";
 import { Dice } from "./dice.ts";
 import { beginDeepFault, hasDeepFaults } from "./faults/deep-faults.ts";
-import { FAULTS, type FaultKind, pickFault } from "./faults/faults.ts";
+import { CUT_IN_CUT, FAULTS, type FaultKind, pickFault } from "./faults/faults.ts";
 import { beginFenceFault, beginFenceLie } from "./faults/fence-faults.ts";
 import { HANDOVER } from "./faults/handover-faults.ts";
 import { beginHang, hasHangs } from "./faults/hang-faults.ts";
@@ -86,7 +86,13 @@ const DEEP_CHECK: FaultKind = { name: "deep-check", weight: 0, begin: beginDeepF
 const SERVER_HANG: FaultKind = { name: "server-hang", weight: 0, begin: beginHang };
 
 /** The kinds of faults that can be made to happen often. */
-export const FOCUSES: readonly FaultKind[] = [...FAULTS, ...PROCESS_FAULTS, HANDOVER, SERVES_BADLY];
+export const FOCUSES: readonly FaultKind[] = [
+  ...FAULTS,
+  ...PROCESS_FAULTS,
+  HANDOVER,
+  SERVES_BADLY,
+  CUT_IN_CUT,
+];
 
 /** The names of all kinds of faults, those with dice of their own included. */
 export const FAULT_NAMES: readonly string[] = [
@@ -213,7 +219,9 @@ class RandomRun {
     if (hasHangs(seed)) this.#planOwn(SERVER_HANG, faultyMs);
     if (isRecorded(seed)) this.#planPasswords(faultyMs);
     for (const kind of processFaults(seed)) this.#planOwn(kind, faultyMs);
-    const more = isDense(seed) ? [CLOCK_JUMP, TORN_WRITE] : [];
+    const more = isDense(seed)
+      ? [CLOCK_JUMP, TORN_WRITE, ...(seed % 2 === 1 ? [CUT_IN_CUT] : [])]
+      : [];
     const behind = isBacked(seed) ? protectionFaults("witness") : [];
     for (const kind of [...protectionFaults(this.#protection), ...behind, ...more]) {
       this.#planOwn(kind, faultyMs);

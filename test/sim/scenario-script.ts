@@ -6,7 +6,19 @@
 //       3013 b     cibCommitted …        what happened, written by the runner
 
 import type { ApiRequest, Change } from "../../agent/core/model/index.ts";
-import { ask, CLONES, FIRST_CHANGES, type Layout, PAIR, TWO, WARM } from "./faults/workload.ts";
+import {
+  ask,
+  CLONES,
+  FENCE_DEVICE,
+  FIRST_CHANGES,
+  type Layout,
+  PAIR,
+  repairRequests,
+  TWO,
+  WARM,
+  WATCHDOG_CHANGES,
+} from "./faults/workload.ts";
+import { explainUnstable } from "./judge/stability.ts";
 import { Violation } from "./judge/violation.ts";
 import { checkExpectation } from "./scenario-expectations.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
@@ -29,7 +41,8 @@ const AWAITED_MAX_MS = 60_000;
 
 const CLUSTER = new RegExp(
   "^cluster of token (\\d+) ms(, supervised|, without supervisor)" +
-    "(, started alone at once)?(, with a witness)?(, with watchdogs)?$",
+    "(, started alone at once)?(, with a witness)?(, with watchdogs)?" +
+    "(, with a fence device)?$",
 );
 
 const COMMANDS: readonly Command[] = [
@@ -99,6 +112,16 @@ const COMMANDS: readonly Command[] = [
   { form: /^kill heartbeat of (a|b)$/, run: (sim, [node]) => sim.killHeartbeat(sideOf(node)) },
   { form: /^restart agent of (a|b)$/, run: (sim, [node]) => sim.restartAgent(sideOf(node)) },
   { form: /^create warm on (a|b)$/, run: (sim, [node]) => create(sim, sideOf(node), WARM) },
+  {
+    form: /^create protected warm on (a|b)$/,
+    run: (sim, [node]) => {
+      const without = sim.config.watchdog === undefined ? FIRST_CHANGES : WATCHDOG_CHANGES;
+      const first = sim.fenceDevice.isInForce ? [FENCE_DEVICE] : without;
+      const location = { id: "ip-on-a", resource: "ip", node: "a", score: "50" };
+      askChange(sim, sideOf(node), ...first, ...WARM.changes, { kind: "addLocation", ...location });
+    },
+  },
+  { form: /^recover with (.+)$/, run: (sim, [ids = ""]) => recover(sim, ids.split(", ")) },
   {
     form: /^ask (a|b): move ip to (a|b)$/,
     run: (sim, [asked, node = ""]) => {
@@ -303,10 +326,25 @@ function runUntil(sim: Simulation, section: readonly string[], words: string): v
   if (!isThere()) throw new ScenarioError(`"run until ${words}": never`);
 }
 
+/** The pair comes to rest by itself. Once people have undone their changes, these run. */
+function recover(sim: Simulation, ids: readonly string[]): void {
+  const awaitRest = (mustRun: readonly string[]): void => {
+    const endMs = sim.timeline.nowMs + AWAITED_MAX_MS;
+    for (let why = "it has not begun"; why !== ""; why = explainUnstable(sim, mustRun) ?? "") {
+      if (sim.timeline.nowMs >= endMs) throw new ScenarioError(`no recovery: ${why}`);
+      sim.runMs(250);
+    }
+  };
+  awaitRest([]);
+  if (explainUnstable(sim, ids) === null) return;
+  for (const request of repairRequests()) ask(sim, 0, request);
+  awaitRest(ids);
+}
+
 function begin(command: string, onLine: (line: string) => void): Simulation {
-  const [, token, supervision, alone, witness, watchdogs] = CLUSTER.exec(command) ?? [];
+  const [, token, supervision, alone, witness, watchdogs, device] = CLUSTER.exec(command) ?? [];
   if (token === undefined) throw new ScenarioError(`"${command}": expected a cluster first`);
-  return new Simulation({
+  const sim = new Simulation({
     seed: 1,
     tokenTimeoutMs: Number(token),
     isSupervised: supervision === ", supervised",
@@ -315,6 +353,8 @@ function begin(command: string, onLine: (line: string) => void): Simulation {
     hasWatchdogs: watchdogs !== undefined,
     onLine,
   });
+  sim.fenceDevice.isInForce = device !== undefined;
+  return sim;
 }
 
 function perform(sim: Simulation, text: string): void {

@@ -12,7 +12,7 @@ import { FAULT_NAMES, runSeed } from "./random-run.ts";
 
 /** Seeds with faults close together: the fewest that have every layout. `npm run sim` runs more. */
 const DENSE_SEEDS = 21;
-/** Seeds with long calm times between faults; only they have watchdogs. `test:long` runs 60. */
+/** Seeds with long calm times between faults. `test:long` runs 60. */
 const SPARSE_SEEDS = [1, 2, 6, 7, 18, 29];
 
 /** A machine that is busy with much else takes minutes for what a quiet one does in seconds. */

@@ -235,13 +235,12 @@ suite("checks", () => {
     const { sim } = settled();
     sim.partition(1);
     sim.runMs(10_000);
-    // The nodes never hear each other again, so nobody drops it.
-    sim.cutTokens(0, 1);
+    // Without tokens and notices nobody drops it, although each host could hear the other.
+    for (const side of [0, 1] as const) sim.cutTokens(side, 1);
+    sim.network.sendNotice = () => {};
     sim.partition(-1);
-    sim.network.cuts.tokens[0] = 0;
-    sim.network.wellSinceMs = sim.timeline.nowMs;
-    sim.network.cuts.tokens[0] = 1;
-    assert.throws(() => sim.runMs(5000), /stays active on both nodes/);
+    sim.runMs(2900);
+    assert.throws(() => sim.runMs(500), /ip has two owners for 3000 ms/);
   });
 
   test("an address that comes up during a cut of the heartbeat alone is found", () => {

@@ -11,7 +11,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { Dice } from "./dice.ts";
 import { Checks } from "./judge/checks.ts";
-import { Excuses } from "./judge/excuses.ts";
+import { Doubles } from "./judge/doubles.ts";
 import { Handovers } from "./judge/handovers.ts";
 import { Owners } from "./judge/owners.ts";
 import { ServiceJudge } from "./judge/service.ts";
@@ -69,7 +69,7 @@ export class Simulation {
   readonly witness: SimulatedWitness | null;
   readonly hosts: readonly [Host, Host];
   readonly checks: Checks;
-  readonly excuses = new Excuses(this);
+  readonly doubles = new Doubles(this);
   readonly handovers = new Handovers(this);
   readonly owners: Owners;
   readonly service = new ServiceJudge(this);
@@ -93,6 +93,7 @@ export class Simulation {
       dice: this.dice.split("network"),
       receivers: {
         token: (to, token) => this.hosts[to].heartbeat?.receive(token),
+        notice: (to, notice) => this.hosts[to].heartbeat?.notices.receive(notice),
         packet: (to, packet) => this.hosts[to].agent?.receive(packet),
       },
     });
@@ -116,6 +117,7 @@ export class Simulation {
   runUntil(endMs: number, isOver: () => boolean): void {
     this.timeline.runUntil(endMs, () => {
       this.checks.afterEvent();
+      this.doubles.afterEvent();
       this.handovers.afterEvent();
       this.owners.afterEvent();
       return isOver();
@@ -168,9 +170,10 @@ export class Simulation {
     const host = this.hosts[side];
     if (host.agent === null || host.isPaused) return;
     this.write(host.name, "agent killed");
+    const wasPeerFenced = isPeerFenced(host.agent.state());
     this.#endAgent(host);
     host.heartbeat?.noteAgentGone();
-    if (this.isSupervised) this.#load(host, RESTART_WAIT_MS);
+    if (this.isSupervised) this.#load(host, RESTART_WAIT_MS, wasPeerFenced);
   }
 
   /** `systemctl restart`: all that runs stays for the next agent. */
@@ -194,7 +197,7 @@ export class Simulation {
     const { agent } = host;
     agent?.life.after(1, () => {
       this.#endAgent(host);
-      if (this.isSupervised) this.#load(host, RESTART_WAIT_MS);
+      if (this.isSupervised) this.#load(host, RESTART_WAIT_MS, isPeerFenced(agent.state()));
     });
   }
 
@@ -341,13 +344,13 @@ export class Simulation {
       events: {
         onActive: (host, active) => {
           this.write(host.name, `+ ${active.resource}`);
-          this.checks.noteActive(host, active);
+          this.doubles.noteActive(host, active);
           this.owners.noteActive(active);
           if (active.resource === "ip") this.service.noteMove();
         },
         onInactive: (host, resource) => {
           this.write(host.name, `- ${resource}`);
-          this.checks.noteInactive(resource);
+          this.doubles.noteInactive(host, resource);
           this.handovers.noteInactive(host, resource);
         },
         onCib: (host, cib) => this.checks.noteCibOnDisk(host, cib),

@@ -4,7 +4,7 @@
  * A pass looks at the state alone, and does nothing if nothing is due.
  */
 
-import { earliest, type Instant } from "../../../base/index.ts";
+import { earliest, type Instant, joinSteps } from "../../../base/index.ts";
 import { arbitrationDeadline } from "../arbitration/index.ts";
 import { fencingDeadline } from "../fencing/index.ts";
 import { nextDeadline as channelDeadline } from "../messaging/index.ts";
@@ -39,12 +39,9 @@ import { greet, meetingDeadline, settleMeeting } from "./ring/meet.ts";
 import { settlePauses } from "./ring/pauses.ts";
 import type { AgentState, AgentStep } from "./state/agent-state.ts";
 import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.ts";
-import { settleQuorum } from "./takeover/settle-quorum.ts";
-import { settleArbitration } from "./takeover/weigh-evidence.ts";
-import { settleWithheld } from "./takeover/withheld.ts";
+import { ownLinkDeadline, settleOwners, settleOwnLink } from "./takeover/give-way.ts";
+import { settleArbitration, settleQuorum, settleWithheld } from "./takeover/peer-lost.ts";
 import { settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
-import { ownLinkDeadline, settleOwnLink } from "./takeover/yield-to-peer.ts";
-import { inTurn } from "./updates/effects.ts";
 
 type Pass = (state: AgentState, now: Instant) => AgentStep;
 
@@ -115,10 +112,10 @@ const PASSES = [CATCH_UP, ARBITRATE, UPDATE_INPUT, ACT, REPORT, SIGNAL].flat();
  * Advances the agent by one event. `now` never goes back. Pure: the driver performs the effects.
  */
 export function stepAgent(state: AgentState, event: AgentEvent, now: Instant): AgentStep {
-  return inTurn(state, [
-    (next) => acceptEvent(next, event, now),
-    ...PASSES.map((pass) => (next: AgentState) => pass(next, now)),
-  ]);
+  let step = acceptEvent(state, event, now);
+  for (const pass of PASSES) step = joinSteps(step, pass(step.state, now));
+  // The guard is told last what has changed in the whole step.
+  return joinSteps(step, settleOwners(step.state, state, now));
 }
 
 /** The next moment at which time alone makes the agent act; null when none is set. */

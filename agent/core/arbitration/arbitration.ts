@@ -16,7 +16,7 @@
  * Packets get lost, so one silence proves little: an address is asked for many times
  * (docs/decisions/0022).
  */
-import { canonicalJson, earliest, type Instant } from "../../../base/index.ts";
+import { earliest, type Instant } from "../../../base/index.ts";
 import {
   isQuick,
   leaseLifetimeSec,
@@ -228,7 +228,12 @@ export function noteFenced(state: Arbitration, now: Instant): Arbitration {
  * changed: silence of other addresses proves nothing for these.
  */
 export function noteTargets(state: Arbitration, targets: readonly ProbeTarget[]): Arbitration {
-  const isSame = canonicalJson(targets) === canonicalJson(state.targets);
+  const isSame =
+    targets.length === state.targets.length &&
+    targets.every(({ ip, nic, isHost }, index) => {
+      const known = state.targets[index];
+      return ip === known?.ip && nic === known.nic && isHost === known.isHost;
+    });
   if (!state.isProbing || isSame) return state;
   // Without targets no probe follows that would replace the last answers.
   const answers = targets.length === 0 ? [] : state.answers;
@@ -299,6 +304,8 @@ export interface Veto {
   readonly hasOtherFiles: boolean;
   /** This node is still stopping its resources, and must probe their addresses before a restart. */
   readonly isDropping: boolean;
+  /** The guard hears the peer hold an address that this node has left to it. Absent: not. */
+  readonly isPeerHolding?: boolean;
   /** The peer has to be fenced; silent addresses are not enough. */
   readonly mustFence: boolean;
   /** There is a witness, and it has not decided for this node. */

@@ -9,12 +9,15 @@ import {
   leaseEndMaxMs,
   leaseLifetimeSec,
   type NodeName,
+  SEVERAL_FAILURES,
   TOKENS_PER_TIMEOUT,
+  TWO_OWNERS_MAX_MS,
   WITHOUT_END_MS,
 } from "../model/index.ts";
 import { HELD_PROBE_GAP_MS, probeWaitMs, SILENT_PROBES_NEEDED } from "./arbitration.ts";
 import { headStartMs } from "./head-start.ts";
 
+/** The settings, and the state of the protections, from which the rows follow. */
 export interface CoverageFacts {
   readonly tokenTimeoutMs: number;
   /** True when a lost node is fenced before any of its resources starts elsewhere. */
@@ -55,6 +58,12 @@ export interface CoverageFacts {
    * the service watch may move, and both hosts have a gateway to ask. Absent: one link.
    */
   readonly secondLink?: { readonly isWatched: boolean };
+  /** An address is on `lo`, where nobody can ask for it or hear of it. Absent: none is. */
+  readonly hasAddressOnLo?: boolean;
+  /** Something that is no node answers for an address, and hides the owner. Absent: no. */
+  readonly isOwnerHidden?: boolean;
+  /** A host lacks nft, by which it would hear that the other one holds an address. Absent: none. */
+  readonly lacksNft?: boolean;
 }
 
 type WitnessFacts = NonNullable<CoverageFacts["witness"]>;
@@ -70,12 +79,52 @@ const WATCH_MOVES_MS = 5000;
 
 /** One entry for each kind of failure, the likeliest first. */
 export function describeCoverage(facts: CoverageFacts): readonly Coverage[] {
-  const { secondLink } = facts;
-  if (secondLink === undefined) return describeLosses(facts);
-  const failure = "service network dead, heartbeat alive";
-  const watched = covered(failure, "the service watch moves it", { outageMs: WATCH_MOVES_MS });
-  const open = openWithout("service-watch=move and a gateway, or ocf:pacemaker:ping,", watched);
-  return [...describeLosses(facts), secondLink.isWatched ? watched : open];
+  const losses = describeLosses(facts).map((one) => byEvidence(one, facts));
+  return [...bySecondLink(losses, facts), describeSeveral(facts)];
+}
+
+/** Every takeover needs the address to be silent when its host is, and to answer otherwise. */
+function byEvidence(one: Coverage, facts: CoverageFacts): Coverage {
+  const { hasAddressOnLo, isOwnerHidden, isFenced, witness } = facts;
+  if (isOwnerHidden === true && one.outageMs > 0) {
+    return openWithout("a network in which only its holder answers for the address", one);
+  }
+  if (hasAddressOnLo !== true) return one;
+  // A host does not notice that the link of its clients is down.
+  if (one.failure === LINK_DOWN) return twoOwnersWithout("an address on that link", one);
+  if (one.failure !== HEARTBEAT_CUT) return one;
+  if (isFenced) return { ...one, by: "one node fences the other" };
+  return witness?.keepsRecords === true
+    ? one
+    : twoOwnersWithout("with nic=lo, only fencing or a witness", one);
+}
+
+/** While tokens pass on the other link no node is lost: only the service watch moves anything. */
+function bySecondLink(
+  all: readonly Coverage[],
+  { secondLink }: CoverageFacts,
+): readonly Coverage[] {
+  if (secondLink === undefined) return all;
+  const describe = (failure: string): Coverage => {
+    const watched = covered(failure, "the service watch moves it", { outageMs: WATCH_MOVES_MS });
+    const open = openWithout("service-watch=move and a gateway, or ocf:pacemaker:ping,", watched);
+    return secondLink.isWatched ? watched : open;
+  };
+  const rows = all.map((one) => (one.failure === LINK_DOWN ? describe(LINK_DOWN) : one));
+  return [...rows, describe("service network dead, heartbeat alive")];
+}
+
+/** The guard ends two owners whatever has caused them, if it can hear the peer. */
+function describeSeveral({ hasAddressOnLo, lacksNft }: CoverageFacts): Coverage {
+  const by = "the rows above are for one at a time; once a host hears the other, one gives way";
+  const worst = { twoOwnersMs: TWO_OWNERS_MAX_MS, outageMs: WITHOUT_END_MS };
+  const row = covered(SEVERAL_FAILURES, by, worst);
+  if (hasAddressOnLo === true) return twoOwnersWithout("an address on a link instead of lo", row);
+  return lacksNft === true ? twoOwnersWithout("nft on both hosts", row) : row;
+}
+
+function twoOwnersWithout(what: string, one: Coverage): Coverage {
+  return { ...one, isCovered: false, by: `${what} would`, twoOwnersMs: WITHOUT_END_MS };
 }
 
 function describeLosses(facts: CoverageFacts): readonly Coverage[] {
@@ -89,14 +138,13 @@ const STUCK = "a resource cannot be stopped";
 const PAUSE = "pause of a host";
 const LINK_DOWN = "service link of the active host down";
 const ONE_WAY = "paths cut in one direction";
-/** While tokens pass on another link, no node is lost. */
-const IF_ONLY_LINK = "unless heartbeats go on over another link";
+const HEARTBEAT_CUT = "heartbeat path cut";
 const WITH_DEVICE = "host dies with its fence device";
 const FIRST_WAITS = "the first one waits for the other, from the start of its agent";
 
 /** Failures that end without a takeover, and so do not wait for a watchdog. */
 const WITHOUT_TAKEOVER: ReadonlySet<string> = new Set([
-  "heartbeat path cut",
+  HEARTBEAT_CUT,
   "all paths between the hosts cut",
 ]);
 
@@ -200,8 +248,8 @@ function withWitness(
       twoOwnersMs: tokenGapMs(tokenTimeoutMs),
       ...after(times.expiryMs),
     }),
-    covered("heartbeat path cut", "the witness lets the active node carry on", {}),
-    covered(LINK_DOWN, `it lets go, ${IF_ONLY_LINK}`, {
+    covered(HEARTBEAT_CUT, "the witness lets the active node carry on", {}),
+    covered(LINK_DOWN, "it lets go", {
       outageMs: takeoverMaxMs + tokenTimeoutMs,
     }),
     covered(ONE_WAY, "the node that is not heard gives way", after(times.givesWayMs)),
@@ -217,15 +265,17 @@ function withoutFencing({ tokenTimeoutMs, aloneAfterMs }: CoverageFacts): readon
   const times = noticeTimes(tokenTimeoutMs);
   const startsMs = aloneAfterMs === null ? WITHOUT_END_MS : aloneAfterMs + times.aloneMs;
   return [
-    covered(HOST_CRASH, "its address is silent", { outageMs: times.crashMs }),
+    covered(HOST_CRASH, "its address falls silent, unless the network answers for dead hosts", {
+      outageMs: times.crashMs,
+    }),
     covered("agent crash", "it is restarted, or its address expires", { outageMs: times.expiryMs }),
     covered("agent hang", "its address is removed", { outageMs: times.hangMs }),
     covered(PAUSE, "it gives way at the first token that it hears", {
       twoOwnersMs: tokenGapMs(tokenTimeoutMs),
       outageMs: times.expiryMs,
     }),
-    covered("heartbeat path cut", "the address answers, and stays where it is", {}),
-    covered(LINK_DOWN, `it lets go, ${IF_ONLY_LINK}`, { outageMs: times.crashMs }),
+    covered(HEARTBEAT_CUT, "the address answers, and stays where it is", {}),
+    covered(LINK_DOWN, "it lets go", { outageMs: times.crashMs }),
     covered(ONE_WAY, "the node that is not heard gives way", { outageMs: times.givesWayMs }),
     cutOpen("fencing, or a witness, would"),
     openWithout("fencing", covered(STUCK, "", {})),
@@ -248,8 +298,8 @@ function withFencing(facts: CoverageFacts): readonly Coverage[] {
     covered("agent crash", "it is restarted, or its node is fenced", after(restartMs)),
     covered("agent hang", "its node is fenced", after(times.hangMs + tokenTimeoutMs)),
     covered(PAUSE, "it is fenced", after(times.expiryMs)),
-    covered("heartbeat path cut", "the address answers, and stays where it is", {}),
-    covered(LINK_DOWN, `it is fenced, ${IF_ONLY_LINK}`, after(times.crashMs)),
+    covered(HEARTBEAT_CUT, "the address answers, and stays where it is", {}),
+    covered(LINK_DOWN, "it is fenced", after(times.crashMs)),
     covered(
       ONE_WAY,
       "the node that is not heard gives way, and is fenced",

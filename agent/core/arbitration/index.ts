@@ -22,6 +22,6 @@ export {
   stepArbitration,
   type Veto,
 } from "./arbitration.ts";
-export { describeCoverage } from "./describe-coverage.ts";
+export { type CoverageFacts, describeCoverage } from "./describe-coverage.ts";
 export { explainHold, type TakeoverHold } from "./explain-hold.ts";
 export { headStartMs } from "./head-start.ts";

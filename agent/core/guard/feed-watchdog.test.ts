@@ -8,7 +8,14 @@ const STEP_MS = 100;
 class World {
   now = 0;
   guard = initialGuard(
-    { tokenTimeoutMs: 1000, isSupervised: true, hasWitness: false, addressesOfSecond: 50 },
+    {
+      localId: 1,
+      peerId: 2,
+      tokenTimeoutMs: 1000,
+      isSupervised: true,
+      hasWitness: false,
+      addressesOfSecond: 50,
+    },
     0,
   );
   answers = true;

@@ -7,11 +7,14 @@ import {
 } from "../../../base/index.ts";
 import {
   type AddressPlace,
+  type HeardNotice,
   type HeartbeatReport,
+  type HoldNotice,
   type KernelAnswer,
   type KernelTask,
   type LeaseRequest,
   leaseLifetimeSec,
+  type OwnersView,
   type RingId,
   type WatchdogFeeding,
 } from "../model/index.ts";
@@ -19,6 +22,8 @@ import { type AgentWatch, startWatch } from "./agent-watch.ts";
 
 /** Settings that stay the same for one life of the heartbeat process. */
 export interface GuardSettings {
+  readonly localId: number;
+  readonly peerId: number;
   readonly tokenTimeoutMs: number;
   /** True when a supervisor (systemd) starts a dead agent again at once. */
   readonly isSupervised: boolean;
@@ -57,6 +62,15 @@ export type GuardEvent =
     }
   /** Tokens of a peer that is a member come in time, or no longer do. */
   | { readonly kind: "hearingChanged"; readonly isPeerHeard: boolean }
+  /** The peer is no member, or its next token is overdue; or that is over. */
+  | { readonly kind: "latenessChanged"; readonly isPeerLate: boolean }
+  | { readonly kind: "ownersViewed"; readonly view: OwnersView }
+  /** The answer to effect `exchangeNotices`. */
+  | {
+      readonly kind: "noticesHeard";
+      readonly heard: readonly HeardNotice[];
+      readonly askedAt: Instant;
+    }
   /** The full list of addresses that stay here whatever happens to the agent. */
   | { readonly kind: "keptChanged"; readonly addresses: readonly string[] }
   /** The addresses held here may stay for `forMs`; null: without a limit. */
@@ -83,13 +97,27 @@ export interface KernelAnswered {
 /** The reports that come from the guard alone. */
 export type GuardReport = Extract<
   HeartbeatReport,
-  { readonly kind: "ping" | "leaseHeld" | "leaseReleased" | "leaseLost" | "paused" }
+  {
+    readonly kind:
+      | "ping"
+      | "leaseHeld"
+      | "leaseReleased"
+      | "leaseLost"
+      | "ownersChanged"
+      | "paused";
+  }
 >;
 
 /** Something for the caller to do; the effects of a step are carried out in order. */
 export type GuardEffect =
   | { readonly kind: "tellKernel"; readonly taskId: number; readonly task: KernelTask }
   | { readonly kind: "report"; readonly report: GuardReport }
+  | {
+      readonly kind: "exchangeNotices";
+      readonly say: readonly HoldNotice[];
+      readonly listenFor: readonly HoldNotice[];
+    }
+  | { readonly kind: "stopNotices" }
   /** Restart the watchdog's timeout. */
   | { readonly kind: "feedWatchdog" }
   /** Close the device and leave it running. */
@@ -109,6 +137,8 @@ export type GuardEffect =
 
 export interface Lease {
   readonly request: LeaseRequest;
+  /** Time at which the address was added. */
+  readonly heldAt: Instant;
   /** Time at which the last renewal that worked was written, plus its extra lifetime. */
   readonly renewedAt: Instant;
   /** True when it has an extra lifetime; see long-leases.ts. */
@@ -179,6 +209,27 @@ export interface Farewell {
   readonly keepsAddresses: boolean;
 }
 
+/** State of the rule that ends two owners; see one-owner.ts for its arrows. */
+export interface Owning extends OwnersView {
+  readonly isPeerLate: boolean;
+  /** Time of the next round of notices; null: nothing is in doubt. */
+  readonly roundAt: Instant | null;
+  /** Number and time of the last round. */
+  readonly round: number;
+  readonly saidAt: Instant;
+  readonly isListening: boolean;
+  /** Time at which the peer said that it holds many addresses; null: not in the last round. */
+  readonly hearsManyAt: Instant | null;
+  /** By place: when this node last named the address, and when the peer last did. */
+  readonly contests: readonly {
+    readonly name: string;
+    readonly namedAt: Instant;
+    readonly heardAt: Instant;
+  }[];
+  /** Addresses that were left to the peer, and when it last named them. */
+  readonly ceded: readonly { readonly place: AddressPlace; readonly heardAt: Instant }[];
+}
+
 /** State of the machine; see step-guard.ts for its arrows. */
 export interface Guard {
   readonly settings: GuardSettings;
@@ -199,6 +250,7 @@ export interface Guard {
   readonly feeding: WatchdogFeeding;
   readonly fedAt: Instant;
   readonly holdings: readonly Holding[];
+  readonly owning: Owning;
   /** Ages of the leases when they were renewed. */
   readonly renewedAges: RecentPeak;
   readonly nextTaskId: number;
@@ -223,6 +275,19 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
     feeding: "off",
     fedAt: now,
     holdings: [],
+    owning: {
+      agreedIn: null,
+      handed: [],
+      tookOver: false,
+      isPeerLate: false,
+      roundAt: null,
+      round: 0,
+      saidAt: now,
+      isListening: false,
+      hearsManyAt: null,
+      contests: [],
+      ceded: [],
+    },
     renewedAges: NO_PEAK,
     nextTaskId: 1,
   };

@@ -34,7 +34,7 @@ class World {
 
   constructor(isSupervised = false, hasWitness = false) {
     const settings = { tokenTimeoutMs: 1000, isSupervised, hasWitness, addressesOfSecond: 3 };
-    this.guard = initialGuard(settings, 0);
+    this.guard = initialGuard({ ...settings, localId: 1, peerId: 2 }, 0);
     this.post({ kind: "ringChanged", ring: RING, hasGivenWay: false, isEvicted: false });
   }
 
@@ -144,7 +144,8 @@ function textOf(report: Extract<GuardEffect, { readonly kind: "report" }>["repor
     case "leaseLost":
       return `lost: ${report.reason}`;
     case "ping":
-      return "ping";
+    case "ownersChanged":
+      return report.kind;
     case "paused":
       return `paused for ${report.gapMs} ms`;
   }
@@ -326,6 +327,9 @@ suite("guard: leases", () => {
 
   test("an idle guard wakes the process for renewals and pings alone", () => {
     const world = held();
+    world.post({ kind: "ownersViewed", view: { agreedIn: RING, handed: [], tookOver: false } });
+    world.now = 300;
+    world.post({ kind: "timePassed" });
     assert.equal(guardDeadline(world.guard), 410);
     world.release(2);
     world.answer();

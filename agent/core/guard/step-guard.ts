@@ -36,6 +36,7 @@ import {
   needsNoRenewal,
 } from "./guard.ts";
 import { checkLongLeases, shortenLeases } from "./long-leases.ts";
+import { endHandovers, hearPeer, noteOwning, roundDueAt, runRound } from "./one-owner.ts";
 import { endRenewal, refuseRenewal, renewalDueAt, renewDue } from "./renew-leases.ts";
 import {
   askLease,
@@ -60,7 +61,8 @@ export function stepGuard(state: Guard, event: GuardEvent, now: Instant): GuardS
 export function guardDeadline(state: Guard): Instant | null {
   const { watch } = state;
   const dueAt = earlier(renewalDueAt(state), watch.isUnwell ? null : lookDueAt(watch));
-  return earlier(earlier(dueAt, feedDueAt(state)), state.isLeaving ? null : state.boundAt);
+  const otherAt = earlier(feedDueAt(state), roundDueAt(state));
+  return earlier(earlier(dueAt, otherAt), state.isLeaving ? null : state.boundAt);
 }
 
 /**
@@ -91,7 +93,13 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
     case "allRead":
       return judgeAgent(state, now);
     case "ringChanged":
-      return changeRing(state, event, now);
+      return andThen(changeRing(state, event, now), (next) => noteOwning(next, {}, now));
+    case "latenessChanged":
+      return noteOwning(state, { isPeerLate: event.isPeerLate }, now);
+    case "ownersViewed":
+      return noteOwning(state, event.view, now);
+    case "noticesHeard":
+      return hearPeer(state, event, now);
     case "hearingChanged":
       return unchanged({ ...state, isPeerHeard: event.isPeerHeard });
     case "keptChanged":
@@ -129,7 +137,9 @@ function passTime(state: Guard, now: Instant): GuardStep {
   }
   const renewed = state.isLeaving ? unchanged(state) : renewDue(state, now);
   const fed = andThen(renewed, (next) => feedDue(next, now));
-  return andThen(fed, (next) => watchAgent(next, now));
+  // After the renewals: a lease that has ended in a pause must not be named.
+  const said = andThen(fed, (next) => runRound(next, now));
+  return andThen(said, (next) => watchAgent(next, now));
 }
 
 function acceptAnswer(state: Guard, told: KernelAnswered, now: Instant): GuardStep {
@@ -192,7 +202,7 @@ function changeRing(
   if (hasGivenWay && !state.hasGivenWay) {
     return releaseAll(changed, "the peer takes over, and does not hear this node");
   }
-  if (!isEvicted) return unchanged(changed);
+  if (!isEvicted) return endHandovers(changed);
   // After a pause the leases have ended as well, which is the more telling reason.
   const oldest = changed.holdings.map(({ lease }) => lease && refuseRenewal(changed, lease, now));
   const refusal = oldest.find((text) => text !== null) ?? null;

@@ -229,7 +229,7 @@ function leaseOf(request: Lease["request"], writtenAt: Instant): Lease {
   const renewAfter = writtenAt + RENEW_AFTER_MS;
   // An address that is to stay gets its unlimited lifetime with the first renewal.
   const usual = { isEndless: false, isLong: false };
-  return { request, renewedAt: writtenAt, renewAfter, ...usual, renewal: null };
+  return { request, heldAt: writtenAt, renewedAt: writtenAt, renewAfter, ...usual, renewal: null };
 }
 
 function endRemoving(

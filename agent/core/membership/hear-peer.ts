@@ -16,6 +16,7 @@ import {
   type Membership,
   type MembershipSettings,
   type MembershipStep,
+  missedMs,
   reporting,
   type Word,
 } from "./membership.ts";
@@ -106,6 +107,15 @@ function judgeVoice(state: Membership, now: Instant): MembershipStep {
 export function isPeerMissed({ peer, isSuspected, memberIds }: Membership): boolean {
   if (peer === null || peer.facts.state === "leaving") return false;
   return isSuspected || memberIds.length === 1;
+}
+
+/** Least wait for a token before it counts as overdue: a busy host delays some. */
+const OVERDUE_MIN_MS = 250;
+
+/** Time at which the next token of a member is overdue; null: the peer is no member. */
+export function tokenOverdueAt(state: Membership): Instant | null {
+  if (!isPaired(state) || state.peer === null) return null;
+  return state.peer.lifeAt + Math.max(OVERDUE_MIN_MS, missedMs(state.settings));
 }
 
 /** Time at which the peer counts as silent if no token comes; null: it does already. */

@@ -1,4 +1,4 @@
-export { isPeerMissed } from "./hear-peer.ts";
+export { isPeerMissed, tokenOverdueAt } from "./hear-peer.ts";
 export { measureToken } from "./measure-token.ts";
 export type {
   Membership,

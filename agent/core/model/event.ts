@@ -3,7 +3,7 @@ import type { Cib } from "./configuration/cib.ts";
 import type { CibNotes } from "./configuration/cib-notes.ts";
 import type { SetAsideCopy, UnsharedChange } from "./configuration/unshared-change.ts";
 import type { FenceOrder, FenceOutcome } from "./fence-order.ts";
-import type { HeartbeatReport, TokenFacts } from "./heartbeat/heartbeat-protocol.ts";
+import type { HeartbeatReport, OwnersView, TokenFacts } from "./heartbeat/heartbeat-protocol.ts";
 import type { MessagePacket } from "./heartbeat/packet.ts";
 import type { WatchdogFeeding } from "./heartbeat/watchdog.ts";
 import type { WitnessAnswer, WitnessQuestion } from "./heartbeat/witness-record.ts";
@@ -91,13 +91,6 @@ export type AgentEvent =
       readonly prefixLength: number;
       readonly nic: string;
     }
-  /** Another host answers for an address that this one holds for a resource. */
-  | {
-      readonly kind: "rivalSeen";
-      readonly resource: ResourceId;
-      readonly ip: string;
-      readonly answeredBy: string;
-    }
   | { readonly kind: "witnessAnswered"; readonly askId: number; readonly answer: WitnessAnswer }
   | { readonly kind: "nicChanged"; readonly nic: string; readonly isUp: boolean }
   /** A resource that was found active here has its address on this interface. */
@@ -162,6 +155,7 @@ export type AgentEffect =
   | { readonly kind: "keepAddresses"; readonly ips: readonly string[] }
   /** Time that leases last without a further command; see `HeartbeatCommand`. */
   | { readonly kind: "boundLeases"; readonly forMs: number | null }
+  | { readonly kind: "viewOwners"; readonly view: OwnersView }
   /** Feed, starve or stop the watchdog of this host from now on. */
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
   | { readonly kind: "leave" }

@@ -187,6 +187,7 @@ export type {
   HeartbeatMeasures,
   HeartbeatReport,
   LeaseRequest,
+  OwnersView,
   PacketCounters,
   Pause,
   PeerVoice,
@@ -194,6 +195,12 @@ export type {
   RefusedPackets,
   TokenFacts,
 } from "./heartbeat/heartbeat-protocol.ts";
+export {
+  type HeardNotice,
+  type HoldNotice,
+  staysBefore,
+  TWO_OWNERS_MAX_MS,
+} from "./heartbeat/hold-notice.ts";
 export {
   type AddressPlace,
   FOREVER_SEC,
@@ -345,7 +352,7 @@ export type {
   WatchedPath,
   WitnessStatus,
 } from "./status/status.ts";
-export { type Coverage, HOST_CRASH, WITHOUT_END_MS } from "./status/status.ts";
+export { type Coverage, HOST_CRASH, SEVERAL_FAILURES, WITHOUT_END_MS } from "./status/status.ts";
 export {
   type Action,
   type ActionTask,

@@ -1,4 +1,4 @@
-import { compareCibVersion, type ResourceId } from "../model/index.ts";
+import { compareCibVersion, type ResourceId, staysBefore } from "../model/index.ts";
 import type { ActiveResource, Hello } from "./peer-message.ts";
 
 /** One side of a new ring, as both sides know it from the two hellos. */
@@ -44,9 +44,8 @@ export interface Ownership {
 }
 
 /**
- * The keeper is the side that took over last: the network already believes its announcement, so
- * keeping it costs the clients no second switch (docs/decisions/0005). Ties go to the lower id.
- * One side keeps all shared resources, so that what belongs together stays together.
+ * Finds the keeper by the tie-break of the guard; here the ages of the resources say who took over
+ * last. One side keeps all shared resources, so that what belongs together stays together.
  */
 export function decideOwnership(a: Side, b: Side): Ownership {
   const onB = new Map(b.hello.active.map((entry) => [entry.resource, entry]));
@@ -57,9 +56,8 @@ export function decideOwnership(a: Side, b: Side): Ownership {
     active
       .filter((entry) => names.includes(entry.resource))
       .reduce((least, entry) => Math.min(least, entry.forMs ?? AGE_UNKNOWN), AGE_UNKNOWN);
-  const byAge = youngest(a.hello.active) - youngest(b.hello.active);
-  const tie = Math.min(a.nodeId, b.nodeId);
-  const keeper = byAge === 0 ? tie : byAge < 0 ? a.nodeId : b.nodeId;
+  const rankOf = ({ nodeId, hello }: Side) => ({ nodeId, recency: -youngest(hello.active) });
+  const keeper = staysBefore(rankOf(a), rankOf(b)) ? a.nodeId : b.nodeId;
   return { shared: names, keeper };
 }
 

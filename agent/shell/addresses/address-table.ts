@@ -28,7 +28,6 @@ export interface AddressTablePorts {
   readonly announce: AddressTable["announce"];
   readonly expect?: (place: Place) => void;
   readonly noteOwners?: (place: Place, macs: readonly string[]) => void;
-  readonly noteRival?: NonNullable<AddressTable["noteRival"]>;
   readonly noteCutOff?: NonNullable<AddressTable["noteCutOff"]>;
   readonly log: WriteLog;
 }
@@ -64,7 +63,6 @@ export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
     announce: ports.announce,
     ...(ports.expect === undefined ? {} : { expect: ports.expect }),
     ...(ports.noteOwners === undefined ? {} : { noteOwners: ports.noteOwners }),
-    ...(ports.noteRival === undefined ? {} : { noteRival: ports.noteRival }),
     ...(ports.noteCutOff === undefined ? {} : { noteCutOff: ports.noteCutOff }),
     isLeased: (place) => table.isLeased(place),
     removeStray: (address) => {

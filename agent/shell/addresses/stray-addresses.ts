@@ -1,4 +1,4 @@
-import { messageOf } from "../../../base/index.ts";
+import { isLinkLocal, messageOf } from "../../../base/index.ts";
 import type { AddressTable } from "../../../resource-agents/contract.ts";
 import { isAddressAgent, type OperationRequest, type ResourceId } from "../../core/model/index.ts";
 import { type AddedAddress, canonicalIp, type ShownAddress } from "../hints/index.ts";
@@ -74,7 +74,9 @@ export class StrayAddresses {
     this.#isOpen = resources === null;
     for (const { resource, agent, parameters } of resources ?? []) {
       const ip = canonicalIp(parameters["ip"] ?? "");
-      const seen = isAddressAgent(agent) ? found.find((one) => one.ip === ip) : undefined;
+      const nic = isLinkLocal(ip) ? parameters["nic"] : undefined;
+      const isIt = (one: ShownAddress): boolean => one.ip === ip && one.nic === (nic ?? one.nic);
+      const seen = isAddressAgent(agent) ? found.find(isIt) : undefined;
       if (seen === undefined || this.#ports.isLeased(seen)) continue;
       this.#isOpen = true;
       this.#ports.onSeen({ resource, ip, prefixLength: seen.prefixLength, nic: seen.nic });

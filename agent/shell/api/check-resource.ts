@@ -3,7 +3,13 @@
  * whether the parameters are the agent's, and what the agent itself says of them here.
  */
 
-import { HIDDEN, isSameAddress, secretValues, shownValue } from "../../../base/index.ts";
+import {
+  HIDDEN,
+  isLinkLocal,
+  isSameAddress,
+  secretValues,
+  shownValue,
+} from "../../../base/index.ts";
 import {
   parseInteger,
   parseOcfBoolean,
@@ -329,7 +335,9 @@ async function checkUnique(
     );
     const isSame = (other: NameValues): boolean =>
       members.every(({ name }) => isSameAddress(other[name] ?? "", parameters[name] ?? ""));
-    const owner = others.find((other) => isSame(other.parameters));
+    const isOnOtherLink = (other: NameValues): boolean =>
+      group === "ip" && isLinkLocal(parameters["ip"] ?? "") && other["nic"] !== parameters["nic"];
+    const owner = others.find((one) => isSame(one.parameters) && !isOnOtherLink(one.parameters));
     if (owner === undefined) return [];
     const expected = `is already used by resource "${owner.id}" (--force accepts it anyway)`;
     const given = members.filter(({ name }) => (parameters[name] ?? "") !== "");

@@ -1,3 +1,4 @@
+export { ArpNotices } from "./hold-notices.ts";
 export { hostMonotonicMs, timeOfDay } from "./host-clock.ts";
 export { openKernelAddresses, placeOf } from "./kernel-addresses.ts";
 export { IpBatch } from "./lease-batch.ts";

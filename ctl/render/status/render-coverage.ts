@@ -1,6 +1,7 @@
 /** The kinds of failure, how the current settings cope with each, and the timing behind that. */
 import {
   type Coverage,
+  SEVERAL_FAILURES,
   TOKENS_PER_TIMEOUT,
   WITHOUT_END_MS,
 } from "../../../agent/core/model/index.ts";
@@ -23,7 +24,8 @@ function renderOwners({ twoOwnersMs }: Coverage): string {
     : `two owners for at most ${twoOwnersMs} ms`;
 }
 
-function renderOutage({ outageMs, waitsForDevice, isCovered }: Coverage): string {
+function renderOutage({ failure, outageMs, waitsForDevice, isCovered }: Coverage): string {
+  if (failure === SEVERAL_FAILURES) return "no bound for the outage";
   if (outageMs === WITHOUT_END_MS) {
     return isCovered ? "no service until both are back" : "no service until an operator steps in";
   }

@@ -52,6 +52,36 @@ export const FAULTS: readonly [FaultKind, ...FaultKind[]] = [
   { name: "node-stop", weight: 2, begin: stopNode },
 ];
 
+/** The heartbeat stays cut after a cut of all paths, and frames may then pass one way only. */
+export const CUT_IN_CUT: FaultKind = { name: "cut-in-cut", weight: 0, begin: cutInCut };
+
+function cutInCut({ sim, dice }: FaultContext): Lasting | null {
+  if (sim.network.wellSinceMs === null) return null;
+  const deaf = dice.happens(500) ? [dice.pick(SIDES)] : [];
+  const cut = (by: 1 | -1): void => {
+    for (const side of SIDES) sim.cutCluster(side, by);
+    for (const side of deaf) sim.cutFrames(otherSide(side), by);
+  };
+  cut(1);
+  sim.partition(1);
+  sim.write("world", `partition, over a cut heartbeat; deaf: ${namesOf(sim, deaf) || "none"}`);
+  const fullMs = dice.between(1000, 4000 + 2 * sim.tokenTimeoutMs);
+  let isFull = true;
+  const heal = (): void => {
+    if (!isFull) return;
+    isFull = false;
+    sim.partition(-1);
+    sim.write("world", "partition heals, and the heartbeat stays cut");
+  };
+  sim.timeline.after(fullMs, heal);
+  const end = (): void => {
+    heal();
+    cut(-1);
+    sim.write("world", "heartbeat and frames are back");
+  };
+  return { forMs: fullMs + dice.between(1000, 15_000), end };
+}
+
 /** One kind, by weight. */
 export function pickFault(dice: Dice): FaultKind {
   const total = FAULTS.reduce((sum, { weight }) => sum + weight, 0);

@@ -33,7 +33,9 @@ export function isBacked(seed: number): boolean {
 
 /** True for the seeds whose hosts have watchdogs that reset them, whatever else protects them. */
 export function hasWatchdogs(seed: number): boolean {
-  return !isDense(seed) && seed % 11 === 7 && protectionOf(seed) !== "fencing";
+  const protection = protectionOf(seed);
+  if (protection === "fencing" || protection === "lying device") return false;
+  return isDense(seed) ? new Dice(seed, "watchdogs").happens(250) : seed % 11 === 7;
 }
 
 /** True for a run with the property `auto-recovery`, as a new cluster has it. */

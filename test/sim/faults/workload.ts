@@ -187,6 +187,10 @@ export function ask(sim: Simulation, side: Side, request: ApiRequest): boolean {
   const what = request.kind === "command" ? request.command.kind : request.kind;
   const isLook = request.kind === "command" && /cleanup|refresh/.test(what);
   if (isLook) sim.checks.forgetStops(null);
+  if (request.kind === "command" && isLook && "resource" in request.command) {
+    const { resource } = request.command;
+    if (resource !== null) sim.doubles.noteRefreshed(resource);
+  }
   const dated = "atWallMs" in request ? { ...request, atWallMs: host.wallMs() } : request;
   agent.ask(dated, (reply) => {
     if (reply.kind === "applied") {

@@ -17,18 +17,9 @@ import {
 import { OCF_STATUS } from "../../../base/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { AgentProcess } from "../world/agent-process.ts";
-import { type ActiveResource, type Host, isCloned } from "../world/host.ts";
+import { type Host, isCloned } from "../world/host.ts";
 import { otherSide, type Side } from "../world/network.ts";
 import { Violation } from "./violation.ts";
-
-/**
- * Two hosts that could not reach each other's addresses (a full partition) may both hold one until
- * they can, and so long afterwards: to hear each other (three tokens), to meet, and to drop. The
- * same bound holds for the address of a host that stood still, after it goes on. Time in which one
- * of the two is dead, hangs, stands still, or has a disk that is slow does not count.
- */
-const DOUBLE_AFTER_HEAL_MS = 500;
-const TOKENS_TO_MEET = 3;
 
 /** An agent is asked so often whether it works, and may take so long to answer at least. */
 const PING_MS = 1020;
@@ -47,11 +38,6 @@ const DEEP_ANSWER_MAX_MS = 10_000;
 const QUEUE_MAX = 32;
 const REQUESTS_OPEN_MAX = 64;
 
-interface Double {
-  readonly beganAtMs: number;
-  readonly ip: string | null;
-}
-
 interface Watched {
   state: AgentState | null;
   cib: Cib | null;
@@ -64,7 +50,6 @@ export class Checks {
   /** How many comparisons with a rule were made. */
   count = 0;
   readonly #sim: Simulation;
-  readonly #doubles = new Map<ResourceId, Double>();
   readonly #watched: readonly [Watched, Watched];
   readonly #dcOfRing = new Map<string, string>();
   /** Parents of every configuration that was seen on a disk, by digest. */
@@ -77,7 +62,6 @@ export class Checks {
   readonly #failedStops = new Set<string>();
   /** Stops that have begun: one that hangs holds up what waits for it until its timeout. */
   readonly #stopsUnderWay = new Set<string>();
-  #lastTroubleMs = 0;
   /** When the heartbeat process of each host could last not look after a hanging agent. */
   readonly #hungSinceMs: [number, number] = [0, 0];
   /** Since when the deep checks of a resource have failed on both hosts. */
@@ -102,34 +86,6 @@ export class Checks {
       // The list is emptied before the other configuration is on the disk.
       if (state?.adopting === null) watched.unshared = state.unshared.length;
     }
-    if (this.#doubles.size > 0) this.#checkDoubles();
-    this.#sim.excuses.afterEvent();
-  }
-
-  /** Rule 1, at the moment when a resource becomes active. */
-  noteActive(host: Host, active: ActiveResource): void {
-    const { resource, ip } = active;
-    if (isCloned(resource)) return;
-    this.count += 1;
-    const other = this.#sim.hosts[otherSide(host.side)];
-    const isAgreed = this.#sim.handovers.noteActive(host, resource);
-    const { excuses } = this.#sim;
-    if (!other.active.has(resource)) {
-      excuses.noteSingle(resource);
-      return;
-    }
-    this.#doubles.set(resource, { beganAtMs: this.#now, ip });
-    const excuse = isAgreed ? "handover" : excuses.find(host, other, resource);
-    // A server without an address is only forgotten where nothing could have ended it.
-    const isStrict = ip !== null || this.areMet() || excuses.hasWatchdogs;
-    const where = `on ${host.name} while ${other.name} has it`;
-    if (excuse === null && isStrict) this.#fail(`resource ${resource} became active ${where}`);
-    this.#sim.write("world", `double ${resource} ${where} (${excuse ?? "a server unseen"})`);
-  }
-
-  noteInactive(resource: ResourceId): void {
-    if (!this.#doubles.delete(resource)) return;
-    this.#sim.write("world", `single ${resource}`);
   }
 
   /** From now on the deep checks of a resource fail on both hosts, or do so no more. */
@@ -298,30 +254,6 @@ export class Checks {
     }
   }
 
-  #checkDoubles(): void {
-    this.count += 1;
-    if (!this.#isCalm()) this.#lastTroubleMs = this.#now;
-    const limitMs = DOUBLE_AFTER_HEAL_MS + (TOKENS_TO_MEET * this.#sim.tokenTimeoutMs) / 10;
-    for (const [resource, { beganAtMs, ip }] of this.#doubles) {
-      if (ip === null && !this.areMet()) continue;
-      if (this.#sim.handovers.isShared(resource)) continue;
-      const isStuck = this.#sim.hosts.some(({ name }) => {
-        const key = `${name} ${resource}`;
-        return this.#failedStops.has(key) || this.#stopsUnderWay.has(key);
-      });
-      const sinceMs = Math.max(beganAtMs, this.#lastTroubleMs, this.#sim.network.wellSinceMs ?? 0);
-      const isLate = this.#now - sinceMs > (ip === null ? limitMs + SERVER_STOP_MS : limitMs);
-      if (isLate && !isStuck) this.#fail(`resource ${resource} stays active on both nodes`);
-    }
-  }
-
-  /** True when nothing but the cluster itself keeps it from putting things right. */
-  #isCalm(): boolean {
-    const { network, hosts } = this.#sim;
-    const areIdle = hosts.every(({ disk }) => disk.isIdle);
-    return network.wellSinceMs !== null && areIdle && this.areHostsWell();
-  }
-
   /** True for a resource that waits for a person: nobody manages it, or its stop has failed. */
   isLeftAlone(resource: ResourceId): boolean {
     return this.#sim.hosts.some((host) => {
@@ -332,6 +264,14 @@ export class Checks {
 
   hasStopFailed({ name }: Host, resource: ResourceId): boolean {
     return this.#failedStops.has(`${name} ${resource}`);
+  }
+
+  /** True while a stop of the resource has failed on either host, or is under way. */
+  isStopStuck(resource: ResourceId): boolean {
+    return this.#sim.hosts.some(({ name }) => {
+      const key = `${name} ${resource}`;
+      return this.#failedStops.has(key) || this.#stopsUnderWay.has(key);
+    });
   }
 
   /** True while nothing is wrong with either host. */
@@ -421,9 +361,6 @@ export class Checks {
     throw new Violation(rule, this.#now);
   }
 }
-
-/** A server's stop may take so long. */
-const SERVER_STOP_MS = 1500;
 
 function isMet(state: AgentState): boolean {
   const { peerHello, sentHello, awaitsCib, awaitsDrop } = state.meeting;

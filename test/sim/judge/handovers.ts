@@ -11,7 +11,7 @@ import type { Simulation } from "../simulation.ts";
 import { DRAIN_MOST_MS } from "../world/address-agent.ts";
 import type { Host } from "../world/host.ts";
 import { otherSide } from "../world/network.ts";
-import { WAKING_MS } from "./excuses.ts";
+import { WAKING_MS } from "./doubles.ts";
 import { Violation } from "./violation.ts";
 
 /** Time that both hosts may hold the address beyond the wait for connections. */

@@ -62,7 +62,7 @@ export class Owners {
     if (isSilent) return;
     const isCut = this.#sim.network.isApart;
     address.wasCut ||= isCut;
-    if (this.#sim.excuses.wasOverruled) this.two.saidOffMs += lastedMs;
+    if (this.#sim.doubles.wasOverruled) this.two.saidOffMs += lastedMs;
     else if (isCut) this.two.inCutMs += lastedMs;
     else if (address.wasCut) this.two.afterCutMs += lastedMs;
     else this.two.otherwiseMs += lastedMs;

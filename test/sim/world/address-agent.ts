@@ -174,7 +174,8 @@ function stop(call: AddressCall, done: Done): void {
       done(endOf(problem));
     });
   };
-  if (!host.handovers.takeMark(order.resource) || call.isAborted()) end();
+  const isHere = host.active.has(order.resource);
+  if (!host.handovers.takeMark(order.resource) || call.isAborted() || !isHere) end();
   else life.after(dice.between(DRAIN_LEAST_MS, DRAIN_MOST_MS), end);
 }
 

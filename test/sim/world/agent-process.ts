@@ -273,6 +273,7 @@ export class AgentProcess {
       facts,
       ringSeqFloor: host.disk.content.ringSeq,
       sendToken: (token) => network.sendToken(host.side, token),
+      sendNotice: (notice) => network.sendNotice(host.side, notice),
       report: (report) => this.#takeReport(report),
     });
   }

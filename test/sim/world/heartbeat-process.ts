@@ -1,16 +1,18 @@
 // The heartbeat process of one node: the production driver and its two machines on simulated ports.
 
-import { ADDRESSES_OF_SECOND } from "../../../agent/core/guard/index.ts";
+import { ADDRESSES_OF_SECOND, type Guard } from "../../../agent/core/guard/index.ts";
 import type { Membership } from "../../../agent/core/membership/index.ts";
 import type {
   ClusterConfig,
   HeartbeatCommand,
   HeartbeatReport,
+  HoldNotice,
   Token,
   TokenFacts,
 } from "../../../agent/core/model/index.ts";
 import { HeartbeatDriver, type HeartbeatPorts } from "../../../agent/driver/index.ts";
 import type { Dice } from "../dice.ts";
+import { SimulatedNotices } from "./hold-notices.ts";
 import type { Host } from "./host.ts";
 import { WATCHDOG_TIMEOUT_MS } from "./host-watchdog.ts";
 import { SimulatedIp } from "./kernel.ts";
@@ -30,12 +32,14 @@ export interface HeartbeatSurroundings {
   readonly facts: TokenFacts;
   readonly ringSeqFloor: number;
   readonly sendToken: (token: Token) => void;
+  readonly sendNotice: (notice: HoldNotice) => void;
   readonly report: (report: HeartbeatReport) => void;
 }
 
 /** The running process. */
 export class HeartbeatProcess {
   readonly life: Life;
+  readonly notices: SimulatedNotices;
   readonly #around: HeartbeatSurroundings;
   readonly #driver: HeartbeatDriver;
   #timer: Appointment | null = null;
@@ -46,10 +50,13 @@ export class HeartbeatProcess {
     const { timeline, dice, config, host, isSupervised, facts, ringSeqFloor } = around;
     this.#around = around;
     this.life = new Life(timeline, dice.split("life"));
+    const send = around.sendNotice;
+    this.notices = new SimulatedNotices({ host, life: this.life, dice: dice.split("nft"), send });
     const incarnation = dice.hex(16);
     around.report({ kind: "ready", scheduling: "realtime", links: ["link 0"], incarnation });
     const settings = {
       localId: host.id,
+      peerId: config.nodes.find(({ id }) => id !== host.id)?.id ?? 0,
       nodes: config.nodes,
       linkCount: 1,
       tokenTimeoutMs: config.tokenTimeoutMs,
@@ -65,6 +72,10 @@ export class HeartbeatProcess {
 
   get membership(): Membership {
     return this.#driver.membership;
+  }
+
+  get guard(): Guard {
+    return this.#driver.guard;
   }
 
   /** One command of the agent, through a pipe. */
@@ -104,6 +115,7 @@ export class HeartbeatProcess {
       report,
       placeOf: (ip, nic) => ({ name: `${ip} ${nic}`, address: ip, ip, nic }),
       kernel: new SimulatedIp(host, this.life, dice.split("ip")),
+      notices: this.notices,
       watchdog: {
         feed: () => {
           host.watchdog.feed();

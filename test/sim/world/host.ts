@@ -42,7 +42,7 @@ export function resourceOf(active: ResourceId): ResourceId {
  * watched where it runs.
  */
 export function isCloned(resource: ResourceId): boolean {
-  return /^(copy|db|power)$/.test(resource);
+  return /^(copy|db|power|strip)$/.test(resource);
 }
 
 /** What an operation of a resource does instead of its work. */

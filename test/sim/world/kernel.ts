@@ -41,6 +41,16 @@ export class SimulatedKernel {
     this.#resources.set(ip, resource);
   }
 
+  /** The address that a resource is; null: it is none. */
+  ipOf(resource: ResourceId): string | null {
+    return [...this.#resources].find(([, each]) => each === resource)?.[0] ?? null;
+  }
+
+  /** True for an address that stays until somebody removes it. */
+  isEndless(resource: ResourceId): boolean {
+    return (this.#endsAt.get(resource) ?? null) === null;
+  }
+
   /** The host has lost power: who looked at the lifetimes is gone, and so are they. */
   forget(): void {
     this.#endsAt.clear();

@@ -1,6 +1,11 @@
 // The network between the two hosts: tokens, messages, and the service network with the addresses.
 
-import type { MessagePacket, ResourceId, Token } from "../../../agent/core/model/index.ts";
+import type {
+  HoldNotice,
+  MessagePacket,
+  ResourceId,
+  Token,
+} from "../../../agent/core/model/index.ts";
 import type { Dice } from "../dice.ts";
 import type { Timeline } from "./timeline.ts";
 
@@ -27,6 +32,7 @@ export interface Weather {
 /** What the network does with what arrives. */
 export interface Receivers {
   readonly token: (to: Side, token: Token) => void;
+  readonly notice: (to: Side, notice: HoldNotice) => void;
   readonly packet: (to: Side, packet: MessagePacket) => void;
 }
 
@@ -114,9 +120,19 @@ export class Network {
 
   /** True while each host can ask who has an address that the other holds. */
   get isServiceOpen(): boolean {
+    return this.carriesFrames(0) && this.carriesFrames(1);
+  }
+
+  /** True while frames of `from` reach the other host on the service network. */
+  carriesFrames(from: Side): boolean {
     const { service, serviceLink, frames } = this.cuts;
-    const cuts = [service, ...serviceLink, ...frames];
-    return cuts.every((count) => count === 0);
+    return service + serviceLink[0] + serviceLink[1] + frames[from] === 0;
+  }
+
+  sendNotice(from: Side, notice: HoldNotice): void {
+    if (!this.carriesFrames(from)) return;
+    if (this.serviceLossPermille > 0 && this.#dice.happens(this.serviceLossPermille)) this.#lose();
+    else this.#receivers.notice(otherSide(from), notice);
   }
 
   /** True when one of so many questions about an address that answers is answered. */

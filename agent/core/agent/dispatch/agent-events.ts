@@ -20,10 +20,9 @@ import { noteAddress, noteNic } from "../ring/down-nics.ts";
 import { acceptAddress } from "../ring/stray-address.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { repeatAnnouncements } from "../takeover/announce-again.ts";
-import { reprobeAfterFailure } from "../takeover/lost-address.ts";
-import { acceptProbe } from "../takeover/weigh-evidence.ts";
+import { reprobeAfterFailure } from "../takeover/give-way.ts";
+import { acceptProbe } from "../takeover/peer-lost.ts";
 import { acceptWitness } from "../takeover/witness-events.ts";
-import { acceptRival } from "../takeover/yield-to-peer.ts";
 import { dropEvent, inTurn, withoutEffects, withWallAhead } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { acceptHeartbeat } from "./heartbeat-events.ts";
@@ -51,8 +50,6 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
       return acceptProbe(state, event, now);
     case "addressSeen":
       return acceptAddress(state, event, now);
-    case "rivalSeen":
-      return acceptRival(state, event, now);
     case "witnessAnswered":
       return acceptWitness(state, event, now);
     case "nicChanged":

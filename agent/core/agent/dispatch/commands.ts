@@ -9,7 +9,7 @@ import { setAttributes, shareAttributes } from "../operations/local-operations.t
 import { beginStopping } from "../operations/stopping.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
-import { unblockQuorum } from "../takeover/settle-quorum.ts";
+import { unblockQuorum } from "../takeover/peer-lost.ts";
 import { answer } from "../updates/answer.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { planAgain } from "../updates/plan-updates.ts";

@@ -7,7 +7,8 @@ import { acceptLetGo } from "../operations/let-go.ts";
 import { noteRefused, noteView } from "../ring/heartbeat-view.ts";
 import { notePause } from "../ring/pauses.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
-import { notePeerHeard, notePeerSuspected, notePeerVoice } from "../takeover/weigh-evidence.ts";
+import { acceptOwners } from "../takeover/give-way.ts";
+import { notePeerHeard, notePeerSuspected, notePeerVoice } from "../takeover/peer-lost.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { changeRing } from "./new-ring.ts";
 
@@ -40,6 +41,8 @@ export function acceptHeartbeat(
         (next) => (wasRemoved === true ? withoutEffects(next) : acceptLetGo(next, ip, now)),
       ]);
     }
+    case "ownersChanged":
+      return acceptOwners(state, report, now);
     case "paused": {
       const { gapMs, isAgent: isAgentAlone, beganAt = "" } = report;
       return notePause(state, { gapMs, beganAt, isAgentAlone }, now);

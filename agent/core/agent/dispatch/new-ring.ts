@@ -19,7 +19,7 @@ import { isRingOfTwo } from "../queries/ring-members.ts";
 import { ringAfterRing } from "../ring/meet.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";
-import { takeoverAfterRing } from "../takeover/loss-of-peer.ts";
+import { takeoverAfterRing } from "../takeover/peer-lost.ts";
 import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { forgetPeerFacts } from "../updates/ring-updates.ts";
 

@@ -16,6 +16,7 @@ import { answer } from "../updates/answer.ts";
 import { inTurn, withoutEffects } from "../updates/effects.ts";
 import { planAgain } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
+import { notePlaced } from "../updates/takeover-updates.ts";
 import { planStop } from "./drop-resources.ts";
 import { beginOperation, changeHistory, forgetHere } from "./local-operations.ts";
 import { withPeerHistory } from "./peer-history.ts";
@@ -81,8 +82,9 @@ function forgetThere(
   if (hasPeer(state)) return send(state, { kind: "forget", what, resource }, now);
   if (what !== "refresh" && what !== "cleanup") return withoutEffects(state);
   const ids = targetsOf(state, resource);
+  const placed = resource === null ? state : notePlaced(state, ids);
   return planAgain(
-    withPeerHistory(state, applyForgettingAway(state.peerHistory, ids, what, resource !== null)),
+    withPeerHistory(placed, applyForgettingAway(state.peerHistory, ids, what, resource !== null)),
   );
 }
 

@@ -89,12 +89,15 @@ function isBeingProbed(history: ResourceHistory): boolean {
   return newest?.operation === "monitor" && newest.outcome.kind === "pending";
 }
 
-/** The configuration with a ban of each such address on this node, until it was probed. */
+/** The configuration with a ban on this node of each address that the absent peer may hold. */
 export function withoutDoubted(state: AgentState, cib: Cib): Cib {
-  if (hasPeer(state) || decidePresence(state.arbitration) !== "held") return cib;
+  if (hasPeer(state)) return cib;
+  const isHeld = decidePresence(state.arbitration) === "held";
+  const isDoubted = (id: ResourceId): boolean =>
+    isHeld && hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id);
   const node = state.identity.local.name;
   const away = listAddressIds(cib)
-    .filter((id) => hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id))
+    .filter((id) => isDoubted(id) || state.unplaced.includes(id))
     .map((id): LocationConstraint => {
       const name = ownConstraintId(id, "unasked", node);
       return { kind: "location", id: name, resource: id, node, score: -INFINITY_SCORE };

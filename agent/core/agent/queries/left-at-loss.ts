@@ -1,7 +1,7 @@
 /**
- * Resources that were unmanaged when the nodes lost each other. With a witness a node gives up
- * everything else before the other one takes over. These stay, because nothing would start them
- * again. Both nodes derive the list from the same configuration, and later changes do not alter it.
+ * Resources that were unmanaged when the nodes lost each other. They stay where they were last
+ * seen: their host keeps them without a witness's consent, because nothing would start them again.
+ * Both nodes derive the list from the same configuration, and later changes do not alter it.
  */
 
 import type { Instant } from "../../../../base/index.ts";
@@ -13,12 +13,13 @@ import { listUnmanaged } from "./ask-scheduler.ts";
 
 /** Lists the resources that this node keeps even without the witness's consent. */
 export function listLeftHere(state: AgentState, now: Instant): ReadonlySet<ResourceId> {
-  return state.unmanagedAtLoss ?? listUnmanaged(state, now);
+  const atLoss = state.witness === null ? null : state.unmanagedAtLoss;
+  return atLoss ?? listUnmanaged(state, now);
 }
 
 /** The peer's history, in which such resources count as left active there. */
-export function markLeftThere({ witness, unmanagedAtLoss, peerHistory }: AgentState): NodeHistory {
-  if (witness === null || unmanagedAtLoss === null) return peerHistory;
+export function markLeftThere({ unmanagedAtLoss, peerHistory }: AgentState): NodeHistory {
+  if (unmanagedAtLoss === null) return peerHistory;
   return peerHistory.resources
     .filter((entry) => isActive(entry) && unmanagedAtLoss.has(entry.resource))
     .reduce((history, { resource }) => markLeftActive(history, resource), peerHistory);

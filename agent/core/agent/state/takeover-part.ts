@@ -2,7 +2,7 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { type Arbitration, initialArbitration } from "../../arbitration/index.ts";
-import type { LeftToOthers, ResourceId } from "../../model/index.ts";
+import type { LeftToOthers, OwnersView, ResourceId } from "../../model/index.ts";
 import { initialWitness, type Witness, witnessTimes } from "../../witness/index.ts";
 import type { AgentStart, Identity } from "./identity.ts";
 
@@ -24,8 +24,14 @@ export interface TakeoverPart {
    * is held.
    */
   readonly ownAtLoss: LeftToOthers;
-  /** With a witness: the resources that were unmanaged then. Null: no ring of two has ended yet. */
+  /** What was unmanaged then; without a witness only addresses. Null: no such ring has ended. */
   readonly unmanagedAtLoss: ReadonlySet<ResourceId> | null;
+  /** Unmanaged addresses that this agent has not found here, and has not asked the peer about. */
+  readonly unplaced: readonly ResourceId[];
+  /** What the guard was told last. */
+  readonly ownersView: OwnersView;
+  /** Addresses that the guard has left to the peer, and whether the peer still holds them. */
+  readonly ceded: readonly { readonly resource: ResourceId; readonly isHeard: boolean }[];
   /** The last time that the peer left and said that it holds nothing. Null: it never did. */
   readonly lastRelease: Release | null;
   /** Null: no takeover is withheld. */
@@ -72,6 +78,9 @@ export function initialTakeover(
     wouldTakeOver: false,
     ownAtLoss: { started: [], promoted: [] },
     unmanagedAtLoss: null,
+    unplaced: [],
+    ownersView: { agreedIn: null, handed: [], tookOver: false },
+    ceded: [],
     lastRelease: null,
     withheld: null,
     announcing: null,

@@ -43,6 +43,7 @@ import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-me
 import { isStonithEnabled, usesWatchdog } from "../queries/self-fencing.ts";
 import { hasSpareLevels, listUnfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { networkCoverage } from "./describe-evidence.ts";
 import { findHostTroubles } from "./describe-hosts.ts";
 import { describeDrift, describeReadiness } from "./describe-readiness.ts";
 import { describeWatchdogs, watchdogCoverage } from "./describe-self-fencing.ts";
@@ -108,6 +109,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
       aloneAfterMs: config.quorum.aloneAfterMs,
       witness: witnessCoverage(state),
       resetWaitMs: watchdogCoverage(state),
+      ...networkCoverage(state, now),
       ...(local.addresses.length > 1 && {
         secondLink: { isWatched: isNetworkWatched(state, now) },
       }),

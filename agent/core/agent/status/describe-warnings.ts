@@ -85,6 +85,7 @@ function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
     ...unseen,
     findingOf("peer-away", away),
     ...explainLeft(state),
+    ...explainUnplaced(state),
     ...explainRefused(state),
   ];
 }
@@ -113,10 +114,19 @@ export function explainTakeoverHold(state: AgentState, now: Instant): TakeoverHo
   const isToBeFenced = !usesWatchdog(state) && (state.isFencingDue || state.fencing.open !== null);
   if (isToBeFenced || (mustFencePeer(state) && isPeerUnseen(state))) return explainFencing(state);
   return (
+    explainCeded(state) ??
     explainWitnessHold(state, now) ??
     explainResetHold(state, now) ??
     explainHold(state.arbitration, now, state.inspections.peerMacs)
   );
+}
+
+function explainCeded({ ceded, identity }: AgentState): TakeoverHold | null {
+  const first = ceded.find(({ isHeard }) => isHeard);
+  if (first === undefined) return null;
+  const { name } = identity.peer;
+  const reason = `both nodes had ${first.resource}, and this one has left it to ${name}`;
+  return { kind: "ceded", reason };
 }
 
 /**
@@ -167,6 +177,22 @@ function explainLeft({ peerHistory, identity }: AgentState): readonly Finding[] 
         ),
       }),
     );
+}
+
+function explainUnplaced({ unplaced, identity }: AgentState): readonly Finding[] {
+  const peer = identity.peer.name;
+  return unplaced.map((resource) =>
+    findingOf("left-active", {
+      node: peer,
+      resource,
+      summary: `may be active on ${peer}: ${resource}`,
+      text: inSentences(
+        `${resource} was unmanaged when this agent started, and may be active on ${peer}`,
+        `It starts nowhere else until ${peer} is back`,
+        `If you know that it is stopped there, run "lbctl resource refresh ${resource}"`,
+      ),
+    }),
+  );
 }
 
 /** A host whose cable is out must not blame the other one. */

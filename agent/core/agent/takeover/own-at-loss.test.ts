@@ -9,7 +9,7 @@ import {
 } from "../../model/index.ts";
 import { beginWalk } from "../../transition/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { listOwn } from "./own-at-loss.ts";
+import { listOwn } from "./peer-lost.ts";
 
 const OUTCOMES: Readonly<Record<string, OperationOutcome>> = {
   pending: { kind: "pending" },

@@ -4,18 +4,38 @@ import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, noteElsewhere, noteFenced } from "../../arbitration/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { noteFound, overrule } from "../../witness/index.ts";
+import { listActiveIds } from "../queries/active.ts";
+import { listAddressIds } from "../queries/addresses-elsewhere.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { metaOf } from "../queries/effective-values.ts";
 import { isFencingBacked, listEvidence } from "../queries/fencing-due.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /** The peer was fenced, and holds nothing. A witness that only backs the fencing is not needed. */
 export function notePeerFenced(state: AgentState, now: Instant): AgentState {
   const witness = state.witness && isFencingBacked(state) ? overrule(state.witness) : state.witness;
-  return { ...state, arbitration: noteFenced(state.arbitration, now), witness };
+  return { ...state, arbitration: noteFenced(state.arbitration, now), witness, unplaced: [] };
 }
 
-/** The survey has ended, so the witness can be told what this node holds. */
+/**
+ * The survey has ended, so the witness can be told what this node holds. An unmanaged address that
+ * is not here may be on a peer that this agent has never heard.
+ */
 export function noteOwnFound(state: AgentState, now: Instant): AgentState {
-  return { ...state, witness: state.witness && noteFound(state.witness, now) };
+  const isUnseen = !state.wereBothSeen && !state.wasUnblocked;
+  const unmanaged = isUnseen ? listUnmanaged(state, now) : new Set();
+  const isStopped = (id: ResourceId): boolean =>
+    metaOf(state, id, now)["target-role"] === "Stopped";
+  const here = listActiveIds(state.localHistory);
+  const unplaced = listAddressIds(state.cib).filter(
+    (id) => unmanaged.has(id) && !here.includes(id) && !isStopped(id),
+  );
+  return { ...state, unplaced, witness: state.witness && noteFound(state.witness, now) };
+}
+
+/** An operator says that the absent peer does not hold these addresses. */
+export function notePlaced(state: AgentState, ids: readonly ResourceId[]): AgentState {
+  return { ...state, unplaced: state.unplaced.filter((id) => !ids.includes(id)) };
 }
 
 /**

@@ -137,5 +137,8 @@ export function renderCibVersion(version: CibVersion): string {
 
 /** All primitives of the CIB in definition order, members of groups included. */
 export function listPrimitives(cib: Cib): readonly Primitive[] {
-  return cib.resources.flatMap(primitivesOf);
+  // Asked several times in each step, and `flatMap` is ten times slower than a loop.
+  const primitives: Primitive[] = [];
+  for (const resource of cib.resources) primitives.push(...primitivesOf(resource));
+  return primitives;
 }

@@ -30,6 +30,16 @@ export interface LeaseRequest {
   readonly isPreferredSource?: boolean;
 }
 
+/** What the agent knows about the owners of addresses, for the rule that ends two owners. */
+export interface OwnersView {
+  /** The ring in which the nodes have met, and no address is active on both; null: none. */
+  readonly agreedIn: RingId | null;
+  /** Addresses in a handover that this node has not finished. */
+  readonly handed: readonly string[];
+  /** See `HoldNotice`. */
+  readonly tookOver: boolean;
+}
+
 /** Commands of the agent to its heartbeat process; one JSON line each on its standard input. */
 export type HeartbeatCommand =
   | {
@@ -80,6 +90,7 @@ export type HeartbeatCommand =
    * Needed because a hung agent cannot release them when the witness withdraws its permission.
    */
   | { readonly kind: "boundLeases"; readonly forMs: number | null }
+  | { readonly kind: "viewOwners"; readonly view: OwnersView }
   /** Feeding of the watchdog from now on; it is `off` until the first of these commands. */
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
   /** For a drill: tokens from and to the peer are dropped for this long. */
@@ -217,6 +228,15 @@ export type HeartbeatReport =
       readonly reason: string;
       /** True when somebody else has removed the address; left out: this node has released it. */
       readonly wasRemoved?: true;
+    }
+  /**
+   * The peer was heard to hold addresses of this host. `ceded`: all that were released for that
+   * reason, and that it still holds. `stayed`: those that it has just left to this host.
+   */
+  | {
+      readonly kind: "ownersChanged";
+      readonly ceded: readonly Pick<LeaseRequest, "ip" | "nic">[];
+      readonly stayed: readonly string[];
     }
   /**
    * This process, and so probably this host, stood still for longer than a lease lasts. `isAgent`:

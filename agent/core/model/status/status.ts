@@ -302,6 +302,9 @@ export const WITHOUT_END_MS = -1;
 /** The failure that drills look up; the name is part of the API. */
 export const HOST_CRASH = "host crash";
 
+/** The last row of the failures: all others are for one at a time. It does not bound the outage. */
+export const SEVERAL_FAILURES = "more than one of these at once";
+
 /** The cluster's handling of one kind of failure, and its worst case. */
 export interface Coverage {
   /** In words: `host crash`, `all paths between the hosts cut`. */

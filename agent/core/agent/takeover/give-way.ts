@@ -1,0 +1,237 @@
+/** The three ways in which a node lets go of addresses that the peer has, or may take over. */
+
+import { earliest, type Instant, isSameAddress } from "../../../../base/index.ts";
+import { noteElsewhere } from "../../arbitration/index.ts";
+import {
+  type HeartbeatReport,
+  isAddressAgent,
+  type OperationRequest,
+  type ResourceHistory,
+  type ResourceId,
+} from "../../model/index.ts";
+import { listPrimitivesFor, planOperationOn } from "../../scheduler/index.ts";
+import { giveUpResources } from "../operations/drop-resources.ts";
+import { beginOperation, cancelRecurring } from "../operations/local-operations.ts";
+import {
+  isActive,
+  listActiveExclusive,
+  listActiveIds,
+  listOpenHandovers,
+} from "../queries/active.ts";
+import { hasFailedHere } from "../queries/addresses-elsewhere.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { findNic, listDeadNics } from "../queries/dead-nics.ts";
+import { viewOf } from "../queries/effective-values.ts";
+import { listEvidence } from "../queries/fencing-due.ts";
+import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { OpenOrder } from "../state/operations-part.ts";
+import { inTurn, perform, withoutEffects } from "../updates/effects.ts";
+import { askAgain } from "../updates/takeover-updates.ts";
+import { doubtPeer, listOwn, NOTHING_OWN } from "./peer-lost.ts";
+
+// 1. The guard ends two owners (agent/core/guard/one-owner.ts). The agent tells it when to listen,
+// and stops what belongs to the addresses that it has ceded.
+
+/** Tells the guard what it has to know. `before`: the state at the beginning of the step. */
+export function settleOwners(state: AgentState, before: AgentState, now: Instant): AgentStep {
+  const isSame =
+    state.localHistory === before.localHistory &&
+    state.peerHistory === before.peerHistory &&
+    state.meeting === before.meeting &&
+    state.ceded === before.ceded;
+  if (isSame) return withoutEffects(state);
+  return inTurn(state, [(next) => takeBack(next, now), tellOwners]);
+}
+
+function tellOwners(state: AgentState): AgentStep {
+  const { ring, localHistory, orders, ownersView: told } = state;
+  const open = hasPeer(state) ? listOpenHandovers(localHistory) : [];
+  const addresses = localHistory.resources.filter((entry) => ipOf(entry) !== null);
+  const handed = addresses.filter(({ resource }) => open.includes(resource)).flatMap(ipsOf);
+  const isAgreed = hasPeer(state) && isMeetingOver(state) && !isAnyOnBoth(state, addresses, open);
+  const isStarting = ({ order }: OpenOrder): boolean =>
+    order.operation === "start" && isAddressAgent(order.agent);
+  const tookOver = !isAgreed && (told.tookOver || [...orders.values()].some(isStarting));
+  const view = { agreedIn: isAgreed ? (ring?.ring ?? null) : null, handed, tookOver };
+  const isTold =
+    view.agreedIn === told.agreedIn &&
+    tookOver === told.tookOver &&
+    handed.join(" ") === told.handed.join(" ");
+  if (isTold) return withoutEffects(state);
+  return perform({ ...state, ownersView: view }, { kind: "viewOwners", view });
+}
+
+/** True when one of the addresses may be on both nodes, outside a handover. */
+function isAnyOnBoth(
+  { peerHistory }: AgentState,
+  addresses: readonly ResourceHistory[],
+  handed: readonly ResourceId[],
+): boolean {
+  const there = new Set(listActiveIds(peerHistory));
+  const both = addresses.filter((entry) => there.has(entry.resource) && isActive(entry));
+  if (both.length === 0) return false;
+  const moving = new Set([...handed, ...listOpenHandovers(peerHistory)]);
+  return both.some(({ resource }) => !moving.has(resource));
+}
+
+function ipOf({ lastCall }: ResourceHistory): string | null {
+  if (lastCall === undefined || !isAddressAgent(lastCall.agent)) return null;
+  return lastCall.parameters["ip"] ?? null;
+}
+
+function ipsOf(entry: ResourceHistory): readonly string[] {
+  const ip = ipOf(entry);
+  return ip === null ? [] : [ip];
+}
+
+/** The guard has heard the peer hold addresses of this host, or hears that no longer. */
+export function acceptOwners(
+  state: AgentState,
+  report: HeartbeatReport & { readonly kind: "ownersChanged" },
+  now: Instant,
+): AgentStep {
+  const entriesOf = (places: readonly { readonly ip: string; readonly nic?: string }[]) =>
+    state.localHistory.resources.filter((entry) =>
+      places.some(({ ip, nic }) => isAddressAt(entry, ip, nic)),
+    );
+  const heard = entriesOf(report.ceded);
+  const ids = heard.map(({ resource }) => resource);
+  const fresh = heard.filter(isActive).map(({ resource }) => resource);
+  const ceded = [...new Set([...state.ceded.map(({ resource }) => resource), ...ids])].map(
+    (resource) => ({ resource, isHeard: ids.includes(resource) }),
+  );
+  const stayed = entriesOf(report.stayed.map((ip) => ({ ip }))).map(({ resource }) => resource);
+  const again = { kind: "announceAgain", resources: stayed } as const;
+  return inTurn({ ...state, ceded }, [
+    (next) => (stayed.length === 0 ? withoutEffects(next) : perform(next, again)),
+    (next) => (fresh.length === 0 ? withoutEffects(next) : cede(next, fresh, now)),
+  ]);
+}
+
+function isAddressAt(entry: ResourceHistory, ip: string, nic: string | undefined): boolean {
+  const own = ipOf(entry);
+  if (own === null || !isSameAddress(own, ip)) return false;
+  return nic === undefined || (entry.lastCall?.parameters["nic"] ?? nic) === nic;
+}
+
+/** With its last address a node gives up everything. Else the plan stops what needs those. */
+function cede(state: AgentState, resources: readonly ResourceId[], now: Instant): AgentStep {
+  if (hasPeer(state)) return giveUpResources(state, resources, now);
+  const isLeft = (entry: ResourceHistory): boolean =>
+    ipOf(entry) !== null && isActive(entry) && !resources.includes(entry.resource);
+  const hasMore = state.localHistory.resources.some(isLeft);
+  const given = [...new Set([...resources, ...(hasMore ? [] : listYielded(state, now))])];
+  const without = (ids: readonly ResourceId[]) => ids.filter((id) => !given.includes(id));
+  const { started, promoted } = listOwn(state);
+  const ownAtLoss = { started: without(started), promoted: without(promoted) };
+  const arbitration = noteElsewhere(state.arbitration, listEvidence(state, now), now);
+  return giveUpResources({ ...state, ownAtLoss, arbitration }, given, now);
+}
+
+/**
+ * A ceded address that the peer holds no longer is taken over like any other. No plan would start
+ * an unmanaged one, so that is put back here: the rule must not leave it without an owner.
+ */
+function takeBack(state: AgentState, now: Instant): AgentStep {
+  const free = state.ceded.filter(({ isHeard }) => !isHeard).map(({ resource }) => resource);
+  if (free.length === 0 || state.isDropping || !isMeetingOver(state)) return withoutEffects(state);
+  const unmanaged = countVotes(state, now).isQuorate ? listUnmanaged(state, now) : new Set();
+  const histories = hasPeer(state) ? [state.localHistory, state.peerHistory] : [state.localHistory];
+  const active = histories.flatMap(listActiveIds);
+  const starts = free
+    .filter((id) => unmanaged.has(id) && !active.includes(id))
+    .flatMap((id) => planOperationOn(viewOf(state, now), id, "start") ?? []);
+  return inTurn(
+    { ...state, ceded: state.ceded.filter(({ isHeard }) => isHeard) },
+    starts.map(
+      (order) => (next: AgentState) => beginOperation(next, order, { kind: "former" }, now),
+    ),
+  );
+}
+
+// 2. The link of an address is down while the peer is lost.
+
+/**
+ * Lists the exclusive resources on this node. Unmanaged resources stay: nothing would start them
+ * again, and no peer takes them over.
+ */
+function listYielded(state: AgentState, now: Instant): readonly ResourceId[] {
+  const unmanaged = listUnmanaged(state, now);
+  return listActiveExclusive(state).filter((id) => !unmanaged.has(id));
+}
+
+/**
+ * Stops the resources here. As after an eviction, they start again if their addresses stay silent.
+ */
+function yieldToPeer(state: AgentState, resources: readonly ResourceId[], now: Instant): AgentStep {
+  const doubted = doubtPeer(state, { reason: "evicted", hasPeerReleased: false }, now);
+  return giveUpResources({ ...doubted, ownAtLoss: NOTHING_OWN }, resources, now);
+}
+
+/**
+ * Gives up this node's resources when the peer is lost and the link has been down for most of a
+ * token timeout.
+ *
+ * An address on a link that is down reaches no client, and the peer may have taken it over
+ * meanwhile. So it is given up before the link comes back, when both would answer for it.
+ */
+export function settleOwnLink(state: AgentState, now: Instant): AgentStep {
+  const dueAt = ownLinkDeadline(state, now);
+  if (dueAt === null || now < dueAt) return withoutEffects(state);
+  return yieldToPeer(state, listYielded(state, now), now);
+}
+
+/** When to release the addresses on a dead link; null: no managed address here is on one. */
+export function ownLinkDeadline(state: AgentState, now: Instant): Instant | null {
+  const { arbitration, isDropping, survey } = state;
+  const dead = listDeadNics(state, now);
+  if (dead.length === 0 || hasPeer(state) || isDropping || survey !== "done") return null;
+  // An evicted node has given everything up already.
+  if (arbitration.reason === "evicted" && arbitration.peer === "lost") return null;
+  const used = dead.map((one) => ({ ...one, ids: listAddressesOn(state, one.nic, now) }));
+  if (used.every(({ ids }) => ids.length === 0)) return null;
+  const unmanaged = listUnmanaged(state, now);
+  const managed = used.filter(({ ids }) => ids.some((id) => !unmanaged.has(id)));
+  const downAt = earliest(managed.map((one) => one.downAt));
+  if (downAt === null) return null;
+  // The peer takes over one token timeout after the last token, which was sent before the link
+  // failed.
+  return downAt + Math.floor((3 * state.identity.config.tokenTimeoutMs) / 4);
+}
+
+/** Addresses that are active here on this interface. */
+function listAddressesOn(state: AgentState, nic: string, now: Instant): readonly ResourceId[] {
+  const active = listActiveIds(state.localHistory);
+  return listPrimitivesFor(viewOf(state, now))
+    .filter((primitive) => active.includes(primitive.id) && findNic(state, primitive) === nic)
+    .map(({ id }) => id);
+}
+
+// 3. An address has gone by itself while the peer is lost.
+
+/**
+ * A monitor has failed and the address could not be repaired, or a start has failed, perhaps
+ * because another host answered. The peer may have taken the address over when its lease ran out
+ * here. So it is probed like the peer's addresses, and started only if it stays silent: the single
+ * probe of a start may get lost. If the peer is heard, it would report the address itself.
+ */
+export function reprobeAfterFailure(
+  state: AgentState,
+  open: OpenOrder | undefined,
+  now: Instant,
+): AgentStep {
+  const { order } = open ?? {};
+  if (order === undefined || !isAddressAgent(order.agent)) return withoutEffects(state);
+  if (!isTelling(order) || hasPeer(state)) return withoutEffects(state);
+  const { resource } = order;
+  if (!hasFailedHere(state, resource)) return withoutEffects(state);
+  const doubted = state.arbitration.peerVoice === "silent" ? askAgain(state, resource, now) : state;
+  if (state.kept.ids.includes(resource)) return withoutEffects(doubted);
+  // Its monitor would repair it here once the nodes meet, although the peer may have it by then.
+  return cancelRecurring(doubted, resource, () => true, now);
+}
+
+function isTelling({ operation, intervalMs }: OperationRequest): boolean {
+  return operation === "start" || (operation === "monitor" && intervalMs > 0);
+}

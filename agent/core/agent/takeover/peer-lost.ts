@@ -1,0 +1,354 @@
+/**
+ * From the first silence of the peer to the takeover, in the order in which it happens
+ * (docs/develop/ownership.md):
+ *
+ *   1. suspected ──token timeout──▶ 2. lost ──3. quorum, 4. evidence──▶ 5. gone, or 6. withheld
+ */
+
+import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
+import {
+  decidePresence,
+  isClaiming,
+  isForbidden,
+  isSilentEarly,
+  type Loss,
+  noteHeard,
+  noteLoss,
+  notePeerJoined,
+  noteProbed,
+  noteSuspicion,
+  noteTargets,
+  noteVoice,
+  stepArbitration,
+  type Veto,
+} from "../../arbitration/index.ts";
+import { isFoundActive } from "../../history/index.ts";
+import {
+  type AgentEffect,
+  HELD_FOR_AGENT_MAX_MS,
+  type LeftToOthers,
+  type PeerVoice,
+  type ProbeAnswer,
+  type ResourceHistory,
+  type RingReason,
+} from "../../model/index.ts";
+import {
+  FENCING_FIRST_MS,
+  mayTakeOver,
+  noteApart,
+  notePeerWord,
+  noteSuspected,
+  noteTogether,
+} from "../../witness/index.ts";
+import { forgetGone, withPeerHistory } from "../operations/peer-history.ts";
+import {
+  hasSucceeded,
+  isActive,
+  isPromoted,
+  listOpenHandovers,
+  newestRecord,
+} from "../queries/active.ts";
+import { hasPeerAddress, listAddressIds } from "../queries/addresses-elsewhere.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { findWhetherTakesOver } from "../queries/claim.ts";
+import {
+  awaitsFencing,
+  isFencingBacked,
+  listEvidence,
+  mustFencePeer,
+  witnessInForce,
+} from "../queries/fencing-due.ts";
+import { markLeftThere } from "../queries/left-at-loss.ts";
+import {
+  countVotes,
+  hasOtherFiles,
+  hasPeer,
+  isDcHere,
+  isMeetingOver,
+  isRingOfTwo,
+} from "../queries/ring-members.ts";
+import { mayPeerStillRun, usesWatchdog } from "../queries/self-fencing.ts";
+import { isLinkFlapping } from "../queries/watched-service.ts";
+import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { RingChange } from "../state/ring-part.ts";
+import type { Release, TakeoverPart } from "../state/takeover-part.ts";
+import { explainTakeoverHold } from "../status/describe-warnings.ts";
+import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
+import { notePeerSign } from "../updates/fencing-updates.ts";
+import { withPlanDue } from "../updates/plan-updates.ts";
+import { overruleWitness } from "./witness-events.ts";
+
+// 1. The peer is suspected.
+
+/** Half of the token timeout has passed in silence: the peer's addresses are probed. */
+export function notePeerSuspected(state: AgentState, now: Instant): AgentState {
+  const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now);
+  return { ...state, arbitration, witness: state.witness && noteSuspected(state.witness) };
+}
+
+/** The suspicion was wrong. */
+export function notePeerHeard(state: AgentState): AgentState {
+  return { ...state, arbitration: noteHeard(state.arbitration) };
+}
+
+// 2. It is lost. Both nodes work out from the same facts what each may restart by itself, so no
+// resource is on both lists.
+
+/** The way in which the peer stopped being a member. */
+interface Parting {
+  readonly reason: RingReason;
+  readonly hasPeerReleased: boolean;
+}
+
+/**
+ * This part in a new ring. Without the peer, this node notes what it may restart by itself, starts
+ * to ask for the peer's addresses, and tells the witness.
+ */
+export function takeoverAfterRing(
+  state: AgentState,
+  change: RingChange,
+  now: Instant,
+): Partial<TakeoverPart> {
+  const { arbitration, witness } = state;
+  if (isRingOfTwo(change)) {
+    const together = witness && noteTogether(witness);
+    return { arbitration: notePeerJoined(arbitration), witness: together, unplaced: [] };
+  }
+  const own = hasPeer(state) ? noteOwn(state, now) : {};
+  if (change.reason === "started") return own;
+  const graceMs = isFencingBacked(state) ? FENCING_FIRST_MS : 0;
+  return {
+    ...own,
+    // An evicted node was away for a token timeout or longer: nothing is surely its own.
+    ...(change.reason === "evicted" ? { ownAtLoss: NOTHING_OWN } : {}),
+    arbitration: noteLoss(arbitration, lossOf(state, change, now), now),
+    witness: witness && noteApart(witness, { ...change, graceMs }, now),
+    lastRelease: change.hasPeerReleased ? releaseOf(state, now) : null,
+  };
+}
+
+function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
+  // Without a witness only addresses count, and only what both nodes had agreed on.
+  const keptAddresses = () => listAddressIds(state.cib).filter((id) => state.kept.ids.includes(id));
+  const unmanagedAtLoss =
+    state.witness === null ? new Set(keptAddresses()) : listUnmanaged(state, now);
+  return { ownAtLoss: listOwn(state), unmanagedAtLoss, isPeerBound: findPeerBound(state) };
+}
+
+/** Only a meeting that is over shows that the peer has the same properties. */
+function findPeerBound(state: AgentState): boolean {
+  const isAble = state.meeting.peerHello?.backsFencing === true;
+  return isAble && isFencingBacked(state) && isMeetingOver(state);
+}
+
+function releaseOf({ peerHistory }: AgentState, now: Instant): Release {
+  const resources = peerHistory.resources.flatMap((entry) => {
+    const newest = newestRecord(entry);
+    const hasRun = isActive(entry) && newest !== null && hasSucceeded(newest);
+    return hasRun ? [{ resource: entry.resource, digest: newest.digest }] : [];
+  });
+  return { at: now, resources };
+}
+
+/** Begins to probe whether the peer still holds its addresses, or has taken over this node's. */
+export function doubtPeer(state: AgentState, parting: Parting, now: Instant): AgentState {
+  const arbitration = noteLoss(state.arbitration, lossOf(state, parting, now), now);
+  return { ...state, arbitration };
+}
+
+/** Facts that arbitration has to know when the peer stops being a member. */
+function lossOf(state: AgentState, parting: Parting, now: Instant): Loss {
+  const { reason, hasPeerReleased } = parting;
+  // A node without its agent may still run servers. An agent that is being restarted is back soon.
+  const isUnwell = reason === "peerUnwell";
+  const isToBeFenced = isUnwell && mustFencePeer(state);
+  const restartTurns = Math.ceil(HELD_FOR_AGENT_MAX_MS / state.identity.config.tokenTimeoutMs);
+  const turns = isToBeFenced && !hasPeerReleased ? restartTurns : 1;
+  return {
+    reason,
+    hasReleased: hasPeerReleased && !isToBeFenced && !(isUnwell && usesWatchdog(state)),
+    targets: listEvidence(state, now),
+    turns: reason === "started" ? state.identity.local.id : turns,
+    leftForMs: isUnwell && !hasPeerReleased ? HELD_FOR_AGENT_MAX_MS : 0,
+  };
+}
+
+/** Nothing that the peer surely leaves to this node. */
+export const NOTHING_OWN: LeftToOthers = { started: [], promoted: [] };
+
+/**
+ * Lists the resources that are only on this node when the ring of two ends, and those that the DC
+ * here was restarting in place. The peer cannot have them, because a start here follows a confirmed
+ * stop there.
+ */
+export function listOwn(state: AgentState): LeftToOthers {
+  const { resources } = state.localHistory;
+  const idsOf = (entries: readonly ResourceHistory[]): readonly string[] =>
+    entries.map(({ resource }) => resource);
+  const started = [...idsOf(resources.filter(wasStartedHere)), ...listRestarting(state, "start")];
+  const promoted = [...idsOf(resources.filter(isPromoted)), ...listRestarting(state, "promote")];
+  const open = listOpenHandovers(state.localHistory);
+  return {
+    started: [...new Set(started)].filter((id) => !open.includes(id)),
+    promoted: [...new Set(promoted)],
+  };
+}
+
+/**
+ * True when the resource was started or found active here, and not stopped for sure since. A probe
+ * without a result does not count, because the peer may be probing too.
+ */
+function wasStartedHere(history: ResourceHistory): boolean {
+  const newest = newestRecord(history);
+  if (newest === null) return false;
+  const { operation, intervalMs, outcome, expectedStatus } = newest;
+  if (operation === "stop") return !hasSucceeded(newest);
+  if (operation !== "monitor") return outcome.kind !== "notSpawned";
+  // A monitor of the role Stopped runs where the resource is not.
+  if (intervalMs > 0) return expectedStatus !== OCF_STATUS.notRunning;
+  return outcome.kind === "exited" && isFoundActive(outcome.status);
+}
+
+/** Lists the resources that the DC here is restarting on this node, at any stage. */
+function listRestarting(state: AgentState, up: "start" | "promote"): readonly string[] {
+  if (state.walk === null || !isDcHere(state)) return [];
+  const { name } = state.identity.local;
+  const orders = state.walk.actions.flatMap(({ node, task }) =>
+    node === name && task.kind === "operation" ? [task.order] : [],
+  );
+  const idsOf = (operation: string): readonly string[] =>
+    orders.filter((order) => order.operation === operation).map(({ resource }) => resource);
+  const down = idsOf(up === "start" ? "stop" : "demote");
+  return idsOf(up).filter((id) => down.includes(id));
+}
+
+// 3. Quorum says whether one node may act at all.
+
+/**
+ * Notes a change of quorum. When a node that started alone stops waiting for its peer, the
+ * addresses are probed again.
+ */
+export function settleQuorum(state: AgentState, now: Instant): AgentStep {
+  const quorum = countVotes(state, now);
+  if (quorum.isQuorate === state.wasQuorate) return withoutEffects(state);
+  const changed = withPlanDue({ ...state, wasQuorate: quorum.isQuorate });
+  const line = log("info", "quorumChanged", { isQuorate: quorum.isQuorate });
+  const startsAlone = quorum.isQuorate && !hasPeer(state) && state.arbitration.reason === "started";
+  if (!startsAlone) return perform(changed, line);
+  return perform(doubtPeer(changed, { reason: "started", hasPeerReleased: false }, now), line);
+}
+
+/** An operator confirms that the other node is off, so this one need not wait for it. */
+export function unblockQuorum(state: AgentState): AgentState {
+  return { ...overruleWitness(state), wasUnblocked: true, unplaced: [] };
+}
+
+// 4. Evidence comes in. That of the witness is in witness-events.ts.
+
+/** Notes a sign of a lost peer. If it counted as gone, each node keeps what it has from now on. */
+export function notePeerVoice(state: AgentState, voice: PeerVoice, now: Instant): AgentState {
+  const wasGone = decidePresence(state.arbitration) === "offline";
+  const ownAtLoss = voice === "deaf" && wasGone ? listOwn(state) : state.ownAtLoss;
+  const arbitration = noteVoice(state.arbitration, voice, now);
+  const witness = state.witness && notePeerWord(state.witness, now);
+  return { ...notePeerSign(state, now), ownAtLoss, arbitration, witness };
+}
+
+export function acceptProbe(
+  state: AgentState,
+  probed: { readonly probeId: number; readonly answers: readonly ProbeAnswer[] },
+  now: Instant,
+): AgentStep {
+  if (state.arbitration.openProbeId !== probed.probeId) return dropEvent(state);
+  const arbitration = noteProbed(state.arbitration, probed.answers, now);
+  const isSilent = isClaiming(arbitration);
+  // Computed once for each period of silence, because a run of the scheduler takes time.
+  const isFound = isSilent && isClaiming(state.arbitration);
+  const wouldTakeOver = isFound
+    ? state.wouldTakeOver
+    : isSilent && findWhetherTakesOver(state, now);
+  // An answer is a sign of life: the wait for that host's watchdog starts again.
+  const isThere = arbitration.answers.length > 0 && !hasPeer(state);
+  const signed = isThere ? notePeerSign(state, now) : state;
+  const noted = { ...signed, arbitration, wouldTakeOver };
+  const isGone = isSilentEarly(arbitration, now) && hasPeerAddress(state);
+  if (isGone && !isForbidden(findVeto(noted, now))) {
+    return perform(noted, { kind: "peerSilent" });
+  }
+  const [is] = arbitration.answers;
+  const { peer, wasAnswered } = state.arbitration;
+  const isNews = peer === "lost" && is !== undefined && !wasAnswered;
+  if (!isNews) return withoutEffects(noted);
+  const fields = { peer: state.identity.peer.name, ip: is.ip, answeredBy: is.answeredBy ?? "" };
+  return perform(noted, log("warning", "peerHeld", fields));
+}
+
+// 5. The verdict.
+
+/**
+ * Probes addresses when that is due, and frees the peer's resources once the evidence allows it.
+ */
+export function settleArbitration(state: AgentState, now: Instant): AgentStep {
+  const wasHeld = decidePresence(state.arbitration) === "held";
+  // The list is built only while probing: it can be long, and this runs for every event.
+  const asked = state.arbitration.isProbing
+    ? noteTargets(state.arbitration, listEvidence(state, now))
+    : state.arbitration;
+  const { state: arbitration, probe } = stepArbitration(asked, now, findVeto(state, now));
+  const stepped = arbitration === state.arbitration ? state : { ...state, arbitration };
+  const effects: readonly AgentEffect[] = probe === null ? [] : [probe];
+  const isFreed = wasHeld && decidePresence(arbitration) === "offline";
+  if (!isFreed) return { state: stepped, effects };
+  const peer = state.identity.peer.name;
+  const left = withPeerHistory(stepped, markLeftThere(stepped));
+  const freed = withPlanDue(forgetGone(left));
+  return perform(freed, ...effects, log("warning", "takeoverAllowed", { peer }));
+}
+
+function findVeto(state: AgentState, now: Instant): Veto {
+  const witness = witnessInForce(state);
+  return {
+    hasOtherFiles: hasOtherFiles(state),
+    isDropping: state.isDropping,
+    isPeerHolding: state.ceded.some(({ isHeard }) => isHeard),
+    mustFence: awaitsFencing(state, now),
+    lacksWitness: witness !== null && !mayTakeOver(witness, now),
+    mayStillRun: mayPeerStillRun(state, now),
+    isLinkFlapping: isLinkFlapping(state, now),
+  };
+}
+
+// 6. A takeover that is withheld is logged: nothing else explains an outage in which nothing
+// happens.
+
+/** Gathering evidence takes time, so a takeover within this time does not count as withheld. */
+const SAID_AFTER_MS = 1000;
+/** Least time between two reasons. */
+const SAID_EVERY_MS = 10_000;
+
+export function settleWithheld(state: AgentState, now: Instant): AgentStep {
+  const { withheld, ring, survey, identity } = state;
+  const isLost = ring !== null && !hasPeer(state) && survey === "done";
+  const isHeld = isLost && decidePresence(state.arbitration) === "held";
+  const peer = identity.peer.name;
+  if (!isHeld) {
+    if (withheld === null) return withoutEffects(state);
+    const ended = { ...state, withheld: null };
+    if (withheld.said === null) return withoutEffects(ended);
+    const fields = { peer, isOver: true, forMs: now - withheld.sinceAt };
+    return perform(ended, log("info", "takeoverWithheld", fields));
+  }
+  if (withheld === null)
+    return withoutEffects({ ...state, withheld: { sinceAt: now, said: null } });
+  const { sinceAt, said } = withheld;
+  const isDue = now >= (said === null ? sinceAt + SAID_AFTER_MS : said.at + SAID_EVERY_MS);
+  if (!isDue) return withoutEffects(state);
+  const hold = explainTakeoverHold(state, now);
+  if (hold === null) return withoutEffects(state);
+  const { kind, ...words } = hold;
+  // The probe between two answers of an address is no new reason.
+  if (said !== null && (kind === said.kind || kind === "probing")) return withoutEffects(state);
+  const noted = { ...state, withheld: { sinceAt, said: { kind, at: now } } };
+  const fields = { peer, isOver: false, forMs: now - sinceAt, ...words };
+  return perform(noted, log("warning", "takeoverWithheld", fields));
+}

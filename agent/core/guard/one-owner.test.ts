@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import type { HoldNotice } from "../model/index.ts";
+import { type Guard, type GuardEffect, type GuardEvent, initialGuard } from "./guard.ts";
+import { NAMED_MAX } from "./one-owner.ts";
+import { stepGuard } from "./step-guard.ts";
+
+const RING = { representative: 1, seq: 1 };
+const ADDRESS = "192.0.2.1";
+
+/** A guard without its peer, whose kernel and agent answer at once. */
+class Holder {
+  now = 0;
+  guard: Guard;
+  said: readonly HoldNotice[] = [];
+  /** What the peer says in each round. */
+  peerSays: readonly HoldNotice[] = [];
+  rounds = 0;
+
+  constructor(localId: number, count = 1, nic = "e0") {
+    const settings = { tokenTimeoutMs: 1000, isSupervised: true, hasWitness: false };
+    const ids = { localId, peerId: 3 - localId, addressesOfSecond: 50 };
+    this.guard = initialGuard({ ...settings, ...ids }, 0);
+    this.post({ kind: "ringChanged", ring: RING, hasGivenWay: false, isEvicted: false });
+    for (let requestId = 1; requestId <= count; requestId++) {
+      const ip = `192.0.2.${requestId}`;
+      const place = { name: `${ip} ${nic}`, address: ip, ip, nic };
+      const request = { ip, prefixLength: 24, nic, broadcast: null, label: null };
+      this.post({ kind: "leaseAsked", requestId, place, request, askedIn: RING, askedAt: 0 });
+    }
+  }
+
+  /** Number of addresses that are held after this time. */
+  run(ms: number): number {
+    for (const end = this.now + ms; this.now < end; ) {
+      this.now += 50;
+      this.post({ kind: "timePassed" });
+    }
+    return this.guard.holdings.length;
+  }
+
+  post(event: GuardEvent): void {
+    const { state, effects } = stepGuard(this.guard, event, this.now);
+    this.guard = state;
+    for (const effect of effects) this.#perform(effect);
+  }
+
+  #perform(effect: GuardEffect): void {
+    if (effect.kind === "tellKernel") {
+      const prefixLengths = effect.task.kind === "remove" ? [] : [24];
+      const answer = { kind: "answered", prefixLengths, problem: null } as const;
+      this.post({ kind: "kernelAnswered", taskId: effect.taskId, writtenAt: this.now, answer });
+    } else if (effect.kind === "exchangeNotices") {
+      this.said = effect.say;
+      this.rounds += 1;
+      const isSaid = (one: HoldNotice): boolean =>
+        this.peerSays.some((each) => JSON.stringify(each) === JSON.stringify(one));
+      const heard = effect.listenFor.filter(isSaid).map((one) => ({ ...one, agoMs: 100 }));
+      this.post({ kind: "noticesHeard", heard, askedAt: this.now });
+    } else if (effect.kind === "report" && effect.report.kind === "ping") {
+      this.post({ kind: "agentAnswered", ping: effect.report.ping });
+    }
+  }
+}
+
+suite("guard: one owner", () => {
+  for (const [localId, tookOver, peerTookOver, goesFirst] of [
+    [1, false, false, false],
+    [2, false, false, true],
+    [1, false, true, true],
+    [2, true, false, false],
+    [2, true, true, true],
+  ] as const) {
+    const facts = `node ${localId}, took over ${tookOver}, the peer ${peerTookOver}`;
+    test(`${facts}: gives way ${goesFirst ? "at once" : "only if it is not heard"}`, () => {
+      const holder = new Holder(localId);
+      holder.post({ kind: "ownersViewed", view: { agreedIn: null, handed: [], tookOver } });
+      holder.peerSays = [{ nic: "e0", addresses: ADDRESS, tookOver: peerTookOver }];
+      assert.equal(holder.run(800), goesFirst ? 0 : 1);
+      assert.deepEqual(holder.said, []);
+      assert.equal(holder.run(1000), 0);
+    });
+  }
+
+  test("the same address on another link is no double", () => {
+    const holder = new Holder(2);
+    holder.peerSays = [{ nic: "e1", addresses: ADDRESS, tookOver: true }];
+    assert.equal(holder.run(5000), 1);
+  });
+
+  test("nothing is said while the nodes agree, or of an address on lo", () => {
+    const [agreed, onLo] = [new Holder(1), new Holder(1, 1, "lo")];
+    agreed.post({ kind: "ownersViewed", view: { agreedIn: RING, handed: [], tookOver: false } });
+    for (const holder of [agreed, onLo])
+      assert.deepEqual([holder.run(5000), holder.rounds], [1, 0]);
+    agreed.post({ kind: "latenessChanged", isPeerLate: true });
+    agreed.run(250);
+    assert.equal(agreed.said.length, 1);
+  });
+
+  test("many addresses cost few notices, and go together", () => {
+    const [lower, higher] = [new Holder(1, 100), new Holder(2, 100)];
+    lower.run(250);
+    assert.equal(lower.said.length, NAMED_MAX + 2);
+    higher.peerSays = lower.said;
+    assert.equal(higher.run(250), 0);
+  });
+
+  test("a peer with other addresses that is heard gets all of them named", () => {
+    const [lower, higher] = [new Holder(1, 100), new Holder(2, 90)];
+    lower.peerSays = [{ nic: "e0", addresses: "", tookOver: false }];
+    lower.run(750);
+    higher.peerSays = lower.said;
+    assert.equal(higher.run(250), 0);
+  });
+});

@@ -1,0 +1,249 @@
+// The rule that ends two owners of an address, whatever has caused them: a host that hears its peer
+// hold the address gives way. The tie-break says who does so first (docs/develop/ownership.md).
+//
+//   held ──hears the peer, which stays before this node──────────────────────▶ ceded
+//   held ──hears the peer, and stays before it──▶ contested ──still hears it──▶ ceded
+//   contested ──the peer has fallen silent──▶ held
+//   ceded ──the peer has fallen silent, or the nodes agree──▶ free for the agent
+//
+// A contested address is not named in notices. So the peer has either given way before this node
+// does, or has nothing to give way to: never both. test/model/one-owner.pml checks that.
+
+import { andThen, type Instant, inTurn, sortedText, unchanged } from "../../../base/index.ts";
+import {
+  type AddressPlace,
+  type HeardNotice,
+  type HoldNotice,
+  isSameRing,
+  staysBefore,
+} from "../model/index.ts";
+import {
+  type Guard,
+  type GuardEffect,
+  type GuardEvent,
+  type GuardStep,
+  type Holding,
+  isKept,
+  type Owning,
+} from "./guard.ts";
+import { releasePlace } from "./take-turns.ts";
+
+/** Time between two rounds of saying and listening. */
+const ROUND_MS = 500;
+/** Time before the first round: most doubts are over by then, and cost nothing. */
+const FIRST_ROUND_MS = 250;
+/** An older notice makes nobody give way. */
+const FRESH_MS = 800;
+/** A peer that still holds an address this long after this node last named it does not hear it. */
+const UNHEARD_MS = FRESH_MS + 100;
+/** By then such a peer has been heard again. */
+const CONTEST_MS = 1400;
+/** Silence after which the peer no longer holds a ceded address; longer than its own contest. */
+const CEDED_MS = 3000;
+/** The same while it names its many addresses in turn. */
+const CEDED_IN_TURN_MS = 30_000;
+/** Addresses that one round names, unless the peer is heard: each notice is a broadcast. */
+export const NAMED_MAX = 20;
+
+const GIVEN_WAY = "the peer holds it too";
+
+/** Takes in the agent's view of the owners, or whether the peer's tokens come in time. */
+export function noteOwning(state: Guard, change: Partial<Owning>, now: Instant): GuardStep {
+  const next = { ...state, owning: { ...state.owning, ...change } };
+  if (next.owning.roundAt !== null || !isInDoubt(next)) return unchanged(next);
+  return unchanged(withOwning(next, { roundAt: now + FIRST_ROUND_MS }));
+}
+
+/** Ends the handovers of a ring: only the peer knows how far they got. */
+export function endHandovers(state: Guard): GuardStep {
+  const handed = state.holdings.filter(
+    ({ place }) => state.owning.handed.includes(place.address) && !isKept(state, place),
+  );
+  const places = handed.map(({ place }) => place);
+  return release(withOwning(state, { handed: [] }), places, "its handover has lost the peer");
+}
+
+/** The latest time to call `runRound`; null: the nodes agree, or this one has nothing to say. */
+export function roundDueAt({ owning, holdings, isLeaving }: Guard): Instant | null {
+  const hasWork = holdings.length > 0 || owning.ceded.length > 0 || owning.isListening;
+  return hasWork && !isLeaving ? owning.roundAt : null;
+}
+
+/** Says what is held here, and asks what the peer has said. */
+export function runRound(state: Guard, now: Instant): GuardStep {
+  const dueAt = roundDueAt(state);
+  if (dueAt === null || now < dueAt) return unchanged(state);
+  if (!isInDoubt(state)) return rest(withOwning(state, { roundAt: null }));
+  const held = listHeld(state).map(({ place }) => place);
+  const { ceded, contests, round } = state.owning;
+  if (held.length + ceded.length === 0) return rest(state);
+  const named = held.filter(({ name }) => contests.every((each) => each.name !== name));
+  const said = { roundAt: now + ROUND_MS, saidAt: now, round: round + 1, isListening: true };
+  const exchange = {
+    kind: "exchangeNotices",
+    say: listSaid(state, named, now),
+    listenFor: listAwaited([...held, ...ceded.map(({ place }) => place)]),
+  } as const;
+  return { state: withOwning(state, said), effects: [exchange] };
+}
+
+/** Draws the conclusions from what the peer has said. */
+export function hearPeer(
+  state: Guard,
+  { heard, askedAt }: GuardEvent & { readonly kind: "noticesHeard" },
+  now: Instant,
+): GuardStep {
+  if (!isInDoubt(state) || state.isLeaving) return unchanged(state);
+  const words = indexWords(heard, askedAt);
+  const hearsManyAt = heard.some(({ addresses }) => addresses === "") ? now : null;
+  const judged = listHeld(state).map((holding) => ({
+    place: holding.place,
+    ...judge(state, holding, words.get(keyOf(holding.place)), now),
+  }));
+  const having = (verdict: Verdict["verdict"]): readonly AddressPlace[] =>
+    judged.filter((each) => each.verdict === verdict).map(({ place }) => place);
+  const given = having("givesWay");
+  const ceded = [
+    ...listStillCeded(withOwning(state, { hearsManyAt }), words, now),
+    ...given.map((place) => ({ place, heardAt: now })),
+  ];
+  const contests = judged.flatMap(({ place: { name }, contest }) =>
+    contest === null ? [] : [{ name, ...contest }],
+  );
+  const stayed = having("stays").map(({ ip }) => ip);
+  const isNews = given.length + stayed.length > 0 || ceded.length !== state.owning.ceded.length;
+  const noted = withOwning(state, { ceded, contests, hearsManyAt });
+  return andThen({ state: noted, effects: isNews ? [tellAgent(noted, stayed)] : [] }, (next) =>
+    release(next, given, GIVEN_WAY),
+  );
+}
+
+/** The newest notice of the peer for one address. */
+interface Word {
+  readonly at: Instant;
+  readonly tookOver: boolean;
+}
+
+interface Verdict {
+  /** `stays`: the peer has stopped saying that it holds the address. */
+  readonly verdict: "givesWay" | "stays" | "none";
+  readonly contest: { readonly namedAt: Instant; readonly heardAt: Instant } | null;
+}
+
+/** The rule, for one address that is held here. */
+function judge(state: Guard, holding: Holding, word: Word | undefined, now: Instant): Verdict {
+  const { owning, settings } = state;
+  const contest = owning.contests.find(({ name }) => name === holding.place.name) ?? null;
+  // What the peer said before the address came here is no double.
+  const sinceAt = Math.max(contest?.heardAt ?? 0, holding.lease?.heldAt ?? now);
+  if (word === undefined || word.at <= sinceAt || now - word.at > FRESH_MS) {
+    if (contest === null) return { verdict: "none", contest };
+    const { namedAt, heardAt } = contest;
+    return { verdict: "stays", contest: now - namedAt < CONTEST_MS ? { namedAt, heardAt } : null };
+  }
+  const here = { nodeId: settings.localId, recency: Number(owning.tookOver) };
+  const there = { nodeId: settings.peerId, recency: Number(word.tookOver) };
+  const namedAt = contest?.namedAt ?? owning.saidAt;
+  const isUnheard = word.at - namedAt > UNHEARD_MS;
+  if (staysBefore(there, here) || isUnheard) return { verdict: "givesWay", contest: null };
+  return { verdict: "none", contest: { namedAt, heardAt: word.at } };
+}
+
+/** False only while the peer's tokens come, and the agents have agreed in this very ring. */
+function isInDoubt({ owning: { isPeerLate, agreedIn }, ring }: Guard): boolean {
+  return isPeerLate || agreedIn === null || ring === null || !isSameRing(agreedIn, ring);
+}
+
+/** The source of a handover holds its address on purpose, and every host has its own `lo`. */
+function listHeld({ holdings, owning }: Guard): readonly Holding[] {
+  return holdings.filter(
+    ({ lease, place }) =>
+      lease !== null && place.nic !== "lo" && !owning.handed.includes(place.address),
+  );
+}
+
+/** Many addresses are named in turn, and all together in one notice for a peer with the same. */
+function listSaid(
+  { owning: { round, tookOver, hearsManyAt } }: Guard,
+  places: readonly AddressPlace[],
+  now: Instant,
+): readonly HoldNotice[] {
+  const turn = round % Math.ceil(places.length / NAMED_MAX);
+  const isHeard = hearsManyAt !== null && now - hearsManyAt < CEDED_MS;
+  const single = isHeard ? places : places.slice(turn * NAMED_MAX, (turn + 1) * NAMED_MAX);
+  return [
+    ...single.map(({ nic, address }) => ({ nic, addresses: address })),
+    ...(places.length > NAMED_MAX ? listTogether(places) : []),
+  ].map(({ nic, addresses }) => ({ nic, addresses, tookOver }));
+}
+
+function listAwaited(places: readonly AddressPlace[]): readonly HoldNotice[] {
+  const single = places.map(({ nic, address }) => ({ nic, addresses: address }));
+  const all = places.length > 1 ? [...single, ...listTogether(places)] : single;
+  return all.flatMap(({ nic, addresses }) => [
+    { nic, addresses, tookOver: false },
+    { nic, addresses, tookOver: true },
+  ]);
+}
+
+/** For each link: that there are many, and all of them at once. */
+function listTogether(places: readonly AddressPlace[]): readonly Omit<HoldNotice, "tookOver">[] {
+  return sortedText(new Set(places.map(({ nic }) => nic))).flatMap((nic) => {
+    const addresses = places.filter((place) => place.nic === nic).map(({ address }) => address);
+    return [
+      { nic, addresses: "" },
+      { nic, addresses: sortedText(new Set(addresses)).join(" ") },
+    ];
+  });
+}
+
+function indexWords(heard: readonly HeardNotice[], askedAt: Instant): ReadonlyMap<string, Word> {
+  const words = new Map<string, Word>();
+  for (const { nic, addresses, tookOver, agoMs } of heard.toSorted((a, b) => b.agoMs - a.agoMs)) {
+    for (const address of addresses.split(" ")) {
+      words.set(keyOf({ nic, address }), { at: askedAt - agoMs, tookOver });
+    }
+  }
+  return words;
+}
+
+function keyOf({ nic, address }: Pick<AddressPlace, "nic" | "address">): string {
+  return `${nic} ${address}`;
+}
+
+function listStillCeded(
+  state: Guard,
+  words: ReadonlyMap<string, Word>,
+  now: Instant,
+): Owning["ceded"] {
+  const { ceded, hearsManyAt } = state.owning;
+  const limitMs = hearsManyAt === null ? CEDED_MS : CEDED_IN_TURN_MS;
+  const held = new Set(listHeld(state).map(({ place }) => place.name));
+  return ceded
+    .map(({ place, heardAt }) => ({ place, heardAt: words.get(keyOf(place))?.at ?? heardAt }))
+    .filter(({ place, heardAt }) => now - heardAt < limitMs && !held.has(place.name));
+}
+
+/** Nothing is in doubt, or nothing is held: no notice is sent, and none is listened for. */
+function rest(state: Guard): GuardStep {
+  const { ceded, isListening } = state.owning;
+  const next = withOwning(state, { ceded: [], contests: [], isListening: false });
+  const effects: GuardEffect[] = isListening ? [{ kind: "stopNotices" }] : [];
+  return { state: next, effects: ceded.length > 0 ? [...effects, tellAgent(next, [])] : effects };
+}
+
+function tellAgent({ owning }: Guard, stayed: readonly string[]): GuardEffect {
+  const ceded = owning.ceded.map(({ place: { ip, nic } }) => ({ ip, nic }));
+  return { kind: "report", report: { kind: "ownersChanged", ceded, stayed } };
+}
+
+function release(state: Guard, places: readonly AddressPlace[], reason: string): GuardStep {
+  return inTurn(
+    state,
+    places.map((place) => (next: Guard) => releasePlace(next, place, { kind: "all", reason })),
+  );
+}
+
+function withOwning(state: Guard, change: Partial<Owning>): Guard {
+  return { ...state, owning: { ...state.owning, ...change } };
+}

@@ -1,0 +1,182 @@
+/**
+ * Notices travel as ARP requests: those pass where a port is blocked, need no address on the link,
+ * and serve IPv6 addresses as well. The notice is the address that is asked for: a seal of 28 bits
+ * in 240.0.0.0/4, which no host has. The kernel sends them, and a set of nft remembers the peer's.
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { createHmac } from "node:crypto";
+import { childEnvironment } from "../../../resource-agents/child-process.ts";
+import { makeUrgent } from "../../../resource-agents/network/urgent.ts";
+import type { HeardNotice, HoldNotice } from "../../core/model/index.ts";
+import type { HoldNotices } from "../../ports/index.ts";
+import type { IpBatch } from "./lease-batch.ts";
+import { splitLines } from "./line-pipe.ts";
+
+/** Time for which the set remembers a notice. */
+const REMEMBERED_MS = 1000;
+/** The kernel would repeat a request after a second, when it may no longer be true. */
+const WITHDRAWN_AFTER_MS = 50;
+/** A shell whose nft hangs for this long is replaced. */
+const ANSWER_MAX_MS = 5000;
+const SEALS_KEPT_MAX = 8192;
+const LINE_MAX = 65_536;
+const HEARD = /"([^"]+)" \. ([\d.]+)(?: timeout \w+)? expires (?:(\d+)s)?(?:(\d+)ms)?/g;
+
+/**
+ * A shell runs nft, because a fork would hold up this process. A reload of the firewall may have
+ * removed the table, so it is loaded whenever it cannot be read. It goes when this process does.
+ */
+const SCRIPT = `table="arp $1" rules=$2 loaded=
+unload() { [ -z "$loaded" ] || nft delete table $table 2>/dev/null; loaded=; }
+trap 'unload; exit' PIPE TERM
+while read -r word; do
+  if [ "$word" = stop ]; then unload; continue; fi
+  loaded=1
+  nft list set $table heard 2>/dev/null || { said=$(nft "$rules" 2>&1) || echo "problem" $said; }
+  echo end
+done
+unload`;
+
+/** Who seals the notices. */
+export interface NoticeSettings {
+  readonly authkeyHex: string;
+  /** A second key that the peer may use while the authkey is being rotated. */
+  readonly otherAuthkeyHex: string | null;
+  readonly localId: number;
+  readonly peerId: number;
+  /** The port of the tokens: it tells two clusters of one host apart. */
+  readonly port: number;
+  readonly onWarning: (text: string) => void;
+}
+
+interface Question {
+  readonly listenFor: readonly HoldNotice[];
+  readonly answer: (heard: readonly HeardNotice[]) => void;
+  readonly askedAt: number;
+  readonly lines: string[];
+}
+
+/** The notices of one heartbeat process. */
+export class ArpNotices implements HoldNotices {
+  readonly #batch: Pick<IpBatch, "run">;
+  readonly #settings: NoticeSettings;
+  readonly #seals = new Map<string, string>();
+  #shell: ChildProcess | null = null;
+  #open: Question | null = null;
+  #problem = "";
+
+  constructor(batch: Pick<IpBatch, "run">, settings: NoticeSettings) {
+    this.#batch = batch;
+    this.#settings = settings;
+    this.#start();
+  }
+
+  say(notices: readonly HoldNotice[]): void {
+    if (notices.length === 0) return;
+    const { authkeyHex, localId } = this.#settings;
+    const entries = notices.map((one) => `${this.#seal(authkeyHex, localId, one)} dev ${one.nic}`);
+    const ask = (entry: string) => `neigh replace ${entry} lladdr ff:ff:ff:ff:ff:ff nud probe`;
+    void this.#batch.run(entries.map(ask)).then(() => {
+      const withdraw = () => void this.#batch.run(entries.map((entry) => `neigh del ${entry}`));
+      setTimeout(withdraw, WITHDRAWN_AFTER_MS);
+    });
+  }
+
+  listen(listenFor: readonly HoldNotice[], answer: Question["answer"]): void {
+    const askedAt = performance.now();
+    if (this.#open !== null) {
+      if (askedAt - this.#open.askedAt > ANSWER_MAX_MS) this.#shell?.kill("SIGKILL");
+      return;
+    }
+    this.#open = { listenFor, answer, askedAt, lines: [] };
+    (this.#shell ?? this.#start()).stdin?.write("list\n");
+  }
+
+  stop(): void {
+    this.#shell?.stdin?.write("stop\n");
+  }
+
+  #start(): ChildProcess {
+    const name = `lb_owners_${this.#settings.port}`;
+    const shell = spawn("/bin/sh", ["-c", SCRIPT, "lb-notices", name, rulesOf(name)], {
+      stdio: ["pipe", "pipe", "ignore"],
+      env: childEnvironment(),
+    });
+    makeUrgent(shell);
+    const forget = (): void => {
+      if (this.#shell !== shell) return;
+      this.#shell = null;
+      this.#take("end");
+    };
+    shell.on("error", forget).on("exit", forget);
+    shell.stdin.on("error", () => {}); // It has ended: `exit` follows.
+    splitLines(shell.stdout, LINE_MAX, {
+      onLine: (line) => this.#shell === shell && this.#take(line),
+      onTooLong: () => shell.kill(),
+    });
+    this.#shell = shell;
+    return shell;
+  }
+
+  #take(line: string): void {
+    const open = this.#open;
+    if (open === null) return;
+    if (line !== "end") {
+      open.lines.push(line);
+      return;
+    }
+    this.#open = null;
+    const text = open.lines.join("\n");
+    const problem = /^problem (.{0,200})/.exec(text)?.[1] ?? "";
+    if (problem !== "" && problem !== this.#problem) {
+      this.#settings.onWarning(`cannot hear whether the peer holds an address too: ${problem}`);
+    }
+    this.#problem = problem;
+    open.answer(this.#recognise(parseHeard(text), open.listenFor));
+  }
+
+  #recognise(agesMs: ReadonlyMap<string, number>, awaited: readonly HoldNotice[]): HeardNotice[] {
+    if (agesMs.size === 0) return [];
+    const { authkeyHex, otherAuthkeyHex, peerId } = this.#settings;
+    const keys = otherAuthkeyHex === null ? [authkeyHex] : [authkeyHex, otherAuthkeyHex];
+    return awaited.flatMap((notice) =>
+      keys.flatMap((key) => {
+        const agoMs = agesMs.get(`${notice.nic} ${this.#seal(key, peerId, notice)}`);
+        return agoMs === undefined ? [] : [{ ...notice, agoMs }];
+      }),
+    );
+  }
+
+  #seal(keyHex: string, nodeId: number, { addresses, tookOver }: HoldNotice): string {
+    const text = `hold notice ${nodeId} ${tookOver} ${addresses}`;
+    const known = this.#seals.get(keyHex + text);
+    if (known !== undefined) return known;
+    const digest = createHmac("sha256", Buffer.from(keyHex, "hex")).update(text).digest();
+    // 255.255.255.255 is no address of a host.
+    const sealed = [240 + (digest.readUInt8(0) % 15), ...digest.subarray(1, 4)].join(".");
+    if (this.#seals.size >= SEALS_KEPT_MAX) this.#seals.clear();
+    this.#seals.set(keyHex + text, sealed);
+    return sealed;
+  }
+}
+
+/** The ages in milliseconds of the elements that `nft list set` shows, by interface and address. */
+export function parseHeard(text: string): ReadonlyMap<string, number> {
+  return new Map(
+    [...text.matchAll(HEARD)].map(([, nic, address, seconds = "0", ms = "0"]) => [
+      `${nic} ${address}`,
+      Math.max(0, REMEMBERED_MS - 1000 * Number(seconds) - Number(ms)),
+    ]),
+  );
+}
+
+/** It only looks: every packet goes on as it would without the table. */
+function rulesOf(name: string): string {
+  return [
+    `add table arp ${name}; delete table arp ${name}; table arp ${name} {`,
+    "set heard { type ifname . ipv4_addr; flags dynamic,timeout; size 8192;",
+    `timeout ${REMEMBERED_MS}ms; };`,
+    "chain hear { type filter hook input priority -300; policy accept;",
+    "arp daddr ip 240.0.0.0/4 update @heard { iifname . arp daddr ip }; }; }",
+  ].join(" ");
+}

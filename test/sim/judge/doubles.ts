@@ -1,0 +1,248 @@
+// Rule 1: a resource is active on one host. Two owners begin only for one of six causes, and end in
+// time whatever caused them. Both are promises of docs/develop/ownership.md, and change with it.
+
+import {
+  HELD_FOR_AGENT_MAX_MS,
+  type ResourceId,
+  TWO_OWNERS_MAX_MS,
+} from "../../../agent/core/model/index.ts";
+import { witnessTimes } from "../../../agent/core/witness/index.ts";
+import type { Simulation } from "../simulation.ts";
+import { type ActiveResource, type Host, isCloned } from "../world/host.ts";
+import { IP_TIMEOUT_MS } from "../world/kernel.ts";
+import { otherSide } from "../world/network.ts";
+import { Violation } from "./violation.ts";
+
+/** A service network that has healed may still be taken for cut by a probe begun before. */
+const PROBE_AGE_MAX_MS = 500;
+/** From the last question of a start until the kernel has the address. */
+const ADDING_MS = 2;
+/** A host that has just gone on has not noticed yet. */
+export const WAKING_MS = 100;
+/** Hosts that are well and in one ring have settled their owners after this and three tokens. */
+const MEETING_MS = 500;
+/** A server's stop may take so long. */
+const SERVER_STOP_MS = 1500;
+/** An address that a renewal has put back is removed again within this time. */
+const PUT_BACK_MS = 100;
+/** Where up to 30 % of all frames get lost, the bound is so many times longer. */
+const LOSS_FACTOR = 4;
+
+/** The causes for which a second host may get a resource. */
+type Excuse =
+  | "handover"
+  | "no answer could come"
+  | "said to be off"
+  | "a host stood still"
+  | "a renewal of what was gone"
+  | "a server that nothing ends";
+
+interface Double {
+  readonly ip: string | null;
+  readonly excuse: Excuse;
+  /** Time for which one host has been able to hear the other, without a break. */
+  heardMs: number;
+  /** The same for which nothing at all has been wrong. */
+  calmMs: number;
+  /** The same for which a guard has not been there to act. */
+  unguardedMs: number;
+  /** How fast these three run until the next event. */
+  rates: readonly [number, number, number];
+}
+
+/** Follows the doubles of a run; each method throws a `Violation`. */
+export class Doubles {
+  readonly #sim: Simulation;
+  readonly #open = new Map<ResourceId, Double>();
+  /** When each resource last became active on one host alone. */
+  readonly #activeAtMs = new Map<ResourceId, number>();
+  /** Resources of which a person has said, since the nodes last met, that they are stopped. */
+  readonly #saidStopped = new Set<ResourceId>();
+  #lookedAtMs = 0;
+
+  constructor(sim: Simulation) {
+    this.#sim = sim;
+  }
+
+  /** A resource has become active. */
+  noteActive(host: Host, { resource, ip }: ActiveResource): void {
+    if (isCloned(resource)) return;
+    this.#sim.checks.count += 1;
+    const other = this.#sim.hosts[otherSide(host.side)];
+    const isAgreed = this.#sim.handovers.noteActive(host, resource);
+    if (!other.active.has(resource)) {
+      this.#activeAtMs.set(resource, this.#now);
+      return;
+    }
+    const excuse = isAgreed ? "handover" : this.#findExcuse(host, other, { resource, ip });
+    const where = `on ${host.name} while ${other.name} has it`;
+    if (excuse === null) this.#fail(`resource ${resource} became active ${where}`);
+    const clocks = { heardMs: 0, calmMs: 0, unguardedMs: 0, rates: [0, 0, 0] } as const;
+    this.#open.set(resource, { ip, excuse, ...clocks });
+    this.#sim.write("world", `double ${resource} ${where} (${excuse})`);
+  }
+
+  /** A host has lost a resource. Never do both leave an address to the other. */
+  noteInactive(host: Host, resource: ResourceId): void {
+    const ip = host.addresses.ipOf(resource);
+    const other = this.#sim.hosts[otherSide(host.side)];
+    const hasCeded = ({ heartbeat }: Host): boolean =>
+      heartbeat?.guard.owning.ceded.some(({ place }) => place.ip === ip) === true;
+    if (hasCeded(host) && hasCeded(other) && !other.active.has(resource)) {
+      this.#fail(`each host has left ${resource} to the other`);
+    }
+    if (this.#open.delete(resource)) this.#sim.write("world", `single ${resource}`);
+  }
+
+  /** A person has refreshed a resource by its name, which is a word about the absent node too. */
+  noteRefreshed(resource: ResourceId): void {
+    this.#saidStopped.add(resource);
+  }
+
+  /** A person has said that the other host is off, which the witness is not asked for then. */
+  get wasOverruled(): boolean {
+    return this.#sim.hosts.some(
+      ({ agent }) => agent?.state().witness?.separation?.isOverruled === true,
+    );
+  }
+
+  /** What was so before this event has lasted until now. */
+  afterEvent(): void {
+    const lastedMs = this.#now - this.#lookedAtMs;
+    this.#lookedAtMs = this.#now;
+    for (const [resource, double] of this.#open) this.#time(resource, double, lastedMs);
+    const { fenceDevice, hosts, checks } = this.#sim;
+    if (!fenceDevice.hasLied && this.#saidStopped.size === 0) return;
+    // A lie that is told while they see each other is believed once they do not.
+    if (hosts.some(({ agent }) => agent?.state().fencing.open) || !checks.areMet()) return;
+    fenceDevice.hasLied = false;
+    this.#saidStopped.clear();
+  }
+
+  #time(resource: ResourceId, double: Double, lastedMs: number): void {
+    const { checks, handovers, tokenTimeoutMs } = this.#sim;
+    checks.count += 1;
+    const [heard, calm, unguarded] = double.rates;
+    double.heardMs = heard === 0 ? 0 : double.heardMs + heard * lastedMs;
+    double.calmMs = calm === 0 ? 0 : double.calmMs + lastedMs;
+    double.unguardedMs = unguarded === 0 ? 0 : double.unguardedMs + lastedMs;
+    const meetingMs = MEETING_MS + (3 * tokenTimeoutMs) / 10;
+    const heardMaxMs =
+      double.excuse === "a renewal of what was gone" ? PUT_BACK_MS : TWO_OWNERS_MAX_MS;
+    if (double.heardMs > heardMaxMs) {
+      this.#fail(`${resource} has two owners for ${heardMaxMs} ms, and one hears the other`);
+    }
+    const isLate = double.calmMs > meetingMs + (double.ip === null ? SERVER_STOP_MS : 0);
+    if (isLate || double.unguardedMs > HELD_FOR_AGENT_MAX_MS) {
+      this.#fail(`resource ${resource} stays active on both nodes`);
+    }
+    // Within its ring a handover has a limit of its own: see handovers.ts.
+    const isHanded = handovers.isShared(resource) && this.#sim.hosts.every(isPaired);
+    double.rates = isHanded ? [0, 0, 0] : this.#ratesOf(resource, double);
+  }
+
+  #ratesOf(resource: ResourceId, { ip }: Double): Double["rates"] {
+    const { checks, hosts, network, handovers } = this.#sim;
+    const isWell = network.wellSinceMs !== null && hosts.every(({ disk }) => disk.isIdle);
+    const isStuck = checks.isStopStuck(resource) || handovers.isShared(resource);
+    const calm = Number(isWell && !isStuck && checks.areHostsWell());
+    if (ip === null) return [0, checks.areMet() ? calm : 0, 0];
+    // A host that stands still, or has no carrier, answers nobody.
+    const isMute = ({ isPaused, side }: Host) => isPaused || network.cuts.serviceLink[side] > 0;
+    if (hosts.some(isMute)) return [0, 0, 0];
+    const unguarded = hosts.filter((host) => !isGuarding(host, ip));
+    // Such an address ends with its lifetime. Without one it has been left to its host on purpose.
+    const isEnding = (host: Host): boolean =>
+      !host.addresses.isEndless(resource) && !host.troubles.has("ip of heartbeat");
+    if (unguarded.length > 0) return [0, calm, Number(unguarded.some(isEnding))];
+    if (network.carriesFrames(0) || network.carriesFrames(1)) {
+      return [network.serviceLossPermille > 0 ? 1 / LOSS_FACTOR : 1, calm, 0];
+    }
+    const hasTokens = network.isCalm && (network.carriesTokens(0) || network.carriesTokens(1));
+    // On tokens alone the owner gives way once it has not been heard for a token timeout.
+    const slowness = Math.max(1, this.#sim.tokenTimeoutMs / 1000);
+    return [hasTokens ? 1 / slowness : 0, calm, 0];
+  }
+
+  /** Why `host` may get what `other` has; null: it may not. */
+  #findExcuse(
+    host: Host,
+    other: Host,
+    { resource, ip }: Pick<ActiveResource, "resource" | "ip">,
+  ): Excuse | null {
+    const { checks, config, fenceDevice, network, witness } = this.#sim;
+    if (host.putBack.has(resource)) return "a renewal of what was gone";
+    const isAlone = !checks.areMet();
+    const isOutOfReach = ip === null || !network.isServiceOpen || this.#wasApart || other.isPaused;
+    if (isAlone && isOutOfReach && this.#isSaidOff(host, resource)) return "said to be off";
+    // A witness behind a device decides when that fails, with the limits of a witness.
+    if (fenceDevice.isInForce && witness === null) return null;
+    if ([host, other].some((each) => this.#isUnaware(each))) return "a host stood still";
+    if (!isAlone) return null;
+    // The other host began after this one had asked for the address.
+    const addsMs = host.troubles.has("ip of heartbeat") ? IP_TIMEOUT_MS : ADDING_MS;
+    const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= addsMs;
+    // Nobody can ask for a server: for it, a cut of the heartbeat is a cut of all paths.
+    const isUnheard = ip === null && !(network.carriesTokens(other.side) && network.isCalm);
+    const isUnanswered = this.#wasApart || isFresh || isUnheard;
+    if (isUnanswered && this.#letsBothServe(other)) return "no answer could come";
+    return ip === null && config.watchdog === undefined ? "a server that nothing ends" : null;
+  }
+
+  /** An owner that is not heard gives way only after it has heard the claim for long enough. */
+  get #wasApart(): boolean {
+    const { network, tokenTimeoutMs } = this.#sim;
+    const heardMs = network.isServiceOpen ? 0 : (3 * tokenTimeoutMs) / 4;
+    return network.wasApartWithin(Math.max(PROBE_AGE_MAX_MS, heardMs));
+  }
+
+  #isSaidOff({ agent }: Host, resource: ResourceId): boolean {
+    const { fenceDevice } = this.#sim;
+    // A fencing overrules the witness too, and is no false word.
+    const isByPerson = !fenceDevice.isInForce || agent?.state().wasUnblocked === true;
+    const isUnblocked = this.wasOverruled && isByPerson;
+    return fenceDevice.hasLied || isUnblocked || this.#saidStopped.has(resource);
+  }
+
+  /** True for a host that stands still, or has stood and cannot know yet what it has missed. */
+  #isUnaware({ side, isPaused, freezes, resumedAtMs, clockResumedAtMs }: Host): boolean {
+    const { network, witness, tokenTimeoutMs } = this.#sim;
+    const goesForMs = this.#now - resumedAtMs;
+    if (isPaused || goesForMs <= WAKING_MS) return true;
+    if (network.isServiceOpen) return false;
+    // Longer if its clock stood too, and the witness has not answered since (decision 0028).
+    const isCutOff = witness !== null && witness.answeredAtMs[side] <= resumedAtMs;
+    const hasLostTime = isCutOff && clockResumedAtMs === resumedAtMs;
+    const unawareMs = hasLostTime ? witnessTimes(tokenTimeoutMs).holdMs : tokenTimeoutMs;
+    return freezes > 0 || goesForMs <= unawareMs;
+  }
+
+  /** No witness, a gateway that has answered the former owner until now, or a store put back. */
+  #letsBothServe({ side }: Host): boolean {
+    const { witness, tokenTimeoutMs } = this.#sim;
+    if (witness === null) return true;
+    if (witness.isStore) return witness.hidesRightOf(side);
+    return this.#now - witness.answeredAtMs[side] <= witnessTimes(tokenTimeoutMs).leaseMs;
+  }
+
+  get #now(): number {
+    return this.#sim.timeline.nowMs;
+  }
+
+  #fail(rule: string): never {
+    throw new Violation(rule, this.#now);
+  }
+}
+
+function isPaired({ heartbeat }: Host): boolean {
+  return heartbeat?.membership.memberIds.length === 2;
+}
+
+/** True when the heartbeat process runs, knows of the address, and has an `ip` that works. */
+function isGuarding({ heartbeat, troubles }: Host, ip: string): boolean {
+  if (heartbeat === null || !heartbeat.life.isRunning || troubles.has("ip of heartbeat")) {
+    return false;
+  }
+  const { isLeaving, holdings } = heartbeat.guard;
+  return !isLeaving && holdings.some(({ place }) => place.ip === ip);
+}
