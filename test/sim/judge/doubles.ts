@@ -184,7 +184,10 @@ export class Doubles {
     const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= addsMs;
     // Nobody can ask for a server: for it, a cut of the heartbeat is a cut of all paths.
     const isUnheard = ip === null && !(network.carriesTokens(other.side) && network.isCalm);
-    const isUnanswered = this.#wasApart || isFresh || isUnheard;
+    // An owner whose agent has just started has not heard the claim long enough (decision 0021).
+    const startedAtMs = other.agent?.startedAtMs ?? Number.NEGATIVE_INFINITY;
+    const isNew = !network.isServiceOpen && this.#now - startedAtMs <= this.#sim.tokenTimeoutMs;
+    const isUnanswered = this.#wasApart || isFresh || isUnheard || isNew;
     if (isUnanswered && this.#letsBothServe(other)) return "no answer could come";
     return ip === null && config.watchdog === undefined ? "a server that nothing ends" : null;
   }
