@@ -100,20 +100,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     readiness: describeReadiness(state, { nodes, resources, plan }, now),
     drift: describeDrift(state),
     fencings: state.fencing.records,
-    coverage: describeCoverage({
-      tokenTimeoutMs: config.tokenTimeoutMs,
-      isFenced,
-      hasSpareLevels: isFenced && hasSpareLevels(state, now),
-      earlyLevelMs: EARLY_LEVEL_MS,
-      unfenceable: listUnfenceable(state, now).map(({ node }) => node),
-      aloneAfterMs: config.quorum.aloneAfterMs,
-      witness: witnessCoverage(state),
-      resetWaitMs: watchdogCoverage(state),
-      ...networkCoverage(state, now),
-      ...(local.addresses.length > 1 && {
-        secondLink: { isWatched: isNetworkWatched(state, now) },
-      }),
-    }),
+    coverage: coverageOf(state, isFenced, now),
     watchdogs: describeWatchdogs(state),
     certificates: listCertificates(state),
     oldCertificates: (state.inspections.here?.inspection.resources ?? []).flatMap(
@@ -134,6 +121,24 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     warnings: [...told.map(renderFinding), ...explainStopped(state, resources)],
     findings: listFindings(facts, told),
   };
+}
+
+function coverageOf(state: AgentState, isFenced: boolean, now: Instant) {
+  const { config, local } = state.identity;
+  return describeCoverage({
+    tokenTimeoutMs: config.tokenTimeoutMs,
+    isFenced,
+    hasSpareLevels: isFenced && hasSpareLevels(state, now),
+    earlyLevelMs: EARLY_LEVEL_MS,
+    unfenceable: listUnfenceable(state, now).map(({ node }) => node),
+    aloneAfterMs: config.quorum.aloneAfterMs,
+    witness: witnessCoverage(state),
+    resetWaitMs: watchdogCoverage(state),
+    ...networkCoverage(state, now),
+    ...(local.addresses.length > 1 && {
+      secondLink: { isWatched: isNetworkWatched(state, now) },
+    }),
+  });
 }
 
 function listCertificates({ inspections }: AgentState): readonly string[] {
