@@ -49,6 +49,7 @@ const OUTLIVED_MS = 5000;
 const UNEXPLAINED_MS = 5000;
 /** Shares of repeated segments that show loss: to some clients, and to most. */
 const RESENT_PERCENT = { some: 5, most: 25 } as const;
+const RESENT_LEAST = 3;
 /** Parts with fewer bad answers in a minute, or a smaller share, are not called degraded. */
 const DEGRADED = { answers: 5, percent: 5, overMs: 15_000 } as const;
 /** Outcomes of a page that are those of its whole port. */
@@ -157,7 +158,7 @@ export function addSample(
   const sent = addCount(traffic.segments.meter, { good: kernel.sent, bad: kernel.resent }, now);
   const usualPercent = percentBad(lastMinute(traffic.segments.meter));
   const isLossy = percentBad({ good: kernel.sent, bad: kernel.resent }) > 2 * usualPercent + 10;
-  const isLoss = isLossy && kernel.resent >= 3;
+  const isLoss = isLossy && kernel.resent >= RESENT_LEAST;
   const segments = look({ ...traffic.segments, meter: sent }, { isSign: isLoss }, now);
   const next = { ...traffic, watched, drops, segments };
   const isWide = [segments, ...listTotals(next)].some(
@@ -209,11 +210,16 @@ export function judgePortAt(traffic: Traffic, place: Port, resource: ResourceId)
   const all = traffic.watched.filter(
     (one) => one.part === null && judge(one) !== "quiet" && isSurelyMissing(one.meter),
   );
-  // The clients that a server misses would be at a port of that server.
-  const isOfOther =
-    all.some((one) => one.resource !== "") &&
-    !all.some((one) => one.resource === resource && resource !== "");
-  const missed = isOfOther ? [] : all;
+  // The clients that a server misses would be at its own ports. While it serves them, a port that
+  // no
+  // client has used is closed on purpose.
+  const servers = traffic.watched.filter((one) => one.part === null && one.resource !== "");
+  const isOwn = all.some((one) => one.resource === resource && resource !== "");
+  const isUnused = resource === "" && !traffic.otherPorts.some(isAt(place));
+  const isOfOther = servers.some(
+    (one) => all.includes(one) || (isUnused && judge(one) === "served"),
+  );
+  const missed = isOfOther && !isOwn ? [] : all;
   const sinceAt = Math.min(...missed.map((one) => one.meter.goodAt ?? 0)) - 1000;
   const { intervals } = traffic.drops.meter;
   const before = intervals.filter(({ at }) => at < sinceAt && sinceAt - at < 10_000);
@@ -238,7 +244,10 @@ export function hasSign(traffic: Traffic, probe: Probe, sinceAt: Instant): boole
 export function isStuck(traffic: Traffic, resource: ResourceId): boolean {
   const [kernel, total] = [traffic.watched[0], find(traffic, resource, null)];
   if (kernel === undefined || total === undefined || judge(total) !== "missing") return false;
-  return isSurelyMissing(total.meter) && !isPeak(kernel.meter, (total.meter.goodAt ?? 0) - 2000);
+  const { meter } = total;
+  // After a peak the usual clients are a mere trickle, and each answer to them is progress.
+  const isWorking = lastMinute(meter, meter.countedAt - 1000).good > 0;
+  return !isWorking && isSurelyMissing(meter) && !isPeak(kernel.meter, (meter.goodAt ?? 0) - 2000);
 }
 
 /** The clients that meet a bad outcome of a probe, which has had none but such since `sinceAt`. */
@@ -247,8 +256,8 @@ export function impactOf(
   probe: Probe,
   { outcome, sinceAt }: { readonly outcome: ServiceOutcome; readonly sinceAt: Instant },
 ): Impact {
-  const { subject, parts, isMain } = probe;
-  const own = subject.resource === "" ? undefined : find(traffic, subject.resource, null);
+  const { resource, kind } = probe.subject;
+  const own = resource === "" ? undefined : find(traffic, resource, null);
   const totals = own !== undefined && judge(own) !== "quiet" ? [own] : listTotals(traffic);
   const isOutlived = ({ meter }: Watched): boolean => (meter.goodAt ?? 0) > sinceAt + OUTLIVED_MS;
   // Clients that had gone before the fault began have not met it.
@@ -257,41 +266,22 @@ export function impactOf(
   const isHit = (one: Watched): boolean =>
     (judge(one) === "failing" || isKeptAway(one)) && !isOutlived(one);
   const isMost = totals.some((one) => isHit(one) || (isErring(one) && percentGood(one.meter) < 50));
-  const seen = isMost ? "most" : "some";
   const isServed = totals.some((one) => judge(one) === "served" || isOutlived(one));
-  const unknown = isMain ? "unknown" : "unrecorded";
-  if (subject.resource === "" || outcome === "lossy") {
-    const percent = 100 - percentGood(traffic.segments.meter);
-    const isResent = percent >= RESENT_PERCENT.some && lastMinute(traffic.segments.meter).bad >= 3;
-    const isLost = isResent && (outcome === "lossy" || subject.kind === "largePackets");
-    if (isMost || isLost) return percent >= RESENT_PERCENT.most && isLost ? "most" : seen;
-    const isShort = traffic.ports.some(
-      ({ ip, shortReadings }) =>
-        shortReadings >= 3 && ip.includes(":") === (subject.name === "IPv6"),
-    );
-    return isShort && subject.kind === "gateway" && !totals.some(isOutlived)
-      ? "some"
-      : isServed
-        ? "none"
-        : "unknown";
+  const ofAll = isMost ? "most" : isServed ? "none" : "unknown";
+  const orSome = (isMet: boolean): Impact => (isMet && !isMost ? "some" : ofAll);
+  if (outcome === "lossy" || kind === "largePackets") {
+    const percent = percentResent(traffic);
+    return percent >= RESENT_PERCENT.most ? "most" : orSome(percent >= RESENT_PERCENT.some);
   }
-  if (subject.kind === "workers") return isMost ? "most" : isServed ? "some" : "unknown";
-  if (subject.kind === "page" && OF_PORT.includes(outcome)) {
-    const isOfCertificate = outcome === "expired" || outcome === "wrongName";
-    const isMet = traffic.ports.some(
-      (one) =>
-        one.port === subject.port &&
-        (isOfCertificate
-          ? one.arrived > 0
-          : !["ok", "quiet"].includes(judgePortAt(traffic, one, subject.resource))),
-    );
-    return isMet || isMost ? seen : isServed ? "none" : "unknown";
-  }
+  if (kind === "gateway") return orSome(isPortShort(traffic, probe) && !totals.some(isOutlived));
+  if (kind === "workers") return orSome(isServed);
+  if (kind === "page" && OF_PORT.includes(outcome)) return orSome(isTried(traffic, probe, outcome));
   // A server that finishes requests is working, however long its queue.
-  const isSlow = subject.kind === "page" && ["waiting", "stalled", "cut"].includes(outcome);
-  if (isSlow && own !== undefined && judge(own) === "served") return "none";
-  if (parts === null) return isMost && isMain ? "most" : unknown;
-  const spacingMs = probe.means.kind === "page" ? (probe.means.spacingMs ?? 0) : 0;
+  const isSlow = kind === "page" && ["waiting", "stalled", "cut"].includes(outcome);
+  if (isSlow && judge(own) === "served") return "none";
+  const { parts, isMain, means } = probe;
+  if (parts === null) return !isMain ? "unrecorded" : isMost ? "most" : "unknown";
+  const spacingMs = means.kind === "page" ? (means.spacingMs ?? 0) : 0;
   const isMet = (one: Watched): boolean => {
     const { goodAt, countedAt } = one.meter;
     // A limit lets some through, and errors that come with a rush of clients follow the address.
@@ -299,8 +289,25 @@ export function impactOf(
     const isRush = traffic.watched[0] && isPeak(traffic.watched[0].meter, countedAt - LOOK_MS);
     return judge(one) === "failing" || isHit(one) || (isErring(one) && !isRush && spacingMs === 0);
   };
-  if (listParts(traffic, probe).some(isMet) || (isMost && isMain && spacingMs === 0)) return seen;
-  return isServed || !isMain || totals.some(isHit) ? "none" : "unknown";
+  if (listParts(traffic, probe).some(isMet)) return orSome(true);
+  return isMain && !(isMost && spacingMs > 0) ? ofAll : "none";
+}
+
+function percentResent({ segments: { meter } }: Traffic): number {
+  return lastMinute(meter).bad < RESENT_LEAST ? 0 : 100 - percentGood(meter);
+}
+
+/** True when many requests for a connection get no answer, in the family of a gateway. */
+function isPortShort({ ports }: Traffic, { subject }: Probe): boolean {
+  const isSix = subject.name === "IPv6";
+  return ports.some(({ ip, shortReadings }) => shortReadings >= 3 && ip.includes(":") === isSix);
+}
+
+/** True when clients come to a port whose certificate is bad, or try a closed one in vain. */
+function isTried(traffic: Traffic, { subject }: Probe, outcome: ServiceOutcome): boolean {
+  const own = traffic.ports.filter(({ port }) => port === subject.port);
+  if (outcome === "expired" || outcome === "wrongName") return own.some((one) => one.arrived > 0);
+  return own.some((one) => !["ok", "quiet"].includes(judgePortAt(traffic, one, subject.resource)));
 }
 
 /**
