@@ -17,13 +17,14 @@ const KEPT = { answers: 100, intervals: 150 } as const;
 const MISSING = { answers: 4, leastMs: 900, forMs: 20_000 } as const;
 /** Clients must have come for this long before any is expected: one page view is a burst. */
 const STEADY_MS = 1900;
+const TRICKLE_PER_SEC = 2;
 const PAUSE_MAX_MS = 120_000;
 /**
  * Errors in a row that are a failure: where there have been none, and where there are often some.
  */
 const ERRORS = { rare: 2, usual: 8 } as const;
 /** Connection requests in a row without a connection, and the least time that they span. */
-const UNANSWERED = { some: 2, many: 6, overMs: 900 } as const;
+export const UNANSWERED = { some: 2, many: 6, overMs: 900 } as const;
 /** A port counts as serving for this long after a connection was made. */
 const PORT_SERVES_MS = 1200;
 
@@ -67,7 +68,9 @@ export function addCount(meter: Meter, count: Count, now: Instant, isExplained =
   const pauseMs = meter.pauseMs - Math.floor((meter.pauseMs * spanMs) / (5 * PAUSE_MAX_MS));
   const noted = { ...meter, intervals, pauseMs, countedAt: now };
   // Monitoring goes on while nobody else gets through.
-  const isTrickle = count.good * 8_000_000 <= meter.usual * spanMs && !isForgotten(meter, now);
+  const { good: last } = sum(intervals.filter(({ at }) => now - at < 1000));
+  const isTrickle =
+    last <= TRICKLE_PER_SEC && last * 8000 <= meter.usual && !isForgotten(meter, now);
   if (count.good === 0 || isTrickle) return noted;
   const served = intervals.filter(({ good, at }) => good > 0 && now - at < MINUTE_MS);
   const steadyMs = now - (served[0]?.at ?? now);

@@ -178,7 +178,7 @@ function isUntouched({ subject, sinceAt }: Standing, own: View, other: View): bo
         one.certainty !== "doubted" &&
         (one.heardAt ?? -1) >= sinceAt - HEARD_MS,
     );
-    return back !== undefined && isProvenGood(back) && isRouted;
+    return back !== undefined && isProvenGood(back) && (back.provenAt ?? -1) >= sinceAt && isRouted;
   }
   const twin = find(other, subject);
   return twin === undefined || (subject.kind === "workers" && isProvenGood(twin));

@@ -164,7 +164,7 @@ suite("who meets a page that fails", () => {
     ["all answers are errors", { "/": [0, 20], "/api/": [0, 5] }, "most"],
     ["those of one path are", { "/": [20, 0], "/api/": [0, 5] }, "some"],
     ["errors come on top of as many good answers", { "/": [20, 60], "/api/": [5, 0] }, "none"],
-    ["no client comes any more", {}, "most"],
+    ["no client comes any more, for some other reason", {}, "none"],
   ];
   for (const [name, clients, impact] of rows) {
     test(`${name}: ${impact}`, () => {

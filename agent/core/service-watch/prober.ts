@@ -16,7 +16,7 @@ import {
   subjectKey,
   type WatchFocus,
 } from "../model/index.ts";
-import type { PortCount } from "./client-meters.ts";
+import { type PortCount, UNANSWERED } from "./client-meters.ts";
 import { LANES, type Probe, type ProbeGrounds, planProbes } from "./plan-probes.ts";
 import { BURST_MS, RUN_UNSEEN } from "./tracks.ts";
 import {
@@ -289,7 +289,8 @@ function notePorts(step: ProberStep, ports: readonly PortCount[], now: Instant):
       // Clients that are shut out for long are no longer missed.
       const outcome =
         judged === "unanswered" && turn.told?.outcome === "dropped" ? "dropped" : judged;
-      return tell(next, turn, { outcome, askedAt: now }, now);
+      const askedAt = outcome === "dropped" ? now - UNANSWERED.overMs : now;
+      return tell(next, turn, { outcome, askedAt }, now);
     },
     change(step, { traffic }),
   );

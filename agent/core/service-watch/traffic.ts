@@ -245,9 +245,15 @@ export function isStuck(traffic: Traffic, resource: ResourceId): boolean {
   const [kernel, total] = [traffic.watched[0], find(traffic, resource, null)];
   if (kernel === undefined || total === undefined || judge(total) !== "missing") return false;
   const { meter } = total;
-  // After a peak the usual clients are a mere trickle, and each answer to them is progress.
+  // Even a trickle of answers is progress.
   const isWorking = lastMinute(meter, meter.countedAt - 1000).good > 0;
-  return !isWorking && isSurelyMissing(meter) && !isPeak(kernel.meter, (meter.goodAt ?? 0) - 2000);
+  // Earlier pauses in which no client came say nothing about one in which they keep coming.
+  const areComing = judge(kernel) === "served" && 4 * kernel.meter.pauseMs >= 3 * meter.pauseMs;
+  return (
+    !isWorking &&
+    (areComing || isSurelyMissing(meter)) &&
+    !isPeak(kernel.meter, (meter.goodAt ?? 0) - 2000)
+  );
 }
 
 /** The clients that meet a bad outcome of a probe, which has had none but such since `sinceAt`. */
@@ -260,9 +266,22 @@ export function impactOf(
   const own = resource === "" ? undefined : find(traffic, resource, null);
   const totals = own !== undefined && judge(own) !== "quiet" ? [own] : listTotals(traffic);
   const isOutlived = ({ meter }: Watched): boolean => (meter.goodAt ?? 0) > sinceAt + OUTLIVED_MS;
+  // A dead gateway ends the connections to this host. Dead backends do not.
+  const connections = judge(traffic.watched[0]);
+  const isBehind = kind === "members" || outcome === "serverError";
+  const fitsKernel =
+    kind === "gateway" && outcome === "noAnswer"
+      ? connections !== "served"
+      : !isBehind || connections !== "missing";
+  // Errors that clients got beside good answers are not what has silenced these.
+  const isOldError = ({ meter }: Watched): boolean =>
+    outcome === "serverError" && lastMinute(meter, meter.clearedAt).bad > 0;
   // Clients that had gone before the fault began have not met it.
   const isKeptAway = (one: Watched): boolean =>
-    judge(one) === "missing" && sinceAt <= missingAt(one.meter) + ONSET_MS;
+    judge(one) === "missing" &&
+    sinceAt <= missingAt(one.meter) + ONSET_MS &&
+    !isOldError(one) &&
+    fitsKernel;
   const isHit = (one: Watched): boolean =>
     (judge(one) === "failing" || isKeptAway(one)) && !isOutlived(one);
   const isMost = totals.some((one) => isHit(one) || (isErring(one) && percentGood(one.meter) < 50));
@@ -273,6 +292,9 @@ export function impactOf(
     const percent = percentResent(traffic);
     return percent >= RESENT_PERCENT.most ? "most" : orSome(percent >= RESENT_PERCENT.some);
   }
+  // Clients that get errors have come through the gateway.
+  const isAnswered = totals.some((one) => isErring(one) || judge(one) === "failing");
+  if (kind === "gateway" && isAnswered && connections !== "missing") return "none";
   if (kind === "gateway") return orSome(isPortShort(traffic, probe) && !totals.some(isOutlived));
   if (kind === "workers") return orSome(isServed);
   if (kind === "page" && OF_PORT.includes(outcome)) return orSome(isTried(traffic, probe, outcome));

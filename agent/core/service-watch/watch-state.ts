@@ -248,7 +248,11 @@ function listSuspects(own: View, other: View): readonly Suspect[] {
     const { subject, certainty, outcome } = one;
     if (outcome === "unanswered")
       return [{ subject, everyMs: EVERY_MS.status, burst: "tried", burstMs: EVERY_MS.move }];
-    if (certainty !== "doubted" && certainty !== "failing") return [];
+    if (certainty !== "doubted" && certainty !== "failing") {
+      // A host that serves sends no other probe that would find the end of these.
+      const isPassing = ["waiting", "busy", "maintenance"].includes(outcome);
+      return isPassing ? [{ subject, everyMs: EVERY_MS.status, burst: "" }] : [];
+    }
     // Routers limit what they answer, and a burst would use that up.
     if (isOfRouter(subject) && !isMet(one)) return [{ subject, everyMs: EVERY_MS.move, burst: "" }];
     const everyMs = isMet(one) ? EVERY_MS.clients : EVERY_MS.readiness;

@@ -1,5 +1,6 @@
 // The rules for the service watch. They hold while hosts that serve badly are the only faults.
 
+import { PAGE_MS } from "../../../agent/core/service-watch/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
 import { otherSide } from "../world/network.ts";
@@ -173,9 +174,18 @@ export class ServiceJudge {
     if (timeline.nowMs - this.#movedAtMs < waitMs) return;
     if (this.#since(this.#peerOf(holder), waitMs).length > 0 || this.#futile.size > 0) return;
     if (this.#since(holder, WELL_MS + MOVED_WITHIN_MS, BLURRING).length > 0) return;
-    const fault = HOST_FAULTS.find((kind) =>
+    // Where the server follows the address, the standby has no page to compare.
+    const hasTwin = this.#peerOf(holder).active.has("copy");
+    const kinds = HOST_FAULTS.filter(
+      (kind) => hasTwin || (kind !== "errors" && kind !== "workers"),
+    );
+    // A server that has paused before is given the whole time of a probe.
+    const hasPaused = this.#since(holder, DAMPING.mostMs, ["slow", "peak", "workers"]).length > 1;
+    const withinMs = (kind: ServiceFault): number =>
+      MOVED_WITHIN_MS + (kind === "workers" && hasPaused ? PAGE_MS : 0);
+    const fault = kinds.find((kind) =>
       this.#since(holder, 0).some(
-        (one) => one.fault === kind && one.fromMs <= timeline.nowMs - MOVED_WITHIN_MS,
+        (one) => one.fault === kind && one.fromMs <= timeline.nowMs - withinMs(kind),
       ),
     );
     if (fault !== undefined) this.#fail(`the service stays on ${holder.name} with bad ${fault}`);
