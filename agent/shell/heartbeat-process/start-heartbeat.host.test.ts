@@ -158,7 +158,15 @@ suite("lb-heartbeat, two real processes", function () {
     const b = startNode(1, pairConfig(UNICAST));
     await holdLease(b, LEASE);
     const { pid } = b.child;
-    const children = () => readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").trim();
+    const listAll = () => readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").split(" ");
+    // The shell that runs nft is a child too, and stays.
+    const isShell = (child: string) =>
+      child !== "" && readFileSync(`/proc/${child}/cmdline`, "utf8").includes("lb-notices");
+    const others = ["", ...listAll().filter(isShell)];
+    const children = () => {
+      const ips = listAll().filter((child) => !others.includes(child));
+      return ips.join(" ");
+    };
     const before = children();
     process.kill(Number(before), signal);
     let isHeld = true;
