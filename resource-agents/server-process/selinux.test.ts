@@ -46,6 +46,11 @@ suite("SELinux for a server", () => {
     assert.deepEqual(await check("haproxy_exec_t"), []);
   });
 
+  test("a policy that denies the probe itself blocks nothing", async () => {
+    denied = "bind:0\nbind:80\nbind:8088\n";
+    assert.deepEqual(await check("httpd_exec_t"), ["warns: "]);
+  });
+
   test("a server that is not confined has no findings", async () => {
     assert.deepEqual([await check("bin_t"), await check("httpd_exec_t", false)], [[], []]);
     put("/sys/fs/selinux/enforce", "0");

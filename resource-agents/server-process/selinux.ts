@@ -23,6 +23,8 @@ const CONNECT_ANY = {
   httpd: ["httpd_can_network_connect"],
   haproxy: ["haproxy_connect_any", "haproxy_connect_all_tcp_ports"],
 };
+/** Port 0 has no label. If it is denied, so is the probe itself, whatever the server may do. */
+const CONTROL = "bind:0";
 /**
  * Prints the ports that a domain is denied. The kernel judges a port by the label of the socket,
  * before it looks at the address. No host has the first address, and TCP refuses the second, so no
@@ -76,11 +78,14 @@ export async function checkSelinux(
   const key = JSON.stringify([name, tries, readFileSync(join(root, KERNEL, "status"), "hex")]);
   const known = answers.get(binary);
   if (known?.key === key) return known.found;
-  const words = ["-e", TRY_PORTS, `system_u:system_r:${name}_t:s0`, ...tries];
+  const words = ["-e", TRY_PORTS, `system_u:system_r:${name}_t:s0`, CONTROL, ...tries];
   const said = await context.run(process.execPath, words, options);
-  if (!isDone(said)) return [warns(`SELinux: could not find out which ports ${name}_t may use`)];
-  const denied = tries.filter((one) => said.stdout.split("\n").includes(one));
-  const found = describeDenied(name, denied, root);
+  const unknown = [warns(`SELinux: could not find out which ports ${name}_t may use`)];
+  if (said.kind !== "exited") return unknown;
+  const lines = said.stdout.split("\n");
+  const denied = tries.filter((one) => lines.includes(one));
+  const isValid = said.status === 0 && !lines.includes(CONTROL);
+  const found = isValid ? describeDenied(name, denied, root) : unknown;
   answers.set(binary, { key, found });
   return found;
 }
