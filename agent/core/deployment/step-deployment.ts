@@ -77,6 +77,7 @@ type DeployerStep = Step<Deployer, DeployEffect>;
 export function listSteps(
   { node: leader, peer: follower }: Pick<Deployer, "node" | "peer">,
   first: NodeName,
+  sparesSecond = false,
 ): readonly DeployStep[] {
   const second = first === leader ? follower : leader;
   const steps: readonly (readonly [DeployStep["work"], NodeName])[] = [
@@ -93,7 +94,9 @@ export function listSteps(
     ["commit", follower],
     ["commit", leader],
   ];
-  return steps.map(([work, node]) => ({ work, node }));
+  const isSpared = ({ work, node }: DeployStep): boolean =>
+    sparesSecond && node === second && work !== "prepare" && work !== "commit";
+  return steps.map(([work, node]) => ({ work, node })).filter((step) => !isSpared(step));
 }
 
 /** True when a step of a node has begun. */

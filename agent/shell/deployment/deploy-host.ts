@@ -93,6 +93,8 @@ export interface Plan {
   readonly hosts: readonly [PlannedHost, PlannedHost];
   readonly first: string;
   readonly needsRestart: boolean;
+  /** True: the leader's server runs the revision already, and is left alone. */
+  readonly sparesLeader?: boolean;
 }
 
 interface Questions {

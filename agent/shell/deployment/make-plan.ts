@@ -76,7 +76,9 @@ export async function makePlan(host: Host, wish: DeployWish) {
     (one) => both ?? (one.isRefused ? current?.files : undefined),
   );
   const follower = { ...there, fallback: other ?? there.files };
-  const fallback = own ?? (await chooseFallback(host, { ...known, here, there: follower, first }));
+  const isCopy = !here.isRefused && (await isFirstCopy(host, resource, known, here));
+  const sides = { ...known, here, there: follower, first };
+  const fallback = isCopy ? files : (own ?? (await chooseFallback(host, sides)));
   const hosts = [{ ...here, fallback }, follower] as const;
   const edited = hosts
     .filter((one) => one.files !== files && base !== inForce)
@@ -87,7 +89,8 @@ export async function makePlan(host: Host, wish: DeployWish) {
     stale.some(({ unread }) => unread?.needsRestart) ||
     hosts.some((one) => isRestartDue(store, server.startOnly, one.fallback, files));
   const facts = { resource, wish, inForce: current?.files ?? "", gone, hosts, first, needsRestart };
-  const plan: Plan = { ...facts, ...listed, wishes: listWishes(wish, cluster) };
+  const sparesLeader = isCopy && first !== node;
+  const plan: Plan = { ...facts, ...listed, sparesLeader, wishes: listWishes(wish, cluster) };
   const unread = stale.flatMap((one) =>
     (one.unread?.paths ?? []).map((path) => ({ node: one.node, path })),
   );
@@ -141,6 +144,17 @@ async function surveyHosts(host: Host, wish: DeployWish, { current, restored }: 
   const staying = new Set(owned.map(({ path }) => path));
   const read = (digest = "") => readAll(digest).filter(({ path }) => !staying.has(path));
   return { server, here, there, files, gone, read, owned };
+}
+
+/** True if the peer has never had a revision, and is to get what this host's server runs. */
+async function isFirstCopy(
+  host: Host,
+  resource: string,
+  { lists, restored }: Known,
+  here: Omit<PlannedHost, "fallback">,
+): Promise<boolean> {
+  if (lists[0].inForce !== 0 || restored !== undefined || here.pid === 0) return false;
+  return (await listStale(host, resource, [here])).length === 0;
 }
 
 /** The hosts whose servers are older than their files. Their agents know what was only touched. */

@@ -149,7 +149,7 @@ class DeploymentDriver {
 
   #lead(plan: Plan, client: Client): void {
     const { node, store } = this.#host;
-    const ahead = listSteps(this.#state, plan.first);
+    const ahead = listSteps(this.#state, plan.first, plan.sparesLeader);
     const { id } = plan.revision;
     const deployment = {
       id,
