@@ -126,6 +126,11 @@ const STATUS_MEMBERS = [
   ["`timeZone`", "the time zone of the times in `verdict`"],
   ["`findings`", "[everything that is wrong](../operate/monitoring.md#for-programs)"],
   ["`coverage`", "[which failures are covered](../configure/failures.md)"],
+  [
+    "`clients`",
+    "null, or `node`, [`level`](../configure/service-watch.md#what-clients-get), the `good` and " +
+      "`bad` answers of the last minute, and the `unrecorded` servers",
+  ],
   ["`nodes[].host`", "[memory, load and disks](../operate/monitoring.md#memory-and-disk-space)"],
   [
     "`lastInterruption`",
