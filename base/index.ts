@@ -1,3 +1,11 @@
+export {
+  ADDRESS_AGENT,
+  findServer,
+  findServerVariant,
+  isAddressName,
+  SERVER_UNITS,
+  SERVERS,
+} from "./agent-traits.ts";
 export { assert, assertNever, InvariantError } from "./assert.ts";
 export { addDuration, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";
 export { type CommandError, ERRORS_AS_JSON, parseCommandError } from "./command-error.ts";

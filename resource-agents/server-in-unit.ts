@@ -1,15 +1,7 @@
 /** Gives `systemd:httpd` and its relatives the checks of the built-in agent of that server. */
-import { OCF_STATUS } from "../base/index.ts";
+import { findServer, OCF_STATUS } from "../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "./contract.ts";
 import { writeDropIn } from "./server-process/unit-limits.ts";
-
-/** The agent and the parameters that stand for each unit. */
-const SERVERS: Readonly<Record<string, readonly [string, Record<string, string>]>> = {
-  "httpd.service": ["apache", { configfile: "/etc/httpd/conf/httpd.conf" }],
-  "apache2.service": ["apache", { configfile: "/etc/apache2/apache2.conf" }],
-  "nginx.service": ["nginx", {}],
-  "haproxy.service": ["haproxy", {}],
-};
 
 /**
  * The agent of a unit, with the checks of its server for as long as the unit starts the usual
@@ -20,11 +12,13 @@ export function withServerChecks(
   builtIn: readonly ResourceAgent[],
 ): ResourceAgent {
   const { standard, type } = own.metadata;
-  const unit = `${type.replace(/\.service$/, "")}.service`;
-  const [name, parameters = {}] = SERVERS[unit] ?? [];
-  const server = builtIn.find(({ metadata }) => metadata.type === name);
+  const name = type.replace(/\.service$/, "");
+  const unit = `${name}.service`;
+  const traits = findServer(name);
+  const parameters = traits?.units[name];
+  const server = builtIn.find(({ metadata }) => metadata.type === traits?.type);
   const isUnit = standard === "systemd" || (standard === "service" && own.watches !== undefined);
-  if (server === undefined || !isUnit) return own;
+  if (server === undefined || parameters === undefined || !isUnit) return own;
   const ask = async <Result>(
     context: ResourceAgentContext,
     question: ((context: ResourceAgentContext) => Promise<Result>) | undefined,

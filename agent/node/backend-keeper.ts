@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { messageOf } from "../../base/index.ts";
+import { findServer, messageOf } from "../../base/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentAction,
@@ -74,7 +74,7 @@ export class BackendKeeper {
     const state = this.#ports.state();
     if (state === undefined) return;
     const [last, { cib }] = [this.#last, state];
-    const hasServer = last?.cib === cib ? last.hasServer : listPrimitives(cib).some(isHaproxy);
+    const hasServer = last?.cib === cib ? last.hasServer : listPrimitives(cib).some(takesOrders);
     const isBusy = hasServer && isWorkUnderWay(state);
     this.#last = { cib, hasServer, isBusy };
     if (hasServer && (last?.cib !== cib || last.isBusy !== isBusy)) this.#lookIn(0);
@@ -123,7 +123,7 @@ export class BackendKeeper {
   async #lookAtAll(): Promise<void> {
     const [state, timer, beganAtMs] = [this.#ports.state(), this.#timer, performance.now()];
     if (state === undefined || this.#last?.hasServer !== true) return;
-    for (const order of (restingResources(state, Date.now()) ?? []).filter(isHaproxy)) {
+    for (const order of (restingResources(state, Date.now()) ?? []).filter(takesOrders)) {
       const agent = await this.#ports.findResourceAgent(renderResourceAgentName(order.agent));
       const signal = AbortSignal.timeout(4 * LOOK_MAX_MS);
       const context = questionContext({ ...order, timeoutMs: LOOK_MAX_MS }, this.#ports, signal);
@@ -181,8 +181,8 @@ export class BackendKeeper {
   }
 }
 
-function isHaproxy({ agent }: { readonly agent: { readonly type: string } }): boolean {
-  return /^haproxy(?:\.service)?$/.test(agent.type);
+function takesOrders({ agent }: { readonly agent: { readonly type: string } }): boolean {
+  return findServer(agent.type)?.hasBackendOrders === true;
 }
 
 function readKept(path: string): Kept {

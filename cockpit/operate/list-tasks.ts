@@ -1,4 +1,5 @@
 /** Tasks that the page offers: each is an `lbctl` command whose plan is shown first. */
+
 import {
   type Cib,
   type ClusterStatus,
@@ -6,6 +7,7 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
+import { findServer } from "../../base/index.ts";
 
 export interface Task {
   /** The label of the button that opens the task, and of the button that runs it. */
@@ -27,8 +29,6 @@ const SCENARIOS = [
   ["agent-killed", "Try killing lb-agent"],
   ["heartbeat-cut", "Try cutting the heartbeat"],
 ] as const;
-
-const SERVER = /:(?:apache|nginx|haproxy)$/;
 
 /** For each node, the task that puts it into standby or takes it out. */
 export function listNodeTasks({ nodes, resources }: ClusterStatus): readonly Task[] {
@@ -70,7 +70,7 @@ export function listMoveTasks(
 
 /** Reload, restart and rollback of each server that runs. */
 export function listServerTasks({ resources }: ClusterStatus): readonly Task[] {
-  const servers = resources.filter(({ agent, nodes }) => SERVER.test(agent) && nodes.length > 0);
+  const servers = resources.filter(({ agent, nodes }) => findServer(agent) && nodes.length > 0);
   return [...new Set(servers.map(({ id }) => withoutNumber(id)))].flatMap((id) => [
     {
       name: `Reload ${id}`,

@@ -1,5 +1,7 @@
 /** The contents of the picture of the pair, in words. */
+
 import type { ClusterStatus, NodeStatus, ResourceStatus } from "../../agent/core/model/index.ts";
+import { isAddressName } from "../../base/index.ts";
 
 /** The condition of an item; the picture shows each with a sign as well as a colour. */
 export type Tone = "good" | "warning" | "bad" | "off";
@@ -128,5 +130,5 @@ function viewItem(
 }
 
 function isAddress({ agent }: ResourceStatus): boolean {
-  return agent.endsWith(":IPaddr2");
+  return isAddressName(agent);
 }

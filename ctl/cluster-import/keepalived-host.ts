@@ -4,12 +4,11 @@ import { isIPv6, SocketAddress } from "node:net";
 import { networkInterfaces } from "node:os";
 import { dirname } from "node:path";
 import { type Cib, type Problem, primitivesOf } from "../../agent/core/model/index.ts";
-import { OCF_STATUS } from "../../base/index.ts";
+import { isAddressName, OCF_STATUS, SERVERS } from "../../base/index.ts";
 import { knownResourceAgents, runCommand, runOperation } from "../local-agents/index.ts";
 import { agentOf, type KeepalivedHost } from "./keepalived-reading.ts";
 import { badOldConfig } from "./old-cluster.ts";
 
-const SERVERS = ["haproxy", "nginx", "apache"];
 const MONITOR_MAX_MS = 20_000;
 const SCRIPT_MAX_BYTES = 256 * 1024;
 const [STICKY, GROUP_WRITES, OTHERS_WRITE] = [0o1000, 0o020, 0o002];
@@ -34,7 +33,7 @@ export async function lookAtHost(runFolder: string): Promise<KeepalivedHost> {
     const { status } = await runOperation({ ...call, operation: "monitor" });
     return status === OCF_STATUS.ok ? [type] : [];
   };
-  const servers = (await Promise.all(SERVERS.map(works))).flat();
+  const servers = (await Promise.all(SERVERS.toReversed().map(({ type }) => works(type)))).flat();
   const user = await runCommand("id", ["keepalived_script"], { timeoutMs: MONITOR_MAX_MS });
   const hasScriptUser = user.kind === "exited" && user.status === 0;
   return { servers, hasScriptUser, readScript, isUnsafe };
@@ -71,7 +70,7 @@ function isUnsafe(program: string): boolean {
 export function listAddresses(cib: Cib, nics = networkInterfaces()): ImportedAddress[] {
   return cib.resources.flatMap((resource) =>
     primitivesOf(resource).flatMap(({ id, agent, parameters: { ip = "", nic: wantedNic } }) => {
-      if (agent.type !== "IPaddr2") return [];
+      if (!isAddressName(agent.type)) return [];
       const plain = isIPv6(ip) ? new SocketAddress({ address: ip, family: "ipv6" }).address : ip;
       const [name] =
         Object.entries(nics).find(([, all]) => all?.some(({ address }) => address === plain)) ?? [];

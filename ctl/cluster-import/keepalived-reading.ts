@@ -1,4 +1,5 @@
 /** State shared by the parts that read keepalived.conf, and the resources that they make. */
+
 import type {
   Condition,
   Constraint,
@@ -9,6 +10,7 @@ import type {
   ResourceAgentName,
   Rule,
 } from "../../agent/core/model/index.ts";
+import { ADDRESS_AGENT, SERVERS } from "../../base/index.ts";
 import { badOldConfig, type FileReading } from "./old-cluster.ts";
 import { allOf, type Statement } from "./parse-keepalived.ts";
 
@@ -56,10 +58,10 @@ export interface Wanted {
 }
 
 const MONITOR_MS = 10_000;
-const OF_HEARTBEAT = ["IPaddr2", "apache", "nginx"];
 
 export function agentOf(type: string): ResourceAgentName {
-  return { standard: "ocf", provider: OF_HEARTBEAT.includes(type) ? "heartbeat" : "lb", type };
+  const known = [ADDRESS_AGENT, ...SERVERS].find((one) => one.type === type);
+  return { standard: "ocf", provider: known?.provider ?? "lb", type };
 }
 
 /** Makes the resource. Parameters that the other host's file gives other values get a rule. */

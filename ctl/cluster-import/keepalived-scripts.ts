@@ -1,5 +1,5 @@
 /** Translates what keepalived tracks, and its notify scripts, into resources on both hosts. */
-import { shellWord } from "../../base/index.ts";
+import { findServer, shellWord } from "../../base/index.ts";
 import { globalOf, needClone, orderAfter, type Reading, readNumber } from "./keepalived-reading.ts";
 import { dropOthers } from "./keepalived-reasons.ts";
 import { allOf, entriesOf, type Statement, splitScript, valueIn } from "./parse-keepalived.ts";
@@ -15,7 +15,6 @@ export const CHECKS = [DEFINED_BY.track_script, DEFINED_BY.track_process];
 export const NOTIFIES = ["notify_master", "notify_backup", "notify_fault", "notify_stop", "notify"];
 const OF_SCRIPT = ["script", "interval", "timeout", "weight", "rise", "fall", "user", "init_fail"];
 const OF_PROCESS = ["process", "weight", "quorum", "full_command", "delay", "terminate_delay"];
-const SERVER_NAME = /(?<![a-z])(?:haproxy|nginx|httpd|apache)(?![a-z])/g;
 const CONTAINER = /\b(?:docker|podman|nerdctl|crictl|kubectl|lxc|incus|machinectl)\b/;
 const STOPS_KEEPALIVED = /^[^#\n]*(?:\b(?:stop|p?kill(?:all)?)\b.*keepalived|keepalived\s+stop)/m;
 const CONTROLS = /start|stop|kill/;
@@ -176,8 +175,8 @@ function serverOf(check: Statement): string | null {
 }
 
 function serversIn(text: string): string[] {
-  const names = text.toLowerCase().match(SERVER_NAME) ?? [];
-  return names.map((name) => (name === "httpd" ? "apache" : name));
+  const names = text.toLowerCase().match(/[a-z]+/g) ?? [];
+  return names.flatMap((name) => findServer(name)?.type ?? []);
 }
 
 /** A command line, and the text of its script. */

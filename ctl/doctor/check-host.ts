@@ -2,7 +2,7 @@
 
 import { BlockList, isIPv4 } from "node:net";
 import type { Finding, FixStep, NameValues } from "../../agent/core/model/index.ts";
-import { canonicalAddress } from "../../base/index.ts";
+import { canonicalAddress, findServer, SERVER_UNITS } from "../../base/index.ts";
 import type { DoctorFacts, NicLook } from "./doctor-facts.ts";
 import { doctorFinding, renderStep } from "./doctor-finding.ts";
 
@@ -44,9 +44,10 @@ export function inCluster(
   agentTypes: readonly string[],
   isActive: (unit: string) => boolean,
 ): DoctorFacts {
-  const kindOf = (name: string) => name.replace(/\.service$/, "").replace(/^apache2?$/, "httpd");
   const isApart = (unit: string): boolean =>
-    agentTypes.length > 0 && !agentTypes.map(kindOf).includes(kindOf(unit)) && isActive(unit);
+    agentTypes.length > 0 &&
+    !agentTypes.map(findServer).includes(findServer(unit)) &&
+    isActive(unit);
   const enabledServers = facts.enabledServers.filter((unit) => !isApart(unit));
   return { ...facts, enabledServers, hostsLines: [] };
 }
@@ -135,9 +136,10 @@ export function setSwitch(nic: string, name: string, value: number): FixStep[] {
 
 function checkSelinux({ name: node, selinux, versions }: DoctorFacts): readonly Finding[] {
   if (selinux === null) return [];
-  const hasProxy = ["httpd", "apache2", "nginx"].some((name) => (versions[name] ?? "") !== "");
-  const refused = selinux.refused.filter((name) =>
-    /^(?:httpd|nginx|haproxy|node|lb-|arping|ip$)/.test(name),
+  const hasProxy = SERVER_UNITS.some((name) => findServer(name)?.isWebDomain && versions[name]);
+  const refused = selinux.refused.filter(
+    (name) =>
+      SERVER_UNITS.some((unit) => name.startsWith(unit)) || /^(?:node|lb-|arping|ip$)/.test(name),
   );
   const findings: Finding[] = [];
   if (refused.length > 0) {

@@ -1,9 +1,10 @@
 /** Finds servers that the cluster has started behind systemd's back. */
+
 import type { Finding } from "../../agent/core/model/index.ts";
+import { SERVER_UNITS } from "../../base/index.ts";
 import { listFolder, readText, unitOfProcess } from "../../resource-agents/host-checks/index.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 
-const SERVER = /^(?:httpd|apache2|nginx|haproxy)$/;
 /** The fields of /proc/PID/stat up to the parent, for a process that systemd has adopted. */
 const DAEMON = /^\d+ \((.+)\) \S 1 /;
 
@@ -23,7 +24,7 @@ export function findServers(holds: (pid: number) => boolean): readonly string[] 
   const names = listFolder("/proc").flatMap((pid) => {
     // The agent's own tests of a configuration have the same name, and are its children.
     const name = DAEMON.exec(readText(`/proc/${pid}/stat`))?.[1] ?? "";
-    return SERVER.test(name) && holds(Number(pid)) ? [name] : [];
+    return SERVER_UNITS.includes(name) && holds(Number(pid)) ? [name] : [];
   });
   return [...new Set(names)];
 }

@@ -5,7 +5,7 @@
 
 import { hostname, release } from "node:os";
 import type { NameValues } from "../../agent/core/model/index.ts";
-import { asList, isObject, parseJson } from "../../base/index.ts";
+import { asList, isObject, parseJson, SERVER_UNITS } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
 import {
   type HostsLine,
@@ -19,8 +19,7 @@ import { findServers } from "./check-units.ts";
 
 const COMMAND_MAX_MS = 10_000;
 const PAGE_MAX_MS = 2000;
-/** Units of servers that the cluster starts, and of other managers that move addresses. */
-const SERVER_UNITS = ["httpd", "apache2", "nginx", "haproxy"];
+/** Units of other managers that move addresses. */
 const MANAGER_UNITS = ["keepalived", "pacemaker", "corosync", "cman", "rgmanager", "heartbeat"];
 /** The unconfined SELinux domains that a server can inherit, under either policy. */
 const UNCONFINED = /:(?:unconfined\w*|initrc|cluster)_t:/;
@@ -28,10 +27,7 @@ const UNCONFINED = /:(?:unconfined\w*|initrc|cluster)_t:/;
 const TOOLS: Readonly<Record<string, string>> = {
   ip: "-V",
   arping: "-V",
-  httpd: "-v",
-  apache2: "-v",
-  nginx: "-v",
-  haproxy: "-v",
+  ...Object.fromEntries(SERVER_UNITS.map((name) => [name, "-v"])),
 };
 
 /** One interface, with the kernel settings in effect for it. */

@@ -7,6 +7,7 @@ import {
   isReleasedWord,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
+import { findServerVariant } from "../../base/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError } from "../ctl-error.ts";
 import { checkPeerName } from "./check-host.ts";
@@ -17,12 +18,6 @@ import { askOwners } from "./examine-host.ts";
 import { type MeetingPlan, meetPeer } from "./meet-peer.ts";
 import { parseReport } from "./meeting.ts";
 import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
-
-const RECORD_LINES = [
-  [/apache|httpd/, String.raw`CustomLog logs/access_log "%h %t \"%r\" %>s"`],
-  [/nginx/, "access_log /var/log/nginx/access.log;"],
-  [/haproxy/, "stats socket /run/haproxy.sock mode 600"],
-] as const;
 
 type Asked = Pick<AgentClient, "getStatus" | "readFiles">;
 
@@ -74,7 +69,7 @@ export async function examineByAgent(agent: Asked, own: HostReport): Promise<Bes
 export function checkRecords({ clients, resources }: Pick<ClusterStatus, "clients" | "resources">) {
   return (clients?.unrecorded ?? []).map((resource) => {
     const agent = resources.find(({ id }) => withoutNumber(id) === resource)?.agent ?? "";
-    const line = RECORD_LINES.find(([name]) => name.test(agent))?.[1];
+    const line = findServerVariant(agent)?.recordLine;
     return doctorFinding("no-client-record", {
       resource,
       text: `${resource} has no record of its clients that can be read while it runs`,

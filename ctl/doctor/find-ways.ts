@@ -13,6 +13,8 @@ import {
   asObject,
   canonicalAddress,
   digestText,
+  findServer,
+  isAddressName,
   isMulticast,
   parseJson,
 } from "../../base/index.ts";
@@ -60,13 +62,11 @@ export function readResources(lib: string): Omit<KnownCluster, "config" | "diges
   const record = parseJson(readText(join(lib, "cib.json")));
   const parsed = parseCib(asObject(record)["content"] ?? null);
   const primitives = parsed.kind === "cib" ? listPrimitives(parsed.cib) : [];
-  const valuesOf = (type: string, name: string): readonly string[] =>
-    primitives.flatMap(({ agent, parameters }) =>
-      agent.type === type ? (parameters[name] ?? []) : [],
-    );
+  const valuesOf = (is: (type: string) => unknown, name: string): readonly string[] =>
+    primitives.flatMap(({ agent, parameters }) => (is(agent.type) ? (parameters[name] ?? []) : []));
   return {
-    virtualAddresses: valuesOf("IPaddr2", "ip").filter((each) => addressFamily(each) !== null),
-    statusUrls: valuesOf("apache", "statusurl")
+    virtualAddresses: valuesOf(isAddressName, "ip").filter((each) => addressFamily(each) !== null),
+    statusUrls: valuesOf(findServer, "statusurl")
       .filter((each) => /^https?:/i.test(each) && URL.canParse(each))
       .map((each) => new URL(each)),
     agentTypes: primitives.map(({ agent }) => agent.type),

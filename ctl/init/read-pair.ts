@@ -6,7 +6,7 @@ import {
   primitivesOf,
   renderResourceAgentName,
 } from "../../agent/core/model/index.ts";
-import { assert } from "../../base/index.ts";
+import { assert, isAddressName } from "../../base/index.ts";
 import type { PeerLink } from "../doctor/find-ways.ts";
 import { readClusterConfig, requireLocalNode } from "../host/cluster-texts.ts";
 import type { Paths } from "../paths.ts";
@@ -45,7 +45,7 @@ export function listServers(cib: Cib | null): readonly (NamedServer & { clone: s
 
 export function listAddresses(cib: Cib | null): readonly AddressRecipe[] {
   return (cib === null ? [] : listPrimitives(cib))
-    .filter(({ agent }) => agent.type === "IPaddr2")
+    .filter(({ agent }) => isAddressName(agent.type))
     .map(({ id, parameters }) => ({
       id,
       ip: parameters["ip"] ?? "",

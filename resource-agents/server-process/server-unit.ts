@@ -5,6 +5,7 @@
 
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { SERVER_UNITS } from "../../base/index.ts";
 import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 import {
   handoverUnitOf,
@@ -18,7 +19,7 @@ import { signalAll } from "./processes/end-processes.ts";
 import { allOf, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
 import { type GracefulStop, OPEN_FILES, renderStop, TASKS, writeDropIn } from "./unit-limits.ts";
 
-const DISTRIBUTION_UNIT = /^(?:httpd|apache2|nginx|haproxy)\.service$/;
+const DISTRIBUTION_UNITS = SERVER_UNITS.map((name) => `${name}.service`);
 /** Longest wait for systemd where the action can go on without it. */
 const ANSWER_MAX_MS = 5000;
 /** Exit status of systemctl for a unit that it does not know. */
@@ -35,7 +36,7 @@ export interface Launch extends GracefulStop {
 /** The unit that a server's process runs in; null: in none of its own, as a child of the agent. */
 export function findRunningUnit({ pid }: Pick<ServerProcess, "pid">): string | null {
   const unit = unitOfProcess(pid) ?? "";
-  return DISTRIBUTION_UNIT.test(unit) || unit.startsWith(OWN_UNIT_PREFIX) ? unit : null;
+  return DISTRIBUTION_UNITS.includes(unit) || unit.startsWith(OWN_UNIT_PREFIX) ? unit : null;
 }
 
 /**

@@ -1,11 +1,10 @@
+import { ADDRESS_AGENT, isAddressName } from "../../../base/index.ts";
 import { type Cib, listPrimitives } from "./configuration/cib.ts";
 import { type ResourceAgentName, renderResourceAgentName } from "./configuration/resource.ts";
 
-const ADDRESS_TYPE = "IPaddr2";
-
 /** True for IPaddr2 of any provider: its resources are addresses, named by the parameter `ip`. */
 export function isAddressAgent({ type }: ResourceAgentName): boolean {
-  return type === ADDRESS_TYPE;
+  return isAddressName(type);
 }
 
 /**
@@ -13,7 +12,7 @@ export function isAddressAgent({ type }: ResourceAgentName): boolean {
  * (docs/decisions/0029); another provider's script keeps the order of the plan.
  */
 export function isBuiltInAddressAgent(agent: ResourceAgentName): boolean {
-  return renderResourceAgentName(agent) === `ocf:heartbeat:${ADDRESS_TYPE}`;
+  return renderResourceAgentName(agent) === renderResourceAgentName(ADDRESS_AGENT);
 }
 
 /** The configured addresses, by the resource that holds them. */

@@ -6,7 +6,7 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import { visibleLine } from "../../../base/index.ts";
+import { findServer, visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { badUsage, failed, orError, refused } from "../../ctl-error.ts";
 import { expectResources, resourcesOf } from "../../named-resources.ts";
@@ -20,7 +20,7 @@ import { waitUntilStable } from "../wait-until-stable.ts";
 import { listTurns, roll } from "./rolling-restart.ts";
 
 const RESTART_LIMIT_MS = 600_000;
-const SERVER = /^ocf:(?:heartbeat|lb):(?:apache|nginx|haproxy)$/;
+const BUILT_IN = /^ocf:(?:heartbeat|lb):/;
 const READ_KINDS = ["file", "link", "certificate", "key"];
 const ACCEPTED = "accepted for pcs compatibility";
 
@@ -132,7 +132,9 @@ function restart(call: Call, words: readonly string[]): Promise<void> {
 async function useUnits(call: Call, words: readonly string[]): Promise<void> {
   expectWords(words, [0, 0], "resource use-units");
   const { resources } = await call.getStatus();
-  const servers = resources.filter(({ agent, nodes }) => SERVER.test(agent) && nodes.length > 0);
+  const servers = resources.filter(
+    ({ agent, nodes }) => BUILT_IN.test(agent) && findServer(agent) && nodes.length > 0,
+  );
   const ids = new Set(servers.map(({ id }) => withoutNumber(id)));
   // A plan ends with its first change, and the restart is the one that has effects.
   if (!call.isPlanned() || ids.size === 0) {

@@ -1,5 +1,7 @@
 /** The restart of a server on both nodes: the passive copy, a handover, the other copy. */
+
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
+import { findServerVariant, isAddressName } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";
 import { resourcesOf } from "../../named-resources.ts";
@@ -7,8 +9,6 @@ import type { Effect, PlannedEffects } from "../../what-if/index.ts";
 import type { Call } from "../call.ts";
 import { AsideRefusal, parseDrain, whileAside } from "../step-aside.ts";
 
-/** Agents and units that serve clients. Other clones, such as ping, need no handover. */
-const SERVER = /apache|httpd|nginx|haproxy/i;
 /** Refusals that waiting does not help against. The copy is restarted where it is. */
 const LASTING = ["address-stays", "peer-older"];
 
@@ -23,7 +23,8 @@ export function listTurns(status: ClusterStatus, { resource, node }: Restart): r
   const own = resourcesOf(status, resource);
   const isOnBoth = ({ nodes, isManaged, isPromotable }: ResourceStatus): boolean =>
     nodes.length === 2 && isManaged && !isPromotable;
-  const isServer = own.some(({ agent }) => SERVER.test(agent));
+  // Other clones, such as ping, need no handover.
+  const isServer = own.some(({ agent }) => findServerVariant(agent) !== null);
   if (!isServer || !own.every(isOnBoth) || listAddresses(status).length === 0) return [];
   return listPassiveFirst(status).filter((name) => name === (node ?? name));
 }
@@ -92,6 +93,6 @@ export function rollPlan(
 
 function listAddresses({ resources }: ClusterStatus): readonly ResourceStatus[] {
   return resources.filter(
-    ({ agent, clone, nodes }) => clone === "" && nodes.length > 0 && agent.endsWith(":IPaddr2"),
+    ({ agent, clone, nodes }) => clone === "" && nodes.length > 0 && isAddressName(agent),
   );
 }

@@ -11,12 +11,11 @@ import {
   type Primitive,
   type Problem,
   type Resource,
-  renderResourceAgentName,
   type SchedulerInput,
   sortFindings,
   withContents,
 } from "../../../agent/core/model/index.ts";
-import { canonicalAddress } from "../../../base/index.ts";
+import { canonicalAddress, isAddressName } from "../../../base/index.ts";
 import { errorOf, type PlacedFinding, warningOf } from "./finding.ts";
 import { verifyColocations, verifyPlacement } from "./verify-placement.ts";
 
@@ -44,9 +43,6 @@ export function verifyInput(
     JSON.stringify([code, path, found, expected]);
   return sortFindings([...new Map(findings.map((one) => [keyOf(one), one])).values()]);
 }
-
-/** The two names of the agent that sets an address. */
-const ADDRESS_AGENTS: ReadonlySet<string> = new Set(["ocf:heartbeat:IPaddr2", "ocf:lb:IPaddr2"]);
 
 function verifyResources(cib: Cib): readonly PlacedFinding[] {
   const primitives = listPrimitives(cib).filter(({ agent }) => agent.standard !== "stonith");
@@ -109,8 +105,7 @@ function verifyMonitor(cib: Cib, primitive: Primitive): readonly PlacedFinding[]
 /** Two resources with the same address would each treat the other's address as their own. */
 function verifyAddresses(primitives: readonly Primitive[]): readonly PlacedFinding[] {
   const addressed = primitives.filter(
-    ({ agent, parameters }) =>
-      ADDRESS_AGENTS.has(renderResourceAgentName(agent)) && (parameters["ip"] ?? "") !== "",
+    ({ agent, parameters }) => isAddressName(agent.type) && (parameters["ip"] ?? "") !== "",
   );
   return addressed.flatMap((primitive, index) => {
     const ip = primitive.parameters["ip"] ?? "";

@@ -1,5 +1,5 @@
 /** Which servers run in systemd units, and what a stop of such a unit by others means. */
-import type { Instant } from "../../../../base/index.ts";
+import { findServer, type Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { type Change, type ResourceId, withoutNumber } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
@@ -7,9 +7,6 @@ import type { AgentState } from "../state/agent-state.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
 import { runsEverywhere } from "./clone-instances.ts";
 import { metaOf, propertiesOf } from "./effective-values.ts";
-
-/** Types of the agents, and names of the units, of the servers. */
-const SERVER_TYPE = /^(?:apache2?|httpd|nginx|haproxy)(?:\.service)?$/;
 
 /** True when the resource's server belongs in a systemd unit, on a host that has systemd. */
 export function belongsInUnit(state: AgentState, id: ResourceId, now: Instant): boolean {
@@ -26,7 +23,7 @@ export function withServerUnits(
   const isPeerOlder = peerHello !== null && peerHello.properties?.["server-units"] === undefined;
   if (isPeerOlder || cib.properties["server-units"] !== undefined) return changes;
   return changes.map((change) =>
-    change.kind === "createResource" && SERVER_TYPE.test(change.agent.type)
+    change.kind === "createResource" && findServer(change.agent.type) !== null
       ? { ...change, meta: { "server-unit": "true", ...change.meta } }
       : change,
   );
