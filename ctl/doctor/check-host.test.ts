@@ -87,6 +87,7 @@ suite("doctor: checks of one host", () => {
     [{ hostsLines: [{ ip: "127.0.1.1", names: ["ip1"] }] }, "name-unclear", /hosts/],
     [{ versions: { ip: "6.1.0", arping: "" } }, "tool-missing", "dnf install iputils"],
     [{ versions: { ip: "" }, isDebian: true }, "tool-missing", "apt-get install iproute2"],
+    [{ versions: { nft: "" } }, "tool-missing", "dnf install nftables"],
     [{ hasWatchdog: false }, "no-watchdog", /softdog/],
   ];
   for (const [change, code, fix] of rows) {

@@ -54,7 +54,10 @@ export function inCluster(
 
 /** Versions and settings that should be the same on both hosts. */
 export function listSettings({ versions, nonlocalBind, nics }: DoctorFacts): NameValues {
-  const here = Object.entries(versions).filter(([, version]) => version !== "");
+  // Earlier releases do not report nft, and would take it for a difference.
+  const here = Object.entries(versions).filter(
+    ([name, version]) => version !== "" && name !== "nft",
+  );
   const sizes = nics.map(({ name, mtu }) => [`mtu of ${name}`, String(mtu)]);
   const bind = nonlocalBind === "" ? [] : [["net.ipv4.ip_nonlocal_bind", nonlocalBind]];
   return Object.fromEntries([...here, ...sizes, ...bind]);
@@ -251,8 +254,12 @@ export function checkPeerName(
 
 function checkTools({ name: node, versions, isDebian }: DoctorFacts): readonly Finding[] {
   const fixes = isDebian
-    ? { ip: "apt-get install iproute2", arping: "apt-get install iputils-arping" }
-    : { ip: "dnf install iproute", arping: "dnf install iputils" };
+    ? {
+        ip: "apt-get install iproute2",
+        arping: "apt-get install iputils-arping",
+        nft: "apt-get install nftables",
+      }
+    : { ip: "dnf install iproute", arping: "dnf install iputils", nft: "dnf install nftables" };
   return Object.entries(fixes)
     .filter(([name]) => versions[name] === "")
     .map(([name, fix]) =>

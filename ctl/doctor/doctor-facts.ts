@@ -27,6 +27,7 @@ const UNCONFINED = /:(?:unconfined\w*|initrc|cluster)_t:/;
 const TOOLS: Readonly<Record<string, string>> = {
   ip: "-V",
   arping: "-V",
+  nft: "--version",
   ...Object.fromEntries(SERVER_UNITS.map((name) => [name, "-v"])),
 };
 

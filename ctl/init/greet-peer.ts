@@ -25,7 +25,7 @@ import { until } from "./carry-out.ts";
 const SEAL_BYTES = 32;
 export const CALL_EVERY_MS = 250;
 /** The first host calls all the time, so this much silence has a cause. */
-const SILENCE_MAX_MS = 10_000;
+const SILENCE_MAX_MS = 15_000;
 /** It may restart its agent before it is prepared. */
 const PREPARING_MAX_MS = 120_000;
 const REFUSAL_WAIT_MS = 500;
@@ -96,7 +96,6 @@ export interface Joining {
   /** The node name of the first host, and the host name of this one. */
   readonly first: string;
   readonly name: string;
-  readonly silenceMaxMs?: number;
 }
 
 /** What the second host has noticed of the first. */
@@ -111,7 +110,7 @@ export interface Heard {
 
 /** Answers the calls of the first host until that is prepared. Returns its last call. */
 export async function answerFirstHost(joining: Joining): Promise<PeerCall> {
-  const { link, port, keyHex, name, silenceMaxMs = SILENCE_MAX_MS } = joining;
+  const { link, port, keyHex, name } = joining;
   const id = randomUUID();
   const called = new Set<number>();
   const seen: { hasPackets: boolean; last?: PeerCall; from?: RemoteInfo } = { hasPackets: false };
@@ -138,7 +137,8 @@ export async function answerFirstHost(joining: Joining): Promise<PeerCall> {
         if (called.size === 2) void answer(socket, false);
       });
     }
-    if (!(await until(() => seen.last?.heard === id, silenceMaxMs))) {
+    const isCalled = await until(() => called.size === 2, SILENCE_MAX_MS);
+    if (!isCalled || !(await until(() => seen.last?.heard === id, 3 * SILENCE_MAX_MS))) {
       const refusal = await askForRefusal(link.peer, port);
       const heard = { called: [...called], hasPackets: seen.hasPackets, refusal };
       throw failed(explainSilence(joining, heard));

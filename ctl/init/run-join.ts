@@ -50,9 +50,9 @@ import { ownName, WITNESS_CA } from "./read-wish.ts";
 import { folderOf, listIncluded, parseJoinLine, type Recipe } from "./recipe.ts";
 
 /** Longest waits: for the agents to meet, for the first host to begin, and for the verdict. */
-const MEETING_MAX_MS = 30_000;
-const ANSWER_MAX_MS = 15_000;
-const READY_MAX_MS = 30_000;
+const MEETING_MAX_MS = 60_000;
+const ANSWER_MAX_MS = 30_000;
+const READY_MAX_MS = 60_000;
 const DEPLOYMENT_MAX_MS = 900_000;
 const JOIN = command("lbctl", "cluster", "join", "-");
 

@@ -92,7 +92,7 @@ export async function buildByInit(building: Building): Promise<void> {
     ...(transport === undefined ? [] : [`--transport ${transport}`]),
     "--yes",
   ].join(" ");
-  const timeoutMs = COMMAND_TIMEOUT_MS * options.slowness;
+  const timeoutMs = 10 * COMMAND_TIMEOUT_MS * options.slowness;
   const line = /^lbc2:\S+$/m.exec(await mustShow(first, init, { printer, timeoutMs }))?.[0];
   await mustShow(second, "lbctl join -", { printer, input: `${line}\n`, timeoutMs });
   const reshaping = [

@@ -1,8 +1,8 @@
 /** A balancer of each kind as people have it: TLS, two sites, and files outside of its folder. */
-import { createServer, type Server } from "node:http";
+import type { ChildProcess } from "node:child_process";
 import { request } from "node:https";
 import { createSecureContext } from "node:tls";
-import { mustRun } from "../../lab/run-command.ts";
+import { mustRun, startCommand } from "../../lab/run-command.ts";
 import type { Machine } from "../machine.ts";
 
 export const BALANCERS = ["httpd", "nginx", "haproxy"] as const;
@@ -12,6 +12,8 @@ export type Balancer = (typeof BALANCERS)[number];
 const BACKEND = "192.168.33.1:8080";
 const [CERTIFICATE, KEY] = ["/etc/ssl/shop/site.pem", "/etc/ssl/shop/site.key"];
 const ASK_EVERY_MS = 20;
+/** More open requests would only slow a busy machine further. */
+const OPEN_MAX = 5;
 /** A busy machine takes long for a request now and then. */
 const PATIENCE_MS = 30_000;
 /** Without it each request would read all trusted authorities. */
@@ -114,12 +116,12 @@ export async function giveSites(machine: Machine, balancer: Balancer, isEl: bool
   await machine.must(["sh", "-ec", lines.join("\n")]);
 }
 
-export function openBackend(): Server {
+/** In a process of its own, so that a busy client does not make it slow. */
+export function startBackend(): ChildProcess {
   const [host, port] = BACKEND.split(":");
-  return createServer((_, response) => response.end(SITES["shop.example"])).listen(
-    Number(port),
-    host,
-  );
+  const answer = `(_, response) => response.end(${JSON.stringify(SITES["shop.example"])})`;
+  const program = `require("node:http").createServer(${answer}).listen(${port}, "${host}")`;
+  return startCommand([process.execPath, "-e", program], { stdio: "ignore" });
 }
 
 /** Asks for one site on a new connection; returns what was wrong, or "". */
@@ -145,8 +147,12 @@ export function askSite(
 /** Asks both sites in turn every 20 ms. The returned function ends that, and counts. */
 export function startClient(host: string) {
   const answers: Promise<string>[] = [];
+  let open = 0;
   const timer = setInterval(() => {
-    answers.push(askSite(host, answers.length % 2 === 0 ? "shop.example" : "www.example"));
+    if (open === OPEN_MAX) return;
+    open += 1;
+    const site = answers.length % 2 === 0 ? "shop.example" : "www.example";
+    answers.push(askSite(host, site).finally(() => (open -= 1)));
   }, ASK_EVERY_MS);
   clients.add(timer);
   return async () => {

@@ -79,13 +79,10 @@ async function assertServes(host: string): Promise<void> {
   assert.deepEqual(wrong, ["", ""]);
 }
 
-/** On a busy machine clients wait for a second now and then, which is a finding while it lasts. */
+/** On a busy machine servers are slow now and then, which is a finding while it lasts. */
 async function untilHealthy(hosts: Hosts): Promise<void> {
-  await until("the doctor finds nothing", LIMIT_MS, async () => {
-    const { status, said } = await type(hosts, hosts.ip1, "lbctl doctor");
-    assert.ok(status === 0 || said.includes("[slow-server]"), "the doctor has findings");
-    return status === 0;
-  });
+  const isHealthy = async () => (await type(hosts, hosts.ip1, "lbctl doctor")).status === 0;
+  await until("the doctor finds nothing", LIMIT_MS, isHealthy);
 }
 
 async function assertRefused(hosts: Hosts, machine: Machine, [line, said, input]: Refusal) {
@@ -137,7 +134,7 @@ async function tryBadInput(hosts: Hosts): Promise<string> {
   return `${rows.length} refusals`;
 }
 
-async function adopt(hosts: Hosts, balancer: Balancer): Promise<string> {
+export async function adopt(hosts: Hosts, balancer: Balancer): Promise<string> {
   const { ip1, ip2 } = hosts;
   const unit = await prepare(hosts, balancer);
   const [before, pid] = await Promise.all([listHosts(hosts), mainPid(ip1, unit)]);

@@ -6,7 +6,7 @@ import { monotonicMs } from "../../lab/clock.ts";
 import { killAllStarted } from "../../lab/run-command.ts";
 import { Machine } from "../machine.ts";
 import { BRIDGE, makeNetwork, NAMES, ROOM_OPTIONS } from "../two-machines.ts";
-import { endClients, openBackend } from "./balancers.ts";
+import { endClients, startBackend } from "./balancers.ts";
 import { INIT_CASES, type InitCase } from "./init-cases.ts";
 import { type Hosts, install, OF_THE_LAB, reset, type } from "./two-hosts.ts";
 
@@ -50,7 +50,7 @@ async function runCase(hosts: Hosts, { name, promise, run }: InitCase): Promise<
 }
 
 await makeNetwork();
-openBackend();
+startBackend();
 const [ip1, ip2] = [makeMachine(NAMES[0].name), makeMachine(NAMES[1].name)];
 const hosts: Hosts = { ip1, ip2, both: [ip1, ip2], isEl: values.el, say };
 const lines: string[] = [];
