@@ -7,17 +7,21 @@ const OURS = /lb[-_]|lbctl|node|execmem|httpd|apache|nginx|haproxy|logrotate/;
 /** Debian's own script for logrotate looks at /proc, and does without. */
 const OF_DEBIAN = /logrotate_t:s0 tcontext=\S+:proc_t:s0 tclass=filesystem/;
 const PORTS = "/etc/apache2/ports.conf";
+const LISTEN = `echo Listen 18088 >>${PORTS}`;
+const UNLISTEN = `sed -i /18088/d ${PORTS}`;
 const DEPLOY = "lbctl resource deploy webserver --yes";
 const LOG = "/var/log/apache2/access.log";
 
 export const SELINUX_STEPS: readonly Step[] = [
   ["httpd dies on ip1: the guest serves, and its servers are confined", failOverToGuest],
+  ["readiness reports a port without a label, and no reload ends httpd", listenUnlabelled],
+  ["a deployment keeps httpd confined and serving", deploy],
+  ["a port without a label stops a deployment", deployUnlabelled],
   ["logrotate makes httpd write to a new file", rotateLogs],
   ["confined members of haclient read, and those of haadmin change", useAsMembers],
-  ["a deployment keeps httpd confined and serving", deploy],
-  ["nothing of all that was denied", findDenials],
-  ["a port without a label stops a deployment, until the advice is typed", deployUnlabelled],
+  ["the advice labels the port, and drift shows it", labelPort],
   ["httpd dies in the guest: ip1 serves", failOverToPeer],
+  ["nothing of all that was denied", findDenials],
   ["doctor names a server that runs unconfined", runUnconfined],
 ];
 
@@ -69,22 +73,46 @@ async function deploy(pair: GuestPair): Promise<string> {
   return "the file has its label";
 }
 
+/** Adds the port in the guest, and gives the advice of readiness. */
+async function addPort({ guest }: GuestPair): Promise<string> {
+  let advice = "";
+  await type(guest, LISTEN);
+  await until("readiness reports the port", async () => {
+    const { stdout } = await guest.run(["lbctl", "resource", "check"]);
+    advice = /semanage port -a .* 18088/.exec(stdout)?.[0] ?? "";
+    // The ports that the policy allows are not reported.
+    assert.doesNotMatch(stdout, /port (?!18088)\d+: SELinux/);
+    return advice !== "";
+  });
+  return advice;
+}
+
+async function listenUnlabelled(pair: GuestPair): Promise<string> {
+  const advice = await addPort(pair);
+  const reload = await pair.peer.run(["sh", "-c", "lbctl resource reload webserver 2>&1"]);
+  assert.match(reload.stdout, /port 18088: SELinux/);
+  await type(pair.guest, UNLISTEN);
+  await untilServedBy(pair, "ip2");
+  return advice;
+}
+
 async function deployUnlabelled(pair: GuestPair): Promise<string> {
-  const { peer, guest } = pair;
-  const listen = `grep -q 18088 ${PORTS} || echo 'Listen 18088' >>${PORTS}`;
-  const refused = await peer.run(["sh", "-c", `${listen}; ${DEPLOY} 2>&1`]);
+  const refused = await pair.peer.run(["sh", "-c", `${LISTEN}; ${DEPLOY} 2>&1`]);
   assert.notEqual(refused.status, 0);
   assert.match(refused.stdout, /port 18088: SELinux/);
+  await type(pair.peer, UNLISTEN);
   await untilServedBy(pair, "ip2");
-  const found = await type(guest, `${listen}; lbctl resource check webserver 2>&1 || true`);
-  const advice = /semanage port -a .* 18088/.exec(found)?.[0] ?? assert.fail(found);
-  await type(guest, advice);
-  await type(peer, `${listen}; ${DEPLOY}`);
-  await type(guest, "ss -ltn | grep -q :18088");
+  return "ip2 serves";
+}
+
+async function labelPort(pair: GuestPair): Promise<string> {
+  await type(pair.guest, await addPort(pair));
+  await type(pair.peer, "lbctl resource reload webserver");
+  await type(pair.guest, "ss -ltn | grep -q :18088");
   await until("drift has the label", async () =>
-    (await peer.run(["lbctl", "drift"])).stdout.includes("SELinux label of port 18088"),
+    (await pair.peer.run(["lbctl", "drift"])).stdout.includes("SELinux label of port 18088"),
   );
-  return advice;
+  return "httpd listens there";
 }
 
 async function failOverToPeer(pair: GuestPair): Promise<string> {
@@ -96,7 +124,8 @@ async function failOverToPeer(pair: GuestPair): Promise<string> {
 async function findDenials({ guest }: GuestPair): Promise<string> {
   const log = await type(guest, "dmesg; journalctl --boot --output=cat --grep='avc: ' || true");
   const denials = log.split("\n").filter((line) => /avc: +denied/.test(line));
-  const ours = denials.filter((line) => OURS.test(line) && !OF_DEBIAN.test(line));
+  const isExpected = (line: string) => OF_DEBIAN.test(line) || line.includes("src=18088");
+  const ours = denials.filter((line) => OURS.test(line) && !isExpected(line));
   assert.deepEqual(ours, []);
   return `${denials.length} lines about other programs`;
 }
