@@ -11,7 +11,7 @@ export interface TrackState {
   readonly verdict: (typeof VERDICTS)[number];
   /** Results in a row that contradict the verdict. */
   readonly count: number;
-  /** Uptime of the host when the check began to pass. */
+  /** Uptime of the host when the check began to pass, or to fail. */
   readonly sinceMs: number;
 }
 

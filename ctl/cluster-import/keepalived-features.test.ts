@@ -108,12 +108,12 @@ const FILES: readonly (readonly [string, string | string[], string[], Partial<Ke
     [
       "a weight against both priorities",
       [150, 100].map((priority) => tracked("script /bin/c;weight -60", `priority ${priority}`)),
-      [WEB, "track script=/bin/c", "location-web-a 100", "weight-web-c 120"],
+      [WEB, "track script=/bin/c advisory=true", "location-web-a 100", "weight-web-c 120"],
     ],
     [
       "a weight with nopreempt",
       tracked("script /bin/c;weight 2", "nopreempt"),
-      [WEB, "track script=/bin/c"],
+      [WEB, "track script=/bin/c advisory=true"],
     ],
     [
       "a reversed script",
@@ -128,7 +128,13 @@ const FILES: readonly (readonly [string, string | string[], string[], Partial<Ke
     [
       "interfaces",
       instance("track_interface {;eth0;eth1;eth2 weight 5;}"),
-      [WEB, "track interface=eth1", "track interface=eth2", FAULT, "weight-web-link-eth2 10"],
+      [
+        WEB,
+        "track interface=eth1",
+        "track interface=eth2 advisory=true",
+        FAULT,
+        "weight-web-link-eth2 10",
+      ],
     ],
     [
       "notify scripts of two users",

@@ -97,6 +97,7 @@ export function readTrack(
     ...read.parameters,
     ...(isReversed ? { reverse: "true", rise: fall ?? "1", fall: rise ?? "1" } : {}),
     ...delay,
+    ...(weight > 0 ? { advisory: "true" } : {}),
   };
   const key = `track ${name}${isReversed ? " reverse" : ""}`;
   // The first service decides the delay of a check that several share, so that it runs once.

@@ -4,6 +4,7 @@ import { uptime } from "node:os";
 import {
   blocks,
   describeParameter,
+  type Obstacle,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
@@ -42,6 +43,8 @@ import {
 const INTERVAL_DEFAULT_MS = 2000;
 /** Time between SIGTERM and SIGKILL for a script that is late. */
 const KILL_AFTER_MS = 2000;
+/** A check of a server also fails for a moment when the cluster restarts that server. */
+const FAULT_AFTER_MS = 30_000;
 const COUNT_BOUNDS = { min: 1, max: 1_000_000 };
 /** Exit status of `timeout` for a command that was late. */
 const LATE = 124;
@@ -69,6 +72,7 @@ const PARAMETERS = [
   count("rise", "Successes"),
   count("fall", "Failures"),
   flag("init_fail", "Begin as failed", "After a start it needs rise successes."),
+  flag("advisory", "A failure is no fault of the host", "Readiness only warns of it."),
   flag("reverse", "Swap success and failure", "The check passes while the script fails."),
   describeParameter("delay", "Time for which a check that passes is waiting", {
     defaultValue: "0",
@@ -88,6 +92,7 @@ interface TrackSettings {
   readonly fall: number;
   readonly beginsFailed: boolean;
   readonly isReversed: boolean;
+  readonly isAdvisory: boolean;
   readonly delayMs: number;
   readonly ip: string | null;
 }
@@ -119,10 +124,21 @@ export const TRACK_AGENT: ResourceAgent = {
     const { script, user } = read.settings;
     const found = script === null ? [] : await checkScripts(context, [script], user);
     const known = await trackFile(context, context.resource).read();
-    const hasFailed = typeof known === "string" && parseTrackState(known).verdict === "failed";
-    return hasFailed ? [...found, warns("the check fails on this host")] : found;
+    const state = parseTrackState(typeof known === "string" ? known : "");
+    return [...found, ...judgeTrack(state, uptime() * 1000, read.settings)];
   },
 };
+
+/** A fault that lasts makes the host not ready: no restart or deployment moves clients there. */
+export function judgeTrack(
+  { verdict, sinceMs }: TrackState,
+  nowMs: number,
+  { isAdvisory }: Pick<TrackSettings, "isAdvisory">,
+): Obstacle[] {
+  if (verdict !== "failed") return [];
+  const isFault = !isAdvisory && nowMs - sinceMs >= FAULT_AFTER_MS;
+  return [(isFault ? blocks : warns)("the check fails on this host")];
+}
 
 /** The state after one more result. `nowMs` is the uptime of the host. */
 export function stepTrack(
@@ -136,8 +152,8 @@ export function stepTrack(
   const count = passes === hasPassed ? 0 : state.count + 1;
   const turns = verdict === "" || count >= (passes ? settings.rise : settings.fall);
   const left = turns ? 0 : count;
-  if (!(turns ? passes : hasPassed)) return { verdict: "failed", count: left, sinceMs: 0 };
-  const sinceMs = hasPassed ? state.sinceMs : nowMs;
+  const sinceMs = turns || state.verdict === "" ? nowMs : state.sinceMs;
+  if (!(turns ? passes : hasPassed)) return { verdict: "failed", count: left, sinceMs };
   const waits = verdict !== "ok" && nowMs - sinceMs < settings.delayMs;
   return { verdict: waits ? "waiting" : "ok", count: left, sinceMs };
 }
@@ -224,6 +240,7 @@ function readSettings(context: ResourceAgentContext): SettingsResult<TrackSettin
     rise: readInteger(reading, "rise", COUNT_BOUNDS) ?? 1,
     fall: readInteger(reading, "fall", COUNT_BOUNDS) ?? 1,
     beginsFailed: readFlag(reading, "init_fail"),
+    isAdvisory: readFlag(reading, "advisory"),
     isReversed: readFlag(reading, "reverse"),
     delayMs: readDuration(reading, "delay") ?? 0,
     ip: textParameter(context, "ip"),

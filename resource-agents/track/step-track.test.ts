@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { parseTrackState, renderTrackState } from "../track-state.ts";
-import { stepTrack } from "./index.ts";
+import { judgeTrack, stepTrack } from "./index.ts";
 
 const PLAIN = { rise: 1, fall: 1, beginsFailed: false, delayMs: 0 };
 
@@ -26,4 +26,13 @@ suite("the verdict of a tracked check", () => {
       assert.equal(seen.join(""), verdicts);
     });
   }
+
+  test("only a failure that lasts makes the host not ready, and no advisory one", () => {
+    const first = stepTrack(parseTrackState("ok 0 0"), false, 100_000, PLAIN);
+    const state = stepTrack(first, false, 120_000, PLAIN);
+    const judge = (nowMs: number, isAdvisory: boolean) =>
+      judgeTrack(state, nowMs, { isAdvisory }).map(({ severity }) => severity);
+    const found = [judge(129_000, false), judge(130_000, false), judge(130_000, true)];
+    assert.deepEqual(found.flat(), ["warns", "blocks", "warns"]);
+  });
 });
