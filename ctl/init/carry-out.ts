@@ -122,6 +122,14 @@ export async function untilStatus(
   return null;
 }
 
+export function isAlone({ nodes }: ClusterStatus): boolean {
+  return nodes.some(({ isOnline }) => !isOnline);
+}
+
+export function isQuiet({ pending, operations }: ClusterStatus): boolean {
+  return pending.length === 0 && operations.every(({ outcome }) => outcome !== "pending");
+}
+
 /** Notes the servers that run before the cluster does: `cluster destroy` leaves them running. */
 export function noteRunning(paths: Paths, servers: readonly ServerState[]): void {
   const found = servers.map(({ server, pid, unit }) => [server.id, pid === 0 ? STOPPED : unit]);

@@ -19,7 +19,16 @@ import {
   readLastProblem,
   startWaiting,
 } from "./await-join.ts";
-import { carryOut, noteRunning, offerPlan, untilStatus, withClaim, wrap } from "./carry-out.ts";
+import {
+  carryOut,
+  isAlone,
+  isQuiet,
+  noteRunning,
+  offerPlan,
+  untilStatus,
+  withClaim,
+  wrap,
+} from "./carry-out.ts";
 import { changeRecord, describeFiles, readRecord } from "./change-record.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
 import { chooseServer, describeNew, describeServer, lookAtServer } from "./look-at-servers.ts";
@@ -213,7 +222,7 @@ async function makePlan(call: Call, work: Work) {
     lookAtAgent(paths),
   ]);
   const status = agent.isRunning ? await call.getStatus() : null;
-  const isWhole = status?.nodes.every(({ isOnline }) => isOnline) === true;
+  const isWhole = status !== null && !isAlone(status);
   const isEmpty = cib === null || listPrimitives(cib).length === 0;
   const { server } = addition;
   const isAdding = server !== null || addition.addresses.length > 0;
@@ -293,10 +302,9 @@ async function finish(call: Call, { pair, addition, isFirstRun }: Work, recipe: 
   const { paths, terminal } = call;
   const status = await awaitRunning(call, addition);
   const cib: Cib = await call.getCib();
-  const isAway = status.nodes.some(({ isOnline }) => !isOnline);
   const { peer } = pair;
   const isAdded = addition.addresses.length > 0 && !isFirstRun && !isWaiting(paths);
-  if (isAdded || (!isAway && listHolds(cib).length === 0)) {
+  if (isAdded || (!isAlone(status) && listHolds(cib).length === 0)) {
     terminal.out(judgeStatus(status).state);
     if (addition.server === null) return;
     terminal.out(`To prepare ${peer.name} for ${addition.server.name} too, run there: lbctl init`);
@@ -320,8 +328,6 @@ async function awaitRunning(call: Call, { server, addresses }: Addition): Promis
   const own = (status: ClusterStatus) => status.resources.filter(({ id }) => ids.includes(id));
   const runs = (status: ClusterStatus): boolean =>
     ids.every((id) => own(status).some((one) => one.id === id && one.nodes.length > 0));
-  const isQuiet = ({ pending, operations }: ClusterStatus): boolean =>
-    pending.length === 0 && operations.every(({ outcome }) => outcome !== "pending");
   const hasFailed = ({ failures }: ClusterStatus) =>
     failures.some(({ resource }) => ids.includes(resource));
   const status =

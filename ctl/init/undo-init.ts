@@ -2,13 +2,16 @@
 import type { Call } from "../commands/call.ts";
 import { whileAside } from "../commands/step-aside.ts";
 import { CtlError, orError } from "../ctl-error.ts";
-import { STOPPED } from "./carry-out.ts";
+import { isAlone, isQuiet, STOPPED, untilStatus } from "./carry-out.ts";
 import { readRecord, removeRecord, runStep, undoEntry } from "./change-record.ts";
 import { command } from "./plan-steps.ts";
 import { listServers } from "./read-pair.ts";
 
 export { stopWaiting } from "./await-join.ts";
 export { REMOVED_FOLDER } from "./change-record.ts";
+
+/** Longest wait for a peer that may be leaving too. */
+const LEAVING_MAX_MS = 5000;
 
 /**
  * Stops the agent so that servers which ran before the cluster go on. Where that is not possible,
@@ -24,24 +27,26 @@ export async function stopKeepingServers(call: Call, stop: () => Promise<void>):
   if (kept.length === 0) return stop();
   const node = status.localNode;
   const lbctl = (...words: readonly string[]) => orError(runStep(command("lbctl", ...words)));
-  const isLast = status.nodes.some(({ isOnline }) => !isOnline);
   // The other host goes on with the configuration, so nothing of this may be written into it.
-  const setManaged = (isOn: boolean) =>
-    isLast
-      ? lbctl("resource", isOn ? "manage" : "unmanage", ...kept)
-      : lbctl("node", "attribute", node, `maintenance=${isOn ? "" : "on"}`, "--transient");
-  const releaseIfEmpty = async (): Promise<void> => {
-    const { resources } = await call.getStatus();
-    const isEmpty = resources.every(({ id, nodes }) => kept.includes(id) || !nodes.includes(node));
-    if (isEmpty) await setManaged(false);
-  };
-  const wanted = { node, cause: "standby", drainMs: 0 } as const;
-  if (isLast) await setManaged(false);
-  else
-    await orError(call.withAgent((agent) => whileAside(agent, wanted, () => {}, releaseIfEmpty)));
+  const setMaintenance = (value: string) =>
+    lbctl("node", "attribute", node, `maintenance=${value}`, "--transient");
+  if (!isAlone(status)) {
+    const wanted = { node, cause: "standby", drainMs: 0 } as const;
+    const release = () => setMaintenance("on");
+    await orError(call.withAgent((agent) => whileAside(agent, wanted, () => {}, release)));
+    // An address comes back if the other host is destroyed at the same time. It must not be left.
+    const { resources } = (await untilStatus(call, isQuiet)) ?? status;
+    if (resources.some(({ id, nodes }) => !kept.includes(id) && nodes.includes(node))) {
+      await setMaintenance("");
+      await untilStatus(call, isAlone, AbortSignal.timeout(LEAVING_MAX_MS));
+    }
+  }
+  const isLast = isAlone(await call.getStatus());
+  if (isLast) await lbctl("resource", "unmanage", ...kept);
   const error = await orError(stop());
   if (!(error instanceof CtlError)) return;
-  await setManaged(true);
+  await setMaintenance("");
+  if (isLast) await lbctl("resource", "manage", ...kept);
   throw error;
 }
 

@@ -62,6 +62,7 @@ export const INIT_CASES: readonly InitCase[] = [
     promise: "join names what is in its way, and goes on after it",
     run: obstruct,
   },
+  { name: "at-once", promise: "destroy on both hosts at once leaves no address", run: undoAtOnce },
   { name: "more", promise: "an address alone, then a server, then an address", run: addMore },
   { name: "witness", promise: "both hosts use the witness at once", run: useWitness },
 ];
@@ -306,6 +307,15 @@ async function obstruct(hosts: Hosts): Promise<string> {
   await ip2.must(["touch", "/root/here"]);
   assert.ok((await must(hosts, ip2, "lbctl join -", line)).said.includes(READY));
   await assertServes(SECOND);
+  return "";
+}
+
+async function undoAtOnce(hosts: Hosts): Promise<string> {
+  await giveSites(hosts.ip1, "nginx", hosts.isEl);
+  const before = await listHosts(hosts);
+  await makePair(hosts);
+  await Promise.all(hosts.both.map((one) => must(hosts, one, "lbctl cluster destroy --yes")));
+  await assertAsBefore(hosts, before);
   return "";
 }
 
