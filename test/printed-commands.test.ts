@@ -3,6 +3,8 @@ import { readFileSync } from "node:fs";
 import { suite, test } from "mocha";
 import { listHelp } from "../ctl/describe/list-help.ts";
 import { COMMAND_EXAMPLES } from "../ctl/help/command-examples.ts";
+import { type Addition, planAddresses, planServer } from "../ctl/init/plan-steps.ts";
+import { SERVER_KINDS } from "../ctl/init/recipe.ts";
 import { readCommandTree, type TreeCommand } from "../packaging/generate/command-tree.ts";
 import { PAGES } from "./page-list.ts";
 
@@ -48,6 +50,34 @@ suite("commands in the documents", () => {
       Object.keys(COMMAND_EXAMPLES).filter((words) => !helps.has(words)),
       [],
     );
+  });
+
+  test("the quick start of the README makes what the installation page types", () => {
+    const commandsOf = (page: string): readonly string[] =>
+      printedCommands(
+        readFileSync(page, "utf8")
+          .replaceAll(/ \\\n +/g, " ")
+          .replaceAll('"', ""),
+      );
+    const [, ip = ""] = /^init (\S+) --peer \S+$/m.exec(commandsOf("README.md").join("\n")) ?? [];
+    const parameters = {
+      configfile: "/etc/httpd/conf/httpd.conf",
+      statusurl: "http://127.0.0.1:8009/server-status?auto",
+    };
+    const addition: Addition = {
+      server: { id: "webserver", name: "httpd", agent: SERVER_KINDS.httpd.agent, parameters },
+      addresses: [{ id: "virtual_ip", ip, nic: "eth0" }],
+      ...{ needed: ["webserver-clone"], bound: [], leader: "virtual_ip" },
+    };
+    const planned = [...planServer(addition, null), ...planAddresses(addition, null)]
+      .flatMap(({ run }) => run.map(({ words }) => words.slice(1)))
+      .flatMap(([family, verb, ...rest]) =>
+        (family === "property" ? rest : [rest.join(" ")]).map((end) => `${family} ${verb} ${end}`),
+      );
+    const typed = commandsOf("docs/start/install.md").filter((words) =>
+      /^(property set|resource create|constraint) /.test(words),
+    );
+    assert.deepEqual(typed.slice(0, 6), planned);
   });
 
   // Decisions also name commands that only other programs call.
