@@ -25,7 +25,7 @@ import {
 } from "../host/cluster-texts.ts";
 import type { Paths } from "../paths.ts";
 import type { Session } from "../session.ts";
-import { findClaim, until, untilStatus, WAIT_MAX_MS, withClaim } from "./carry-out.ts";
+import { findClaim, isAlone, until, untilStatus, WAIT_MAX_MS, withClaim } from "./carry-out.ts";
 import { ownArguments, runStep } from "./change-record.ts";
 import {
   bindSocket,
@@ -36,6 +36,7 @@ import {
   renameNode,
   sealGreeting,
 } from "./greet-peer.ts";
+import { listTouched } from "./look-at-servers.ts";
 import { command } from "./plan-steps.ts";
 import { listAddresses, listServers, readPair } from "./read-pair.ts";
 
@@ -107,9 +108,9 @@ export function awaitJoin(session: Session): Promise<void> {
     try {
       while (performance.now() < endsAtMs && hasCluster(session.paths.etc)) {
         const status = await orError(session.withAgent((agent) => agent.getStatus()));
-        const isAlone = status instanceof CtlError || status.nodes.some((one) => !one.isOnline);
-        if (!(status instanceof CtlError) && isAlone) await calls.callFor(4 * CALL_EVERY_MS);
-        else if (!isAlone && (await orError(serveMember(session, status))) === true) return;
+        if (status instanceof CtlError) await sleep(CALL_EVERY_MS);
+        else if (isAlone(status)) await calls.callFor(4 * CALL_EVERY_MS);
+        else if ((await orError(serveMember(session, status))) === true) return;
         else await sleep(CALL_EVERY_MS);
       }
     } finally {
@@ -206,7 +207,7 @@ async function serveMember(session: Session, status: ClusterStatus): Promise<boo
   if (id === "" || (answered === id && state !== "working")) return false;
   await tellPeer(session, status, `${id} working`);
   const bring = async (): Promise<void> => {
-    await refuseUnread(session);
+    await refuseUnread(session, cib);
     for (const server of listServers(cib)) await deploy(server.id, force !== undefined);
     await runStep(command("lbctl", "constraint", "delete", ...holds));
   };
@@ -219,9 +220,11 @@ async function serveMember(session: Session, status: ClusterStatus): Promise<boo
 }
 
 /** A deployment would load such files into the server that has the clients, or take them back. */
-async function refuseUnread(session: Session): Promise<void> {
+async function refuseUnread(session: Session, cib: Cib): Promise<void> {
+  const touched = await Promise.all(listServers(cib).map((one) => listTouched(one, session.paths)));
   const { readiness, localNode } = await session.withAgent(async (agent) => {
-    await agent.inspectNow((await agent.getStatus()).localNode);
+    // The agent knows whether their content has changed, and takes seconds to say so.
+    if (touched.flat().length > 0) await agent.inspectNow((await agent.getStatus()).localNode);
     return agent.getStatus();
   });
   const found = readiness.find(({ node }) => node === localNode)?.findings ?? [];

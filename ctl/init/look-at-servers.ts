@@ -1,5 +1,5 @@
 /** Finds the server of this host and its files, by asking the agent that is going to run it. */
-import { existsSync, lstatSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, join, resolve } from "node:path";
 import type { NameValues } from "../../agent/core/model/index.ts";
@@ -7,6 +7,7 @@ import { assert, isSameAddress, OCF_STATUS } from "../../base/index.ts";
 import type { ServedListener } from "../../resource-agents/contract.ts";
 import {
   isAddressHere,
+  isTouched,
   readListening,
   readText,
   readUnitState,
@@ -30,8 +31,6 @@ import {
 } from "./recipe.ts";
 
 const ASK_MAX_MS = 30_000;
-/** The kernel counts the age of a process in coarse steps. */
-const AGE_ERROR_MS = 50;
 /** Ports that SELinux lets httpd listen on, the usual one first. */
 const STATUS_PORTS = [8009, 8008, 488, 9000];
 const STATUS_FILE = "lb-status.conf";
@@ -324,18 +323,13 @@ function noteUnit(name: ServerName, pid: number): readonly Note[] {
   return readUnitState(unit) === "enabled" ? [{ text, command: `systemctl disable ${unit}` }] : [];
 }
 
-/** A file that has changed since the running server read it; "": none. */
-async function findUnread(server: NamedServer, paths: Paths): Promise<string> {
+/** The files that were touched since the running server read them, and if a reload reads each. */
+export async function listTouched(server: NamedServer, paths: Paths) {
   const { agent, context } = open(server, paths);
   const loaded = await agent.describeLoaded?.(context);
-  if (!loaded) return "";
-  const others = [...loaded.readAtOnce, ...loaded.readAtStart];
-  const isNewer = (path: string): boolean =>
-    [statSync(path), lstatSync(path)].some(
-      ({ ctimeMs }) => ctimeMs > loaded.atWallMs + AGE_ERROR_MS,
-    );
-  const { named } = await readServer(server, paths);
-  return named.find((path) => !others.includes(path) && isNewer(path)) ?? "";
+  if (!loaded) return [];
+  const touched = (await readServer(server, paths)).named.filter((one) => isTouched(loaded, one));
+  return touched.map((path) => ({ path, isReloaded: !loaded.readAtStart.includes(path) }));
 }
 
 /** All that the second host has to know of a server. `ports` are all that it listens on. */
@@ -396,6 +390,7 @@ export async function lookAtServer(
     if (!hasStatusPage(await readServer(server, paths), Number(port))) return "missing";
     return pid === 0 ? "fine" : "unread";
   };
+  const touched = isNew && unit !== "" ? await listTouched(server, paths) : [];
   const hasPlace = server.statusFile !== "" && existsSync(resolve(server.statusFile, ".."));
   return {
     server,
@@ -403,6 +398,6 @@ export async function lookAtServer(
     unit,
     enabledUnits: units.filter((one) => readUnitState(one) === "enabled"),
     statusPage: isNew && hasPlace ? await lookAtPage() : "fine",
-    unread: isNew && unit !== "" ? await findUnread(server, paths) : "",
+    unread: touched.find(({ isReloaded }) => isReloaded)?.path ?? "",
   };
 }

@@ -22,6 +22,7 @@ import { judgeStatus } from "../render/status/render-verdict.ts";
 import { listHolds, readAttributes, tellPeer } from "./await-join.ts";
 import {
   carryOut,
+  isAlone,
   noteRunning,
   offerPlan,
   until,
@@ -214,8 +215,7 @@ async function takeFiles(
     await tellPeer(call, status, call.has("force") ? `${id} force` : id);
     const hears = (isEnough: () => boolean) => async (): Promise<boolean> => {
       const now = await call.getStatus();
-      if (now.nodes.some(({ isOnline }) => !isOnline))
-        throw failed(`contact with ${first} was lost; ${notWaiting(first)}`);
+      if (isAlone(now)) throw failed(`contact with ${first} was lost; ${notWaiting(first)}`);
       const { other } = readAttributes(now);
       answer = other.startsWith(`${id} `) ? other.slice(id.length + 1) : "";
       return isEnough() || !(await isHeld());

@@ -1,4 +1,9 @@
+import { lstatSync } from "node:fs";
+import type { LoadedServer } from "../contract.ts";
 import { statOf } from "./read-files.ts";
+
+/** The kernel counts the age of a process in coarse steps. */
+const AGE_ERROR_MS = 50;
 
 /** Stamps of files and folders by path. A stamp changes whenever the content does. */
 export type FileStamps = ReadonlyMap<string, string | null>;
@@ -27,4 +32,13 @@ export function areUnchanged(stamps: FileStamps): boolean {
 export function isOlder(path: string, atMs: number): boolean {
   const stat = statOf(path);
   return stat === null || stat.ctimeMs < atMs;
+}
+
+/** True if a file, or the link to it, was touched after a running server read it. */
+export function isTouched(loaded: LoadedServer, path: string): boolean {
+  const stat = loaded.readAtOnce.includes(path) ? null : statOf(path);
+  if (stat === null) return false;
+  const link = lstatSync(path, { throwIfNoEntry: false }) ?? stat;
+  const readAtMs = loaded.readAtStart.includes(path) ? loaded.startedAtWallMs : loaded.atWallMs;
+  return Math.max(stat.ctimeMs, link.ctimeMs) > readAtMs + AGE_ERROR_MS;
 }

@@ -12,7 +12,14 @@ export {
   readKey,
 } from "./certificates.ts";
 export { checkFolders, type DiskSpace, readDiskSpace } from "./disk-space.ts";
-export { areUnchanged, type FileStamps, isOlder, stampFile, stampFiles } from "./file-stamps.ts";
+export {
+  areUnchanged,
+  type FileStamps,
+  isOlder,
+  isTouched,
+  stampFile,
+  stampFiles,
+} from "./file-stamps.ts";
 export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
 export {
   checkPorts,

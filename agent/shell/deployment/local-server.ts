@@ -1,7 +1,7 @@
 /** The server of this host, as its resource agent sees it, and the questions to it. */
 import { X509Certificate } from "node:crypto";
 import { lookup } from "node:dns/promises";
-import { lstatSync, readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -14,6 +14,7 @@ import type {
 } from "../../../resource-agents/contract.ts";
 import {
   isInTheWay,
+  isTouched,
   readHostsLines,
   readInterfaces,
   readListening,
@@ -99,12 +100,7 @@ export async function openServer({ order, addresses, ignored }: DeployedServer, 
     /** Those of the files that have changed since it read them, and whether a reload reads all. */
     findUnread: async (names: readonly string[]) => {
       const loaded = await agent.describeLoaded?.(contextOf());
-      const paths = names.filter((name) => {
-        if (!loaded || loaded.readAtOnce.includes(name)) return false;
-        const atMs = loaded.readAtStart.includes(name) ? loaded.startedAtWallMs : loaded.atWallMs;
-        const stats = [statSync, lstatSync].map((look) => look(name, { throwIfNoEntry: false }));
-        return stats.some((stat) => (stat?.ctimeMs ?? 0) > atMs);
-      });
+      const paths = names.filter((name) => loaded && isTouched(loaded, name));
       return { paths, needsRestart: paths.some((name) => loaded?.readAtStart.includes(name)) };
     },
     /** The files that it reads, by the readers for drift. */

@@ -143,7 +143,6 @@ export class Inspector {
   /** Inspects everything again as soon as the node is not busy; ids grow. */
   inspectNow(askId: number): void {
     this.#askedId = askId;
-    // A client is waiting. An inspection that is under way is followed by the next tick.
     if (this.#timer === null || this.#abort.signal.aborted) return;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => void this.#tick(), 0);
@@ -175,6 +174,8 @@ export class Inspector {
     const look = { askId: this.#askedId, isAsked, isRoutine };
     await this.#inspectAll(orders, look);
     this.start();
+    // A client that has asked meanwhile does not wait for the next tick as well.
+    if (this.#askedId > look.askId) this.inspectNow(this.#askedId);
   }
 
   /** A full log disk loses the requests' lines at once, so it is noticed within seconds. */
