@@ -40,6 +40,7 @@ const FACTS = {
       unsureMs: 0,
       cause: null,
     },
+    clients: { node: "p1", level: "served", good: 9, bad: 1, unrecorded: [] },
     counters: {
       sent: 9,
       accepted: 8,
