@@ -38,6 +38,7 @@ export {
   withoutSecrets,
 } from "./secret-words.ts";
 export {
+  isAction,
   looksLikeAction,
   type ServedCounters,
   type ServedGroup,

@@ -53,15 +53,25 @@ export interface ServedParts {
   readonly counters?: ServedCounters;
 }
 
-/** Words in a path whose request may do something: many frameworks run GET's handler for HEAD. */
-const ACTIONS = `log-?(?:in|on|out|off) sign-?(?:in|on|out|off|up) jobs? cron tasks? run exec
-  trigger delete remove purge flush reset clear send notify (?:un)?subscribe checkout
-  pay(?:ment)?s? orders?
-  (?:web)?hooks? callbacks? o?auth2? token sso saml import export sync backup upload admin deploy
-  shutdown restart reload refresh rebuild reindex migrate start stop acme-challenge`;
-const ACTION = new RegExp(`(?:^|[^a-z])(?:${ACTIONS.split(/\s+/).join("|")})(?![a-z])`, "i");
+/** Words in a path whose request does something: many frameworks run GET's handler for HEAD. */
+const ACTIONS = `(?:log|sign)[_-]?(?:out|off) jobs? cron run exec trigger delete remove purge flush
+  reset send unsubscribe (?:web)?hooks? shutdown restart reload`;
+/** Words of pages that may begin a session or a task, and are worth a look after a change. */
+const SENSITIVE = `(?:log|sign)[_-]?(?:in|on|up) tasks? clear notify subscribe checkout orders?
+  pay(?:ment)?s? callbacks? o?auth2? token sso saml import export sync backup upload admin deploy
+  refresh rebuild reindex migrate start stop acme-challenge`;
+const [ACTION, ACTION_OR_SENSITIVE] = [anyWordOf(ACTIONS), anyWordOf(`${ACTIONS} ${SENSITIVE}`)];
 
-/** True for a path that a probe must not request for no reason, such as `/logout`. */
-export function looksLikeAction(path: string): boolean {
+/** True for a path that only the operator may have requested, such as `/logout`. */
+export function isAction(path: string): boolean {
   return ACTION.test(path);
+}
+
+/** True also for one that a probe must not request for no reason, such as `/login`. */
+export function looksLikeAction(path: string): boolean {
+  return ACTION_OR_SENSITIVE.test(path);
+}
+
+function anyWordOf(words: string): RegExp {
+  return new RegExp(`(?:^|[^a-z])(?:${words.split(/\s+/).join("|")})(?![a-z])`, "i");
 }

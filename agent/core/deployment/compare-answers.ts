@@ -3,6 +3,7 @@
  * trial: the page is probed again, with the new files and, where a host still has them, with the
  * former ones. New files are blamed for what repeats, and what the former files do not show.
  */
+import { isAction } from "../../../base/index.ts";
 import type { NodeName } from "../model/index.ts";
 import type { DeployStop } from "./deploy-stop.ts";
 
@@ -15,12 +16,6 @@ const FAILING = 5;
 /** Pages in one round of a trial. */
 const TRIED_MAX = 8;
 const REFUSALS = [401, 403, 407, 429];
-/** Words of a path by which a request, even `HEAD`, may do something. */
-const ACTIONS = [
-  ..."(?:log|sign)[_-]?(?:out|off) delete remove purge flush reset restart reload".split(" "),
-  ..."shutdown jobs? cron run exec trigger send unsubscribe (?:web)?hooks?".split(" "),
-];
-const ACTION = new RegExp(`[/_.-](?:${ACTIONS.join("|")})(?:$|[/_.-])`, "i");
 
 /** One page at one listener. `host` is the listener's, as in `ServedListener`. */
 export interface AskedPage {
@@ -83,7 +78,7 @@ export function sparePages(
   const limited = new Set(closed.flatMap(({ path, why }) => (why === "limit" ? [path] : [])));
   const whyNot = ({ path, speaks }: AskedPage): Unseen["why"] | null => {
     if (speaks === "tcp" || wishes.some((wish) => wish.path === path)) return null;
-    return limited.has(path) ? "limit" : ACTION.test(path) ? "action" : null;
+    return limited.has(path) ? "limit" : isAction(path) ? "action" : null;
   };
   return {
     pages: all.filter((page) => whyNot(page) === null),

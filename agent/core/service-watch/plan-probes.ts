@@ -194,10 +194,10 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeGrounds):
       const site = page.site === "" ? (isSix(ip) ? `[${ip}]` : ip) : page.site;
       const name = `${speaks}://${site}${speaks === "tcp" ? "" : page.path}`;
       const part = partOf(server, page);
-      const isAction = paths.length === 0 && speaks !== "tcp" && looksLikeAction(page.path);
-      const isMain = rank === 0 && !isAction;
+      const isRisky = paths.length === 0 && speaks !== "tcp" && looksLikeAction(page.path);
+      const isMain = rank === 0 && !isRisky;
       // Each probe of a limited path takes from what its clients may use.
-      const isSpared = isAction || (rank > 0 && paths.length === 0 && Boolean(page.spacingMs));
+      const isSpared = isRisky || (rank > 0 && paths.length === 0 && Boolean(page.spacingMs));
       const isOnlySign = part === null && isServing && isMain && position < SAMPLES;
       const lane = isOnlySign ? "unrecorded" : isSpared ? null : "page";
       const more = { lane: speaks === "tcp" ? "knock" : lane, isMain } as const;
