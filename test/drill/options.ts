@@ -73,7 +73,7 @@ export function parseOptions(argv: readonly string[]): DrillOptions {
         .choices(["text", "json"])
         .default("text"),
     )
-    .option("--seconds <n>", "length of cpu-load and idle-cost", parseCount)
+    .option("--seconds <n>", "length of cpu-load, idle-cost and load-cost", parseCount)
     .option("--second-link", "gives the hosts a second link eth1, used by the cluster too")
     .option(
       "--addresses <n>",

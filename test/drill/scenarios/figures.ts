@@ -1,8 +1,8 @@
 import { Host, killGroup, monotonicMs, pause, VIRTUAL_IP } from "../../lab/index.ts";
 import { findOutages, longestDoubleOwnerMs } from "../../lab/watch/index.ts";
-import { runShown } from "../cluster.ts";
+import { mustShow, runShown } from "../cluster.ts";
 import { DrillError } from "../drill-error.ts";
-import { lbctl, observe, prepareRun } from "./context.ts";
+import { type DrillContext, lbctl, observe, prepareRun } from "./context.ts";
 import { costOf, sampleCost } from "./process-cost.ts";
 import type { FaultScenario, FigureScenario } from "./scenario.ts";
 
@@ -12,6 +12,13 @@ const IDLE_DEFAULT_S = 30;
 /** V8 compiles what runs often in the first two minutes. */
 const IDLE_AFTER_MS = 120_000;
 const STATUS_CALLS = 20;
+const FROM_OUTSIDE = {
+  kind: "namespaces",
+  why: "reads the memory of the hosts' processes from outside",
+} as const;
+const LOG_REQUESTS = `cd /etc/httpd/conf
+echo 'CustomLog logs/access_log "%h %t \\"%r\\" %>s"' >>httpd.conf
+kill -USR1 $(cat /run/httpd/httpd.pid)`;
 
 /** Both agents stopped, then started at once; counted from the spawning of the start commands. */
 export const coldStart: FaultScenario = {
@@ -70,25 +77,50 @@ function longestGapMs(probes: Parameters<typeof findOutages>[0], sinceAt: number
 /** Memory and processor time of lb-agent, lb-heartbeat and their helpers, while nothing happens. */
 export const idleCost: FigureScenario = {
   kind: "figure",
-  needs: { kind: "namespaces", why: "reads the memory of the hosts' processes from outside" },
+  needs: FROM_OUTSIDE,
   async measure(context) {
     const { active } = await prepareRun(context);
     const seconds = context.seconds ?? IDLE_DEFAULT_S;
     await pause(IDLE_AFTER_MS);
-    const hostsHere = context.pair.hosts.filter((host) => host instanceof Host);
-    const before = hostsHere.map((host) => sampleCost(host));
-    await pause(seconds * 1_000);
-    const hosts = hostsHere.map((host, index) => {
-      const after = sampleCost(host);
-      const cost = costOf(before[index] ?? after, after);
-      return { node: host.name, active: host === active, ...cost };
-    });
-    if (hosts.some(({ processes }) => processes.length === 0)) {
-      throw new DrillError("idle-cost: no process of lb-agent or lb-heartbeat found");
-    }
-    return { seconds, hosts };
+    return { seconds, hosts: await costDuring(context, active, () => pause(seconds * 1_000)) };
   },
 };
+
+/** The same while `wrk` asks as fast as it can, and httpd writes an access log for the watch. */
+export const loadCost: FigureScenario = {
+  kind: "figure",
+  needs: FROM_OUTSIDE,
+  async measure(context) {
+    const { active } = await prepareRun(context);
+    const seconds = context.seconds ?? IDLE_DEFAULT_S;
+    for (const host of context.pair.hosts) await mustShow(host, LOG_REQUESTS, context);
+    await pause(IDLE_AFTER_MS);
+    let said = "";
+    const hosts = await costDuring(context, active, async () => {
+      const words = ["-t1", "-c16", `-d${seconds}`, `http://${VIRTUAL_IP}/`];
+      const timeoutMs = (seconds + 30) * 1_000;
+      said = (await context.pair.client.run("wrk", words, { timeoutMs })).stdout;
+    });
+    const rate = /Requests\/sec:\s*(\d+)/.exec(said)?.[1];
+    if (rate === undefined) throw new DrillError("load-cost: wrk did not run; install it");
+    const { clients } = JSON.parse((await active.run("lbctl", ["status", "--json"])).stdout);
+    return { seconds, requests_per_s: Number(rate), counted: clients?.good ?? 0, hosts };
+  },
+};
+
+async function costDuring(context: DrillContext, active: unknown, wait: () => Promise<void>) {
+  const hostsHere = context.pair.hosts.filter((host) => host instanceof Host);
+  const before = hostsHere.map((host) => sampleCost(host));
+  await wait();
+  return hostsHere.map((host, index) => {
+    const after = sampleCost(host);
+    const cost = costOf(before[index] ?? after, after);
+    if (cost.processes.length === 0) {
+      throw new DrillError(`${host.name}: no process of lb-agent or lb-heartbeat found`);
+    }
+    return { node: host.name, active: host === active, ...cost };
+  });
+}
 
 /** How long `lbctl status` takes, one call after the other, with some 4 ms of entering the host. */
 export const statusTime: FigureScenario = {

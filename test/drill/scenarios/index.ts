@@ -1,4 +1,4 @@
-import { coldStart, cpuLoad, guide, idleCost, statusTime } from "./figures.ts";
+import { coldStart, cpuLoad, guide, idleCost, loadCost, statusTime } from "./figures.ts";
 import { powerCut, reboot, watchdogReset } from "./kernel-faults.ts";
 import {
   fullCut,
@@ -66,6 +66,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "cold-start": coldStart,
   "cpu-load": cpuLoad,
   "idle-cost": idleCost,
+  "load-cost": loadCost,
   "status-time": statusTime,
   guide,
 };
