@@ -42,6 +42,16 @@ listen database
   bind :3306
   server db ${GATEWAY}:3306
 END`;
+const SERVE = "require('http').createServer((_, one) => one.end()).listen(80)";
+const PUBLISH = `nft 'add table ip published
+  add chain ip published arriving { type nat hook prerouting priority -100; }
+  add rule ip published arriving fib daddr type local tcp dport 80 dnat to 172.17.0.2'`;
+/** A server in a network namespace of its own, reached as podman and Docker arrange it. */
+const CONTAINER = `sysctl -w net.ipv4.ip_forward=1; ${PUBLISH}
+  unshare --net sh -ec "ip link add eth0 type veth peer name pod0 netns $$
+    ip address add 172.17.0.2/24 dev eth0; ip link set eth0 up; ip route add default via 172.17.0.1
+    nsenter --net --target $$ sh -c 'ip address add 172.17.0.1/24 dev pod0; ip link set pod0 up'
+    exec node -e \\"${SERVE}\\""`;
 const tell = (command: string): string =>
   `node -e 'require("net").connect("/run/admin.sock").end("${command}\\n").resume()'`;
 
@@ -124,23 +134,42 @@ suite("pair: the service watch believes real clients", function () {
     await must(active, "ip link del box0");
   });
 
-  test("a server that is no resource is watched on the way in", async () => {
-    await must(pair.first, "lbctl resource delete webserver --wait");
-    const serve = "require('http').createServer((_, one) => one.end()).listen(80)";
-    const servers = pair.lab.hosts.map((host) => host.spawn("node", ["-e", serve]));
-    try {
-      const [active] = await untilServed();
-      await must(active, `nft '${FIREWALL}; add rule inet site input tcp dport 80 drop'`);
-      await untilLeft(active);
-      await must(active, "nft delete table inet site");
+  suite("without a server among the resources", () => {
+    suiteSetup(() => must(pair.first, "lbctl resource delete webserver --wait"));
 
-      // With the heartbeat going on over the second link, the cable of the address is pulled.
-      const [next] = await untilServed();
-      await must(next, "ip link set eth0 down");
-      await untilLeft(next);
-      assert.equal(countLines('"serviceLeaves".*"noCarrier"'), 1);
-    } finally {
-      for (const server of servers) killGroup(server);
-    }
+    test("a port that a container has published is watched on the way in", async () => {
+      const containers = pair.lab.hosts.map((host) => host.spawn("sh", ["-ec", CONTAINER]));
+      try {
+        const [active] = await untilServed();
+        await must(active, "nft delete table ip published");
+        await untilLeft(active);
+        await must(active, PUBLISH);
+
+        const [next] = await untilServed();
+        await must(next, "sysctl -w net.ipv4.ip_forward=0");
+        await untilLeft(next);
+      } finally {
+        for (const container of containers) killGroup(container);
+        for (const host of pair.lab.hosts) await run(host, "nft delete table ip published");
+      }
+    });
+
+    test("a server that is no resource is watched on the way in", async () => {
+      const servers = pair.lab.hosts.map((host) => host.spawn("node", ["-e", SERVE]));
+      try {
+        const [active] = await untilServed();
+        await must(active, `nft '${FIREWALL}; add rule inet site input tcp dport 80 drop'`);
+        await untilLeft(active);
+        await must(active, "nft delete table inet site");
+
+        // With the heartbeat going on over the second link, the cable of the address is pulled.
+        const [next] = await untilServed();
+        await must(next, "ip link set eth0 down");
+        await untilLeft(next);
+        assert.equal(countLines('"serviceLeaves".*"noCarrier"'), 1);
+      } finally {
+        for (const server of servers) killGroup(server);
+      }
+    });
   });
 });
