@@ -85,17 +85,19 @@ export function addCount(meter: Meter, count: Count, now: Instant, isExplained =
 /** What the clients of a meter get at its last count. */
 export function stateOf(meter: Meter): ClientCounts["state"] {
   const { countedAt: now, goodAt, usual } = meter;
-  const failed = meter.intervals.filter(({ at }) => goodAt === null || at > goodAt);
-  const before = sum(
-    listUsual(meter)
-      .filter(({ at }) => at < (goodAt ?? 0))
-      .slice(0, -1),
-  );
-  const isRecent = now - (failed.findLast(({ bad }) => bad > 0)?.at ?? -MINUTE_MS) < MINUTE_MS / 2;
-  if (isRecent && sum(failed).bad >= ERRORS[before.bad > 0 ? "usual" : "rare"]) return "failing";
+  if (meter.intervals.at(-1)?.at !== goodAt && isFailing(meter)) return "failing";
   if (goodAt === null || isForgotten(meter, now)) return "quiet";
   if (usual === 0) return now - goodAt < PRESENT_MS ? "served" : "quiet";
   return now >= missingAt(meter) ? "missing" : "served";
+}
+
+/** True when enough errors have come since the last good answers, and lately. */
+function isFailing(meter: Meter): boolean {
+  const { countedAt: now, goodAt } = meter;
+  const failed = meter.intervals.filter(({ at }) => goodAt === null || at > goodAt);
+  const before = listUsual(meter).filter(({ at }) => at < (goodAt ?? 0));
+  const isRecent = now - (failed.findLast(({ bad }) => bad > 0)?.at ?? -MINUTE_MS) < MINUTE_MS / 2;
+  return isRecent && sum(failed).bad >= ERRORS[sum(before.slice(0, -1)).bad > 0 ? "usual" : "rare"];
 }
 
 /** The time from which clients are missing, unless some come before. */
@@ -175,15 +177,19 @@ function isForgotten(meter: Meter, now: Instant): boolean {
 }
 
 function trim(intervals: readonly Interval[]): readonly Interval[] {
-  const [first, ...rest] = intervals;
+  const [first, rest] = [intervals[0], intervals.slice(1)];
   const { good, bad } = sum(rest);
   const isOld = (intervals.at(-1)?.at ?? 0) - (first?.at ?? 0) > MINUTE_MS;
   return rest.length >= KEPT.intervals || (isOld && good + bad >= KEPT.answers) ? rest : intervals;
 }
 
 function sum(counts: readonly Count[]): Count {
-  let [good, bad] = [0, 0];
-  for (const count of counts) [good, bad] = [good + count.good, bad + count.bad];
+  let good = 0;
+  let bad = 0;
+  for (const count of counts) {
+    good += count.good;
+    bad += count.bad;
+  }
   return { good, bad };
 }
 

@@ -234,12 +234,14 @@ function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] 
 /**
  * Clients meet a closed port if they try it in vain. Where they cannot even try, they are missed.
  */
-function impactOfWay({ subject, outcome, wasBetter }: Standing, own: View): Impact {
+function impactOfWay({ subject, outcome, wasBetter, provenAt }: Standing, own: View): Impact {
   const states = listTelling(own.clients?.counts ?? []).map(({ state }) => state);
+  // A port that has let a probe in again does not explain why nobody comes.
+  const areMissed = states.includes("missing") && provenAt !== null;
   const port = find(own, { ...subject, kind: "clients" });
   const isServed = states.includes("served");
-  if (port?.outcome === "dropped" || (states.includes("missing") && !isServed)) return "most";
-  if (port?.outcome === "unanswered" || states.includes("missing")) return "some";
+  if (port?.outcome === "dropped" || (areMissed && !isServed)) return "most";
+  if (port?.outcome === "unanswered" || areMissed) return "some";
   const isUncounted = port === undefined && outcome === "refused";
   const isHidden = isUncounted || (outcome === "noNeighbour" && wasBetter);
   return isServed && !isHidden ? "none" : "unknown";

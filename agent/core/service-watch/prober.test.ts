@@ -36,6 +36,8 @@ type Clients = Readonly<Record<string, readonly [good: number, bad: number]>>;
 class Host {
   prober = NO_PROBES;
   now = 0;
+  /** Connections in each second that get no answer. */
+  waiting = 0;
   readonly pages: { readonly path: string; readonly at: number }[] = [];
   readonly answers: ServiceAnswer[] = [];
   #reply: (probe: Probe) => Reply["outcome"] | null = () => "ok";
@@ -58,7 +60,7 @@ class Host {
         parts.reduce((n, one) => n + one.good, 0),
         parts.reduce((n, one) => n + one.bad, 0),
       ];
-      const kernel = { opened: good + bad, dropped: 0, sent: 0, resent: 0 };
+      const kernel = { opened: good + bad + this.waiting, dropped: 0, sent: 0, resent: 0 };
       const servers = [{ resource: "web", isBlind: false, good, bad, parts }];
       this.#step({ kind: "sampled", sample: { kernel, servers } });
     }
@@ -177,6 +179,31 @@ suite("who meets a page that fails", () => {
     const host = served().run(10_000).run(60_000, {}, ofPages("serverError"));
     assert.ok(host.answers.some(({ impact }) => impact === "unknown"));
     assert.ok(host.answers.every(({ impact }) => impact !== "most" && impact !== "some"));
+  });
+
+  const ofKinds = (outcomes: Record<string, Reply["outcome"]>) => (probe: Probe) =>
+    outcomes[probe.means.kind] ?? "ok";
+  for (const [name, outcomes, isMet] of [
+    ["a gateway may only ignore probes", { gateway: "noAnswer" }, false],
+    ["the gateway and the other host are silent", { gateway: "noAnswer", way: "noAnswer" }, true],
+    ["without a route nobody is answered", { gateway: "noRoute" }, true],
+  ] as const) {
+    test(`clients have gone, and ${name}: ${isMet ? "they were" : "none was"} seen to fail`, () => {
+      const { answers } = served().run(5000, {}, ofKinds(outcomes));
+      assert.equal(
+        answers.some(({ impact }) => impact === "most"),
+        isMet,
+      );
+    });
+  }
+
+  test("clients that wait may meet a silent fault, but none that gives errors", () => {
+    const isMet = (outcomes: Record<string, Reply["outcome"]>): boolean =>
+      Object.assign(served(), { waiting: 25 })
+        .run(5000, {}, ofKinds(outcomes))
+        .answers.some(({ impact }) => impact === "most");
+    assert.equal(isMet({ page: "serverError", members: "refused" }), false);
+    assert.equal(isMet({ members: "noAnswer" }), true);
   });
 
   test("a page without an answer is stuck only if the server finishes nothing", () => {

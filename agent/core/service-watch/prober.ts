@@ -158,8 +158,11 @@ export function stepProber(prober: Prober, event: ProberEvent, now: Instant): Pr
       return plan(change(step, { grounds: event.grounds }), prober.otherPorts, now);
     case "focused":
       return sendDue(change(step, { focus: event.focus }), now);
-    case "beat":
-      return sendDue(report(judgeOpen(followAddress(step, event.peer, now), now), now), now);
+    case "beat": {
+      const judged = judgeOpen(followAddress(step, event.peer, now), now);
+      // While clients are counted, the sample that follows each beat has the news of them.
+      return sendDue(prober.traffic && judged.prober.traffic ? judged : report(judged, now), now);
+    }
     case "sampled":
       return sendDue(report(noteSample(step, event.sample, now), now), now);
     case "counted":
@@ -358,7 +361,7 @@ function tell(
   result: Pick<ServiceAnswer, "outcome"> & { askedAt: Instant; detail?: string },
   now: Instant,
 ): ProberStep {
-  const { traffic, focus } = step.prober;
+  const { traffic, focus, lossAt } = step.prober;
   const { outcome, askedAt, detail = "" } = result;
   const { probe, told: before } = turn;
   const isEvidence = outcome !== "late" && outcome !== "slow" && outcome !== "gone";
@@ -369,7 +372,9 @@ function tell(
   const isOver = isEvidence && (turn.streak >= RUN_UNSEEN / 2 || !isSuspect);
   const bad = isBad ? { outcome, sinceAt: turn.bad?.sinceAt ?? askedAt } : isOver ? null : turn.bad;
   const isOwn = probe.means.kind !== "way" && probe.means.kind !== "clients";
-  const judged = bad && traffic && isOwn ? impactOf(traffic, probe, bad) : "none";
+  const isLossSeen = now - lossAt < LOSS_MS;
+  const judged =
+    bad && traffic && isOwn ? impactOf(traffic, probe, { ...bad, isLossSeen }) : "none";
   // Clients that have given up still count, until one is served again.
   const impact = judged === "unknown" && before?.impact === "most" ? "most" : judged;
   const told = { outcome, detail, impact };

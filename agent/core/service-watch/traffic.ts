@@ -45,6 +45,8 @@ const ONSET_MS = 2500;
 const EXPECTED_MS = 15_000;
 /** A fault is harmless once clients have been served for this long beside it. */
 const OUTLIVED_MS = 5000;
+/** No client gets through a gateway that is gone, so one that they outlive comes and goes. */
+const GATEWAY_OUTLIVED_MS = 1500;
 /** Clients count as failing without any probe's word after this long. */
 const UNEXPLAINED_MS = 5000;
 /** Shares of repeated segments that show loss: to some clients, and to most. */
@@ -211,8 +213,7 @@ export function judgePortAt(traffic: Traffic, place: Port, resource: ResourceId)
     (one) => one.part === null && judge(one) !== "quiet" && isSurelyMissing(one.meter),
   );
   // The clients that a server misses would be at its own ports. While it serves them, a port that
-  // no
-  // client has used is closed on purpose.
+  // no client has used is closed on purpose.
   const servers = traffic.watched.filter((one) => one.part === null && one.resource !== "");
   const isOwn = all.some((one) => one.resource === resource && resource !== "");
   const isUnused = resource === "" && !traffic.otherPorts.some(isAt(place));
@@ -256,32 +257,35 @@ export function isStuck(traffic: Traffic, resource: ResourceId): boolean {
   );
 }
 
-/** The clients that meet a bad outcome of a probe, which has had none but such since `sinceAt`. */
+/**
+ * The clients that meet a bad outcome of a probe, which has had none but such since `sinceAt`.
+ * `isLossSeen`: a connection of this host has just failed.
+ */
 export function impactOf(
   traffic: Traffic,
   probe: Probe,
-  { outcome, sinceAt }: { readonly outcome: ServiceOutcome; readonly sinceAt: Instant },
+  {
+    outcome,
+    sinceAt,
+    isLossSeen,
+  }: { outcome: ServiceOutcome; sinceAt: Instant; isLossSeen: boolean },
 ): Impact {
   const { resource, kind } = probe.subject;
   const own = resource === "" ? undefined : find(traffic, resource, null);
   const totals = own !== undefined && judge(own) !== "quiet" ? [own] : listTotals(traffic);
-  const isOutlived = ({ meter }: Watched): boolean => (meter.goodAt ?? 0) > sinceAt + OUTLIVED_MS;
-  // A dead gateway ends the connections to this host. Dead backends do not.
+  const outlivedBy = (ms: number) => (one: Watched) => (one.meter.goodAt ?? 0) > sinceAt + ms;
+  const isOutlived = outlivedBy(kind === "gateway" ? GATEWAY_OUTLIVED_MS : OUTLIVED_MS);
   const connections = judge(traffic.watched[0]);
-  const isBehind = kind === "members" || outcome === "serverError";
-  const fitsKernel =
-    kind === "gateway" && outcome === "noAnswer"
-      ? connections !== "served"
-      : !isBehind || connections !== "missing";
-  // Errors that clients got beside good answers are not what has silenced these.
-  const isOldError = ({ meter }: Watched): boolean =>
-    outcome === "serverError" && lastMinute(meter, meter.clearedAt).bad > 0;
+  // Routers limit what they answer, so a silent one has kept nobody away unless more is cut off.
+  const isSilentRouter = kind === "gateway" && outcome === "noAnswer";
+  // A fault that gives errors shows as errors. Backends that are silent stop no connection.
+  const isSilencing =
+    outcome !== "serverError" &&
+    (kind !== "members" || (outcome !== "refused" && connections !== "missing")) &&
+    (!isSilentRouter || (isLossSeen && connections !== "served"));
   // Clients that had gone before the fault began have not met it.
   const isKeptAway = (one: Watched): boolean =>
-    judge(one) === "missing" &&
-    sinceAt <= missingAt(one.meter) + ONSET_MS &&
-    !isOldError(one) &&
-    fitsKernel;
+    isSilencing && judge(one) === "missing" && sinceAt <= missingAt(one.meter) + ONSET_MS;
   const isHit = (one: Watched): boolean =>
     (judge(one) === "failing" || isKeptAway(one)) && !isOutlived(one);
   const isMost = totals.some((one) => isHit(one) || (isErring(one) && percentGood(one.meter) < 50));
@@ -295,7 +299,10 @@ export function impactOf(
   // Clients that get errors have come through the gateway.
   const isAnswered = totals.some((one) => isErring(one) || judge(one) === "failing");
   if (kind === "gateway" && isAnswered && connections !== "missing") return "none";
-  if (kind === "gateway") return orSome(isPortShort(traffic, probe) && !totals.some(isOutlived));
+  // This host answers a request for a connection, whether or not the answer gets any further.
+  if (isSilentRouter) return isPortShort(traffic, probe) ? "none" : ofAll;
+  if (kind === "gateway")
+    return orSome(isPortShort(traffic, probe) && !totals.some(outlivedBy(OUTLIVED_MS)));
   if (kind === "workers") return orSome(isServed);
   if (kind === "page" && OF_PORT.includes(outcome)) return orSome(isTried(traffic, probe, outcome));
   // A server that finishes requests is working, however long its queue.
