@@ -18,6 +18,7 @@ const NO_FACTS: ConfigFacts = {
   loadedPairs: [],
   asksForPassPhrase: true,
   otherCertificates: [],
+  ticketKeys: [],
   withoutCertificate: [],
   members: [],
   memberGroups: [],

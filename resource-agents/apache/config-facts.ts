@@ -40,6 +40,7 @@ export interface ConfigFacts {
   readonly asksForPassPhrase: boolean;
   /** Other certificate files: chains, authorities, and a proxy's client certificates. */
   readonly otherCertificates: readonly string[];
+  readonly ticketKeys: readonly string[];
   /** `file:line` of each virtual host that has TLS but no certificate. */
   readonly withoutCertificate: readonly string[];
   /** Hosts that are proxied to. */
@@ -106,6 +107,9 @@ export function findConfigFacts(
       directives
         .filter(({ name, args }) => OTHER_CERTIFICATES.has(name) && isFile(args[0] ?? ""))
         .map(({ args }) => absolute(args[0] ?? "")),
+    ),
+    ticketKeys: directives.flatMap(({ name, args }) =>
+      name === "sslsessionticketkeyfile" ? args.map(absolute) : [],
     ),
     // A server that fetches its certificates itself has none in its files.
     withoutCertificate: modules.has("md_module")

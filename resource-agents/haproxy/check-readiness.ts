@@ -18,7 +18,7 @@ import {
   readText,
 } from "../host-checks/index.ts";
 import { checkPlaces } from "../server-process/check-places.ts";
-import { compareHost, comparePairs } from "../server-process/compared-items.ts";
+import { compareHost, comparePairs, compareTicketKeys } from "../server-process/compared-items.ts";
 import { verifyWith, withFile } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
 import {
@@ -57,6 +57,9 @@ export async function checkHaproxyReadiness(
     ...checkPlaces(context, config.binds, findHaproxyProcesses(settings)),
     ...(await checkFolders(written)),
     ...(unit === null ? [] : [unit]),
+    ...config.unsharedTables.map((name) =>
+      warns(`stick-table of "${name}": has no peers, so clients lose their backend at a failover`),
+    ),
   ];
 }
 
@@ -108,6 +111,7 @@ export async function listHaproxyCompared(
   return [
     ...files.map(compareFile),
     ...comparePairs(config.certificates),
+    ...compareTicketKeys(config.ticketKeys),
     { kind: "version", name: "haproxy", value: parseServerVersion(answer)?.text ?? NOT_KNOWN },
     ...parseFeatures(answer).map(
       (name): ComparedItem => ({ kind: "modules", name, value: "there" }),

@@ -37,6 +37,21 @@ suite("configuration of haproxy", () => {
     );
   });
 
+  test("a stick table that keeps sessions needs peers, and one that counts does not", async () => {
+    const path = join(folder, "tables.cfg");
+    const table = "stick-table type ip size 1k";
+    const lines = [
+      ...["backend alone", table, "stick on src"],
+      ...["backend shared", `${table} peers both`, "stick on src"],
+      ...["backend counts", `${table} store http_req_rate(10s)`],
+      ...["backend lent", `${table} store conn_cur`, "backend user", "stick match src table lent"],
+      ...["backend off", "disabled", table, "frontend f", "bind :443 ssl tls-ticket-keys /k"],
+    ];
+    writeFileSync(path, lines.join("\n"));
+    const config = await readHaproxyConfig(contextOf({}), settingsOf({ conffile: path }));
+    assert.deepEqual([config.unsharedTables, config.ticketKeys], [["alone", "lent"], ["/k"]]);
+  });
+
   test("words are split as haproxy does", () => {
     const text = `  log "a b" 'c "\${X}' d\\ e "\${X}/f" \${X} "it's" # g`;
     const words = ["log", "a b", 'c "${X}', "d e", "value/f", "${X}", "it's"];

@@ -46,6 +46,9 @@ export interface HaproxyConfig {
   readonly stateFile: string | null;
   readonly certificates: readonly CertificatePair[];
   readonly namedFiles: readonly string[];
+  readonly ticketKeys: readonly string[];
+  /** The sections whose stick table keeps sessions, and is shared with no peer. */
+  readonly unsharedTables: readonly string[];
   /** The first value of each keyword of the global section. */
   readonly global: (keyword: string) => string | null;
   /** The servers of each backend and listen. */
@@ -148,8 +151,23 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
         : resolve(global("server-state-base") ?? "/", stateFile),
     certificates: findCertificates(lines, global),
     namedFiles: findNamedFiles(lines, global("ca-base") ?? ""),
+    ticketKeys: enabled.flatMap(({ words, folder }) =>
+      valuesOf(words, ["tls-ticket-keys"]).map((path) => resolve(folder, path)),
+    ),
+    unsharedTables: findUnsharedTables(enabled),
     memberGroups: findGroups(lines),
   };
+}
+
+/** A table that only counts, as for a rate limit, is left out: no session ends with it. */
+function findUnsharedTables(lines: readonly ConfigLine[]): string[] {
+  const stuckTo = lines.flatMap(({ words, section }) =>
+    words[0] === "stick" ? (valuesOf(words, ["table"])[0] ?? section.name) : [],
+  );
+  return lines.flatMap(({ words, section: { name } }) => {
+    const isAlone = words[0] === "stick-table" && !words.includes("peers");
+    return isAlone && (stuckTo.includes(name) || !words.includes("store")) ? [name] : [];
+  });
 }
 
 function bindsOf({ words }: ConfigLine): Bind[] {

@@ -12,7 +12,12 @@ import {
 import { checkFolders, checkLoadedPairs, checkUnitDisabled } from "../host-checks/index.ts";
 import { checkLogs } from "../server-process/check-logs.ts";
 import { checkPlaces } from "../server-process/check-places.ts";
-import { compareFiles, compareHost, comparePairs } from "../server-process/compared-items.ts";
+import {
+  compareFiles,
+  compareHost,
+  comparePairs,
+  compareTicketKeys,
+} from "../server-process/compared-items.ts";
 import { verifyWith } from "../server-process/config-complaint.ts";
 import { explainAbsence } from "../server-process/installed.ts";
 import type { ServerProcess } from "../server-process/processes/find-processes.ts";
@@ -107,6 +112,7 @@ export async function listNginxCompared(
   return [
     ...compareFiles(files),
     ...comparePairs(config.certificates),
+    ...compareTicketKeys(config.ticketKeys),
     { kind: "version", name: "nginx", value: build.version || NOT_KNOWN },
     // One by one: a single item for all modules would not say which one differs.
     ...modules.sort().map((name): ComparedItem => ({ kind: "modules", name, value: "there" })),

@@ -71,6 +71,7 @@ export interface NginxConfig {
   readonly namedFiles: readonly string[];
   /** Those of them with users and passwords, which it reads for each request. */
   readonly userFiles: readonly string[];
+  readonly ticketKeys: readonly string[];
   readonly modules: readonly string[];
   /** The servers of each upstream, and places that requests are passed on to without one. */
   readonly memberGroups: readonly MemberGroup[];
@@ -194,6 +195,9 @@ function summarize(
     statusPage: findStatusPage(directives),
     certificates: findCertificates(directives, ofFolder),
     namedFiles: [...new Set(named.filter((path) => !path.includes("$")).map(ofFolder))],
+    ticketKeys: all.flatMap(({ name, args }) =>
+      name === "ssl_session_ticket_key" ? args.map(ofFolder) : [],
+    ),
     userFiles: all.flatMap(({ name, args }) =>
       name === "auth_basic_user_file" ? args.map(ofFolder) : [],
     ),

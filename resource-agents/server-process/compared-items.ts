@@ -1,3 +1,6 @@
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { codeOf } from "../../base/index.ts";
 import type { ComparedItem } from "../contract.ts";
 import {
   type CertificatePair,
@@ -35,6 +38,19 @@ export function comparePairs(pairs: readonly CertificatePair[]): ComparedItem[] 
       return { kind: "key", name, value };
     }),
   ];
+}
+
+/** Items that compare the keys of TLS tickets by digest. As keys they are never shown. */
+export function compareTicketKeys(paths: readonly string[]): ComparedItem[] {
+  return [...new Set(paths)].map((name): ComparedItem => {
+    try {
+      const digest = createHash("sha256").update(readFileSync(name)).digest("hex");
+      return { kind: "key", name, value: `sha256:${digest.slice(0, 32)}` };
+    } catch (error) {
+      const code = codeOf(error);
+      return { kind: "key", name, value: code === "ENOENT" ? "" : `cannot be read: ${code}` };
+    }
+  });
 }
 
 /** Items that compare certificate files by digest, or by the read error; each file once. */

@@ -180,6 +180,7 @@ export async function placeCertificates(
   await must(host, `mkdir -p ${folder}/tls`);
   await writeFile(host, `${folder}/tls/loadbalancer.crt`, certificates.balancer.certificate);
   await writeFile(host, `${folder}/tls/loadbalancer.key`, certificates.balancer.key);
+  await writeFile(host, `${folder}/tls/tickets.key`, "0123456789abcdef".repeat(3));
   await writeFile(host, `${folder}/tls/members-ca.crt`, certificates.authority);
 }
 

@@ -7,6 +7,7 @@ import {
   compareFiles,
   compareHost,
   comparePairs,
+  compareTicketKeys,
 } from "../../server-process/compared-items.ts";
 import { explainAbsence } from "../../server-process/installed.ts";
 import { readServerVersion } from "../../server-process/server-version.ts";
@@ -58,6 +59,7 @@ function listOfConfig({ facts, certificates, modules, serverRoot }: RunConfig): 
   return [
     ...comparePairs(facts.certificatePairs),
     ...compareCertificates(unpaired),
+    ...compareTicketKeys(facts.ticketKeys),
     // One by one: a line of all of them would be cut, and would not say which one differs.
     ...[...modules].sort().map((name): ComparedItem => ({ kind: "modules", name, value: LOADED })),
     ...listHosts(facts.members),
