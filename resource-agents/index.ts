@@ -26,8 +26,14 @@ export {
   type ResourceAgentFolders,
 } from "./external/index.ts";
 export { listOwnMacs } from "./host-checks/local-addresses.ts";
-export { countConnections } from "./ipaddr2/connections.ts";
+export {
+  countConnections,
+  kernelForms,
+  parseKernelPlace,
+  readConnectionTable,
+} from "./ipaddr2/connections.ts";
 export { countPublished } from "./ipaddr2/published-ports.ts";
+export { runNft } from "./ipaddr2/run-nft.ts";
 export {
   isResourceAgentStandard,
   type KnownResourceAgents,

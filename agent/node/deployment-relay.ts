@@ -1,14 +1,13 @@
 /**
  * The agent's side of deployments: it starts `lb-deploy` when there is work for it, and connects it
- * with root's `lbctl`, with the core and with the peer's `lb-deploy`. Their texts use the port and
- * the seal of the messages, on a channel of their own. So files never pass through the core or its
- * recordings, and never wait in front of its messages.
+ * with root's `lbctl`, with the core and with the peer's `lb-deploy`. Their texts have a channel of
+ * their own.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
-import { messageOf, oneLine, type Step } from "../../base/index.ts";
+import { messageOf, oneLine } from "../../base/index.ts";
 import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
 import { type AgentState, describeDeployed } from "../core/agent/index.ts";
 import {
@@ -22,24 +21,13 @@ import {
   REVISIONS_FOLDER,
   type ToDeployer,
 } from "../core/deployment/index.ts";
-import {
-  type Channel,
-  type ChannelEffect,
-  isUnheard,
-  nextDeadline,
-  openChannel,
-  receivePacket,
-  sendText,
-  stepTime,
-} from "../core/messaging/index.ts";
 import type { MessagePacket, ResourceNote } from "../core/model/index.ts";
 import { withinMs } from "../shell/clock/index.ts";
 import type { EventLog } from "../shell/log/index.ts";
 import type { OpenRequests } from "../shell/open-requests.ts";
 import type { BackendKeeper } from "./backend-keeper.ts";
+import { SideChannel } from "./side-channel.ts";
 
-/** No ring has this representative, so it marks the packets of this channel. */
-const MARK = 0;
 /** Tells the peer that its calls will get no answer. */
 const RESET = "!";
 /** Begins a text with the orders for backends. Release 0.2.0 drops it, as the answer to no call. */
@@ -65,9 +53,7 @@ export class DeploymentRelay {
   readonly #ports: RelayPorts;
   readonly #folder: string;
   readonly #listener: Server;
-  #ends: Channel["ends"] | undefined;
-  #channel: Channel | null = null;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #channel: SideChannel;
   #worker: { readonly child: ChildProcess; sent: number } | null = null;
   #isDeaf = false;
   #onWhole = (): void => {};
@@ -75,6 +61,11 @@ export class DeploymentRelay {
   constructor(ports: RelayPorts) {
     this.#ports = ports;
     this.#folder = join(ports.stateFolder, REVISIONS_FOLDER);
+    this.#channel = new SideChannel("deployments", {
+      send: ports.send,
+      deliver: (text) => this.#deliver(text),
+      onStepped: (isDeaf) => this.#noteHearing(isDeaf),
+    });
     this.#listener = createServer({ pauseOnConnect: true }, (socket) => {
       socket.on("error", () => {});
       if (this.#start()) this.#tell({ kind: "client" }, socket);
@@ -98,13 +89,11 @@ export class DeploymentRelay {
 
   /** Follows the core's ring. Call it after each turn. */
   noteTurn(): void {
-    const ends = this.#ports.state()?.channel?.ends;
-    if (ends === this.#ends) return;
-    if (this.#channel !== null) this.#tell({ kind: "peerLost" });
-    const ring = { representative: MARK, seq: ends?.ring.seq ?? 0 };
-    this.#channel = ends === undefined ? null : openChannel({ ...ends, ring });
-    [this.#ends, this.#isDeaf] = [ends, false];
-    if (ends === undefined) return;
+    const wasOpen = this.#channel.isOpen;
+    if (!this.#channel.follow(this.#ports.state()?.channel?.ends)) return;
+    if (wasOpen) this.#tell({ kind: "peerLost" });
+    this.#isDeaf = false;
+    if (!this.#channel.isOpen) return;
     this.#tell({ kind: "peerMet" });
     this.#ports.backends()?.share();
   }
@@ -116,9 +105,7 @@ export class DeploymentRelay {
 
   /** Takes a packet of this channel; false: it is one for the core. */
   take(packet: MessagePacket): boolean {
-    if (packet.ring.representative !== MARK) return false;
-    if (this.#channel !== null) this.#step(receivePacket(this.#channel, packet, now()));
-    return true;
+    return this.#channel.take(packet);
   }
 
   /** The edits that deployments have stopped on this host, for the status. */
@@ -134,24 +121,11 @@ export class DeploymentRelay {
     this.#listener.close();
   }
 
-  #step({ state, effects }: Step<Channel, ChannelEffect>): void {
-    this.#channel = state;
-    for (const effect of effects) {
-      if (effect.kind === "sendPacket") this.#ports.send(effect.packet);
-      if (effect.kind === "deliverText") this.#deliver(effect.text);
-    }
-    // A deadline only moves forward, and a timer that is early finds nothing to do.
-    const dueAt = this.#timer === undefined ? nextDeadline(state) : null;
-    if (dueAt !== null) this.#timer = setTimeout(() => this.#wake(), dueAt - now()).unref();
-    if (isUnheard(state) === this.#isDeaf) return;
-    this.#isDeaf = !this.#isDeaf;
+  #noteHearing(isDeaf: boolean): void {
+    if (isDeaf === this.#isDeaf) return;
+    this.#isDeaf = isDeaf;
     this.#tell({ kind: this.#isDeaf ? "peerLost" : "peerMet" });
     if (this.#isDeaf) this.#sendText(RESET);
-  }
-
-  #wake(): void {
-    this.#timer = undefined;
-    if (this.#channel !== null) this.#step(stepTime(this.#channel, now()));
   }
 
   #deliver(text: string): void {
@@ -168,12 +142,9 @@ export class DeploymentRelay {
   }
 
   #sendText(text: string): void {
-    const sent = this.#channel === null ? null : sendText(this.#channel, text, now());
-    if (sent?.kind === "queued") this.#step(sent);
-    else if (sent !== null && text !== RESET) {
-      this.#reset();
-      this.#sendText(RESET);
-    }
+    if (this.#channel.send(text) || !this.#channel.isOpen || text === RESET) return;
+    this.#reset();
+    this.#sendText(RESET);
   }
 
   #resume(): boolean {
@@ -203,7 +174,7 @@ export class DeploymentRelay {
       this.#complain(messageOf(error));
       return false;
     }
-    if (this.#channel !== null && !this.#isDeaf) this.#tell({ kind: "peerMet" });
+    if (this.#channel.isOpen && !this.#isDeaf) this.#tell({ kind: "peerMet" });
     return true;
   }
 
@@ -246,8 +217,4 @@ export class DeploymentRelay {
     const fields = { problem: oneLine(text, 500) };
     this.#ports.log.write({ level: "error", event: "deployerFailed", fields });
   }
-}
-
-function now(): number {
-  return Math.floor(performance.now());
 }

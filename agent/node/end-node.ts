@@ -95,7 +95,12 @@ export async function closeNode(
   parts.deployments?.close();
   parts.hints?.close();
   parts.inspector?.close();
-  await Promise.all([parts.probes?.close(), parts.api?.close(), parts.unitStops?.close(isLeaving)]);
+  await Promise.all([
+    parts.probes?.close(),
+    parts.api?.close(),
+    parts.unitStops?.close(isLeaving),
+    parts.connections?.close(isLeaving),
+  ]);
   if (parts.api !== null) removePidFile(parts.settings.runFolder);
   await parts.settings.disk.close();
   await Promise.all([parts.recorder?.close(status !== 0), parts.settings.events.close()]);

@@ -8,6 +8,8 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
   agentSaid: "a resource agent says",
   alertFailed: "an alert was not delivered",
   cibDamaged: "the stored configuration is damaged",
+  connectionsReset: "idle clients of the former host were told to connect again",
+  connectionsUnkept: "connections of clients cannot be held or reset",
   deployerFailed: "lb-deploy has failed",
   diskCleaned: "a leftover file was removed",
   diskFailed: "the state folder cannot be used",

@@ -15,6 +15,7 @@ import type { SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
 import type { MessageTransport } from "../shell/transport/index.ts";
 import type { UnitStops } from "../shell/unit-stops.ts";
 import type { BackendKeeper } from "./backend-keeper.ts";
+import type { ConnectionKeeper } from "./connection-keeper.ts";
 import type { DeploymentRelay } from "./deployment-relay.ts";
 import type { OpenEvents } from "./open-events.ts";
 import type { ProcessRecorder } from "./open-recorder.ts";
@@ -54,6 +55,7 @@ export interface NodeParts {
   api: ApiServer | null;
   deployments: DeploymentRelay | null;
   backends: BackendKeeper | null;
+  connections: ConnectionKeeper | null;
   readonly signs: SignsOfLife;
   /** For clients that watch the status. */
   readonly noteChanges: (state: AgentState) => void;

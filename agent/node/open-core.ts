@@ -47,6 +47,7 @@ import { RunningProbes, type ServiceProbePorts } from "../shell/service-probes/i
 import { UnitStops } from "../shell/unit-stops.ts";
 import { openWitness } from "../shell/witness/index.ts";
 import { BackendKeeper } from "./backend-keeper.ts";
+import { ConnectionKeeper } from "./connection-keeper.ts";
 import { closeNode } from "./end-node.ts";
 import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
 import { tellHeartbeat } from "./open-heartbeat.ts";
@@ -153,6 +154,11 @@ export function openCore(
     recorder,
   });
   parts.driver = driver;
+  parts.connections = new ConnectionKeeper({
+    ...given,
+    state: driver.state,
+    send: (packet) => parts.transport?.send(packet),
+  });
   openRehearsals(driver, log);
   parts.probes = openProbes(parts, { driver, given, link });
   parts.inspector = openInspection({
@@ -310,6 +316,7 @@ function noteTurn(parts: NodeParts, now: number): void {
   if (driver !== null) parts.noteChanges(driver.state());
   parts.deployments?.noteTurn();
   parts.backends?.noteTurn();
+  parts.connections?.noteTurn();
   if (driver === null || supervisor === null) return;
   if (!parts.isReady && parts.unopened.size === 0 && isSettled(driver.state(), now)) {
     parts.isReady = true;

@@ -78,7 +78,8 @@ function openMessages(parts: NodeParts, incarnation: string): MessageTransport {
     incarnation,
     authkeys: parts.settings.files.authkeys,
     onPacket: (packet) => {
-      if (parts.deployments?.take(packet) !== true) post(parts, { kind: "packetReceived", packet });
+      const isTaken = parts.deployments?.take(packet) || parts.connections?.channel.take(packet);
+      if (isTaken !== true) post(parts, { kind: "packetReceived", packet });
     },
     relay: (link, bytes) =>
       parts.heartbeat?.send({ kind: "relay", link, sealed: Buffer.from(bytes).toString("base64") }),

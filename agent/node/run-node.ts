@@ -38,6 +38,7 @@ export function runNode(settings: NodeSettings): void {
     api: null,
     deployments: null,
     backends: null,
+    connections: null,
     signs: new SignsOfLife(() => performance.now()),
     noteChanges: openChangeNotes(watch, settings.events.count),
     unopened: new Set(["tokens", "messages"]),

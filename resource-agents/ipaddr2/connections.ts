@@ -29,7 +29,7 @@ export async function countConnections(ips: readonly string[]): Promise<number> 
   const wanted = new Set(ips.flatMap(kernelForms));
   let count = 0;
   for (const table of ["tcp", "tcp6"]) {
-    for await (const lines of readTable(table)) {
+    for await (const lines of readConnectionTable(table)) {
       count += lines.filter((line) => isOpenAt(line, wanted)).length;
     }
   }
@@ -54,6 +54,16 @@ export function kernelForms(ip: string): readonly string[] {
   return v6 ? [text] : [text, `0000000000000000FFFF0000${text}`];
 }
 
+/** Reads `ADDRESS:PORT` in that form; a mapped address becomes one of IPv4. Null: it is none. */
+export function parseKernelPlace(text: string): { ip: string; port: number } | null {
+  const form = /^(?:(?:0{16}FFFF0000)?([0-9A-F]{8})|([0-9A-F]{32})):([0-9A-F]{4})$/;
+  const [, four, six, port = ""] = form.exec(text) ?? [];
+  if (port === "") return null;
+  const bytes = Buffer.from(four ?? six ?? "", "hex").swap32();
+  const ip = four ? bytes.join(".") : bytes.toString("hex").replace(/(.{4})(?!$)/g, "$1:");
+  return { ip, port: Number.parseInt(port, 16) };
+}
+
 /** An IPv6 address as 32 hexadecimal digits, in network order. */
 export function hexOfV6(ip: string): string {
   return wordsOfV6(ip).map(hex).join("");
@@ -63,7 +73,7 @@ export function hexOfV6(ip: string): string {
 async function findOpenIn(table: string, ips: readonly string[]): Promise<readonly string[]> {
   const wanted = new Set(ips.flatMap(kernelForms));
   const found: string[] = [];
-  for await (const lines of readTable(table)) {
+  for await (const lines of readConnectionTable(table)) {
     for (const line of lines) {
       if (!isOpenAt(line, wanted)) continue;
       const open = ips.filter((ip) => isOpenAt(line, new Set(kernelForms(ip))));
@@ -76,7 +86,7 @@ async function findOpenIn(table: string, ips: readonly string[]): Promise<readon
 }
 
 /** Streams the table: it may have hundreds of thousands of rows. */
-async function* readTable(table: string): AsyncGenerator<readonly string[]> {
+export async function* readConnectionTable(table: string): AsyncGenerator<readonly string[]> {
   let rest = "";
   try {
     for await (const text of createReadStream(`/proc/net/${table}`, "latin1")) {

@@ -98,7 +98,7 @@ for (const server of SERVERS) {
         assert.match(await restart, /1 connection left/);
       });
       assert.equal(await holds(left), false);
-      assert.equal((await run(left, "nft list tables")).stdout, "");
+      assert.doesNotMatch((await run(left, "nft list tables")).stdout, /lb_(?!cluster_hold)/);
     });
 
     test("a file that the server has not read is named until the reload", async () => {

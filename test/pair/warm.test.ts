@@ -131,6 +131,6 @@ suite("pair: the server on both hosts, the address alone moves", function () {
     assert.equal(await holds(first), false);
     assert.match(await request.finish(), /^error (ECONNRESET|EPIPE)$/);
     await untilServedBy(pair, "ip2");
-    assert.equal((await run(first, "nft list tables")).stdout, "");
+    assert.doesNotMatch((await run(first, "nft list tables")).stdout, /lb_(?!cluster_hold)/);
   });
 });

@@ -9,6 +9,7 @@ export {
 export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
 export { mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { runsEverywhere } from "./queries/clone-instances.ts";
+export { type ConnectionDuties, describeConnectionDuties } from "./queries/connection-duties.ts";
 export { describeDeployed } from "./queries/deployed-server.ts";
 export { findLeftRing, isPeerFenced } from "./queries/fencing-due.ts";
 export {

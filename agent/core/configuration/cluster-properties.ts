@@ -51,6 +51,11 @@ export const PROPERTIES: readonly ValueDefinition[] = [
   },
   flag("enable-startup-probes", true, "whether to probe resources when a node starts"),
   flag("have-watchdog", false, "whether the nodes have a watchdog"),
+  flag(
+    "hold-connections",
+    false,
+    "new connections wait while a server restarts; true in new clusters",
+  ),
   flag("maintenance-mode", false, "start, stop and monitor nothing on any node"),
   {
     name: "no-quorum-policy",
@@ -89,6 +94,7 @@ export const PROPERTIES: readonly ValueDefinition[] = [
     false,
     "whether to forget a resource once it has stopped; leave it false",
   ),
+  flag("reset-connections", true, "after a takeover, tell idle clients that they are cut off"),
   flag("server-units", false, "start servers in their systemd units; true in new clusters"),
   {
     name: "service-watch",

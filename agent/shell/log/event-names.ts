@@ -8,6 +8,8 @@ export type ShellEventName =
   | "agentStarted"
   | "alertFailed"
   | "cibDamaged"
+  | "connectionsReset"
+  | "connectionsUnkept"
   | "deployerFailed"
   | "deploymentBegun"
   | "deploymentEnded"

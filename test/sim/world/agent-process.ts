@@ -476,5 +476,6 @@ export class AgentProcess {
 
 /** Clusters begin as upgraded ones: the scenarios and seeds that want the property set it. */
 function withoutRecovery(cib: Cib): Cib {
-  return splitProperties(cib, ["auto-recovery", "server-units", "service-watch"]).kept;
+  const unset = ["auto-recovery", "hold-connections", "server-units", "service-watch"];
+  return splitProperties(cib, unset).kept;
 }

@@ -13,6 +13,8 @@ import type { NameValues } from "./shape.ts";
  */
 export const NEWER_PROPERTIES: NameValues = {
   "auto-recovery": "true",
+  "hold-connections": "true",
+  "reset-connections": "",
   "server-units": "true",
   "service-watch": "move",
   "service-watch-paths": "",
