@@ -32,6 +32,7 @@ import {
   nextJudgement,
   stepMembership,
   tokenOverdueAt,
+  yieldsAddresses,
 } from "../core/membership/index.ts";
 import type {
   AddressPlace,
@@ -247,7 +248,8 @@ export class HeartbeatDriver {
     const { state, effects } = stepMembership(this.#membership, event, this.#ports.now());
     this.#membership = state;
     for (const effect of effects) this.#performMembership(effect);
-    const { ring, hasGivenWay } = state;
+    const { ring } = state;
+    const hasGivenWay = yieldsAddresses(state, this.#ports.now());
     if (ring !== this.#guard.ring || hasGivenWay !== this.#guard.hasGivenWay) {
       this.#stepGuard({
         kind: "ringChanged",

@@ -79,6 +79,16 @@ function mustGiveWay(state: Membership, now: Instant): boolean {
   return listen(state, now) === "deaf";
 }
 
+/**
+ * True while no address may be held because of the peer's claim. A process that the peer has never
+ * heard does not wait: the claim began before it, against an address that its predecessor has left.
+ */
+export function yieldsAddresses(state: Membership, now: Instant): boolean {
+  if (state.hasGivenWay) return true;
+  if (state.heardByPeerAt !== null || state.word?.isClaim !== true) return false;
+  return listen(state, now) !== "silent";
+}
+
 /** Judges how the peer is heard now. */
 export function listen(state: Membership, now: Instant): PeerVoice {
   const { word, heardByPeerAt, settings } = state;

@@ -1,4 +1,4 @@
-export { isPeerMissed, tokenOverdueAt } from "./hear-peer.ts";
+export { isPeerMissed, tokenOverdueAt, yieldsAddresses } from "./hear-peer.ts";
 export { measureToken } from "./measure-token.ts";
 export type {
   Membership,

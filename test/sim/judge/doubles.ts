@@ -1,5 +1,5 @@
 // Rule 1: a resource is active on one host. Two owners begin only for one of six causes, and end in
-// time whatever caused them. Both are promises of docs/develop/ownership.md, and change with it.
+// time whatever caused them. Both are promises of docs/configure/failures.md, and change with it.
 
 import {
   HELD_FOR_AGENT_MAX_MS,
@@ -8,7 +8,7 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { witnessTimes } from "../../../agent/core/witness/index.ts";
 import type { Simulation } from "../simulation.ts";
-import { type ActiveResource, type Host, isCloned } from "../world/host.ts";
+import { type ActiveResource, type Host, isCloned, resourceOf } from "../world/host.ts";
 import { IP_TIMEOUT_MS } from "../world/kernel.ts";
 import { otherSide } from "../world/network.ts";
 import { Violation } from "./violation.ts";
@@ -170,7 +170,7 @@ export class Doubles {
     other: Host,
     { resource, ip }: Pick<ActiveResource, "resource" | "ip">,
   ): Excuse | null {
-    const { checks, config, fenceDevice, network, witness } = this.#sim;
+    const { checks, fenceDevice, network, witness } = this.#sim;
     if (host.putBack.has(resource)) return "a renewal of what was gone";
     const isAlone = !checks.areMet();
     const isOutOfReach = ip === null || !network.isServiceOpen || this.#wasApart || other.isPaused;
@@ -182,14 +182,25 @@ export class Doubles {
     // The other host began after this one had asked for the address.
     const addsMs = host.troubles.has("ip of heartbeat") ? IP_TIMEOUT_MS : ADDING_MS;
     const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= addsMs;
-    // Nobody can ask for a server: for it, a cut of the heartbeat is a cut of all paths.
-    const isUnheard = ip === null && !(network.carriesTokens(other.side) && network.isCalm);
-    // An owner whose agent has just started has not heard the claim long enough (decision 0021).
-    const startedAtMs = other.agent?.startedAtMs ?? Number.NEGATIVE_INFINITY;
-    const isNew = !network.isServiceOpen && this.#now - startedAtMs <= this.#sim.tokenTimeoutMs;
-    const isUnanswered = this.#wasApart || isFresh || isUnheard || isNew;
+    const isUnanswered = this.#wasApart || isFresh || this.#isLeft(other, ip);
     if (isUnanswered && this.#letsBothServe(other)) return "no answer could come";
-    return ip === null && config.watchdog === undefined ? "a server that nothing ends" : null;
+    return ip === null && this.#isUnended(other, resource) ? "a server that nothing ends" : null;
+  }
+
+  /** Nobody can ask for a server: only a witness, a watchdog or the peer's tokens end it. */
+  #isUnended(other: Host, resource: ResourceId): boolean {
+    const { config, network } = this.#sim;
+    const isTold = !this.#letsBothServe(other);
+    if (config.watchdog === undefined) return !isTold || !this.#couldStop(other, resource);
+    return !isTold && !(network.carriesTokens(other.side) && network.isCalm);
+  }
+
+  /** True when an agent has been at work on that host for long enough to stop the resource. */
+  #couldStop({ agent, disk, troubles, resumedAtMs }: Host, resource: ResourceId): boolean {
+    if (agent === null || !agent.life.isRunning || !disk.isIdle || troubles.size > 0) return false;
+    const sinceMs = Math.max(agent.startedAtMs, resumedAtMs);
+    const isBusy = agent.state().isDropping || this.#sim.checks.isStopStuck(resourceOf(resource));
+    return !isBusy && this.#now - sinceMs > witnessTimes(this.#sim.tokenTimeoutMs).holdMs;
   }
 
   /** An owner that is not heard gives way only after it has heard the claim for long enough. */
@@ -197,6 +208,13 @@ export class Doubles {
     const { network, tokenTimeoutMs } = this.#sim;
     const heardMs = network.isServiceOpen ? 0 : (3 * tokenTimeoutMs) / 4;
     return network.wasApartWithin(Math.max(PROBE_AGE_MAX_MS, heardMs));
+  }
+
+  /** On a link that works one way, the owner's process has ended before it could hear the claim. */
+  #isLeft(other: Host, ip: string | null): boolean {
+    const { network, tokenTimeoutMs } = this.#sim;
+    if (ip === null || network.isServiceOpen || knowsOf(other, ip)) return false;
+    return this.#now - other.heartbeatEndedAtMs <= 2 * tokenTimeoutMs;
   }
 
   #isSaidOff({ agent }: Host, resource: ResourceId): boolean {
@@ -242,10 +260,12 @@ function isPaired({ heartbeat }: Host): boolean {
 }
 
 /** True when the heartbeat process runs, knows of the address, and has an `ip` that works. */
-function isGuarding({ heartbeat, troubles }: Host, ip: string): boolean {
-  if (heartbeat === null || !heartbeat.life.isRunning || troubles.has("ip of heartbeat")) {
-    return false;
-  }
-  const { isLeaving, holdings } = heartbeat.guard;
-  return !isLeaving && holdings.some(({ place }) => place.ip === ip);
+function isGuarding(host: Host, ip: string): boolean {
+  const isRunning = host.heartbeat?.life.isRunning === true;
+  return isRunning && !host.troubles.has("ip of heartbeat") && knowsOf(host, ip);
+}
+
+function knowsOf({ heartbeat }: Host, ip: string): boolean {
+  if (heartbeat === null || heartbeat.guard.isLeaving) return false;
+  return heartbeat.guard.holdings.some(({ place }) => place.ip === ip);
 }

@@ -103,6 +103,7 @@ export class Host {
   resumedAtMs = Number.NEGATIVE_INFINITY;
   /** The same for a pause in which its clock stood still too. */
   clockResumedAtMs = Number.NEGATIVE_INFINITY;
+  heartbeatEndedAtMs = Number.NEGATIVE_INFINITY;
   agent: AgentProcess | null = null;
   heartbeat: HeartbeatProcess | null = null;
   readonly active = new Map<ResourceId, ActiveResource>();
@@ -180,7 +181,9 @@ export class Host {
   }
 
   noteHeartbeatEnd(heartbeat: HeartbeatProcess): void {
-    if (this.heartbeat === heartbeat) this.heartbeat = null;
+    if (this.heartbeat !== heartbeat) return;
+    this.heartbeat = null;
+    this.heartbeatEndedAtMs = this.#ports.timeline.nowMs;
   }
 
   noteAgentEnd(agent: AgentProcess): void {

@@ -15,7 +15,7 @@ import type { Cib, ProbeTarget } from "../../model/index.ts";
 import { FENCING_FIRST_MS, isPeerGone, mayKeep, type Witness } from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { isServing } from "./active.ts";
-import { addressesElsewhere } from "./addresses-elsewhere.ts";
+import { addressesElsewhere, hasPeerAddress } from "./addresses-elsewhere.ts";
 import { countVotes, hasOtherFiles, hasPeer } from "./ring-members.ts";
 import { isStonithEnabled, usesWatchdog } from "./self-fencing.ts";
 
@@ -102,17 +102,34 @@ export function findFencingDue(state: AgentState, now: Instant): boolean {
 }
 
 /**
+ * True when only its watchdog would end what a silent peer runs, and it holds no address that could
+ * show it to be alive. A cut of the heartbeat resets nobody, so the host itself is probed.
+ */
+function isOnlyResetAwaited(state: AgentState): boolean {
+  const { arbitration, witness, peerHistory } = state;
+  if (!usesWatchdog(state) || witness?.keepsRecords === true) return false;
+  const isSilent = arbitration.peer === "member" || arbitration.reason === "tokenLost";
+  return isSilent && isServing(state, peerHistory) && !hasPeerAddress(state);
+}
+
+/**
  * Lists the addresses that are probed before a lost peer counts as gone: those that it may hold.
  * With fencing, a peer that holds none is probed by its host addresses. While these answer, the
  * peer can reach this node's addresses too, and will not fence it. A node without an answer from
  * its witness cannot wait for that: it has to let go unless it fences.
  */
 export function listEvidence(state: AgentState, now: Instant): readonly ProbeTarget[] {
+  if (isOnlyResetAwaited(state))
+    return [...addressesElsewhere(state, now), ...listPeerHosts(state)];
   const lacksWitness = (witnessInForce(state)?.trouble ?? null) !== null;
   if (!awaitsFencing(state, now) || lacksWitness || isServing(state, state.peerHistory)) {
     return addressesElsewhere(state, now);
   }
-  return state.identity.peer.addresses.map((ip) => ({ ip, nic: "", isHost: true }));
+  return listPeerHosts(state);
+}
+
+function listPeerHosts({ identity }: AgentState): readonly ProbeTarget[] {
+  return identity.peer.addresses.map((ip) => ({ ip, nic: "", isHost: true }));
 }
 
 /** The witness, if its consent counts; null: there is none, or fencing decides alone. */
