@@ -2,8 +2,9 @@
 
 import assert from "node:assert/strict";
 import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
+import { ROUND_MS } from "../../agent/core/guard/index.ts";
 import { TWO_OWNERS_MAX_MS } from "../../agent/core/model/index.ts";
-import { type Host, monotonicMs, VIRTUAL_IP } from "../lab/index.ts";
+import { type Host, VIRTUAL_IP } from "../lab/index.ts";
 import {
   formPair,
   holds,
@@ -20,6 +21,23 @@ const AGENT_PORTS = { cutUdpPorts: [5405, 5406] };
 const VIRTUAL_IP6 = "fd33::20";
 /** More than one round of notices names one by one. */
 const MANY = Array.from({ length: 24 }, (_each, index) => `192.168.33.${100 + index}`);
+
+/** Counts how often each notice arrives. */
+const COUNT_NOTICES = `table arp count { set notices { type ipv4_addr; flags dynamic; };
+  chain count { type filter hook input priority 0;
+  arp daddr ip 240.0.0.0/4 add @notices { arp daddr ip counter }; }; }`;
+
+/** A shell line that prints those counts as soon as the host has none of the addresses. */
+function countUntilGone(addresses: readonly string[]): string {
+  const patterns = addresses.map((address) => `-e ' ${address}/'`).join(" ");
+  return `renice -n -20 $$ >/dev/null
+    while ip -o address show | grep -qF ${patterns}; do sleep 0.05; done
+    nft list table arp count && nft delete table arp count`;
+}
+
+async function isListening(host: Host): Promise<boolean> {
+  return /lb_owners/.test(await must(host, "nft list tables"));
+}
 
 suite("pair: one owner", function () {
   this.timeout(300_000);
@@ -48,15 +66,20 @@ suite("pair: one owner", function () {
     });
   }
 
-  /** The loser names the winner, and does not take anything back while it hears that one. */
+  /**
+   * The loser names the winner, and does not take anything back while it hears that one. The bound
+   * is counted in the winner's rounds of notices, which a busy machine holds up like all else.
+   */
   async function untilCeded(loser: Host, heal: () => Promise<void>): Promise<void> {
     await untilOwners("both hosts have every address", pair.lab.hosts);
-    await heal();
-    const healedAt = monotonicMs();
+    await must(loser, `nft '${COUNT_NOTICES}'`);
+    const [counted] = await Promise.all([must(loser, countUntilGone(addresses)), heal()]);
+    const counts = [...counted.matchAll(/packets (\d+)/g)].map(([, count]) => Number(count));
+    const rounds = Math.max(0, ...counts);
+    assert.ok(rounds > 0, "it has given way before any notice came");
+    assert.ok(rounds * ROUND_MS <= TWO_OWNERS_MAX_MS, `it has given way after ${rounds} rounds`);
     const winner = pair.lab.peerOf(loser);
     await untilOwners(`${winner.name} alone has them`, [winner]);
-    const tookMs = Math.round(monotonicMs() - healedAt);
-    console.log(`      one owner after ${tookMs} ms, promised ${TWO_OWNERS_MAX_MS}`);
     await untilStatus(loser, "it says why", ({ findings }) =>
       findings.some(({ text }) => text.includes(`has left it to ${winner.name}`)),
     );
@@ -91,17 +114,15 @@ suite("pair: one owner", function () {
     await strike(AGENT_PORTS);
     const heal = await strike({ cutHosts: true });
     await untilCeded(active, async () => {
-      for (const host of pair.lab.hosts) await must(host, "nft flush ruleset");
+      for (const host of pair.lab.hosts) await untilTrue("a table", () => isListening(host));
+      for (const host of pair.lab.hosts) await must(host, "nft delete table arp lb_owners_5405");
       await heal();
     });
   });
 
   test("nothing is said or listened for while the nodes agree", async () => {
     for (const host of pair.lab.hosts) {
-      await untilTrue(
-        "no table",
-        async () => !/lb_owners/.test(await must(host, "nft list tables")),
-      );
+      await untilTrue("no table", async () => !(await isListening(host)));
     }
   });
 

@@ -14,4 +14,5 @@ export {
   noteLeaseRing,
 } from "./lease-rings.ts";
 export { ADDRESSES_OF_SECOND } from "./long-leases.ts";
+export { ROUND_MS } from "./one-owner.ts";
 export { guardDeadline, refuseTask, stepGuard } from "./step-guard.ts";

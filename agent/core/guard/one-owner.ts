@@ -29,7 +29,7 @@ import {
 import { releasePlace } from "./take-turns.ts";
 
 /** Time between two rounds of saying and listening. */
-const ROUND_MS = 500;
+export const ROUND_MS = 500;
 /** Time before the first round: most doubts are over by then, and cost nothing. */
 const FIRST_ROUND_MS = 250;
 /** An older notice makes nobody give way. */
