@@ -25,11 +25,11 @@ Requires:       (nodejs >= 1:20.19 or nodejs20 >= 1:20.19 or nodejs22 or nodejs2
 Requires:       (/usr/bin/node or nodejs24 or lb-cluster-node)
 Requires:       iproute
 Requires:       iputils
+Requires:       nftables
 Requires:       systemd
 Requires:       tar
 Requires:       util-linux
-# Hands an address over without a lost connection; advertises IPv6 addresses.
-Recommends:     nftables
+# Advertises IPv6 addresses.
 Recommends:     libndp
 
 %description

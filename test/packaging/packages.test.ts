@@ -15,6 +15,7 @@ const REQUIRED_BY_RPM = [
   "/bin/sh",
   "iproute",
   "iputils",
+  "nftables",
   "systemd",
   "tar",
   "util-linux",
@@ -23,6 +24,7 @@ const REQUIRED_BY_DEB = [
   "iproute2",
   "iputils-arping",
   "iputils-ping",
+  "nftables",
   "nodejs (>= 20.19) | lb-cluster-node",
   "systemd",
 ];
@@ -36,7 +38,7 @@ Release: 1
 Summary: What lb-cluster requires
 License: MIT
 BuildArch: noarch
-Provides: nodejs = 1:22, iproute, iputils, systemd, tar, util-linux
+Provides: nodejs = 1:22, iproute, iputils, nftables, systemd, tar, util-linux
 Provides: /bin/bash, /bin/sh, /usr/bin/node
 %description
 %install
