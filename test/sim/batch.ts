@@ -8,11 +8,15 @@ import { type SearchOrder, searchPart } from "./search.ts";
 
 const MS_IN_HOUR = 3_600_000;
 
-/** The core makes many short-lived objects, and most of its code never gets hot. */
+/**
+ * The core makes many short-lived objects, and most of its code never gets hot. Every new kind of
+ * state has hot functions compiled again, which is cheaper if little is inlined into them.
+ */
 export const WORKER_FLAGS = [
   "--max-semi-space-size=16",
   "--always-sparkplug",
   "--single-threaded-gc",
+  "--max-inlined-bytecode-size-cumulative=200",
 ];
 
 /** What the seeds of one protection did. */
