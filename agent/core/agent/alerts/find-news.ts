@@ -37,6 +37,9 @@ const NEWS: Partial<Record<EventCode, AlertSubject>> = {
   takeoverWithheld: "nodes",
 };
 
+/** Two nodes that tell of one restart do so within this time, by their own clocks. */
+const SAME_MS = 5000;
+
 /** Root causes of interruptions that were intended. */
 const WANTED: readonly EventCode[] = [
   "asideEnded",
@@ -58,6 +61,28 @@ export function readNews(state: AgentState, event: ClusterEvent): readonly Subje
   if (isShared && state.dc !== state.identity.local.name) return [];
   const { atWallMs, node, code } = event;
   return [{ subject, atWallMs, node, code, text }];
+}
+
+/** True when a node has heard that the agent of its peer is gone, for whatever reason. */
+export function isPeerUnwell({ code, fields }: ClusterEvent): boolean {
+  return code === "ringChanged" && fields["reason"] === "peerUnwell";
+}
+
+/** The news, with the right words for an agent that was gone only because it restarted. */
+export function withRestarts(
+  news: readonly News[],
+  recent: readonly ClusterEvent[],
+): readonly News[] {
+  return news.map((one) => {
+    const isOf = ({ node, atWallMs }: ClusterEvent) =>
+      node === one.node && atWallMs === one.atWallMs;
+    if (one.code !== "ringChanged" || !recent.filter(isOf).some(isPeerUnwell)) return one;
+    const restart = recent.find(
+      ({ code, node, atWallMs }) =>
+        code === "restarting" && node !== one.node && Math.abs(atWallMs - one.atWallMs) < SAME_MS,
+    );
+    return restart ? { ...one, text: `the agent of ${restart.node} restarts` } : one;
+  });
 }
 
 /**

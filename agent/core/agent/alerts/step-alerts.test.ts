@@ -144,6 +144,20 @@ suite("news for people", () => {
     assert.deepEqual(node.calls, []);
   });
 
+  for (const [later, text] of [
+    [["990 ip2 restarting"], "the agent of ip2 restarts"],
+    [[], "the agent of ip2 stopped responding"],
+    [["-60000 ip2 restarting"], "the agent of ip2 stopped responding"],
+  ] as const) {
+    test(`an agent is gone, and its node tells [${later}] when it is back: ${text}`, () => {
+      const node = open([MAIL]);
+      node.happen(["1000 ip1 ringChanged ring=1.3 members=ip1 reason=peerUnwell peer=ip2"]);
+      node.happen(later, 3000);
+      node.pass(node.wakeAt() ?? 0);
+      assert.deepEqual(textsOf(node.calls), [text]);
+    });
+  }
+
   test("the two interruptions of a drill are none", () => {
     const node = open([MAIL]);
     node.happen([

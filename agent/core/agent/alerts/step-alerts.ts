@@ -24,7 +24,14 @@ import {
   findingOf,
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { findEndedOutages, readNews, type SubjectNews, tellOutages } from "./find-news.ts";
+import {
+  findEndedOutages,
+  isPeerUnwell,
+  readNews,
+  type SubjectNews,
+  tellOutages,
+  withRestarts,
+} from "./find-news.ts";
 
 /** Events from which interruptions are found. */
 const RECENT_MAX = 1000;
@@ -39,6 +46,9 @@ const PACES = {
 } as const;
 /** News that did not arrive is sent again, after a delay that doubles with each failure. */
 const RETRY_MS = { first: 30_000, last: 3_600_000 } as const;
+
+/** A restart of the peer's agent looks like a failure, until its own events arrive and tell. */
+const RESTART_MS = 10_000;
 
 /** Number of consecutive failed calls that make a finding. */
 const SILENT_AFTER = 3;
@@ -166,10 +176,17 @@ function takeEvents(
     ...tellOutages(outages, local.name),
   ];
   const lines = new Map(alerts.lines);
+  const mayBeRestart = own.some(isPeerUnwell);
   for (const bearer of bearers) {
     const id = lineOf(bearer);
     const more = messagesFor(bearer.alert, facts, news, alerts.sequence);
-    if (more.length > 0) lines.set(id, wait(lines.get(id) ?? EMPTY_LINE, more));
+    const line = more.length > 0 ? wait(lines.get(id) ?? EMPTY_LINE, more) : lines.get(id);
+    if (line === undefined) continue;
+    const heldUntil = mayBeRestart && isOwn(bearer.alert) ? now + RESTART_MS : 0;
+    const waiting = line.waiting.map((message) =>
+      message.kind === "news" ? { ...message, news: withRestarts(message.news, recent) } : message,
+    );
+    lines.set(id, { ...line, waiting, notBefore: Math.max(line.notBefore, heldUntil) });
   }
   return { members, recent, settled, sequence: alerts.sequence + facts.length, lines };
 }
