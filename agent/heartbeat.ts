@@ -4,10 +4,11 @@
 //   waiting ──configure──▶ running ──leave, end of input, SIGTERM──▶ leaving ──farewells──▶ gone
 
 import { setFlagsFromString } from "node:v8";
+import { splitLines } from "../resource-agents/helper-process.ts";
 import type { HeartbeatDriver } from "./driver/index.ts";
 import { fatal, report } from "./heartbeat-output.ts";
 import { runHeartbeat } from "./run-heartbeat.ts";
-import { requestRealtime, splitLines } from "./shell/heartbeat/index.ts";
+import { requestRealtime } from "./shell/heartbeat/index.ts";
 import { HEARTBEAT_LINE_MAX, parseHeartbeatCommand } from "./wire/index.ts";
 
 /**

@@ -11,7 +11,7 @@ import { exitAfterReports, fatal, report } from "./heartbeat-output.ts";
 import {
   ArpNotices,
   hostMonotonicMs,
-  IpBatch,
+  LeaseBatch,
   type LinkAddresses,
   openKernelAddresses,
   openUdpLinks,
@@ -49,7 +49,7 @@ interface Running {
   /** By the peer's last token. An older release would count a message as a damaged token. */
   isPeerRelaying: boolean;
   readonly incarnation: string;
-  readonly batch: IpBatch;
+  readonly batch: LeaseBatch;
   readonly neighbours: PeerNeighbours;
   readonly notices: ArpNotices;
   readonly tally: PacketTally;
@@ -73,7 +73,7 @@ export function runHeartbeat(configure: Configure, scheduling: Scheduling): Hear
   const incarnation = randomBytes(8).toString("hex");
   const names = local.addresses.map((address) => `${address} port ${config.port}`);
   const realtime = scheduling.isRealtime ? REALTIME_COMMAND : [];
-  const batch = new IpBatch(realtime);
+  const batch = new LeaseBatch(realtime);
   const sender = { incarnation, nodeId: local.id };
   const keys = { ...configure, clusterName: config.clusterName };
   const ids = { localId: local.id, peerId: peer.id };

@@ -25,6 +25,7 @@ export {
   loadExternalResourceAgent,
   type ResourceAgentFolders,
 } from "./external/index.ts";
+export { makeUrgent } from "./helper-process.ts";
 export { listOwnMacs } from "./host-checks/local-addresses.ts";
 export {
   countConnections,
@@ -53,7 +54,6 @@ export {
   whoHas,
 } from "./network/neighbours.ts";
 export { parseShownNics } from "./network/shown-nics.ts";
-export { makeUrgent } from "./network/urgent.ts";
 
 const AGENTS: readonly ResourceAgent[] = [
   IPADDR2_AGENT,

@@ -1,5 +1,5 @@
 /** Starts and ends lb-agent on this host: by systemd where it runs, else as a detached process. */
-import { spawn } from "node:child_process";
+
 import {
   closeSync,
   existsSync,
@@ -15,6 +15,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { probeSocket } from "../../proto/probe-socket.ts";
 import { CtlError, EXIT, failed, systemCode, unreachable } from "../ctl-error.ts";
 import type { Paths } from "../paths.ts";
+import { startNode } from "./child-processes.ts";
 import { runHost, runHostMeanwhile } from "./run-host.ts";
 
 const UNIT = "lb-agent.service";
@@ -62,8 +63,7 @@ export async function startAgent(paths: Paths, isUp: AskIsUp): Promise<void> {
   const from = sizeOf(paths.agentLog);
   const log = openSync(paths.agentLog, "a", 0o640);
   let ended: number | null = null;
-  const child = spawn(process.execPath, [program], {
-    detached: true,
+  const child = startNode([program], {
     stdio: ["ignore", log, log],
     cwd: "/",
   });
@@ -71,7 +71,6 @@ export async function startAgent(paths: Paths, isUp: AskIsUp): Promise<void> {
   child.once("exit", (status) => {
     ended = status ?? EXIT.failed;
   });
-  child.unref();
   const findFailure = () => (ended === null ? null : startFailure(ended, paths, from));
   await waitUntilUp({ paths, isUp, findFailure });
 }

@@ -6,7 +6,7 @@
  * To prepare, it keeps the addresses on this host and gives the peer's node its host name. Once
  * both agents run, the hosts talk by a transient node attribute each.
  */
-import { spawn } from "node:child_process";
+
 import { randomUUID } from "node:crypto";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -17,6 +17,7 @@ import { digestText, oneLine } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import { hasSystemd, isUnitActive } from "../host/agent-process.ts";
+import { startNode } from "../host/child-processes.ts";
 import {
   hasCluster,
   readClusterTexts,
@@ -88,7 +89,7 @@ export async function startWaiting(paths: Paths): Promise<void> {
     // Without a claim the unit is just starting or ending.
     await orError(runStep(command("systemctl", "stop", UNIT)));
     await runStep(command("systemd-run", ...options, node, ...words));
-  } else spawn(process.execPath, words, { detached: true, stdio: "ignore", cwd: "/" }).unref();
+  } else startNode(words, { cwd: "/" });
   if (await until(() => isWaiting(paths), WAIT_MAX_MS)) return;
   throw failed(`the wait for the other host has not begun; look at: journalctl --unit ${UNIT}`);
 }

@@ -1,8 +1,7 @@
 /** `--host NAME` before or after any command: the same command on another host. */
 
-import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { constants, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { isatty } from "node:tty";
 import type { Command } from "commander";
@@ -10,6 +9,7 @@ import { commandLine } from "../command-line.ts";
 import { findCommand } from "../commands/command-kit.ts";
 import { refused, systemCode, unreachable } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";
+import { runToEnd } from "../host/child-processes.ts";
 import { arrangeWords, unguard } from "../parse/arrange-words.ts";
 import { modernWords } from "../parse/old-words.ts";
 import { takeFile } from "../parse/take-file.ts";
@@ -139,18 +139,11 @@ function isReadingInput(words: readonly string[]): boolean {
   return isPersonHere() || words.some((word) => word === "-" || word.endsWith("=-"));
 }
 
-function runSsh(args: readonly string[], stdin: "inherit" | "ignore"): Promise<number> {
-  const ssh = spawn("ssh", args, { stdio: [stdin, "inherit", "inherit"] });
-  return new Promise((resolve, reject) => {
-    ssh.once("error", (error) => {
-      const isMissing = systemCode(error) === "ENOENT";
-      const why = isMissing ? "is not installed on this host" : error.message;
-      reject(unreachable(`--host needs ssh, which ${why}`));
-    });
-    ssh.once("exit", (status, signal) => {
-      resolve(status ?? 128 + (signal === null ? 0 : constants.signals[signal]));
-    });
-  });
+async function runSsh(args: readonly string[], stdin: "inherit" | "ignore"): Promise<number> {
+  const ended = await runToEnd("ssh", args, { stdio: [stdin, "inherit", "inherit"] });
+  if (typeof ended === "number") return ended;
+  const why = systemCode(ended) === "ENOENT" ? "is not installed on this host" : ended.message;
+  throw unreachable(`--host needs ssh, which ${why}`);
 }
 
 /** The reason that ssh gave, such as `connect to host ip2 port 22: No route to host`. */

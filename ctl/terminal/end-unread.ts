@@ -1,6 +1,7 @@
 /** Ends a command that prints indefinitely when the reader of its pipe has gone. */
-import { spawn } from "node:child_process";
+
 import { fstatSync } from "node:fs";
+import { startBeside } from "../host/child-processes.ts";
 import { isClosedPipe } from "./finish-unread.ts";
 
 const OUTPUT = 1;
@@ -16,12 +17,10 @@ export function endWhenUnread(): void {
   process.stdout.on("error", endAtClosedPipe);
   if (!fstatSync(OUTPUT).isFIFO()) return;
   const words = ["-f", `--pid=${process.pid}`, "/dev/null"];
-  const tail = spawn("tail", words, { stdio: ["ignore", OUTPUT, "ignore"] });
-  tail.on("error", () => {}); // Not installed.
+  const tail = startBeside("tail", words, { stdio: ["ignore", OUTPUT, "ignore"] });
   tail.on("exit", (_status, signal) => {
     if (signal === "SIGPIPE") process.exit(0);
   });
-  tail.unref();
   // `tail` would otherwise keep the pipe open.
   process.once("exit", () => tail.kill());
 }

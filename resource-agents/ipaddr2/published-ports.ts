@@ -1,8 +1,9 @@
 /** Connections to ports that DNAT publishes, as podman and docker do. They have no socket here. */
-import { spawn } from "node:child_process";
+
 import { createReadStream, existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
+import { execa } from "execa";
 import { isSameAddress } from "../../base/index.ts";
 
 const TABLE = "/proc/net/nf_conntrack";
@@ -33,9 +34,6 @@ export function isPublishedAt(line: string, ips: readonly string[]): boolean {
 /** Some kernels show the table only to the program `conntrack`, which may not be installed. */
 function openTable(): Readable {
   if (existsSync(TABLE)) return createReadStream(TABLE, "latin1");
-  const child = spawn("conntrack", ["--dump", "--proto", "tcp", "--dst-nat"], {
-    stdio: ["ignore", "pipe", "ignore"],
-    timeout: LIST_MAX_MS,
-  });
-  return child.on("error", () => {}).stdout;
+  const options = { timeout: LIST_MAX_MS, buffer: false, reject: false, cleanup: false } as const;
+  return execa("conntrack", ["--dump", "--proto", "tcp", "--dst-nat"], options).stdout;
 }

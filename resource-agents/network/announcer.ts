@@ -1,8 +1,7 @@
 /** Sends single announcements by the programs of the host, without a fork of this process each. */
-import { type ChildProcess, spawn } from "node:child_process";
 import { isIP } from "node:net";
 import { childEnvironment, startDetached } from "../child-process.ts";
-import { makeUrgent } from "./urgent.ts";
+import { Helper } from "../helper-process.ts";
 
 /**
  * Gratuitous ARP as a request or as a reply, or an unsolicited neighbour advertisement with the
@@ -71,27 +70,20 @@ export function announcerProgram(kind: PacketKind): string {
  * closes, also by the end of this process; one that died is started again when needed.
  */
 export function openAnnouncer(): Announcer {
-  let child: ChildProcess | null = null;
-  let isClosed = false;
-  const start = (): ChildProcess => {
-    const started = spawn("/bin/sh", ["-c", WARM_SCRIPT], {
-      stdio: ["pipe", "ignore", "ignore"],
-      env: childEnvironment(),
+  const start = (): Helper =>
+    new Helper(["/bin/sh", "-c", WARM_SCRIPT], {
+      environment: childEnvironment(),
+      isUrgent: true,
+      onEnd: () => {
+        child = null;
+      },
     });
-    makeUrgent(started);
-    const forget = (): void => {
-      if (child === started) child = null;
-    };
-    started.on("error", forget);
-    started.on("exit", forget);
-    started.stdin.on("error", forget);
-    return started;
-  };
-  child = start();
+  let child: Helper | null = start();
+  let isClosed = false;
   const send = sendInTurn((lines) => {
     if (isClosed) return;
     child ??= start();
-    child.stdin?.write(lines);
+    child.write(lines);
   });
   return {
     send: (packet) => {
@@ -99,7 +91,7 @@ export function openAnnouncer(): Announcer {
     },
     close: () => {
       isClosed = true;
-      child?.stdin?.end();
+      void child?.finish();
     },
   };
 }

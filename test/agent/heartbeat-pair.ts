@@ -11,13 +11,14 @@ import type {
   RingId,
   TokenFacts,
 } from "../../agent/core/model/index.ts";
-import { hostMonotonicMs, splitLines } from "../../agent/shell/heartbeat/index.ts";
+import { hostMonotonicMs } from "../../agent/shell/heartbeat/index.ts";
 import { heartbeatCommand } from "../../agent/shell/heartbeat-process/index.ts";
 import {
   encodeHeartbeatLine,
   HEARTBEAT_LINE_MAX,
   parseHeartbeatReport,
 } from "../../agent/wire/index.ts";
+import { splitLines } from "../../resource-agents/helper-process.ts";
 
 /** Names of the two network namespaces. */
 export const NAMESPACES: readonly string[] = [`lbhb-a-${process.pid}`, `lbhb-b-${process.pid}`];

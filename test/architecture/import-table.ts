@@ -35,6 +35,7 @@ const SHARED_BY_AGENTS = [
   "resource-agents/backend-states.ts",
   "resource-agents/contract.ts",
   "resource-agents/find-program.ts",
+  "resource-agents/helper-process.ts",
   "resource-agents/node-attributes.ts",
   "resource-agents/state-file.ts",
   "resource-agents/track-state.ts",
@@ -113,7 +114,7 @@ const IMPORT_TABLE: readonly Row[] = [
   // The agent's end of the process that guards the addresses asks by the rules of the guard.
   {
     files: "agent/shell/heartbeat-process/",
-    mayImport: ["agent/core/guard/", "agent/shell/", MODEL, WIRE, ...OUTSIDE],
+    mayImport: ["agent/core/guard/", "agent/shell/", MODEL, WIRE, AGENTS, ...OUTSIDE],
   },
   // Makes the calls of resource agents that the core decides on.
   {

@@ -10,7 +10,7 @@ import type { LeaseTrouble } from "../heartbeat-process/index.ts";
 import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import type { WriteLog } from "../log/index.ts";
 import { type Place, placeKey } from "./address-place.ts";
-import { type BatchAnswer, IpBatch } from "./ip-batch.ts";
+import { type BatchAnswer, IpQuestions } from "./ip-questions.ts";
 import { deleteLine, findBadWord, parseShown, replaceLine, type Shown } from "./shown-addresses.ts";
 import { SourceRoutes } from "./source-routes.ts";
 
@@ -48,7 +48,7 @@ export interface OpenAddressTable extends AddressTable {
  * addresses costs no fork. `list` and `nics` reject when `ip` does not answer.
  */
 export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
-  const batch = new IpBatch(ports.log);
+  const batch = new IpQuestions(ports.log);
   const table = new Table(ports, batch);
   return {
     list: async () => (await table.show()).addresses,
@@ -75,14 +75,14 @@ export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
 
 class Table {
   readonly #ports: AddressTablePorts;
-  readonly #batch: IpBatch;
+  readonly #batch: IpQuestions;
   /** Addresses whose renewal was asked for and not surely ended, as `nic ip`. */
   readonly #leased = new Set<string>();
   /** Reads all addresses. Readings are shared, because hundreds of operations may ask at once. */
   readonly show = shareReadings(() => this.#show());
   readonly routes: SourceRoutes;
 
-  constructor(ports: AddressTablePorts, batch: IpBatch) {
+  constructor(ports: AddressTablePorts, batch: IpQuestions) {
     this.#ports = ports;
     this.#batch = batch;
     this.routes = new SourceRoutes({

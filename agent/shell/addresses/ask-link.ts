@@ -14,10 +14,11 @@ import {
 } from "../../../resource-agents/index.ts";
 import { questionsOfStart } from "../../core/model/index.ts";
 import { canonicalIp } from "../hints/index.ts";
+import { START_MAX_MS } from "../ip-batch.ts";
 import type { WriteLog } from "../log/index.ts";
 import type { Place } from "./address-place.ts";
 import { ExpectedAddresses } from "./expected-addresses.ts";
-import { IpBatch, START_MAX_MS } from "./ip-batch.ts";
+import { IpQuestions } from "./ip-questions.ts";
 import { RecentSilences } from "./recent-silences.ts";
 import { NIC_NAME } from "./shown-addresses.ts";
 import { type PeerPorts, ThirdMachines } from "./third-machines.ts";
@@ -81,7 +82,7 @@ export interface Asking {
 
 /** Starts the long-lived children that probe and announce addresses without a fork. */
 export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions {
-  const batch = new IpBatch(log);
+  const batch = new IpQuestions(log);
   // Started now: when a peer falls silent there is no time for a fork.
   batch.ask(null, SHOW_LOOPBACK).catch(() => {}); // Its failure is in the log.
   const announcer = openAnnouncer();
@@ -150,7 +151,7 @@ interface NeighbourList {
  * The kernel's neighbours through a warm `ip`. A child that runs for long may know a NIC by an old
  * index, so a line that fails because of its device is carried out once more by a new child.
  */
-function batchedNeighbours(batch: IpBatch): AskableNeighbours {
+function batchedNeighbours(batch: IpQuestions): AskableNeighbours {
   const lists = new Map<string, NeighbourList>();
   const ask = async (line: string | null, show: string): Promise<string> => {
     try {

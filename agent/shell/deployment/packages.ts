@@ -1,6 +1,7 @@
 /** Asks the host's package manager which files it owns. */
-import { spawnSync } from "node:child_process";
+
 import { existsSync } from "node:fs";
+import { execaSync } from "execa";
 
 const ARGUMENTS_MAX = 500;
 const OUTPUT_BYTES_MAX = 64_000_000;
@@ -16,7 +17,7 @@ export function findPackages(paths: readonly string[]): Record<string, string> {
       ? ["dpkg-query", "--search", "--", ...some.map((path) => path.replace(/[*?[\\]/g, "\\$&"))]
       : ["rpm", "--query", "--queryformat", "[%{=NAME}: %{FILENAMES}\\n]", "--file", "--", ...some];
     // Both end with an error as soon as one path has no package, and list the others all the same.
-    const { stdout } = spawnSync(command, words, { encoding: "utf8", maxBuffer: OUTPUT_BYTES_MAX });
+    const { stdout } = execaSync(command, words, { reject: false, maxBuffer: OUTPUT_BYTES_MAX });
     for (const [, name = "", path = ""] of (stdout ?? "").matchAll(
       /^([^\s:,]+)[^\s]*(?: \S+)*?: (\/.*)$/gm,
     )) {

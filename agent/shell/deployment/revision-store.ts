@@ -7,10 +7,11 @@
  *   kept/RESOURCE-N  plain copies of what people wrote and deployment N replaced; never swept
  *   open.json        the deployment under way
  */
-import { execFileSync } from "node:child_process";
+
 import { createHash, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
+import { execaSync } from "execa";
 import { assert } from "../../../base/index.ts";
 import {
   type Deployment,
@@ -186,7 +187,7 @@ export function digestFile(path: string, take?: (part: Buffer) => void): string 
 export function flush(paths: readonly string[]): void {
   if (paths.length > FLUSHED_SINGLY_MAX) {
     const byDevice = new Map(paths.map((path) => [fs.statSync(path).dev, path]));
-    execFileSync("sync", ["--file-system", "--", ...byDevice.values()], { stdio: "pipe" });
+    execaSync("sync", ["--file-system", "--", ...byDevice.values()]);
     return;
   }
   for (const path of paths) withOpen(path, fs.constants.O_NONBLOCK, fs.fsyncSync);

@@ -1,7 +1,8 @@
 /** Reads the files of a server as they are on this host. */
-import { execFileSync } from "node:child_process";
+
 import * as fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { execaSync } from "execa";
 import {
   type FileEntry,
   type FileScope,
@@ -114,7 +115,7 @@ export function runForAll(words: readonly string[], paths: readonly string[]): s
   let output = "";
   for (let at = 0; at < paths.length; at += ARGUMENTS_MAX) {
     const some = paths.slice(at, at + ARGUMENTS_MAX);
-    output += execFileSync(command, [...options, "--", ...some], { stdio: "pipe" });
+    output += execaSync(command, [...options, "--", ...some], { stripFinalNewline: false }).stdout;
   }
   return output;
 }

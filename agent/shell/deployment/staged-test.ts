@@ -2,9 +2,10 @@
  * The server's test on files that are not in place yet. A child puts them on overlays in a mount
  * namespace of its own, so they have their true paths, and no other process ever sees them.
  */
-import { execFile, execFileSync } from "node:child_process";
+
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
+import { execa, execaSync } from "execa";
 import { type DeployedServer, findTop, isWithin } from "../../core/deployment/index.ts";
 import { type HostPlaces, openServer } from "./local-server.ts";
 import { putFiles } from "./put-files.ts";
@@ -27,18 +28,17 @@ interface Staging extends Staged {
 }
 
 /** The complaint of the server; "": none. Null: this host cannot stage files. */
-export function testStaged(described: DeployedServer, staged: Staged): Promise<string | null> {
+export async function testStaged(
+  described: DeployedServer,
+  staged: Staged,
+): Promise<string | null> {
   const [program = "", , ...places] = process.argv.slice(1);
   const node = [process.execPath, ...process.execArgv];
   const words = ["--mount", "--propagation=private", ...node, program, "stage", ...places];
   const input: Staging = { ...staged, described, namespace: readNamespace() };
-  return new Promise((resolve) => {
-    const options = { timeout: STAGING_MAX_MS };
-    const child = execFile("unshare", words, options, (error, said) =>
-      resolve(error ? null : said),
-    );
-    child.stdin?.on("error", () => {}).end(JSON.stringify(input));
-  });
+  const options = { input: JSON.stringify(input), timeout: STAGING_MAX_MS, reject: false };
+  const { failed, stdout } = await execa("unshare", words, { ...options, cleanup: false });
+  return failed ? null : stdout;
 }
 
 /** The child's part. It throws wherever the result could differ from that of files in place. */
@@ -76,7 +76,7 @@ function findFolder(path: string): string {
 }
 
 function mount(type: string, options: string, place: string): void {
-  execFileSync("mount", ["--no-mtab", "-t", type, "-o", options, type, place], { stdio: "pipe" });
+  execaSync("mount", ["--no-mtab", "-t", type, "-o", options, type, place]);
 }
 
 function readNamespace(): string {

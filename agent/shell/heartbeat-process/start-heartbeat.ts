@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process";
-
+import { splitLines } from "../../../resource-agents/helper-process.ts";
 import {
   type LeaseRings,
   mayAskAgain,
@@ -14,7 +14,7 @@ import type {
 } from "../../core/model/index.ts";
 import { encodeHeartbeatLine, HEARTBEAT_LINE_MAX, parseHeartbeatReport } from "../../wire/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
-import { hostMonotonicMs, splitLines } from "../heartbeat/index.ts";
+import { hostMonotonicMs } from "../heartbeat/index.ts";
 
 export interface HeartbeatOptions {
   /** The built `lb-heartbeat.cjs`. */

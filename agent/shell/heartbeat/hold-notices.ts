@@ -3,14 +3,12 @@
  * and serve IPv6 addresses as well. The notice is the address that is asked for: a seal of 28 bits
  * in 240.0.0.0/4, which no host has. The kernel sends them, and a set of nft remembers the peer's.
  */
-import { type ChildProcess, spawn } from "node:child_process";
 import { createHmac } from "node:crypto";
 import { childEnvironment } from "../../../resource-agents/child-process.ts";
-import { makeUrgent } from "../../../resource-agents/network/urgent.ts";
+import { Helper } from "../../../resource-agents/helper-process.ts";
 import type { HeardNotice, HoldNotice } from "../../core/model/index.ts";
 import type { HoldNotices } from "../../ports/index.ts";
-import type { IpBatch } from "./lease-batch.ts";
-import { splitLines } from "./line-pipe.ts";
+import type { LeaseBatch } from "./lease-batch.ts";
 
 /** Time for which the set remembers a notice. */
 const REMEMBERED_MS = 1000;
@@ -19,7 +17,6 @@ const WITHDRAWN_AFTER_MS = 50;
 /** A shell whose nft hangs for this long is replaced. */
 const ANSWER_MAX_MS = 5000;
 const SEALS_KEPT_MAX = 8192;
-const LINE_MAX = 65_536;
 const HEARD = /"([^"]+)" \. ([\d.]+)(?: timeout \w+)? expires (?:(\d+)s)?(?:(\d+)ms)?/g;
 
 /**
@@ -58,14 +55,14 @@ interface Question {
 
 /** The notices of one heartbeat process. */
 export class ArpNotices implements HoldNotices {
-  readonly #batch: Pick<IpBatch, "run">;
+  readonly #batch: Pick<LeaseBatch, "run">;
   readonly #settings: NoticeSettings;
   readonly #seals = new Map<string, string>();
-  #shell: ChildProcess | null = null;
+  #shell: Helper | null = null;
   #open: Question | null = null;
   #problem = "";
 
-  constructor(batch: Pick<IpBatch, "run">, settings: NoticeSettings) {
+  constructor(batch: Pick<LeaseBatch, "run">, settings: NoticeSettings) {
     this.#batch = batch;
     this.#settings = settings;
     this.#start();
@@ -85,37 +82,30 @@ export class ArpNotices implements HoldNotices {
   listen(listenFor: readonly HoldNotice[], answer: Question["answer"]): void {
     const askedAt = performance.now();
     if (this.#open !== null) {
-      if (askedAt - this.#open.askedAt > ANSWER_MAX_MS) this.#shell?.kill("SIGKILL");
+      if (askedAt - this.#open.askedAt > ANSWER_MAX_MS) this.#shell?.fail("it hangs");
       return;
     }
     this.#open = { listenFor, answer, askedAt, lines: [] };
-    (this.#shell ?? this.#start()).stdin?.write("list\n");
+    (this.#shell ?? this.#start()).write("list\n");
   }
 
   stop(): void {
-    this.#shell?.stdin?.write("stop\n");
+    this.#shell?.write("stop\n");
   }
 
-  #start(): ChildProcess {
+  #start(): Helper {
     const name = `lb_owners_${this.#settings.port}`;
-    const shell = spawn("/bin/sh", ["-c", SCRIPT, "lb-notices", name, rulesOf(name)], {
-      stdio: ["pipe", "pipe", "ignore"],
-      env: childEnvironment(),
+    this.#shell = new Helper(["/bin/sh", "-c", SCRIPT, "lb-notices", name, rulesOf(name)], {
+      environment: childEnvironment(),
+      isUrgent: true,
+      onLine: (line) => this.#take(line),
+      onEnd: () => {
+        this.#shell?.kill();
+        this.#shell = null;
+        this.#take("end");
+      },
     });
-    makeUrgent(shell);
-    const forget = (): void => {
-      if (this.#shell !== shell) return;
-      this.#shell = null;
-      this.#take("end");
-    };
-    shell.on("error", forget).on("exit", forget);
-    shell.stdin.on("error", () => {}); // It has ended: `exit` follows.
-    splitLines(shell.stdout, LINE_MAX, {
-      onLine: (line) => this.#shell === shell && this.#take(line),
-      onTooLong: () => shell.kill(),
-    });
-    this.#shell = shell;
-    return shell;
+    return this.#shell;
   }
 
   #take(line: string): void {

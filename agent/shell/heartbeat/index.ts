@@ -1,8 +1,8 @@
 export { ArpNotices } from "./hold-notices.ts";
 export { hostMonotonicMs, timeOfDay } from "./host-clock.ts";
 export { openKernelAddresses, placeOf } from "./kernel-addresses.ts";
-export { IpBatch } from "./lease-batch.ts";
-export { openOutput, splitLines } from "./line-pipe.ts";
+export { LeaseBatch } from "./lease-batch.ts";
+export { openOutput } from "./line-pipe.ts";
 export { PacketTally } from "./packet-tally.ts";
 export { PeerNeighbours } from "./peer-neighbours.ts";
 export { REALTIME_COMMAND, requestRealtime, type Scheduling } from "./realtime.ts";

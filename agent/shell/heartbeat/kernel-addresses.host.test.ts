@@ -10,7 +10,7 @@ import { setup, suite, teardown, test } from "mocha";
 
 import type { KernelAnswer, KernelTask, LeaseRequest } from "../../core/model/index.ts";
 import type { KernelAddresses } from "../../ports/index.ts";
-import { IpBatch, openKernelAddresses, placeOf } from "./index.ts";
+import { LeaseBatch, openKernelAddresses, placeOf } from "./index.ts";
 
 const NAMESPACE = `lbt-kernel-${process.pid}`;
 const LEASE: LeaseRequest = {
@@ -46,7 +46,7 @@ function add(request: LeaseRequest, lifetimeSec = 100, isFresh = false): KernelT
 suite("addresses of the kernel, in a network namespace", function () {
   this.timeout(600_000);
   this.slow(5000);
-  let batch: IpBatch;
+  let batch: LeaseBatch;
   let kernel: KernelAddresses;
   let folder: string;
 
@@ -54,7 +54,7 @@ suite("addresses of the kernel, in a network namespace", function () {
     folder = mkdtempSync(join(tmpdir(), "lbt-kernel-"));
     ip("netns", "add", NAMESPACE);
     makeLink();
-    batch = new IpBatch(["ip", "netns", "exec", NAMESPACE], PATIENCE_MS);
+    batch = new LeaseBatch(["ip", "netns", "exec", NAMESPACE], PATIENCE_MS);
     kernel = openKernelAddresses(batch);
     while ((await batch.run([])).kind !== "answered");
   });
@@ -176,7 +176,7 @@ suite("addresses of the kernel, in a network namespace", function () {
     // One that does not answer on a busy host is killed, and says nothing of its end.
     const retired = join(folder, "retired");
     const command = ["/bin/sh", "-c", `"$@"; echo one >>${retired}`, "sh"];
-    const long = new IpBatch([...command, "ip", "netns", "exec", NAMESPACE]);
+    const long = new LeaseBatch([...command, "ip", "netns", "exec", NAMESPACE]);
     const lines = Array.from({ length: 100 }, () => "link set lo up");
     for (let left = 500; !existsSync(retired); left--) {
       assert.notEqual(left, 0, "one child has had all lines");
@@ -189,7 +189,7 @@ suite("addresses of the kernel, in a network namespace", function () {
   test("a child that starts slowly is given its time, and no lines until then", async () => {
     const [gate, starts] = [join(folder, "gate"), join(folder, "starts")];
     const late = `echo >>${starts}; until [ -e ${gate} ]; do sleep 0.05; done; exec "$@"`;
-    const slow = new IpBatch(["/bin/sh", "-c", late, "sh", "ip", "netns", "exec", NAMESPACE]);
+    const slow = new LeaseBatch(["/bin/sh", "-c", late, "sh", "ip", "netns", "exec", NAMESPACE]);
     const add = () => slow.run(["addr add 198.51.100.1/24 dev d0"]);
     const kinds = [(await add()).kind, (await add()).kind];
     const started = existsSync(starts) ? readFileSync(starts, "utf8").length : 0;
@@ -203,7 +203,7 @@ suite("addresses of the kernel, in a network namespace", function () {
     // How long `ip` keeps back what it shows is each release's own affair.
     const late = 'exec "$@" | while IFS= read -r line; do sleep 0.02; printf "%s\\n" "$line"; done';
     const command = ["/bin/sh", "-c", late, "sh", "ip", "netns", "exec", NAMESPACE];
-    const slow = new IpBatch(command, PATIENCE_MS);
+    const slow = new LeaseBatch(command, PATIENCE_MS);
     while ((await slow.run([])).kind !== "answered");
     const [added, failed] = await Promise.all([
       slow.run(["addr add 198.51.100.1/24 dev d0", "addr show dev d0 to 198.51.100.1/32"]),

@@ -7,10 +7,10 @@ import type {
   LeaseRequest,
 } from "../../core/model/index.ts";
 import type { KernelAddresses, KernelTalk } from "../../ports/index.ts";
-import type { IpAnswer, IpBatch } from "./lease-batch.ts";
+import type { IpAnswer, LeaseBatch } from "./lease-batch.ts";
 
 /** The addresses of this host, changed and read through one long-lived `ip`. */
-export function openKernelAddresses(batch: Pick<IpBatch, "run">): KernelAddresses {
+export function openKernelAddresses(batch: Pick<LeaseBatch, "run">): KernelAddresses {
   return {
     tell: (task, talk) => {
       // A rejection is a broken invariant and ends the process.
@@ -24,7 +24,7 @@ export function openKernelAddresses(batch: Pick<IpBatch, "run">): KernelAddresse
 }
 
 async function tell(
-  batch: Pick<IpBatch, "run">,
+  batch: Pick<LeaseBatch, "run">,
   task: KernelTask,
   talk: KernelTalk,
 ): Promise<void> {

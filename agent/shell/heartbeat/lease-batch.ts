@@ -1,8 +1,6 @@
-import type { ChildProcess } from "node:child_process";
-
 import type { KernelAddress } from "../../../resource-agents/contract.ts";
 import { parseShownNics } from "../../../resource-agents/network/shown-nics.ts";
-import { type BatchOutputLine, LINES_OF_CHILD_MAX, spawnIpBatch } from "../batch-output.ts";
+import { type BatchOutputLine, IpBatch, START_MAX_MS } from "../ip-batch.ts";
 
 export type IpAnswer =
   /** `problem` is the reason of the first line that failed; null: none did. */
@@ -55,11 +53,7 @@ interface WrittenBlock {
 const WRITTEN_MAX = 128;
 /** Longest wait for an answer, counted from the write or from the previous answer. */
 const ANSWER_TIMEOUT_MS = 200;
-/** Time that a new child has to start: on a busy host the next one would be no quicker. */
-const START_MAX_MS = 10_000;
 const RESTART_AFTER_MS = 100;
-/** Longest line of output: all addresses of an interface are one line. */
-const OUTPUT_CHARACTERS_MAX = 1_048_576;
 /**
  * The question that ends a run: every release of `ip` answers it with one line on every host, and
  * no other answer here contains a link type.
@@ -68,22 +62,20 @@ const LAST_QUESTION = "addr show dev lo";
 const LAST_ANSWER = '"link_type":"loopback"';
 
 /**
- * One long-lived `ip -json -force -batch -`, so that nothing is forked when an address has to move.
- * It is started again at once when it dies, and killed when it does not answer. A new child gets
- * lines only after it has answered a question, so that a slow start carries out nothing late.
+ * The heartbeat process's runs of `ip`, so that nothing is forked when an address has to move. The
+ * child is started again at once when it dies, and killed when it does not answer. A new one
+ * gets lines only after it has answered a question, so that a slow start carries out nothing late.
  */
-export class IpBatch {
+export class LeaseBatch {
   readonly #command: readonly string[];
   readonly #answerTimeoutMs: number;
-  #child: ChildProcess | null = null;
+  #child: IpBatch | null = null;
   #written: WrittenBlock[] = [];
   #timer: NodeJS.Timeout | null = null;
   /** Runs until the child has answered its first question. */
   #starting: NodeJS.Timeout | null = null;
   #answers = 0;
   #waiting: Run[] = [];
-  /** Number of lines that the child was given. */
-  #lines = 0;
   #startedAt = Number.NEGATIVE_INFINITY;
   #isClosed = false;
 
@@ -110,8 +102,7 @@ export class IpBatch {
   /** Ends the child after what was written; later runs are not answered. */
   close(): void {
     this.#isClosed = true;
-    this.#child?.stdin?.end();
-    this.#child?.unref();
+    void this.#child?.finish();
   }
 
   /** Writes the waiting runs, once all earlier ones have been answered. */
@@ -138,9 +129,11 @@ export class IpBatch {
       else run.resolve({ kind: "refused", reason: refusal });
     }
     const lines: string[] = [];
-    while (runs.length > 0)
-      lines.push(...this.#addBlock(runs.splice(0, countSharingQuestions(runs))));
-    if (lines.length > 0) this.#write(`${lines.join("\n")}\n`);
+    while (runs.length > 0) {
+      const before = (this.#child?.lines ?? 0) + lines.length;
+      lines.push(...this.#addBlock(runs.splice(0, countSharingQuestions(runs)), before));
+    }
+    if (lines.length > 0) this.#write(lines);
     else this.#next();
   }
 
@@ -160,56 +153,48 @@ export class IpBatch {
     this.#timer = timer;
   }
 
-  /** Notes runs that are written as one, and gives their lines. */
-  #addBlock(runs: readonly Run[]): readonly string[] {
+  /** Notes runs that are written as one, after so many lines, and gives their own. */
+  #addBlock(runs: readonly Run[], before: number): readonly string[] {
     const lines = [...new Set(runs.flatMap(({ look }) => look ?? []))];
     const written = runs.map((run): WrittenRun => {
       lines.push(...run.lines);
-      return { lastLine: this.#lines + lines.length, problem: null, resolve: run.resolve };
+      return { lastLine: before + lines.length, problem: null, resolve: run.resolve };
     });
     lines.push(...new Set(runs.flatMap(({ check }) => check ?? [])), LAST_QUESTION);
-    this.#lines += lines.length;
     // An error in the last questions belongs to the last run.
     const last = written.at(-1);
-    if (last !== undefined) last.lastLine = this.#lines;
+    if (last !== undefined) last.lastLine = before + lines.length;
     this.#written.push({ runs: written, shown: [] });
     return lines;
   }
 
-  #write(text: string): void {
+  #write(lines: readonly string[]): void {
     if (this.#child === null || this.#isClosed) {
       this.#fail("ip is not running");
       return;
     }
     this.#await(() => this.#fail("ip did not answer in time"));
-    this.#child.stdin?.write(text);
+    this.#child.send(lines);
   }
 
   #replace(): void {
-    const child = this.#child;
+    this.#child?.kill();
     this.#child = null;
     this.#startedAt = Number.NEGATIVE_INFINITY;
-    child?.kill("SIGKILL");
     this.#start();
   }
 
   #start(): void {
     if (performance.now() - this.#startedAt < RESTART_AFTER_MS) return;
     this.#startedAt = performance.now();
-    const isCurrent = (): boolean => this.#child === child;
-    const child = spawnIpBatch(this.#command, OUTPUT_CHARACTERS_MAX, (sayings) => {
-      if (!isCurrent()) return;
-      if (sayings === null) this.#fail("ip wrote a line that is too long");
-      else for (const saying of sayings) this.#note(saying);
+    this.#child = new IpBatch({
+      prefix: this.#command,
+      onOutput: (saying) => this.#note(saying),
+      onEnd: (reason) => this.#fail(`ip ended: ${reason}`),
     });
-    this.#child = child;
-    this.#lines = 1;
     const startMaxMs = Math.max(START_MAX_MS, this.#answerTimeoutMs);
     this.#starting = setTimeout(() => this.#fail("ip did not start"), startMaxMs).unref();
-    child.stdin?.on("error", () => isCurrent() && this.#fail("ip closed its input"));
-    child.stdin?.write(`${LAST_QUESTION}\n`);
-    child.on("error", (error) => isCurrent() && this.#fail(`ip: ${error.message}`));
-    child.on("exit", (status) => isCurrent() && this.#fail(`ip ended with status ${status}`));
+    this.#child.send([LAST_QUESTION]);
   }
 
   #endStarting(): void {
@@ -246,9 +231,8 @@ export class IpBatch {
 
   #fail(reason: string): void {
     this.#endStarting();
-    const child = this.#child;
+    this.#child?.kill();
     this.#child = null;
-    child?.kill("SIGKILL");
     if (!this.#isClosed) this.#start();
     for (const { runs } of this.#written) {
       for (const { resolve } of runs) resolve({ kind: "unanswered", reason });
@@ -260,15 +244,14 @@ export class IpBatch {
   #finish(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-    if (this.#lines >= LINES_OF_CHILD_MAX && this.#waiting.length === 0) this.#retire();
+    if (this.#child?.isWorn === true && this.#waiting.length === 0) this.#retire();
     this.#next();
   }
 
   #retire(): void {
-    const child = this.#child;
-    if (child === null || this.#isClosed) return;
+    if (this.#isClosed) return;
+    void this.#child?.finish();
     this.#child = null;
-    child.stdin?.end();
     this.#start();
   }
 }

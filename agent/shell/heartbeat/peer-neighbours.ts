@@ -1,7 +1,7 @@
 import { isIPv6 } from "node:net";
 import { runCommand } from "../../../resource-agents/child-process.ts";
 import { readArpTable } from "../../../resource-agents/network/neighbours.ts";
-import type { IpBatch } from "./lease-batch.ts";
+import type { LeaseBatch } from "./lease-batch.ts";
 
 /**
  * Interval at which IPv6 neighbours are renewed blindly: reading the kernel's table would need a
@@ -21,12 +21,12 @@ interface Neighbour {
  * silent, and the peer could no longer hear that this node is there (docs/decisions/0021).
  */
 export class PeerNeighbours {
-  readonly #batch: Pick<IpBatch, "run">;
+  readonly #batch: Pick<LeaseBatch, "run">;
   readonly #known = new Map<string, Neighbour | null>();
   #blindAt = Number.NEGATIVE_INFINITY;
 
   /** `addresses`: the peer's, of all links. */
-  constructor(batch: Pick<IpBatch, "run">, addresses: readonly string[]) {
+  constructor(batch: Pick<LeaseBatch, "run">, addresses: readonly string[]) {
     this.#batch = batch;
     for (const address of addresses) this.#known.set(address, null);
   }

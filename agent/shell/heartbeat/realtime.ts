@@ -1,5 +1,5 @@
-import { spawnSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
+import { runAtOnce } from "../../../resource-agents/helper-process.ts";
 
 const PRIORITY = "10";
 const ROOT_CPU_GROUP = "/sys/fs/cgroup/cpu/cgroup.procs";
@@ -27,11 +27,7 @@ export function requestRealtime(): Scheduling {
 }
 
 function runChrt(): string | null {
-  const words = ["-R", "-r", "-a", "-p", PRIORITY, String(process.pid)];
-  const result = spawnSync("chrt", words, { encoding: "utf8", timeout: 2000 });
-  if (result.error !== undefined) return `chrt: ${result.error.message}`;
-  if (result.status === 0) return null;
-  return result.stderr.trim().split("\n")[0] || `chrt ended with status ${result.status}`;
+  return runAtOnce("chrt", ["-R", "-r", "-a", "-p", PRIORITY, String(process.pid)]);
 }
 
 function moveToRootGroup(): boolean {

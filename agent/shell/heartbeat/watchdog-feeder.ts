@@ -1,8 +1,8 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, constants, existsSync, openSync, writeSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { codeOf, messageOf } from "../../../base/index.ts";
 import { runCommand } from "../../../resource-agents/child-process.ts";
+import { Helper } from "../../../resource-agents/helper-process.ts";
 import { readText } from "../../../resource-agents/host-checks/read-files.ts";
 import type { WatchdogConfig, WatchdogFacts, WatchdogFeeding } from "../../core/model/index.ts";
 import type { Watchdog } from "../../ports/index.ts";
@@ -39,7 +39,7 @@ const EXPIRES_TWICE = "iTCO_wdt";
 export class WatchdogFeeder implements Watchdog {
   readonly #config: WatchdogConfig | undefined;
   readonly #ports: FeederPorts;
-  #child: ChildProcess | null = null;
+  #child: Helper | null = null;
   /** True while `wdctl` or an ending child has the device, which only one can have open. */
   #isBusy = false;
   /** Reason why the timeout could not be set; "": it is set; null: not tried yet. */
@@ -55,7 +55,7 @@ export class WatchdogFeeder implements Watchdog {
   /** Feeds the watchdog. One that cannot be opened is tried again with the next call. */
   feed(): void {
     this.#wanted = "fed";
-    if (this.#child !== null) this.#child.stdin?.write(FEEDING);
+    if (this.#child !== null) this.#child.write(FEEDING);
     else if (!this.#isBusy) void this.#open();
   }
 
@@ -65,19 +65,18 @@ export class WatchdogFeeder implements Watchdog {
     if (child === null) return;
     this.#child = null;
     this.#isBusy = true;
-    child.once("close", () => {
+    void child.finish().then(() => {
       this.#isBusy = false;
       if (this.#wanted === "fed") this.feed();
       if (this.#wanted === "off") this.stop();
     });
-    child.stdin?.end();
   }
 
   stop(): void {
     this.#wanted = "off";
     const child = this.#child;
     this.#child = null;
-    if (child !== null) child.stdin?.end(GOODBYE);
+    if (child !== null) void child.finish(GOODBYE);
     else if (this.#config !== undefined && !this.#isBusy) stopWatchdog(this.#config.device);
     this.#tell({ timeoutMs: 0, problem: "" });
   }
@@ -105,22 +104,18 @@ export class WatchdogFeeder implements Watchdog {
     } catch (error) {
       return explainRefusal(device, error);
     }
-    const [program = "cat", ...words] = [...this.#ports.launcher, "cat"];
-    // Detached from the terminal's signals: a leaving agent needs the child until the end.
-    const child = spawn(program, words, { detached: true, stdio: ["pipe", opened, "ignore"] });
+    this.#child = new Helper([...this.#ports.launcher, "cat"], {
+      stdout: opened,
+      // A leaving agent needs the child until the end.
+      isDetached: true,
+      onEnd: () => {
+        this.#child = null;
+        this.#tell({ timeoutMs: 0, problem: `${device}: cannot be written to` });
+      },
+    });
     closeSync(opened);
-    child.stdin?.on("error", () => {}); // The `close` event reports its end.
-    child.on("error", (error) => this.#noteEnd(child, `${device}: ${error.message}`));
-    child.on("close", () => this.#noteEnd(child, `${device}: cannot be written to`));
-    child.stdin?.write(FEEDING);
-    this.#child = child;
+    this.#child.write(FEEDING);
     return "";
-  }
-
-  #noteEnd(child: ChildProcess, problem: string): void {
-    if (child !== this.#child) return;
-    this.#child = null;
-    this.#tell({ timeoutMs: 0, problem });
   }
 
   #tell(facts: WatchdogFacts): void {

@@ -1,10 +1,9 @@
-import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { codeOf } from "../../../base/index.ts";
+import { Helper } from "../../../resource-agents/helper-process.ts";
 import { listFolder, readText } from "../../../resource-agents/host-checks/read-files.ts";
-import { makeUrgent } from "../../../resource-agents/index.ts";
 import { untilBeatMs } from "../clock/index.ts";
 
 /** Poll interval while any process lacks a confirmed waiter. */
@@ -173,7 +172,7 @@ function openStat(pid: number): number | "gone" | null {
  */
 export class ProcessWaiter {
   readonly #pid: number;
-  readonly #child: ChildProcess | null;
+  readonly #child: Helper | null;
   #isWaiting = false;
   #hasEnded = false;
 
@@ -185,38 +184,35 @@ export class ProcessWaiter {
       this.#hasEnded = true;
       onEnd();
     };
-    this.#child = start(pid);
+    this.#child = start(pid, end);
     if (this.#child === null) setImmediate(end);
-    else makeUrgent(this.#child);
-    this.#child?.on("error", end).on("exit", end);
   }
 
   /** Process id of the child, null when it could not be started or has ended. */
   get childPid(): number | null {
-    return this.#hasEnded ? null : (this.#child?.pid ?? null);
+    return this.#child?.pid ?? null;
   }
 
   /** True once the child is seen to hold the process's pidfd: from then on its end is reported. */
   isWaiting(): boolean {
     if (this.#hasEnded) return false;
-    this.#isWaiting ||= holdsPidfd(this.#child?.pid, this.#pid);
+    this.#isWaiting ||= holdsPidfd(this.#child?.pid ?? undefined, this.#pid);
     return this.#isWaiting;
   }
 
   /** Ends the child; nothing more is reported. */
   close(): void {
     this.#hasEnded = true;
-    this.#child?.kill("SIGKILL");
+    this.#child?.kill();
   }
 }
 
-function start(pid: number): ChildProcess | null {
-  const [program, ...words] = COMMAND;
+function start(pid: number, onEnd: () => void): Helper | null {
   try {
     const list = openNamelessFile();
     try {
       writeSync(list, `${pid}\n`, 0); // At a position, so that the child reads from the start.
-      return spawn(program, words, { stdio: [list, "ignore", "ignore"] });
+      return new Helper(COMMAND, { stdin: list, isUrgent: true, onEnd });
     } finally {
       closeSync(list);
     }

@@ -1,5 +1,5 @@
-import { execFile } from "node:child_process";
 import { oneLine } from "../../../base/index.ts";
+import { ENDED_WELL, Helper } from "../../../resource-agents/helper-process.ts";
 import type { WriteLog } from "../log/index.ts";
 
 const NOTIFY_MAX_MS = 10_000;
@@ -106,11 +106,20 @@ export class Supervisor {
 }
 
 function notify(words: readonly string[], socket: string): Promise<string | null> {
-  const env = { PATH: process.env["PATH"] ?? "/usr/bin:/bin", NOTIFY_SOCKET: socket };
+  const environment = { PATH: process.env["PATH"] ?? "/usr/bin:/bin", NOTIFY_SOCKET: socket };
   return new Promise((resolve) => {
-    execFile("systemd-notify", [...words], { env, timeout: NOTIFY_MAX_MS }, (error) =>
-      resolve(error === null ? null : statusLine(error.message)),
-    );
+    let said = "";
+    const timer = setTimeout(() => helper.fail("no answer in time"), NOTIFY_MAX_MS);
+    const helper = new Helper(["systemd-notify", ...words], {
+      environment,
+      onComplaint: (text) => {
+        said = text;
+      },
+      onEnd: (reason) => {
+        clearTimeout(timer);
+        resolve(reason === ENDED_WELL ? null : statusLine(`systemd-notify: ${said || reason}`));
+      },
+    });
   });
 }
 

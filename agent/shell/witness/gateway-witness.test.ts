@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { suite, test } from "mocha";
 import type { WitnessAnswer } from "../../core/model/index.ts";
 import { openGatewayWitness } from "./gateway-witness.ts";
@@ -13,7 +12,7 @@ function ask(said: string, limitMs: number): Promise<WitnessAnswer> {
       hosts: ["192.0.2.1"],
       peer: "ip2",
       onAnswered: (_askId, answer) => resolve(answer),
-      ping: () => spawn("echo", [said], { stdio: ["ignore", "pipe", "ignore"] }),
+      ping: () => ["echo", said],
     });
     const question = { expected: { own: null }, write: { own: OWN } };
     store.ask({ kind: "askWitness", askId: 1, question, limitMs });

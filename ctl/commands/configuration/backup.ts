@@ -1,7 +1,8 @@
 /** A backup in one file: `cluster.yaml`, the secret, the configuration, revisions. */
-import { spawnSync } from "node:child_process";
+
 import { existsSync, linkSync, mkdirSync, realpathSync, renameSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { execaSync } from "execa";
 import {
   checkCib,
   hasSameContent,
@@ -78,15 +79,13 @@ function sealBackup(texts: ClusterTexts, cib: Cib, lib: string): string {
 /** `lb-deploy` alone knows the store of revisions. */
 function runDeployer(words: readonly string[], input: string): string {
   const program = join(dirname(realpathSync(process.argv[1] ?? ".")), "lb-deploy.cjs");
-  const options = { input, encoding: "utf8", maxBuffer: BYTES_MAX } as const;
-  const { status, stdout, stderr, error } = spawnSync(
-    process.execPath,
-    [program, ...words],
-    options,
-  );
-  if (status === 0) return stdout;
-  const stop = parseJson(stderr ?? "");
-  const why = isObject(stop) ? renderStop(Object(stop), "") : (error?.message ?? stderr.trim());
+  const options = { input, reject: false, stripFinalNewline: false, maxBuffer: BYTES_MAX } as const;
+  const ended = execaSync(process.execPath, [program, ...words], options);
+  if (!ended.failed) return ended.stdout;
+  const stop = parseJson(ended.stderr ?? "");
+  const why = isObject(stop)
+    ? renderStop(Object(stop), "")
+    : ended.stderr?.trim() || ended.shortMessage;
   throw failed(`revisions of the servers: ${why}`);
 }
 

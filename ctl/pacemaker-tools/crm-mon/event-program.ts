@@ -1,6 +1,5 @@
 /** `crm_mon -E`: a program that is called for each operation, and for each fencing if asked for. */
 
-import { spawn } from "node:child_process";
 import { constants } from "node:fs";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,6 +8,7 @@ import type { ClusterEvent, NameValues } from "../../../agent/core/model/index.t
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { readEvents } from "../../agent-client/read-history.ts";
 import { CtlError } from "../../ctl-error.ts";
+import { runToEnd } from "../../host/child-processes.ts";
 import { mayAccess } from "../../host/own-process.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
@@ -74,16 +74,12 @@ function callProgram(
 ): Promise<void> {
   const names = VARIABLES.filter((name) => values[name] !== undefined);
   const variables = names.map((name) => [`CRM_notify_${name}`, values[name]]);
-  return new Promise((done) => {
-    const child = spawn(path, {
-      env: { ...process.env, ...Object.fromEntries(variables) },
-      stdio: ["ignore", output, output],
-      timeout: TIMEOUT_MS,
-      killSignal: "SIGKILL",
-    });
-    child.once("error", () => done());
-    child.once("exit", () => done());
-  });
+  return runToEnd(path, [], {
+    env: { ...process.env, ...Object.fromEntries(variables) },
+    stdio: ["ignore", output, output],
+    timeout: TIMEOUT_MS,
+    killSignal: "SIGKILL",
+  }).then(() => {});
 }
 
 /** Time between two attempts to reach an agent that is gone. */

@@ -1,7 +1,8 @@
 /** `crm_mon -d`: a process that outlives the command, and its pid file. */
-import { spawn } from "node:child_process";
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { CtlError } from "../../ctl-error.ts";
+import { startNode } from "../../host/child-processes.ts";
 import { STATUS } from "../tool.ts";
 
 /** Environment variable of the background process: its start time in wall-clock milliseconds. */
@@ -25,13 +26,10 @@ export function startInBackground(pidFile: string | undefined): void {
   if (other !== null) {
     throw new CtlError(STATUS.error, `already running [pid ${other} in ${pidFile}]`);
   }
-  const child = spawn(process.execPath, process.argv.slice(1), {
+  const child = startNode(process.argv.slice(1), {
     argv0: "crm_mon",
-    detached: true,
     env: { ...process.env, [MARK]: String(startedAtMs()) },
-    stdio: "ignore",
   });
-  child.unref();
   if (pidFile !== undefined) writeFileSync(pidFile, `${child.pid}\n`);
 }
 

@@ -1,17 +1,11 @@
-import type { ChildProcess } from "node:child_process";
-
 import { LateAnswerError } from "../../../resource-agents/contract.ts";
-import { makeUrgent } from "../../../resource-agents/index.ts";
-import { type BatchOutputLine, LINES_OF_CHILD_MAX, spawnIpBatch } from "../batch-output.ts";
+import { type BatchOutputLine, IpBatch, START_MAX_MS } from "../ip-batch.ts";
 import type { WriteLog } from "../log/index.ts";
 
 /** Longest time for one answer; after it the child is replaced, and the next one is asked. */
 const ANSWER_MAX_MS = 2000;
-/** The same for the first answer of a child: on a busy host each new one would start as slowly. */
-export const START_MAX_MS = 10_000;
 const REQUESTS_WAITING_MAX = 256;
 const ERROR_LINES_MAX = 8;
-const OUTPUT_MAX_CHARACTERS = 16 * 1024 * 1024;
 
 /** The kernel's answer after the change, and the error messages of `ip`. */
 export interface BatchAnswer {
@@ -35,16 +29,13 @@ interface Waiting {
 const SHOW_ADDRESSES = "address show";
 
 /**
- * A warm `ip -json -force -batch -` child: a request takes 0.1 ms and no fork. Every request is a
- * change (or none) followed by a question, whose one line of JSON ends the request. The child is
- * started when it is first needed, and again after it has ended; it ends with this process, because
- * its input closes.
+ * The agent's requests to `ip`. Each is a change (or none) followed by a question, whose one line
+ * of JSON ends the request. The child is started when it is needed, also after it has ended.
  */
-export class IpBatch {
+export class IpQuestions {
   readonly #log: WriteLog;
-  #child: ChildProcess | null = null;
+  #child: IpBatch | null = null;
   #waiting: Waiting[] = [];
-  #lines = 0;
   #hasAnswered = false;
   #timer: NodeJS.Timeout | null = null;
   #isClosed = false;
@@ -73,38 +64,30 @@ export class IpBatch {
   /** Ends the child; waiting requests fail. */
   close(): void {
     this.#isClosed = true;
-    this.#child?.stdin?.end();
-    this.#fail(this.#child, "closed");
+    void this.#child?.finish();
+    this.#fail("closed");
   }
 
   #send(request: Omit<Waiting, "lastLine" | "errors">): void {
     const child = this.#child ?? this.#start();
-    this.#lines += 1 + (request.line?.split("\n").length ?? 0);
-    const waiting = { ...request, lastLine: this.#lines, errors: [] };
-    this.#waiting.push(waiting);
+    child.send([...(request.line?.split("\n") ?? []), request.show]);
+    this.#waiting.push({ ...request, lastLine: child.lines, errors: [] });
     const limitMs = this.#hasAnswered ? ANSWER_MAX_MS : START_MAX_MS;
-    this.#timer ??= setTimeout(() => this.#giveUp(child), limitMs);
-    const change = waiting.line === null ? "" : `${waiting.line}\n`;
-    child.stdin?.write(`${change}${waiting.show}\n`);
+    this.#timer ??= setTimeout(() => this.#giveUp(), limitMs);
   }
 
-  #start(): ChildProcess {
-    const child = spawnIpBatch([], OUTPUT_MAX_CHARACTERS, (sayings) => {
-      if (child !== this.#child) return;
-      if (sayings === null) this.#giveUp(child);
-      else for (const saying of sayings) this.#onSaying(child, saying);
+  #start(): IpBatch {
+    const child = new IpBatch({
+      isUrgent: true,
+      onOutput: (saying) => this.#onSaying(child, saying),
+      onEnd: (reason) => this.#fail(reason),
     });
-    makeUrgent(child);
     this.#child = child;
-    this.#lines = 0;
     this.#hasAnswered = false;
-    child.stdin?.on("error", () => {}); // The `exit` event reports its end.
-    child.on("error", (error) => this.#fail(child, error.message));
-    child.on("exit", (status, signal) => this.#fail(child, signal ?? `exit status ${status}`));
     return child;
   }
 
-  #onSaying(child: ChildProcess, saying: BatchOutputLine): void {
+  #onSaying(child: IpBatch, saying: BatchOutputLine): void {
     if (saying.kind === "shown") {
       const [first] = this.#waiting;
       if (first !== undefined) this.#settle(child, first, saying.json);
@@ -117,27 +100,25 @@ export class IpBatch {
     if (saying.line === waiting.lastLine) this.#settle(child, waiting, "");
   }
 
-  #settle(child: ChildProcess, waiting: Waiting, shown: string): void {
+  #settle(child: IpBatch, waiting: Waiting, shown: string): void {
     this.#waiting = this.#waiting.filter((each) => each !== waiting);
     this.#hasAnswered = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer =
-      this.#waiting.length === 0 ? null : setTimeout(() => this.#giveUp(child), ANSWER_MAX_MS);
+      this.#waiting.length === 0 ? null : setTimeout(() => this.#giveUp(), ANSWER_MAX_MS);
     waiting.settle({ shown, problem: waiting.errors.join("; ") });
-    if (this.#lines < LINES_OF_CHILD_MAX || this.#waiting.length > 0 || this.#isClosed) return;
-    // Replaces the child. The exit of the old one is ignored.
-    child.stdin?.end();
+    if (!child.isWorn || this.#waiting.length > 0 || this.#isClosed) return;
+    void child.finish();
     this.#start();
   }
 
-  #giveUp(child: ChildProcess): void {
-    child.kill("SIGKILL");
+  #giveUp(): void {
     // The child or the whole host may have stalled: a stop must not fail because of that.
-    this.#fail(child, "no answer in time", { isLate: true });
+    this.#fail("no answer in time", { isLate: true });
   }
 
-  #fail(child: ChildProcess | null, reason: string, { isLate = false } = {}): void {
-    if (child !== this.#child) return;
+  #fail(reason: string, { isLate = false } = {}): void {
+    if (!this.#isClosed) this.#child?.kill();
     this.#child = null;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
