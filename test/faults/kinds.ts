@@ -15,6 +15,8 @@ export interface FaultKind {
   readonly leavesHostWell?: true;
   /** Both hosts may hold the address meanwhile: neither can know of the other. */
   readonly hidesOwners?: true;
+  /** Nothing is taken over meanwhile, so no host has to serve. */
+  readonly suspendsFailover?: true;
   /** Does it; the returned function ends it. */
   begin(ground: Ground, host: Host): Promise<() => Promise<void>>;
 }
@@ -111,6 +113,25 @@ export const FAULT_KINDS: Readonly<Record<string, FaultKind>> = {
     begin: async ({ lab }, host) => {
       await insist(lab, `lbctl node standby ${host.name}`);
       return () => insist(lab, `lbctl node unstandby ${host.name}`);
+    },
+  },
+  maintenance: {
+    durationsMs: [3_000, 8_000],
+    suspendsFailover: true,
+    begin: async ({ lab }) => {
+      await insist(lab, "lbctl property set maintenance-mode=true");
+      return () => insist(lab, "lbctl property set maintenance-mode=false");
+    },
+  },
+  // The host boots while its switch port passes nothing to the other one.
+  "reboot-cut-off": {
+    durationsMs: [8_000],
+    hidesOwners: true,
+    begin: async ({ lab, revive }, host) => {
+      if (host.isUp) await host.crash();
+      const heal = await lab.strike({ cutHosts: true });
+      await revive(host);
+      return heal;
     },
   },
 };

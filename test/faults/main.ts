@@ -6,15 +6,16 @@ import { parseOptions } from "../drill/options.ts";
 import { makePrinter, type Printer } from "../drill/printer.ts";
 import { PROTECTIONS, type Protection, protect } from "../drill/protection.ts";
 import { untilReady } from "../drill/status.ts";
-import { openLab, VIRTUAL_IP } from "../lab/index.ts";
+import { type Lab, openLab, VIRTUAL_IP } from "../lab/index.ts";
 import { Watch } from "../lab/watch/index.ts";
-import { FAULT_KINDS } from "./kinds.ts";
+import { FAULT_KINDS, isDone } from "./kinds.ts";
 import { makePlan } from "./plan.ts";
 import { makeReviver, runSequence, showStatus } from "./sequence.ts";
 
 /** Coarser than a drill that measures: a sequence only has to see what a rule forbids. */
 const PROBE_EVERY_MS = 20;
 const ANSWER_MAX_MS = 500;
+const VIRTUAL_IP6 = "fd33::20";
 const READY_LIMIT_MS = 120_000;
 
 interface Options {
@@ -66,6 +67,7 @@ async function runSeed({ seed, form, options, printer }: Run): Promise<readonly 
   const lab = await openLab();
   const revive = makeReviver();
   let watch: Watch | undefined;
+  let watch6: Watch | undefined;
   let unprotect = async (): Promise<void> => {};
   try {
     const silent: Printer = { ...printer, say: () => {} };
@@ -73,14 +75,17 @@ async function runSeed({ seed, form, options, printer }: Run): Promise<readonly 
     const building = { pair: lab, place: LAB_PLACE, options: drillOptions, printer: silent };
     await printer.during("building the cluster", buildCluster(building));
     await untilReady(lab, READY_LIMIT_MS);
+    await addIpv6(lab, form);
     unprotect = await protect(lab, options.with, revive);
     await untilReady(lab, READY_LIMIT_MS);
     const intervals = { intervalMs: PROBE_EVERY_MS, timeoutMs: ANSWER_MAX_MS };
     watch = new Watch(lab, { address: VIRTUAL_IP, ...intervals });
+    watch6 = new Watch(lab, { address: VIRTUAL_IP6, ...intervals, intervalMs: ANSWER_MAX_MS });
     await watch.untilHealthy({ forMs: 1_000, limitMs: READY_LIMIT_MS });
+    if (watch6.ownersNow().length !== 1) throw new Error(`${VIRTUAL_IP6}: expected one owner`);
     const place = { lab, address: VIRTUAL_IP, revive };
     const how = { protection: options.with, hasHandover: form === "warm" };
-    const stage = { ...place, ...how, watch, printer };
+    const stage = { ...place, ...how, watch, watch6, printer };
     const found = await runSequence(stage, makePlan(seed, choices));
     for (const rule of found) printer.say(`  BROKEN: ${rule}`);
     if (found.length === 0) printer.say("  well");
@@ -88,9 +93,18 @@ async function runSeed({ seed, form, options, printer }: Run): Promise<readonly 
     return found;
   } finally {
     await watch?.close();
+    await watch6?.close();
     await unprotect();
     await lab.close();
   }
+}
+
+async function addIpv6({ hosts: [host] }: Lab, form: Run["form"]): Promise<void> {
+  const words = `ip=${VIRTUAL_IP6} nic=eth0 meta allow-migrate=${form === "warm"}`;
+  const line =
+    `lbctl resource create virtual_ip6 ocf:heartbeat:IPaddr2 ${words} &&` +
+    " lbctl constraint colocation add virtual_ip6 with virtual_ip INFINITY --wait";
+  if (!(await isDone(host, line))) throw new Error(`${host.name}: failed: ${line}`);
 }
 
 function readOptions(argv: readonly string[]): Options {

@@ -59,6 +59,16 @@ suite("rules of the random faults", () => {
     assert.equal(findBroken({ ...SEEN, owners: long, hasHandover: true }).length, 1);
   });
 
+  test("a cut excuses its own time, and 3 s more while another fault lasts", () => {
+    const lasting = (untilAt: number, effects: readonly Effect[]) => {
+      const owners = [...TWICE.slice(0, 2), { at: untilAt, owners: ["ip2"] }];
+      return findBroken({ ...SEEN, owners, effects }).length;
+    };
+    const [cut, other] = [effect({ hidesOwners: true }), effect({ toAt: 30_000 })];
+    assert.deepEqual([lasting(10_400, [cut]), lasting(11_000, [cut])], [0, 1]);
+    assert.deepEqual([lasting(12_900, [cut, other]), lasting(13_100, [cut, other])], [0, 1]);
+  });
+
   test("a cut that is over excuses nothing", () => {
     const past = effect({ hidesOwners: true, fromAt: 1_000, toAt: 5_000 });
     assert.equal(findBroken({ ...SEEN, owners: TWICE, effects: [past] }).length, 1);

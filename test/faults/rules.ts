@@ -1,3 +1,4 @@
+import { TWO_OWNERS_MAX_MS } from "../../agent/core/model/index.ts";
 import type { Protection } from "../drill/protection.ts";
 import type { OwnerRecord, ProbeRecord } from "../lab/watch/index.ts";
 import { findOutages } from "../lab/watch/index.ts";
@@ -10,6 +11,7 @@ export interface Effect {
   readonly toAt: number;
   readonly leavesHostWell: boolean;
   readonly hidesOwners: boolean;
+  readonly suspendsFailover?: boolean;
 }
 
 /** What was seen from outside during a sequence. */
@@ -44,23 +46,40 @@ export function findBroken(seen: Seen): readonly string[] {
   return [...findTwoOwners(seen), ...findNeedlessOutages(seen)];
 }
 
-function findTwoOwners(seen: Seen): string[] {
+/** The times with two owners that nothing excuses, one line each. */
+export function findTwoOwners(seen: Seen): string[] {
   const { owners, effects, fromAt, toAt, protection, hasHandover } = seen;
   return owners.flatMap((record, index) => {
     const startAt = Math.max(record.at, fromAt);
     const endAt = Math.min(owners[index + 1]?.at ?? toAt, toAt);
     const ms = Math.round(endAt - startAt);
     if (record.owners.length < 2 || ms < TWO_OWNERS_LEAST_MS) return [];
-    const isHidden = effects.some(
-      (each) =>
-        protection === "nothing" &&
-        each.hidesOwners &&
-        each.fromAt <= endAt &&
-        each.toAt + HEAL_MS >= startAt,
-    );
-    if (isHidden || (hasHandover && ms <= HANDOVER_MOST_MS)) return [];
+    const excused = protection === "nothing" ? listExcused(effects) : [];
+    const leftMs = msOutside([startAt, endAt], excused);
+    if (leftMs < TWO_OWNERS_LEAST_MS || (hasHandover && leftMs <= HANDOVER_MOST_MS)) return [];
     return [`two owners for ${ms} ms at +${since(startAt, fromAt)}`];
   });
+}
+
+type Span = readonly [number, number];
+
+/** The times of full cuts, and what the hosts need after each: more while another fault lasts. */
+function listExcused(effects: readonly Effect[]): readonly Span[] {
+  return effects
+    .filter(({ hidesOwners }) => hidesOwners)
+    .map(({ fromAt, toAt }) => {
+      const isTroubled = effects.some((each) => each.fromAt <= toAt && each.toAt > toAt);
+      return [fromAt, toAt + (isTroubled ? TWO_OWNERS_MAX_MS : HEAL_MS)];
+    });
+}
+
+function msOutside([fromAt, toAt]: Span, spans: readonly Span[]): number {
+  let [at, outsideMs] = [fromAt, 0];
+  for (const [begin, end] of spans.toSorted(([a], [b]) => a - b)) {
+    outsideMs += Math.max(0, Math.min(begin, toAt) - at);
+    at = Math.max(at, end);
+  }
+  return outsideMs + Math.max(0, toAt - at);
 }
 
 function findNeedlessOutages(seen: Seen): string[] {
@@ -71,7 +90,7 @@ function findNeedlessOutages(seen: Seen): string[] {
       (host) =>
         !effects.some(
           (each) =>
-            each.host === host &&
+            (each.host === host || each.suspendsFailover === true) &&
             !each.leavesHostWell &&
             each.fromAt <= recoveredAt &&
             each.toAt + RECOVERY_MS >= lastGoodAt,

@@ -6,7 +6,7 @@ import { type Host, type Lab, monotonicMs, pause } from "../lab/index.ts";
 import type { Watch } from "../lab/watch/index.ts";
 import { FAULT_KINDS, type Ground, isDone } from "./kinds.ts";
 import type { Strike } from "./plan.ts";
-import { type Effect, findBroken } from "./rules.ts";
+import { type Effect, findBroken, findTwoOwners } from "./rules.ts";
 
 /** How long the pair may take to be well again by itself after the last fault. */
 const READY_LIMIT_MS = 90_000;
@@ -14,12 +14,14 @@ const CHANGE_EVERY_MS = 5_000;
 const REVIVE_LIMIT_MS = 60_000;
 /** After this time a device has switched on again what it has switched off. */
 const FENCING_OVER_MS = 10_000;
-const ENDS_AGENT = /^(power-off|agent-killed|heartbeat-killed)$/;
+const ENDS_AGENT = /^(power-off|reboot-cut-off|agent-killed|heartbeat-killed)$/;
 
 /** Where a sequence runs. */
 export interface Stage {
   readonly lab: Lab;
   readonly watch: Watch;
+  /** Of an IPv6 address that goes with the first one: only its owners are judged. */
+  readonly watch6: Watch;
   readonly address: string;
   readonly revive: Ground["revive"];
   readonly protection: Protection;
@@ -52,7 +54,10 @@ export async function runSequence(
     protection: stage.protection,
     hasHandover: stage.hasHandover,
   };
-  return [...findBroken(seen), ...unsettled, ...(await findLost(lab, acknowledged))];
+  const ofIpv6 = findTwoOwners({ ...seen, owners: stage.watch6.owners }).map(
+    (one) => `IPv6: ${one}`,
+  );
+  return [...findBroken(seen), ...ofIpv6, ...unsettled, ...(await findLost(lab, acknowledged))];
 }
 
 interface Performance {
@@ -70,13 +75,14 @@ async function perform({ strike, stage, effects, fromAt }: Performance): Promise
   const active = lab.hosts.find(({ name }) => watch.ownersNow().includes(name)) ?? lab.hosts[0];
   const host = strike.host === "active" ? active : lab.peerOf(active);
   const startAt = monotonicMs();
-  const { leavesHostWell = false, hidesOwners = false } = kind;
+  const { leavesHostWell = false, hidesOwners = false, suspendsFailover = false } = kind;
   const effect = {
     fault: strike.fault,
     host: host.name,
     fromAt: startAt,
     leavesHostWell,
     hidesOwners,
+    suspendsFailover,
   };
   const index = effects.push({ ...effect, toAt: Number.POSITIVE_INFINITY }) - 1;
   const at = `+${((startAt - fromAt) / 1000).toFixed(1)} s`;
