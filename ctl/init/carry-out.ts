@@ -110,13 +110,13 @@ export async function until(holds: () => boolean | Promise<boolean>, limitMs: nu
 
 /** The first status that meets the condition; null once `signal` aborts. Waits for an agent. */
 export async function untilStatus(
-  session: Session,
-  holds: (status: ClusterStatus) => boolean,
+  session: Pick<Session, "withAgent">,
+  holds: (status: ClusterStatus) => boolean | Promise<boolean>,
   signal = AbortSignal.timeout(WAIT_MAX_MS),
 ): Promise<ClusterStatus | null> {
   while (!signal.aborted) {
     const status = await orError(session.withAgent((agent) => agent.getStatus()));
-    if (!(status instanceof CtlError) && holds(status)) return status;
+    if (!(status instanceof CtlError) && (await holds(status))) return status;
     await sleep(POLL_MS);
   }
   return null;

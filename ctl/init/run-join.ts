@@ -19,6 +19,7 @@ import {
   requireAuthkeys,
 } from "../host/cluster-texts.ts";
 import { judgeStatus } from "../render/status/render-verdict.ts";
+import type { Session } from "../session.ts";
 import { listHolds, readAttributes, tellPeer } from "./await-join.ts";
 import {
   carryOut,
@@ -187,11 +188,16 @@ async function greet({ config, local, peer, links }: Pair, texts: ClusterTexts) 
   );
 }
 
-async function awaitMember(call: Call, { config, peer, links }: Pair): Promise<ClusterStatus> {
-  const isMet = ({ nodes, dc, cibVersion }: ClusterStatus): boolean =>
-    dc !== "" && cibVersion !== "" && nodes.every(({ isOnline }) => isOnline);
-  const isKnown = (status: ClusterStatus) => isMet(status) && status.resources.length > 0;
-  const status = await untilStatus(call, isKnown, AbortSignal.timeout(MEETING_MAX_MS));
+/** Waits until this host has the configuration: it hears of the resources before that. */
+export async function awaitMember(
+  session: Pick<Session, "withAgent">,
+  { config, peer, links }: Pair,
+): Promise<ClusterStatus> {
+  const isMet = async (status: ClusterStatus): Promise<boolean> =>
+    status.dc !== "" &&
+    !isAlone(status) &&
+    (await session.withAgent((agent) => agent.getCib())).resources.length > 0;
+  const status = await untilStatus(session, isMet, AbortSignal.timeout(MEETING_MAX_MS));
   if (status !== null) return status;
   throw failed(
     `the agents do not hear each other; on ${peer.name}, see that lb-agent runs, and open UDP ` +

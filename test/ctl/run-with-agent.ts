@@ -15,7 +15,7 @@ export interface Printed {
   readonly err: string;
 }
 
-const NOBODY: AgentClient = {
+export const NOBODY: AgentClient = {
   getRelease: async () => "0.1.0",
   getStatus: async () => EXAMPLE_STATUS,
   getCib: async () => emptyCib(EXAMPLE_STATUS.nodes.map(({ name }) => name)),
