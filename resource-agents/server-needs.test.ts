@@ -86,6 +86,14 @@ suite("what a configuration needs beyond its server's test", () => {
     assert.deepEqual(nginx(`http { resolver ::1; ${text} }`).undefinedNames, missing.slice(2));
   });
 
+  test("nginx: upstreams of stream, and scripts", () => {
+    const needs = nginx(`stream { upstream tls { server a:443; } server { proxy_pass $to; }
+        map $ssl_preread_server_name $to { default tls; b.example tsl; c.example 10.0.0.1:443; } }
+      http { server { location / { access_by_lua_file login.lua; } } }`);
+    assert.deepEqual(needs.undefinedNames, ["upstream tsl"]);
+    assert.deepEqual(needs.files, [{ path: "/p/login.lua", kind: "data" }]);
+  });
+
   test("nginx: limits and logins are inherited", () => {
     const needs = nginx(`http { limit_req_zone $a zone=each:1m rate=5r/s;
       limit_req_zone $a zone=few:1m rate=3r/m; limit_req zone=each burst=10;
@@ -111,7 +119,7 @@ suite("what a configuration needs beyond its server's test", () => {
   });
 
   test("HAProxy: backends in maps, modes by their defaults, and rates", async () => {
-    written("hosts.map", "# host backend\nshop.example shop\nblog.example bolg\n");
+    written("hosts.map", "# host backend\nshop.example shop\nblog.example bolg\n(.*)\\.app \\1\n");
     const needs = await haproxy(`defaults web\n mode http\ndefaults\nfrontend web from web
       stick-table type ip size 1k store gpc0,conn_rate(10s)
       tcp-request connection reject if { sc0_conn_rate gt 20 }

@@ -10,7 +10,7 @@ const USES_BALANCER = /^(?:proxypass(?:match|reverse)?|rewriterule|sethandler)$/
 const FILE_KINDS: readonly (readonly [RegExp, NeededFile["kind"]])[] = [
   [/^auth(?:user|group)file$/, "data"],
   [/^(?:loadmodule|loadfile)$/, "module"],
-  [/^(?:documentroot|alias|scriptalias|authdbm(?:user|group)file)$/, "content"],
+  [/^(?:documentroot|alias|(?:wsgi)?scriptalias|authdbm(?:user|group)file)$/, "content"],
 ];
 
 /** The needs of a configuration, from its directives. */

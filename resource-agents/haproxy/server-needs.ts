@@ -38,7 +38,9 @@ function findUndefined(lines: readonly ConfigLine[]): readonly string[] {
     const [, head, file, fallback, tail] = (first === "use_backend" && FROM_MAP.exec(target)) || [];
     if (file === undefined) return [];
     const values = readText(resolve(folder, file)).match(/(?<=^[ \t]*[^#\s]\S*[ \t]+)\S+/gm) ?? [];
-    return [...values, ...(fallback === undefined ? [] : [fallback])].map(
+    // With a back reference only the request tells the name.
+    const fixed = values.filter((one) => !one.includes("\\"));
+    return [...fixed, ...(fallback === undefined ? [] : [fallback])].map(
       (one) => head + one + tail,
     );
   });

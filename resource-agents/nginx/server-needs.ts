@@ -26,15 +26,18 @@ interface Guarded {
 
 /** The needs of a configuration, from its directives. */
 export function findNginxNeeds(tree: NginxTree): ServerNeeds {
-  const http = inside(tree.directives, "http");
+  const [http, stream] = [inside(tree.directives, "http"), inside(tree.directives, "stream")];
   const places = listGuarded(http, readZones(http), { path: "", gapMs: 0, hasLogin: false });
   const gaps = places.map(({ gapMs }) => gapMs).filter((gapMs) => gapMs <= GAP_MAX_MS);
   return {
     undefinedNames: [
-      ...new Set([...findUndefinedUpstreams(http), ...findUndefinedLocations(http)]),
+      ...new Set([
+        ...[http, stream].flatMap(findUndefinedUpstreams),
+        ...findUndefinedLocations(http),
+      ]),
     ],
     files: listFiles(tree),
-    plainBackends: listPlainBackends(inside(tree.directives, "stream")),
+    plainBackends: listPlainBackends(stream),
     gapMs: gaps.reduce((most, one) => Math.max(most, one), 0),
     closedPaths: places.flatMap(({ path, gapMs, hasLogin }) => {
       const why = gapMs > GAP_MAX_MS ? "limit" : "login";
@@ -47,6 +50,7 @@ function listFiles({ directives, files, prefix, folder }: NginxTree): readonly N
   const named = flatten(directives).flatMap(({ name, args: [path] }): readonly NeededFile[] => {
     if (path === undefined || path.includes("$")) return [];
     if (name === "auth_basic_user_file") return [{ path: resolve(folder, path), kind: "data" }];
+    if (name.endsWith("_by_lua_file")) return [{ path: resolve(prefix, path), kind: "data" }];
     if (name === "load_module") return [{ path: resolve(prefix, path), kind: "module" }];
     return /^(?:root|alias)$/.test(name) ? [{ path: resolve(prefix, path), kind: "content" }] : [];
   });
@@ -54,8 +58,8 @@ function listFiles({ directives, files, prefix, folder }: NginxTree): readonly N
 }
 
 /** A target with a variable is looked up for each request, as an upstream or by a resolver. */
-function findUndefinedUpstreams(http: readonly Directive[]): readonly string[] {
-  const all = flatten(http);
+function findUndefinedUpstreams(block: readonly Directive[]): readonly string[] {
+  const all = flatten(block);
   if (named(all, "resolver").length > 0) return [];
   const defined = new Set(named(all, "upstream").map(({ args }) => args[0]?.toLowerCase()));
   const targets = all.flatMap(({ name, args: [target = ""] }) =>

@@ -15,6 +15,7 @@ suite("lines of one host", () => {
     ["", "server { listen 10.7.0.12:80; }", "listen 10.7.0.12:80"],
     ["Listen 10.7.0.11:8009", "", "Listen 10.7.0.11:8009"],
     ["ServerName west.example.com", "ServerName EAST.example.com", "ServerName EAST.example.com"],
+    ["", "ServerAlias east.example.com", "ServerAlias east.example.com"],
     ["Header set X-Host west", "Header set X-Host east", "Header"],
     ["", both, undefined],
     [both, "", undefined],

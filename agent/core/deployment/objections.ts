@@ -4,7 +4,7 @@ import type { DeployStop } from "./deploy-stop.ts";
 
 /** Directives by which a server takes an address or a name as its own. */
 const OWN_DIRECTIVE =
-  /^(?:bind|listen|server_?name|<virtualhost|source|proxy_bind|stats socket|node)\s/i;
+  /^(?:bind|listen|server_?name|serveralias|<virtualhost|source|proxy_bind|stats socket|node)\s/i;
 /** Stands for a host's own name or address, when lines of the two hosts are compared. */
 const ITSELF = "\0";
 
