@@ -5,6 +5,7 @@ import { basename, join, resolve } from "node:path";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { assert, isSameAddress, OCF_STATUS } from "../../base/index.ts";
 import type { ServedListener } from "../../resource-agents/contract.ts";
+import { findPackages, isDebian } from "../../resource-agents/find-packages.ts";
 import {
   isAddressHere,
   isTouched,
@@ -17,7 +18,6 @@ import { findBuiltInResourceAgent } from "../../resource-agents/index.ts";
 import { commandLine } from "../command-line.ts";
 import { refused } from "../ctl-error.ts";
 import { findServers } from "../doctor/check-units.ts";
-import { runHost } from "../host/run-host.ts";
 import { listWords } from "../list-words.ts";
 import { askingContext } from "../local-agents/index.ts";
 import type { Paths } from "../paths.ts";
@@ -238,8 +238,8 @@ function chooseIncluded(found: FoundServer, given: readonly string[] | null) {
       ? readdirSync(path).flatMap((name) => (name.startsWith("index.") ? [] : join(path, name)))
       : [path],
   );
-  const packaged = findOwners([...read, ...content]);
-  const wanted = [...read, ...content].filter((one) => !packaged.has(one) && isOfBalancer(one));
+  const packaged = findPackages([...read, ...content]);
+  const wanted = [...read, ...content].filter((one) => !packaged[one] && isOfBalancer(one));
   const tooLarge = wanted.filter(isTooLarge);
   const all = [...new Set([...wanted.filter((one) => !tooLarge.includes(one)), ...given])];
   const included = all.filter((path) => !all.some((other) => path.startsWith(`${other}/`)));
@@ -256,26 +256,6 @@ function isTooLarge(top: string): boolean {
     return entries.every((entry) => fits(join(path, entry.name), entry.isDirectory()));
   };
   return !fits(top, statSync(top, { throwIfNoEntry: false })?.isDirectory() === true);
-}
-
-/** The package of each of these files that has one. */
-function findOwners(paths: readonly string[]): ReadonlyMap<string, string> {
-  if (paths.length === 0) return new Map();
-  if (isDebian()) {
-    const patterns = paths.map((path) => path.replace(/[*?[\\]/g, "\\$&"));
-    const { stdout } = runHost("dpkg-query", ["--search", "--", ...patterns]);
-    const lines = [...stdout.matchAll(/^([\w.+-]+)(?:[:,].*?)?: (\/.*)$/gm)];
-    return new Map(lines.map(([, name = "", path = ""]) => [path, name]));
-  }
-  const format = ["--queryformat", "[%{=NAME} %{FILENAMES}\\n]"];
-  const { stdout } = runHost("rpm", ["--query", "--file", ...format, "--", ...paths]);
-  const lines = [...stdout.matchAll(/^(\S+) (\/.*)$/gm)];
-  const own = lines.filter(([, , path = ""]) => paths.includes(path));
-  return new Map(own.map(([, name = "", path = ""]) => [path, name]));
-}
-
-function isDebian(): boolean {
-  return existsSync("/etc/debian_version");
 }
 
 function packageOf(name: ServerName): string {
@@ -341,10 +321,10 @@ export async function describeServer(
   const found = await readServer(server, paths);
   const { name, parameters } = server;
   const program = findProgram(name) ?? "";
-  const owners = findOwners([program, ...found.modules]);
+  const owners = findPackages([program, ...found.modules]);
   const modules = found.modules
-    .map((file) => ({ file, package: owners.get(file) ?? "" }))
-    .filter((one) => one.package === "" || one.package !== owners.get(program));
+    .map((file) => ({ file, package: owners[file] ?? "" }))
+    .filter((one) => one.package === "" || one.package !== owners[program]);
   const listeners = found.listeners.filter(isForClients);
   const hasOwnPage = /^http:\/\/127\.0\.0\.1:\d+\/server-status/.test(
     parameters["statusurl"] ?? "",
@@ -353,7 +333,7 @@ export async function describeServer(
     ...server,
     statusFile: name === "httpd" && hasOwnPage ? findStatusFile(found) : "",
     needs: [
-      { file: program, package: owners.has(program) ? packageOf(name) : "" },
+      { file: program, package: owners[program] ? packageOf(name) : "" },
       ...new Map(modules.map((one) => [one.package || one.file, one])).values(),
     ],
     certificates: found.outside.filter((path) => CERTIFICATE_FOLDERS.test(path)),

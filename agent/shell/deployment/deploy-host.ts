@@ -2,6 +2,7 @@
 import * as fs from "node:fs";
 import type { BackendStates } from "../../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../../resource-agents/contract.ts";
+import { findPackages } from "../../../resource-agents/find-packages.ts";
 import { areUnchanged } from "../../../resource-agents/host-checks/index.ts";
 import type { ServerNeeds } from "../../../resource-agents/server-process/server-files.ts";
 import {
@@ -30,7 +31,6 @@ import {
   openServer,
   resolveNames,
 } from "./local-server.ts";
-import { findPackages } from "./packages.ts";
 import { digestFile, listContents, type RevisionStore } from "./revision-store.ts";
 import { findFiles, scanFiles } from "./scan-files.ts";
 import { type Staged, testStaged } from "./staged-test.ts";

@@ -1,4 +1,6 @@
 /** Finds out all that can be known of a change on both hosts before a file is replaced. */
+
+import { findPackages } from "../../../resource-agents/find-packages.ts";
 import {
   byPath,
   type DeployStop,
@@ -11,7 +13,6 @@ import {
   type Unseen,
 } from "../../core/deployment/index.ts";
 import { ask, type Host, type Plan, type PlannedHost } from "./deploy-host.ts";
-import { findPackages } from "./packages.ts";
 import { chooseBackends, findDown, listUntried, planProbes, probe } from "./probe-hosts.ts";
 import { readText } from "./read-changes.ts";
 import { realOf } from "./scan-files.ts";

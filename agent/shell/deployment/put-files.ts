@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { codeOf, groupBy } from "../../../base/index.ts";
+import { findPackages } from "../../../resource-agents/find-packages.ts";
 import {
   byPath,
   type FileEntry,
@@ -12,7 +13,6 @@ import {
   listChanges,
 } from "../../core/deployment/index.ts";
 import { ITSELF, inFolder, locateIn, withOpen } from "./held-folders.ts";
-import { findPackages } from "./packages.ts";
 import { digestFile, flush, listContents, type RevisionStore } from "./revision-store.ts";
 import { hasLabels, readAccounts, runForAll, scanFiles } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";

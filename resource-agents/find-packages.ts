@@ -6,18 +6,23 @@ import { execaSync } from "execa";
 const ARGUMENTS_MAX = 500;
 const OUTPUT_BYTES_MAX = 64_000_000;
 
+/** By its release file: Enterprise Linux may have dpkg too, which owns nothing there. */
+export function isDebian(): boolean {
+  return existsSync("/etc/debian_version");
+}
+
 /** The package of each path that has one. */
 export function findPackages(paths: readonly string[]): Record<string, string> {
-  const isDebian = existsSync("/var/lib/dpkg/status");
+  const options = { env: { LC_ALL: "C" }, reject: false, maxBuffer: OUTPUT_BYTES_MAX };
   const wanted = new Set(paths);
   const found: Record<string, string> = {};
   for (let at = 0; at < paths.length; at += ARGUMENTS_MAX) {
     const some = paths.slice(at, at + ARGUMENTS_MAX);
-    const [command = "", ...words] = isDebian
+    const [command = "", ...words] = isDebian()
       ? ["dpkg-query", "--search", "--", ...some.map((path) => path.replace(/[*?[\\]/g, "\\$&"))]
       : ["rpm", "--query", "--queryformat", "[%{=NAME}: %{FILENAMES}\\n]", "--file", "--", ...some];
     // Both end with an error as soon as one path has no package, and list the others all the same.
-    const { stdout } = execaSync(command, words, { reject: false, maxBuffer: OUTPUT_BYTES_MAX });
+    const { stdout } = execaSync(command, words, options);
     for (const [, name = "", path = ""] of (stdout ?? "").matchAll(
       /^([^\s:,]+)[^\s]*(?: \S+)*?: (\/.*)$/gm,
     )) {
