@@ -170,7 +170,6 @@ if [ "$guest" = yes ]; then
   packages+=,policycoreutils-python-utils
   . packaging/vagrant/leave-out.sh
 fi
-make_once "$tree" build_tree
 
 # Whether the Node.js of the hosts' Debian is new enough for the package.
 has_node() {
@@ -236,13 +235,7 @@ run_hosts() {
   exit "$status"
 }
 
-layer=$work/layer
-if [ "$release" = el ]; then
-  bash test/systemd/el/make-layer.sh "$tree" "$work"
-  arguments+=(--el --packages "$work/packages")
-  run_hosts
-fi
-if [ "$installed" = yes ]; then
+if [ "$installed" = yes ] && [ "$release" != el ]; then
   version=$(node -p 'require("./package.json").version')
   minor=${version#*.}
   next=${version%%.*}.$((${minor%%.*} + 1)).0
@@ -252,7 +245,21 @@ if [ "$installed" = yes ]; then
   read -r oldest newest < <(sed -n 's/.*oldest: \([0-9]*\), newest: \([0-9]*\) }.*/\1 \2/p' \
     agent/wire/packets/seal.ts)
   built=${built:-$work/built}
-  make_once "$built" build_packages
+  # Beside the tree, which waits for the network and the disk.
+  make_once "$built" build_packages &
+  child=$!
+fi
+make_once "$tree" build_tree
+if [ -n "$child" ]; then wait "$child"; fi
+child=
+
+layer=$work/layer
+if [ "$release" = el ]; then
+  bash test/systemd/el/make-layer.sh "$tree" "$work"
+  arguments+=(--el --packages "$work/packages")
+  run_hosts
+fi
+if [ "$installed" = yes ]; then
   cp -a "$built" "$work/packages"
   if ! has_node; then bash scripts/package-node.sh "$work/packages" deb; fi
   # Older packages may have the same name, so each has a folder: released/1, released/2.

@@ -22,7 +22,7 @@ import {
   untilReady,
 } from "./pair.ts";
 import { playBoth } from "./playbook.ts";
-import { provisionBoth } from "./provision.ts";
+import { provisionBoth, useQuickStart } from "./provision.ts";
 import {
   type Installer,
   install,
@@ -106,6 +106,11 @@ export function stepsWith(
       name: "provision",
       promise: "the script of Vagrant's hosts makes these, and may be run again",
       run: (pair) => provisionBoth(pair),
+    },
+    {
+      name: "quick-start",
+      promise: "init and join make a pair of a serving httpd, and destroy undoes it",
+      run: useQuickStart,
     },
     {
       name: "old-guide",

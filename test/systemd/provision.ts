@@ -1,5 +1,9 @@
 import { readFileSync } from "node:fs";
 import { monotonicMs } from "../lab/clock.ts";
+import { endChild } from "../lab/run-command.ts";
+import { startBackend } from "./init/balancers.ts";
+import { adopt } from "./init/init-cases.ts";
+import { INIT } from "./init/two-hosts.ts";
 import { complain } from "./judge.ts";
 import type { Machine } from "./machine.ts";
 import type { Outcome } from "./outcome.ts";
@@ -14,7 +18,6 @@ const MADE = [
   "lbctl --version",
   'test "$(cat /var/www/html/index.html)" = "$(hostname)"',
   "! systemctl is-active --quiet lb-agent && ! systemctl is-enabled --quiet lb-agent",
-  "lbctl init 192.168.33.20 --peer 192.168.33.17 --server httpd --plan",
   "grep -qx RuntimeWatchdogSec=30 /etc/systemd/system.conf.d/lb-watchdog.conf",
 ];
 
@@ -26,6 +29,29 @@ export async function provisionBoth(pair: Pair): Promise<Outcome> {
     figures: pair.recorder.figures(at),
     notes: found.map(({ said }) => said),
     complaints: found.flatMap(({ complaints }) => complaints),
+  };
+}
+
+/** The README's two commands, on hosts that the script has made and that serve already. */
+export async function useQuickStart({ machines, recorder, say }: Pair): Promise<Outcome> {
+  const [ip1, ip2] = machines;
+  const hosts = { ip1, ip2, both: machines, isEl: false, say };
+  const printed = (file: string) =>
+    readFileSync(file, "utf8").match(/lbctl (?:init \d[^'\n]*|join -)/g);
+  const typed = String([INIT.replace(" --yes", ""), "lbctl join -"]);
+  const others = ["README.md", "Vagrantfile"].filter((file) => String(printed(file)) !== typed);
+  // Neither host needs to know the other's name.
+  const forget = "cp /etc/hosts /root/hosts; sed -i /192.168.33/d /etc/hosts";
+  await Promise.all(machines.map((machine) => machine.must(["sh", "-c", forget])));
+  const backend = startBackend();
+  const note = await adopt(hosts, "httpd");
+  await endChild(backend);
+  const restore = "cp /root/hosts /etc/hosts; systemctl disable --now apache2";
+  await Promise.all(machines.map((machine) => machine.must(["sh", "-c", restore])));
+  return {
+    figures: recorder.figures(monotonicMs()),
+    notes: [note],
+    complaints: others.map((file) => `${file} prints other commands`),
   };
 }
 

@@ -16,8 +16,8 @@ const ASK_EVERY_MS = 20;
 const OPEN_MAX = 5;
 /** A busy machine takes long for a request now and then. */
 const PATIENCE_MS = 30_000;
-/** Without it each request would read all trusted authorities. */
-const secureContext = createSecureContext();
+/** Trusted authorities and post-quantum keys would more than double the cost of a request. */
+const secureContext = createSecureContext({ ca: [], ecdhCurve: "X25519" });
 const clients = new Set<NodeJS.Timeout>();
 
 /** What each site answers for `/`. */
