@@ -20,6 +20,7 @@ export const SELINUX_STEPS: readonly Step[] = [
   ["logrotate makes httpd write to a new file", rotateLogs],
   ["confined members of haclient read, and those of haadmin change", useAsMembers],
   ["the advice labels the port, and drift shows it", labelPort],
+  ["init finds the booleans that are off", turnOnBooleans],
   ["httpd dies in the guest: ip1 serves", failOverToPeer],
   ["nothing of all that was denied", findDenials],
   ["doctor names a server that runs unconfined", runUnconfined],
@@ -113,6 +114,21 @@ async function labelPort(pair: GuestPair): Promise<string> {
     (await pair.peer.run(["lbctl", "drift"])).stdout.includes("SELinux label of port 18088"),
   );
   return "httpd listens there";
+}
+
+/** Without `-P`, for which the guest would build its policy for many minutes. */
+async function turnOnBooleans({ guest }: GuestPair): Promise<string> {
+  const plan = async () =>
+    (await type(guest, "lbctl init --print-commands")).match(/^setsebool .*/gm)?.sort() ?? [];
+  const names = ["haproxy_connect_all_tcp_ports", "httpd_can_network_connect"];
+  const lines = await plan();
+  assert.deepEqual(
+    lines,
+    names.map((name) => `setsebool -P ${name} on`),
+  );
+  await type(guest, lines.join("\n").replaceAll(" -P", ""));
+  assert.deepEqual(await plan(), []);
+  return names.join(", ");
 }
 
 async function failOverToPeer(pair: GuestPair): Promise<string> {
