@@ -8,6 +8,7 @@ import { PROTECTIONS, type Protection, protect } from "../drill/protection.ts";
 import { untilReady } from "../drill/status.ts";
 import { type Lab, openLab, VIRTUAL_IP } from "../lab/index.ts";
 import { Watch } from "../lab/watch/index.ts";
+import { untilTrue } from "../pair/pair.ts";
 import { FAULT_KINDS, isDone } from "./kinds.ts";
 import { makePlan } from "./plan.ts";
 import { makeReviver, runSequence, showStatus } from "./sequence.ts";
@@ -82,7 +83,7 @@ async function runSeed({ seed, form, options, printer }: Run): Promise<readonly 
     watch = new Watch(lab, { address: VIRTUAL_IP, ...intervals });
     watch6 = new Watch(lab, { address: VIRTUAL_IP6, ...intervals, intervalMs: ANSWER_MAX_MS });
     await watch.untilHealthy({ forMs: 1_000, limitMs: READY_LIMIT_MS });
-    if (watch6.ownersNow().length !== 1) throw new Error(`${VIRTUAL_IP6}: expected one owner`);
+    await untilTrue(`one owner of ${VIRTUAL_IP6}`, async () => watch6?.ownersNow().length === 1);
     const place = { lab, address: VIRTUAL_IP, revive };
     const how = { protection: options.with, hasHandover: form === "warm" };
     const stage = { ...place, ...how, watch, watch6, printer };
