@@ -10,8 +10,9 @@ import { readReport, type SeedOrder, WORKER_FLAGS } from "./batch.ts";
 import type { Defect } from "./defects.ts";
 import { DENSE_SEED_FIRST, protectionOf } from "./faults/protection.ts";
 
-/** A defect may make the core turn on the spot: a seed is over after so long, in milliseconds. */
-const SEED_LIMIT_MS = 600_000;
+/** A defect may make the core turn on the spot: a seed is over after so much processor time. */
+const SEED_LIMIT_MS = 120_000;
+const LOOK_MS = 5000;
 
 /** How the search for a defect ended. */
 export interface DefectResult {
@@ -128,15 +129,17 @@ export class SeedRunner {
     this.#worker = worker;
     return new Promise((resolve) => {
       const end = (rule: string | null, cpuMs: number): void => {
-        clearTimeout(timer);
+        clearInterval(timer);
         worker.removeAllListeners();
         this.tookMs += cpuMs;
         resolve(rule);
       };
-      const timer = setTimeout(() => {
+      const beforeMs = readCpuMs(worker);
+      const timer = setInterval(() => {
+        if (readCpuMs(worker) - beforeMs < SEED_LIMIT_MS) return;
         this.end();
         end("the run does not end", SEED_LIMIT_MS);
-      }, SEED_LIMIT_MS);
+      }, LOOK_MS);
       worker.on("message", (message) => {
         const report = readReport(message);
         end(report.kind === "failed" ? ruleOf(report.text) : null, report.cpuMs);
@@ -154,6 +157,11 @@ export class SeedRunner {
     this.#worker?.removeAllListeners().kill("SIGKILL");
     this.#worker = null;
   }
+}
+
+/** Processor time of a worker's main thread: a busy machine must not pass for a defect. */
+function readCpuMs({ pid }: ChildProcess): number {
+  return Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "utf8"), 10) / 1_000_000;
 }
 
 /** The first line of a failure without its seed. */
