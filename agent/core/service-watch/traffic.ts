@@ -301,8 +301,9 @@ export function impactOf(
   if (kind === "gateway" && isAnswered && connections !== "missing") return "none";
   // This host answers a request for a connection, whether or not the answer gets any further.
   if (isSilentRouter) return isPortShort(traffic, probe) ? "none" : ofAll;
-  if (kind === "gateway")
-    return orSome(isPortShort(traffic, probe) && !totals.some(outlivedBy(OUTLIVED_MS)));
+  // Without a route, clients on the link are served and those behind the gateway get no answer.
+  const isHalfServed = connections === "served" && !totals.some(outlivedBy(OUTLIVED_MS));
+  if (kind === "gateway") return orSome(isHalfServed && isPortShort(traffic, probe));
   if (kind === "workers") return orSome(isServed);
   if (kind === "page" && OF_PORT.includes(outcome)) return orSome(isTried(traffic, probe, outcome));
   // A server that finishes requests is working, however long its queue.
