@@ -53,6 +53,18 @@ suite("seeds", () => {
     assert.deepEqual((await runBatch(order, program)).failures, []);
   }).timeout(BUSY_MAX_MS);
 
+  for (const [seed, what] of [
+    [10039, "a route that comes and goes on both hosts"],
+    [10054, "an error right after backends have become slow"],
+    [10060, "the first answers of slow backends at a peak"],
+  ] as const) {
+    test(`seed ${seed}: the watch is not misled by ${what}`, async () => {
+      const seeds = { first: seed, last: seed, hours: null };
+      const order = { ...seeds, tokenTimeoutMs: null, focus: "serves-badly", workers: 1 };
+      assert.deepEqual((await runBatch(order, program)).failures, []);
+    }).timeout(BUSY_MAX_MS);
+  }
+
   test("seeds with every kind of fault, layout and protection keep every rule", async () => {
     const batch = await runSeeds(DENSE_SEED_FIRST, DENSE_SEED_FIRST + DENSE_SEEDS - 1);
     assert.deepEqual(new Set(batch.faults.keys()), new Set(FAULT_NAMES));

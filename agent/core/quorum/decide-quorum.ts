@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/index.ts";
 import type { QuorumConfig } from "../model/index.ts";
 
+/** What a node knows when it counts the votes. */
 export interface QuorumEvidence {
   readonly config: QuorumConfig;
   /** Members of this ring, this node included: 1 or 2. */

@@ -124,7 +124,9 @@ export function hasNewErrors(meter: Meter): boolean {
   ];
   const isMore = percentBad(present) >= percentBad(sum(before)) + 30;
   const isFewer = 3 * present.good * 1_000_000 < 2 * usual * present.spanMs;
-  return present.bad >= ERRORS.usual - 2 && isMore && isFewer;
+  // After a silence, good answers are fewer for that reason alone.
+  const firstAt = meter.intervals.find(({ at }) => now - at < present.spanMs)?.at ?? now;
+  return present.bad >= ERRORS.usual - 2 && isMore && isFewer && now - firstAt >= STEADY_MS;
 }
 
 /** True when the rate since `sinceAt` is several times that of the seconds before. */

@@ -67,6 +67,12 @@ class Host {
     return this;
   }
 
+  focus(kind: string, everyMs: number): this {
+    const turns = [...this.prober.turns].filter(([, { probe }]) => probe.subject.kind === kind);
+    this.#step({ kind: "focused", focus: turns.map(([key]) => ({ key, everyMs })) });
+    return this;
+  }
+
   /** The last word on a kind of subject. */
   last(kind: string): string {
     const answer = this.answers.findLast(({ subject }) => subject.kind === kind);
@@ -204,6 +210,15 @@ suite("who meets a page that fails", () => {
         .answers.some(({ impact }) => impact === "most");
     assert.equal(isMet({ page: "serverError", members: "refused" }), false);
     assert.equal(isMet({ members: "noAnswer" }), true);
+  });
+
+  test("a gateway that alone is silent a few times has not failed", () => {
+    const host = new Host(groundsOf([{}])).run(1000);
+    const hasFailed = (): boolean => host.answers.some(({ outcome }) => outcome === "noAnswer");
+    host.focus("gateway", 2000).run(5000, {}, ofKinds({ gateway: "noAnswer" }));
+    assert.equal(hasFailed(), false);
+    host.run(6000);
+    assert.equal(hasFailed(), true);
   });
 
   test("a page without an answer is stuck only if the server finishes nothing", () => {

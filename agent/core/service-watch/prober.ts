@@ -52,6 +52,8 @@ const EARLY_MS = 100;
 const STOOD_STILL_MS = 250;
 /** A connection that failed counts as a sign of packet loss for this long. */
 const LOSS_MS = 3000;
+/** Routers limit what they answer. So many silences in a row prove nothing while all else works. */
+const ROUTER_SILENCES = 3;
 /** Numbers that have changed are reported this often; a changed state at once. */
 const REPORT_MS = 10_000;
 const UNWANTED_MS = Number.POSITIVE_INFINITY;
@@ -351,7 +353,9 @@ function noteReply(
   };
   const isLoss = probe.means.kind !== "gateway" && (outcome === "noAnswer" || outcome === "lossy");
   const next = isLoss ? change(closed, { lossAt: now }) : closed;
-  return tell(next, noted, { ...one, ...reply, outcome: isSlow ? "slow" : outcome }, now);
+  const isAlone = outcome === "noAnswer" && !isLoss && now - step.prober.lossAt >= LOSS_MS;
+  const isUnsure = isSlow || (isAlone && -noted.streak <= ROUTER_SILENCES);
+  return tell(next, noted, { ...one, ...reply, outcome: isUnsure ? "slow" : outcome }, now);
 }
 
 /** Notes a result, and reports it if it is news or the agent has asked for it. */
@@ -376,7 +380,8 @@ function tell(
   const judged =
     bad && traffic && isOwn ? impactOf(traffic, probe, { ...bad, isLossSeen }) : "none";
   // Clients that have given up still count, until one is served again.
-  const impact = judged === "unknown" && before?.impact === "most" ? "most" : judged;
+  const isAsBefore = before?.impact === "most" && bad?.outcome === turn.bad?.outcome;
+  const impact = judged === "unknown" && isAsBefore ? "most" : judged;
   const told = { outcome, detail, impact };
   const isNews = canonicalJson(told) !== canonicalJson(before);
   const isReported = isNews || isSuspect;
