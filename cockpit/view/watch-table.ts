@@ -1,6 +1,7 @@
 /** What the service watch sees of each host, and when the certificates end. */
 import { h, type JSX } from "preact";
 import {
+  type ClientStatus,
   describeServiceCause,
   describeSubject,
   type WatchedPath,
@@ -16,6 +17,9 @@ const LEVELS = {
   unknown: ["quiet", "Nothing is known of clients: none was seen"],
 } as const;
 
+/** The plot of answers, in pixels. It fits a phone. */
+const PLOT = { minutes: 15, bar: 18, gap: 3, height: 48, label: 16 } as const;
+
 /** One column for each host. A listener has one row, and its paths have theirs while they fail. */
 export function renderWatch(
   { watched = [], nodes, clients }: PairStatus,
@@ -23,7 +27,9 @@ export function renderWatch(
   clock: HostClock,
 ): JSX.Element | null {
   if (watched.length === 0 && certificates.size === 0) return null;
-  const head = ["Path", ...nodes.map(({ name }) => name)].map((x) => h("th", { scope: "col" }, x));
+  const head = ["Checked", ...nodes.map(({ name }) => name)].map((x) =>
+    h("th", { scope: "col" }, x),
+  );
   const failing = watched
     .filter(({ isFault }) => isFault)
     .map((one) => describeSubject(one.subject));
@@ -46,6 +52,7 @@ export function renderWatch(
   return h("section", { class: "card watch", "aria-labelledby": "watch" }, [
     h("h2", { id: "watch" }, "What the service watch sees"),
     words === undefined ? null : h("p", { class: tone }, `${words}${numbers}`),
+    drawMinutes(clients?.minutes ?? []),
     rows.length === 0
       ? null
       : h("table", {}, [h("thead", {}, h("tr", {}, head)), h("tbody", {}, rows)]),
@@ -56,6 +63,34 @@ export function renderWatch(
         `: valid until ${clock.day(endMs)}`,
       ]),
     ),
+  ]);
+}
+
+/** A bar for each minute: errors at its top, above the good answers. */
+function drawMinutes(minutes: NonNullable<ClientStatus["minutes"]>): JSX.Element | null {
+  if (minutes.length === 0) return null;
+  const { bar, gap, height } = PLOT;
+  const most = Math.max(...minutes.map(({ good, bad }) => good + bad));
+  const heightOf = (count: number): number => Math.ceil(((height - 2) * count) / most);
+  const bars = minutes.map(({ ago, good, bad }) => {
+    const place = { x: (PLOT.minutes - 1 - ago) * bar, width: bar - gap };
+    const [low, high] = [heightOf(good), heightOf(bad)];
+    return h("g", { key: ago }, [
+      h("title", {}, `${ago} min ago: ${good} good answers, ${bad} errors`),
+      h("rect", { class: "sign good", ...place, y: height - low, height: low }),
+      h("rect", { class: "sign bad", ...place, y: height - low - high, height: high }),
+    ]);
+  });
+  const [width, y] = [PLOT.minutes * bar, height + PLOT.label - 2];
+  const erring = minutes.filter(({ bad }) => bad > 0).length;
+  const label = `Answers of the last 15 minutes: up to ${most} a minute, errors in ${erring}`;
+  return h("svg", { role: "img", "aria-label": label, width, height: height + PLOT.label }, [
+    bars,
+    h("g", { class: "grid" }, [
+      h("path", { d: `M0 ${height}H${width}` }),
+      h("text", { x: 0, y }, "15 min ago"),
+      h("text", { x: width, y, "text-anchor": "end" }, "now"),
+    ]),
   ]);
 }
 

@@ -129,7 +129,7 @@ const STATUS_MEMBERS = [
   [
     "`clients`",
     "null, or `node`, [`level`](../configure/service-watch.md#what-clients-get), the `good` and " +
-      "`bad` answers of the last minute, and the `unrecorded` servers",
+      "`bad` answers of the last minute and of 15 `minutes`, and the `unrecorded` servers",
   ],
   ["`nodes[].host`", "[memory, load and disks](../operate/monitoring.md#memory-and-disk-space)"],
   [

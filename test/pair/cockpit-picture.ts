@@ -2,13 +2,17 @@
  * Takes the picture of the README from a real pair. As root, after `npm run build`:
  * `node --import=tsx test/pair/cockpit-picture.ts`
  */
+
+import { warmCommands } from "../lab/index.ts";
 import { CockpitServer, openBrowser } from "./cockpit-browser.ts";
-import { formGuidePair, openPair, PATIENCE_MS, untilServing } from "./pair.ts";
+import { formPair, holds, must, openPair, PATIENCE_MS, untilQuiet } from "./pair.ts";
 
 const pair = await openPair();
 try {
-  await formGuidePair(pair);
-  const passive = pair.lab.peerOf(await untilServing(pair));
+  await formPair(pair);
+  for (const line of warmCommands("apache")) await must(pair.first, line);
+  await untilQuiet(pair);
+  const passive = (await holds(pair.first)) ? pair.second : pair.first;
   const browser = await openBrowser(pair.lab, passive);
   const server = new CockpitServer(passive, { port: 9090, user: "root" });
   try {

@@ -49,6 +49,7 @@ export interface FencingWish {
   readonly letsTargetWin: boolean;
 }
 
+/** A fencing under way. */
 export interface OpenFencing extends FencingWish {
   readonly beganAt: Instant;
   readonly phase: "waiting" | "running" | "confirming";

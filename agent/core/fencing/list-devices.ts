@@ -11,6 +11,7 @@ import {
 } from "../model/index.ts";
 import type { FenceDevice, FencingLevel } from "./fencing-steps.ts";
 
+/** The node to fence, and what limits the choice of devices. */
 export interface DeviceQuestion {
   readonly target: NodeName;
   /** Attributes of the target. */

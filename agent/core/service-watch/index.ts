@@ -28,11 +28,13 @@ export { gradeOf } from "./tracks.ts";
 export { listTelling, type TrafficSample } from "./traffic.ts";
 export {
   forgetTold,
+  listMinutes,
   NOT_WATCHED,
   noteAnswers,
   noteLinkDown,
   noteNews,
   reviewEvidence,
   type ServiceWatch,
+  sumAnswers,
   watchAfterRing,
 } from "./watch-state.ts";

@@ -15,6 +15,7 @@ import {
   listAll,
   listBlindSpots,
   listFaults,
+  listMinutes,
   NOT_WATCHED,
   noteAnswers,
   noteLinkDown,
@@ -419,4 +420,12 @@ suite("service watch: pace", () => {
     const { watch } = reviewEvidence(noteAnswers(NOT_WATCHED, { answers }, 0), [], 0);
     assert.equal(watch.focus.length, SUSPECTS_MAX);
   });
+});
+
+test("the answers of both hosts are kept by the minute, for 15 minutes", () => {
+  const told = { changed: [], gone: [], clients: reportOf(100) };
+  const own = noteAnswers(NOT_WATCHED, { answers: [], clients: reportOf(100) }, 1000);
+  const watch = noteNews(noteNews(own, told, 130_000), told, 140_000);
+  const agoAt = (now: number) => listMinutes(watch, now).map(({ ago }) => ago);
+  assert.deepEqual([agoAt(150_000), agoAt(900_000)], [[2, 0], [13]]);
 });

@@ -43,6 +43,8 @@ export const SUSPECTS_MAX = 12;
 const INTENDED_AFTER_ANSWERS = 8;
 /** A link flaps if it has gone down this often within that time. */
 const FLAPS = { losses: 2, withinMs: 20_000 } as const;
+/** Minutes for which the answers to clients are kept, for people. */
+const MINUTES_KEPT = 15;
 const NO_VIEW: View = { standings: new Map(), clients: null };
 
 /** The evidence of both nodes, and the last verdict. */
@@ -55,6 +57,8 @@ export interface ServiceWatch {
   readonly there: View;
   /** The peer's last report with clients in it. They come here with the address. */
   readonly peerClients: { readonly report: ClientReport; readonly at: Instant } | null;
+  /** The answers to clients on either host, by the minutes of this node's clock that had any. */
+  readonly minutes: readonly { minute: number; good: number; bad: number }[];
   /** The time of the last good answer while clients fail, and else that of the first after it. */
   readonly turnedAt: Instant;
   readonly focus: WatchFocus;
@@ -76,6 +80,7 @@ export const NOT_WATCHED: ServiceWatch = {
   here: NO_VIEW,
   there: NO_VIEW,
   peerClients: null,
+  minutes: [],
   turnedAt: 0,
   focus: [],
   bursts: new Map(),
@@ -98,7 +103,8 @@ export function noteAnswers(
     else tracks.set(key, addAnswer(tracks.get(key), answer, now));
   }
   const turnedAt = findTurn(watch.clients, clients, now) ?? watch.turnedAt;
-  return { ...watch, tracks, clients, turnedAt, dueAt: now };
+  const minutes = addMinute(watch, news.clients, now);
+  return { ...watch, tracks, clients, minutes, turnedAt, dueAt: now };
 }
 
 /** Notes that the link of an address went down. */
@@ -118,6 +124,7 @@ export function noteNews(watch: ServiceWatch, news: ServiceNews, now: Instant): 
     ...watch,
     there: { standings, clients },
     peerClients: news.clients?.counts[0] ? { report: news.clients, at: now } : watch.peerClients,
+    minutes: addMinute(watch, news.clients, now),
     turnedAt: findTurn(watch.there.clients, clients, now) ?? watch.turnedAt,
     departure: told === undefined ? watch.departure : told && { ...told, at: told.at + now },
     dueAt: now,
@@ -174,6 +181,29 @@ export function reviewEvidence(
       ...(clients === told.clients ? {} : { clients }),
     },
   };
+}
+
+/** The answers that the servers have recorded in the last minute of a report. */
+export function sumAnswers({ counts }: ClientReport): { good: number; bad: number } {
+  const sum = (name: "good" | "bad"): number =>
+    counts.reduce((total, one) => total + (one.resource === "" ? 0 : one[name]), 0);
+  return { good: sum("good"), bad: sum("bad") };
+}
+
+/** The recent minutes that had answers, oldest first. `ago` 0 is the current one. */
+export function listMinutes({ minutes }: ServiceWatch, now: Instant) {
+  return minutes
+    .map(({ minute, good, bad }) => ({ ago: Math.floor(now / 60_000) - minute, good, bad }))
+    .filter(({ ago }) => ago < MINUTES_KEPT);
+}
+
+/** The last report of a minute stands for it. */
+function addMinute({ minutes }: ServiceWatch, report: ServiceNews["clients"], now: Instant) {
+  const answers = report ? sumAnswers(report) : { good: 0, bad: 0 };
+  if (answers.good + answers.bad === 0) return minutes;
+  const minute = Math.floor(now / 60_000);
+  const earlier = minutes.filter((one) => one.minute !== minute);
+  return [...earlier, { minute, ...answers }].slice(-MINUTES_KEPT);
 }
 
 function findTurn(before: ClientReport | null, next: ClientReport | null, now: Instant) {

@@ -18,7 +18,9 @@ import {
   listAll,
   listBlindSpots,
   listFaults,
+  listMinutes,
   listTelling,
+  sumAnswers,
 } from "../../service-watch/index.ts";
 import { isInForce } from "../queries/asides.ts";
 import {
@@ -80,7 +82,7 @@ export function isNetworkWatched(state: AgentState, now: Instant): boolean {
 }
 
 /** The level of the clients, and their numbers. */
-export function describeClients(state: AgentState): ClientStatus | null {
+export function describeClients(state: AgentState, now: Instant): ClientStatus | null {
   const { here, there } = state.serviceWatch;
   const isHere = hasClients(state, true);
   const { clients } = isHere ? here : there;
@@ -89,10 +91,8 @@ export function describeClients(state: AgentState): ClientStatus | null {
   const worst = findWorstFault(state, isHere);
   const isUnseen = worst?.level === "degraded" && worst.fault.impact !== "some" && !isServed;
   const level = worst === null || isUnseen ? (isServed ? "served" : "unknown") : worst.level;
-  const sum = (name: "good" | "bad"): number =>
-    clients.counts.reduce((total, one) => total + (one.resource === "" ? 0 : one[name]), 0);
-  const { unrecorded } = clients;
-  return { node: nameOf(state, isHere), level, good: sum("good"), bad: sum("bad"), unrecorded };
+  const [minutes, { unrecorded }] = [listMinutes(state.serviceWatch, now), clients];
+  return { node: nameOf(state, isHere), level, ...sumAnswers(clients), minutes, unrecorded };
 }
 
 function explainClients(state: AgentState, isHere: boolean, now: Instant): readonly Finding[] {

@@ -107,7 +107,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
       ({ servedUntil = [] }) => servedUntil,
     ),
     watched: listWatched(state),
-    clients: describeClients(state),
+    clients: describeClients(state, now),
   };
   const troubles = [
     ...findTroubles(state, now),

@@ -79,6 +79,12 @@ export interface ClientStatus {
   /** Answers in the last minute, as far as the servers record them. */
   readonly good: number;
   readonly bad: number;
+  /** The same for those of the last 15 minutes that had any. `ago` 0 is the current one. */
+  readonly minutes?: readonly {
+    readonly ago: number;
+    readonly good: number;
+    readonly bad: number;
+  }[];
   /** Servers that record no errors of their clients, so that only probes can tell. */
   readonly unrecorded: readonly string[];
 }
