@@ -1,10 +1,62 @@
 /**
- * What each resource agent is: an address, a server, or neither. No other file outside of
- * resource-agents/ decides anything by an agent's name.
+ * What each resource agent is: an address, a part of an address's path, a server, or none of these.
+ * No other file outside of resource-agents/ decides anything by an agent's name.
  */
 
 /** The built-in agent that holds an address as a lease. */
 export const ADDRESS_AGENT = { standard: "ocf", provider: "heartbeat", type: "IPaddr2" } as const;
+
+/** The kinds of path by which clients find the host with an address; its parameter `network`. */
+export const PATH_NAMES = ["segment", "probe", "routed", "api"] as const;
+
+/** One of them. */
+export type PathName = (typeof PATH_NAMES)[number];
+
+/** All that the cluster knows of a kind of path. */
+export interface PathTraits {
+  /** The holder of the address answers ARP or NDP for it, and nothing else does. */
+  readonly isArpEvidence: boolean;
+  /** The address is in no subnet of the hosts, and goes on `lo` unless `nic` is given. */
+  readonly isOnLoopback: boolean;
+  /** The network prefers the owner with the higher generation. */
+  readonly ranksOwners: boolean;
+  /** Time that the network takes to follow, unless the parameter `settle_time` says otherwise. */
+  readonly settleMs: number;
+}
+
+/** The traits of each kind of path. */
+export const PATHS: Readonly<Record<PathName, PathTraits>> = {
+  segment: { isArpEvidence: true, isOnLoopback: false, ranksOwners: false, settleMs: 0 },
+  probe: { isArpEvidence: false, isOnLoopback: true, ranksOwners: false, settleMs: 10_000 },
+  routed: { isArpEvidence: false, isOnLoopback: true, ranksOwners: true, settleMs: 1000 },
+  api: { isArpEvidence: false, isOnLoopback: false, ranksOwners: false, settleMs: 2000 },
+};
+
+/** Packaged agents that bring clients to the host on which they run, by type. */
+const PATH_AGENTS: ReadonlyMap<string, PathName> = new Map([
+  ["azure-lb", "probe"],
+  ["gcp-ilb", "probe"],
+  ["aliyun-vpc-move-ip", "api"],
+  ["aws-vpc-move-ip", "api"],
+  ["awseip", "api"],
+  ["awsvip", "api"],
+  ["gcp-vpc-move-ip", "api"],
+  ["gcp-vpc-move-route", "api"],
+  ["gcp-vpc-move-vip", "api"],
+  ["ocivip", "api"],
+  ["openstack-floating-ip", "api"],
+  ["openstack-virtual-ip", "api"],
+]);
+
+/** The path that a packaged agent provides; null: it provides none. */
+export function findAgentPath(agent: string): PathName | null {
+  return PATH_AGENTS.get(typeOf(agent)) ?? null;
+}
+
+/** The path that the parameters of an address name; null: they name none that is known. */
+export function findNamedPath(parameters: Readonly<Record<string, string>>): PathName | null {
+  return PATH_NAMES.find((name) => name === parameters["network"]) ?? null;
+}
 
 /** A server that has a built-in agent. */
 export interface ServerTraits {

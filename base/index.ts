@@ -1,8 +1,14 @@
 export {
   ADDRESS_AGENT,
+  findAgentPath,
+  findNamedPath,
   findServer,
   findServerVariant,
   isAddressName,
+  PATH_NAMES,
+  PATHS,
+  type PathName,
+  type PathTraits,
   SERVER_UNITS,
   SERVERS,
 } from "./agent-traits.ts";

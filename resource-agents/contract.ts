@@ -9,6 +9,7 @@ import {
   type Obstacle,
   OCF_STATUS,
   oneLine,
+  type PathName,
   parseBoolean,
   parseJson,
   parseMs,
@@ -202,6 +203,8 @@ export interface AddressRequest {
   readonly hasPrefixRoute?: boolean;
   /** False: IPv6 only, never chosen as a source address (`preferred_lft 0`). True by default. */
   readonly isPreferredSource?: boolean;
+  /** Metric of the address, which a routing daemon passes on. Absent: none. */
+  readonly metric?: number;
 }
 
 /** A tool or the heartbeat process has not answered in time. Asking again may work. */
@@ -260,6 +263,39 @@ export interface AddressTable {
   ): void;
 }
 
+/** What the cluster knows of the network around its addresses. */
+export interface NetworkFacts {
+  /** The path of an address that names none. */
+  readonly implied: PathName;
+  /** This node's rank as an owner: higher than that of every owner before it. */
+  readonly generation: number;
+  /** The peer's own address; "": not known. */
+  readonly peerIp: string;
+}
+
+/**
+ * Where the network sends clients. `elsewhere`: `attract` would help. `blocked`: the other host
+ * may do better. `unknown` stops nothing.
+ */
+export type PathLook =
+  | { readonly to: "here" }
+  | { readonly to: "elsewhere" | "blocked" | "unknown"; readonly problem: string };
+
+/** How a network without real ARP learns who serves. A text is the reason of a failure. */
+export interface ClientPath {
+  /** Time between two looks of the owner, and between two checks of the standby. */
+  readonly everyMs: { readonly owner: number; readonly standby: number };
+  /** True: `attract` changes only this host, so it is done for an unmanaged address too. */
+  readonly isLocal?: true;
+  /** Makes clients come here. It may be repeated. */
+  attract(): Promise<string | null>;
+  /** Stops attracting them, as far as that is up to this host. */
+  release?(): Promise<void>;
+  whereTo(): Promise<PathLook>;
+  /** Finds out whether this host could attract clients, and changes nothing. */
+  check(): Promise<string | null>;
+}
+
 /** Everything in the outside world that an action may use. */
 export interface ResourceAgentContext {
   /** The resource's id, for messages and file names. */
@@ -316,6 +352,8 @@ export interface ResourceAgentContext {
    * host that answers for an address may be that node.
    */
   readonly peerMacs?: readonly string[];
+  /** Absent outside of the daemon. */
+  readonly network?: () => NetworkFacts;
   /** Folder of the tools that agents written for Pacemaker call, such as `crm_attribute`. */
   readonly toolsFolder?: string;
   /**
@@ -466,6 +504,8 @@ export interface ResourceAgent {
    * Touches nothing, and ends within the timeout.
    */
   readonly findDeep?: (context: ResourceAgentContext) => Promise<DeepFinding>;
+  /** The path that the daemon looks after between operations; null: none needs that. */
+  readonly pathOf?: (context: ResourceAgentContext) => ClientPath | null;
   /** For the service watch, whether the resource runs here or not. Null: its files are broken. */
   readonly describeServed?: (context: ResourceAgentContext) => Promise<ServedParts | null>;
   /** The distribution's unit that starts the same program on the same files; null: none does. */

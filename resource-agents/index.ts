@@ -54,6 +54,7 @@ export {
   whoHas,
 } from "./network/neighbours.ts";
 export { parseShownNics } from "./network/shown-nics.ts";
+export { asProviderPath } from "./provider-path.ts";
 
 const AGENTS: readonly ResourceAgent[] = [
   IPADDR2_AGENT,

@@ -9,6 +9,9 @@ for option in "$@"; do
   for word in "$previous=$option" "$option"; do
     case $word in
       --server=nginx | --server=haproxy | --with=fencing | --with=witness) needs+=("${word#*=}") ;;
+      --network=probe) needs+=(haproxy witness) ;;
+      --network=routed) needs+=(routed witness) ;;
+      --network=api) needs+=(witness) ;;
       # These need no more than the npm packages; the servers of Vagrant's hosts are on the hosts.
       --help | -h | --hosts=vagrant) needs[0]=sim has_lab=no ;;
       --clean | --clean=*) needs[0]=sim ;;

@@ -3,7 +3,7 @@
 # what is missing, so calling it again costs nothing.
 #   test      everything that `npm test` runs
 #   drill     two hosts made of namespaces, with httpd; each SERVER: also nginx, haproxy,
-#             keepalived, fencing (IPMI), witness (etcd) or certbot (with pebble)
+#             keepalived, fencing (IPMI), witness (etcd), certbot (with pebble) or routed (FRR)
 #   sim       Node.js alone
 #   planner   crm_simulate, which the scheduler is compared with
 #   export    pcs and Pacemaker's tools, which read exported configurations
@@ -34,10 +34,10 @@ case $purpose in
 esac
 for server in "${@:2}"; do
   case $server in
-    apache | nginx | haproxy | keepalived | fencing | witness | certbot) ;;
+    apache | nginx | haproxy | keepalived | fencing | witness | certbot | routed) ;;
     *)
       fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing," \
-        "witness or certbot"
+        "witness, certbot or routed"
       ;;
   esac
 done
@@ -121,6 +121,7 @@ certbot                           certbot             certbot                -
 certbot                           pebble              pebble                 -
 test                              spin                spin                   -
 test                              gcc                 gcc                    gcc
+test,routed                       /usr/lib/frr/bgpd   frr                    -
 test,keepalived                   keepalived          keepalived             keepalived
 test,witness,systemd              openssl             openssl                openssl
 test,witness,systemd              etcd                etcd-server            -

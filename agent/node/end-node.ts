@@ -97,6 +97,7 @@ export async function closeNode(
   parts.deployments?.close();
   parts.hints?.close();
   parts.inspector?.close();
+  parts.paths?.close();
   await Promise.all([
     parts.probes?.close(),
     parts.api?.close(),

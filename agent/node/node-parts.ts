@@ -1,4 +1,5 @@
 /** The parts of a running node, and the way for events into its core. */
+
 import type { AgentStart, AgentState } from "../core/agent/index.ts";
 import type { AgentEvent } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";
@@ -19,6 +20,7 @@ import type { ConnectionKeeper } from "./connection-keeper.ts";
 import type { DeploymentRelay } from "./deployment-relay.ts";
 import type { OpenEvents } from "./open-events.ts";
 import type { ProcessRecorder } from "./open-recorder.ts";
+import type { PathKeeper } from "./path-keeper.ts";
 
 /** Everything that `main.ts` has read. */
 export interface NodeSettings {
@@ -56,6 +58,7 @@ export interface NodeParts {
   deployments: DeploymentRelay | null;
   backends: BackendKeeper | null;
   connections: ConnectionKeeper | null;
+  paths: PathKeeper | null;
   readonly signs: SignsOfLife;
   /** For clients that watch the status. */
   readonly noteChanges: (state: AgentState) => void;

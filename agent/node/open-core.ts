@@ -10,6 +10,7 @@ import {
   describeNode,
   describeWatched,
   findPeerClients,
+  hasArbiter,
   hasSameStrayGrounds,
   hasSameWatchGrounds,
   initialAgent,
@@ -24,7 +25,7 @@ import {
 import { listPrimitives } from "../core/model/index.ts";
 import { type Driver, openDriver } from "../driver/index.ts";
 import type { Clock } from "../ports/index.ts";
-import { openProber } from "../shell/address-prober.ts";
+import { areSilent, openProber } from "../shell/address-prober.ts";
 import {
   type LinkQuestions,
   type OpenAddressTable,
@@ -53,11 +54,13 @@ import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
 import { tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection } from "./open-inspection.ts";
 import { ProcessRecorder } from "./open-recorder.ts";
+import { PathKeeper } from "./path-keeper.ts";
 import { openRehearsals } from "./rehearse-takeover.ts";
 import { useClusterFile } from "./use-cluster-file.ts";
 
 /** Interval at which the supervisor's status line is computed. */
 const STATUS_EVERY_MS = 500;
+const ECHO_WAIT_MS = 100;
 
 /** Opens the table of this host's addresses, whose leases the heartbeat process renews. */
 export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddressTable {
@@ -77,7 +80,14 @@ export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddres
           /^default$|\/0$/.test(destination) &&
           table === "",
       ),
-    whoHas: link.whoHas,
+    whoHas: async (ip, nic, waitMs) => {
+      const mac = await link.whoHas(ip, nic, waitMs);
+      const state = parts.driver?.state();
+      // A network may go on answering for a peer that was fenced, or that the witness has given up.
+      const isOfLost =
+        mac !== null && state?.inspections.peerMacs.includes(mac) && hasArbiter(state);
+      return isOfLost && (await areSilent([ip], ECHO_WAIT_MS)) ? null : mac;
+    },
     announce: link.announce,
     expect: link.expect,
     noteOwners: link.noteOwners,
@@ -94,7 +104,7 @@ export function openCore(
 ): void {
   const { settings, requests } = parts;
   const log = settings.log.write;
-  const given = operationPorts(parts, addresses, agents);
+  const given = keepPaths(parts, operationPorts(parts, addresses, agents));
   const executor = openRunner(parts, keepBackends(parts, given), addresses);
   parts.unitStops = new UnitStops({
     ...given,
@@ -172,6 +182,17 @@ export function openCore(
       strays.look();
     },
   });
+}
+
+/** Opens the keeper of paths, and gives the ports whose resource agents work with it. */
+function keepPaths(parts: NodeParts, given: ReturnType<typeof operationPorts>) {
+  const keeper = new PathKeeper({ ...given, state: () => parts.driver?.state() });
+  parts.paths = keeper;
+  const findResourceAgent = async (name: string) => {
+    const agent = await given.findResourceAgent(name);
+    return agent && keeper.wrap(agent);
+  };
+  return { ...given, findResourceAgent, network: () => keeper.network() };
 }
 
 /** Opens the keeper of backends, and gives the ports whose resource agents work with it. */
@@ -317,6 +338,7 @@ function noteTurn(parts: NodeParts, now: number): void {
   parts.deployments?.noteTurn();
   parts.backends?.noteTurn();
   parts.connections?.noteTurn();
+  parts.paths?.noteTurn();
   if (driver === null || supervisor === null) return;
   if (!parts.isReady && parts.unopened.size === 0 && isSettled(driver.state(), now)) {
     parts.isReady = true;

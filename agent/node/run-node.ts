@@ -39,6 +39,7 @@ export function runNode(settings: NodeSettings): void {
     deployments: null,
     backends: null,
     connections: null,
+    paths: null,
     signs: new SignsOfLife(() => performance.now()),
     noteChanges: openChangeNotes(watch, settings.events.count),
     unopened: new Set(["tokens", "messages"]),

@@ -21,15 +21,35 @@ const QUESTIONS = 3;
 const GAP_MS = 20;
 /** Time that `ping` may take to start and to end, beyond the time for the answer. */
 const SLACK_MS = 500;
+const ROUTE_MAX_MS = 2000;
 
 /** Makes the prober; all targets of one probe are asked at once. */
 export function openProber(ports: ProberPorts): AddressProber {
   return {
-    probe: ({ probeId, targets, ...how }) => {
-      const answers = targets.map((target) => ask(ports, target, how));
-      void Promise.all(answers).then((all) => ports.onProbed(probeId, all));
+    probe: ({ probeId, targets, hosts, ...how }) => {
+      void Promise.all(targets.map((target) => ask(ports, target, how)))
+        .then((all) => (hosts === undefined ? all : withoutEchoes(all, hosts, how.waitMs)))
+        .then((all) => ports.onProbed(probeId, all));
     },
   };
+}
+
+/** The answers without those that the network has given for a host that is silent over IP. */
+async function withoutEchoes(
+  all: readonly ProbeAnswer[],
+  hosts: readonly string[],
+  waitMs: number,
+) {
+  const first = all.find(({ answeredBy }) => answeredBy !== null);
+  if (first === undefined || first.answeredBy === first.ip) return all;
+  const isEcho = await areSilent([first.ip, ...hosts], waitMs);
+  return isEcho ? all.map((one) => ({ ...one, answeredBy: null })) : all;
+}
+
+/** True when a ping has gone to each of the addresses, and none has answered. */
+export async function areSilent(ips: readonly string[], waitMs: number): Promise<boolean> {
+  const answers = await Promise.all(ips.map((ip) => askHost(ip, waitMs).catch(() => ip)));
+  return answers.every((one) => one === null);
 }
 
 /**
@@ -39,7 +59,8 @@ export function openProber(ports: ProberPorts): AddressProber {
 async function ask(ports: ProberPorts, target: ProbeTarget, how: Asking): Promise<ProbeAnswer> {
   const { ip } = target;
   try {
-    const nic = target.nic === "" ? await findNic(ports, ip) : target.nic;
+    const near = target.nic === "" ? await findNic(ports, ip) : target.nic;
+    const nic = near ?? (target.isHost === true ? await findRoutedNic(ip) : null);
     const isUp = (await ports.addresses.nics()).some((each) => each.name === nic && each.isUp);
     if (nic === null || !isUp) return { ip, answeredBy: null, couldAsk: false };
     const answeredBy = await (target.isHost === true
@@ -55,6 +76,12 @@ async function ask(ports: ProberPorts, target: ProbeTarget, how: Asking): Promis
 async function findNic(ports: ProberPorts, ip: string): Promise<string | null> {
   const addresses = await ports.addresses.list();
   return addresses.find((own) => isInSubnet(ip, `${own.ip}/${own.prefixLength}`))?.nic ?? null;
+}
+
+/** The interface towards a host behind a router; null: there is no route. */
+async function findRoutedNic(ip: string): Promise<string | null> {
+  const result = await runCommand("ip", ["-o", "route", "get", ip], { timeoutMs: ROUTE_MAX_MS });
+  return result.kind === "exited" ? (/ dev (\S+)/.exec(result.stdout)?.[1] ?? null) : null;
 }
 
 /**

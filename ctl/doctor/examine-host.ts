@@ -2,13 +2,18 @@
 
 import { hostname } from "node:os";
 import { type Finding, RELEASE } from "../../agent/core/model/index.ts";
-import { addressFamily, asList, canonicalAddress, isObject, parseJson } from "../../base/index.ts";
+import { addressFamily, canonicalAddress } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
-import { isUnitActive, readText } from "../../resource-agents/host-checks/index.ts";
+import {
+  adviseCloudPath,
+  isUnitActive,
+  readText,
+} from "../../resource-agents/host-checks/index.ts";
 import type { Terminal } from "../session.ts";
 import { checkFirewall } from "./check-firewall.ts";
 import { checkHost, checkLeases, inCluster, listLinkNics, listSettings } from "./check-host.ts";
 import { CLUSTER_FILE } from "./check-meeting.ts";
+import { askArp, askRoute, checkNetwork, explainCloud } from "./check-network.ts";
 import { findServersOutsideUnits } from "./check-units.ts";
 import { askTool, type DoctorFacts, type NicLook, readDoctorFacts } from "./doctor-facts.ts";
 import { doctorFinding, type HostReport, renderStep, toReported } from "./doctor-finding.ts";
@@ -29,6 +34,8 @@ export interface HostPlan {
   readonly statusUrls: readonly URL[];
   /** The types of the agents of the cluster's resources. */
   readonly agentTypes: readonly string[];
+  /** The cluster has an address, so its path is chosen. Absent: it has none. */
+  readonly hasAddress?: boolean;
   /** Digest of cluster.yaml, if there is one. */
   readonly digest: string | undefined;
 }
@@ -45,7 +52,7 @@ export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
   const { addresses, links, digest } = plan;
   const [facts, owners] = await Promise.all([
     readDoctorFacts(plan.statusUrls),
-    askOwners(addresses),
+    addresses.length > 0 || plan.hasAddress === true ? askOwners(addresses) : checkNetwork(links),
   ]);
   const locals = links.map(({ local }) => local);
   const nics = listLinkNics(facts, locals);
@@ -112,19 +119,9 @@ export async function fixFindings(
   return hasRun;
 }
 
-const ARPING_MAX_MS = 5000;
-const ANSWER = /reply from \S+ \[([0-9a-f:]+)\]/gi;
-
 /** Finds addresses that a machine already has, and those outside this host's networks. */
 export async function askOwners(addresses: readonly string[]): Promise<readonly Finding[]> {
   return (await Promise.all(addresses.map(askOwner))).flat();
-}
-
-/** The kernel's route to an address. `nic` is null unless the address is on one of the links. */
-export async function askRoute(ip: string): Promise<{ type: string; nic: string | null }> {
-  const routes = parseJson((await askTool("ip", ["-j", "route", "get", ip])) ?? "");
-  const { type = "", dev, gateway } = asList(routes).find(isObject) ?? {};
-  return { type: String(type), nic: typeof dev === "string" && gateway === undefined ? dev : null };
 }
 
 async function askOwner(ip: string): Promise<readonly Finding[]> {
@@ -140,12 +137,16 @@ async function askOwner(ip: string): Promise<readonly Finding[]> {
   }
   // IPv6 has no system tool that asks this question.
   if (addressFamily(ip) === 6) return [];
-  const words = ["-D", "-c", "2", "-I", nic, ip];
-  const result = await runCommand("arping", words, { timeoutMs: ARPING_MAX_MS });
-  if (result.kind === "notSpawned") return [];
-  const macs = [...new Set([...result.stdout.matchAll(ANSWER)].map(([, mac = ""]) => mac))];
+  const [macs, cloud] = await Promise.all([
+    askArp(ip, nic, ["-D", "-c", "2"]),
+    explainCloud(ip, nic),
+  ]);
+  if (cloud !== null) {
+    const text = `${cloud}; ${adviseCloudPath("network=")}`;
+    return [doctorFinding("no-shared-segment", { node, text })];
+  }
   if (macs.length === 0) return [];
-  const text = `${macs.join(" and ").toLowerCase()} on the link of ${nic} already has ${ip}`;
+  const text = `${macs.join(" and ")} on the link of ${nic} already has ${ip}`;
   const fix = `find that machine; remove ${ip} from it, unless it is the active node`;
   return [doctorFinding("address-taken", { node, text, fix })];
 }

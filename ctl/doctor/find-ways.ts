@@ -13,9 +13,12 @@ import {
   asObject,
   canonicalAddress,
   digestText,
+  findAgentPath,
+  findNamedPath,
   findServer,
   isAddressName,
   isMulticast,
+  PATHS,
   parseJson,
 } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
@@ -42,6 +45,8 @@ export interface KnownCluster {
   readonly digest: string;
   /** The addresses of its resources; empty if the stored configuration cannot be read. */
   readonly virtualAddresses: readonly string[];
+  /** Those of them that ARP can ask for. */
+  readonly askedAddresses: readonly string[];
   /** The `statusurl` of each httpd resource that has one; likewise. */
   readonly statusUrls: readonly URL[];
   /** The types of the agents of its resources; likewise. */
@@ -64,8 +69,14 @@ export function readResources(lib: string): Omit<KnownCluster, "config" | "diges
   const primitives = parsed.kind === "cib" ? listPrimitives(parsed.cib) : [];
   const valuesOf = (is: (type: string) => unknown, name: string): readonly string[] =>
     primitives.flatMap(({ agent, parameters }) => (is(agent.type) ? (parameters[name] ?? []) : []));
+  const addresses = valuesOf(isAddressName, "ip").filter((each) => addressFamily(each) !== null);
+  const hasPath = primitives.some(({ agent, parameters }) => {
+    return !PATHS[findNamedPath(parameters) ?? findAgentPath(agent.type) ?? "segment"]
+      .isArpEvidence;
+  });
   return {
-    virtualAddresses: valuesOf(isAddressName, "ip").filter((each) => addressFamily(each) !== null),
+    virtualAddresses: addresses,
+    askedAddresses: hasPath ? [] : addresses,
     statusUrls: valuesOf(findServer, "statusurl")
       .filter((each) => /^https?:/i.test(each) && URL.canParse(each))
       .map((each) => new URL(each)),

@@ -243,6 +243,8 @@ export function planAgent(agent: AgentLook, isAlone: boolean): readonly InitStep
 export interface Addition {
   readonly server: (Pick<ServerRecipe, "id" | "name" | "parameters"> & { agent: string }) | null;
   readonly addresses: readonly AddressRecipe[];
+  /** Parameters that name the path of the new addresses. Absent: a plain segment. */
+  readonly pathParameters?: Readonly<Record<string, string>>;
   /** The servers that the addresses need; those of `server` are needed by `bound` too. */
   readonly needed: readonly string[];
   readonly bound: readonly string[];
@@ -286,7 +288,7 @@ export function planAddresses(addition: Addition, cib: Cib | null): readonly Ini
       const create = command(
         "lbctl",
         ...["resource", "create", id, "ocf:heartbeat:IPaddr2"],
-        ...toPairs({ ip, nic, cidr_netmask: length }),
+        ...toPairs({ ip, nic, cidr_netmask: length, ...addition.pathParameters }),
         ...["meta", "allow-migrate=true", "op", "monitor", "interval=30s"],
       );
       const run = [...(hasResource(cib, id) ? [] : [create]), ...tie(id)];

@@ -1,18 +1,30 @@
 /** Checks the words of `lbctl init` against this host and its network. Nothing is changed. */
+
 import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join, resolve } from "node:path";
 import type { FixStep } from "../../agent/core/model/index.ts";
 import { checkDevice, isClusterName } from "../../agent/wire/index.ts";
-import { addressFamily, isHostAddress, isMulticast, isSameAddress } from "../../base/index.ts";
-import { readHostsLines, readText } from "../../resource-agents/host-checks/index.ts";
+import {
+  addressFamily,
+  isHostAddress,
+  isMulticast,
+  isSameAddress,
+  PATHS,
+  type PathName,
+} from "../../base/index.ts";
+import {
+  adviseCloudPath,
+  readHostsLines,
+  readText,
+} from "../../resource-agents/host-checks/index.ts";
 import { ipCommandTable } from "../../resource-agents/index.ts";
 import type { Call } from "../commands/call.ts";
 import { readSettings } from "../commands/cluster/found-cluster.ts";
 import { refuseAll, refused, refusedBy } from "../ctl-error.ts";
+import { askRoute, explainCloud, explainRouter } from "../doctor/check-network.ts";
 import { askTool } from "../doctor/doctor-facts.ts";
-import { askRoute } from "../doctor/examine-host.ts";
 import { linksTo, type PeerLink } from "../doctor/find-ways.ts";
 import { readHost } from "../host/cluster-texts.ts";
 import { makeClusterConfig } from "../parse/parse-setup.ts";
@@ -44,7 +56,12 @@ export function parseAddresses(words: readonly string[]): readonly string[] {
 }
 
 /** The interface for an address that is to be added. Throws unless the address is free there. */
-export async function placeAddress(ip: string, pair: Pair, wanted: string | undefined) {
+export async function placeAddress(
+  ip: string,
+  pair: Pair,
+  wanted: string | undefined,
+  path: PathName,
+) {
   const expected = "expected an unused address in a network of this host";
   const refuse = (why: string): Error => refused(`${ip}: ${why}; ${expected}`);
   if (wanted !== undefined && !existsSync(join("/sys/class/net", wanted, "address"))) {
@@ -58,9 +75,18 @@ export async function placeAddress(ip: string, pair: Pair, wanted: string | unde
   const route = await askRoute(ip);
   if (route.type === "broadcast" || isNetwork(ip)) throw refuse("stands for a whole network");
   const nic = wanted ?? route.nic;
-  if (nic === null) throw refuse("is in no network of this host");
+  const { isArpEvidence, isOnLoopback } = PATHS[path];
+  if (!isArpEvidence) return wanted ?? (isOnLoopback ? null : nic) ?? "lo";
+  if (nic === null) {
+    const router = await explainRouter(pair.peer.addresses, "--network ");
+    throw router
+      ? refused(`${ip}: is in no network of this host, and ${router}`)
+      : refuse("is in no network of this host");
+  }
   const signal = AbortSignal.timeout(30 * OWNER_WAIT_MS);
   const mac = await ipCommandTable({ log: () => {}, signal }).whoHas(ip, nic, OWNER_WAIT_MS);
+  const cloud = mac === null ? null : await explainCloud(ip, nic);
+  if (cloud !== null) throw refused(`${ip}: ${cloud}; ${adviseCloudPath("--network ")}`);
   if (mac !== null) throw refuse(`is in use, by ${mac} on ${nic}`);
   return nic;
 }

@@ -2,6 +2,7 @@
  * `lbctl init`: looks, plans, asks, and carries out. With `--peer` it makes a pair; without, it
  * adds to one. Either way it does only what is not so yet.
  */
+
 import { join } from "node:path";
 import { type Cib, type ClusterStatus, listPrimitives } from "../../agent/core/model/index.ts";
 import { isSameAddress } from "../../base/index.ts";
@@ -44,6 +45,7 @@ import {
   planUnits,
   planWitnessCa,
 } from "./plan-steps.ts";
+import { noteNetwork, parseNetwork } from "./read-network.ts";
 import { listAddresses, listServers, type Pair, readPair } from "./read-pair.ts";
 import {
   describeCluster,
@@ -134,8 +136,9 @@ async function findWork(call: Call, ips: readonly string[]) {
   }
   const id = isNew ? freeId(servers.length === 0 ? "webserver" : name, taken) : "";
   const coming = { ...wish, addresses: [...ips, ...present.map(({ ip }) => ip)] };
+  const { path, parameters } = parseNetwork(call, ips.length);
   const placing = Promise.all(
-    ips.map((ip) => idOf(ip)?.nic ?? placeAddress(ip, pair, call.text("nic"))),
+    ips.map((ip) => idOf(ip)?.nic ?? placeAddress(ip, pair, call.text("nic"), path)),
   );
   const describing = isNew ? describeNew({ id, name, parameters: {} }, coming, paths) : null;
   const [nics, described] = await Promise.all([placing, describing]);
@@ -151,6 +154,7 @@ async function findWork(call: Call, ips: readonly string[]) {
   const addition: Addition = {
     server: server && { ...server, agent: SERVER_KINDS[server.name].agent },
     addresses: added,
+    pathParameters: parameters,
     needed: chosen
       ? [known?.clone ?? `${chosen.id}-clone`].filter(Boolean)
       : others.map(({ clone }) => clone),
@@ -160,7 +164,10 @@ async function findWork(call: Call, ips: readonly string[]) {
   return {
     ...{ pair, founding, cib, addition, witness, addresses: all, isFirstRun },
     servers: [...servers, ...(described === null ? [] : [described.server])],
-    notes: described?.notes ?? [],
+    notes: [
+      ...(described?.notes ?? []),
+      ...(await noteNetwork(pair, ips.length > 0 ? path : null)),
+    ],
   };
 }
 

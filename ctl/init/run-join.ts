@@ -1,4 +1,5 @@
 /** `lbctl join`: prepares the second host, meets the first, and has it deploy the files. */
+
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -10,7 +11,7 @@ import { hasCommonKey } from "../commands/cluster/join-cluster.ts";
 import { readSecretLine } from "../commands/cluster/read-secret-line.ts";
 import { inspectNodes } from "../commands/resources/check-commands.ts";
 import { failed, refused, unreachable } from "../ctl-error.ts";
-import { askRoute } from "../doctor/examine-host.ts";
+import { askRoute } from "../doctor/check-network.ts";
 import {
   findClusterTexts,
   hasCluster,
@@ -163,7 +164,7 @@ async function noteNics({ addresses }: Recipe, first: string): Promise<readonly 
   const routes = await Promise.all(addresses.map(({ ip }) => askRoute(ip)));
   return addresses.flatMap(({ id, ip, nic }, at) => {
     const { type, nic: own = null } = routes[at] ?? {};
-    if (nic === "" || type === "local" || own === null || own === nic) return [];
+    if (nic === "" || nic === "lo" || type === "local" || own === null || own === nic) return [];
     const text = `${ip} belongs on ${own} here and on ${nic} on ${first}; to let each host find it`;
     return [
       {

@@ -3,6 +3,7 @@
  * never by a child process.
  */
 
+export { adviseCloudPath, explainAnsweringAll } from "./answering-network.ts";
 export {
   type CertificatePair,
   checkCertificatePair,

@@ -9,12 +9,15 @@
  *
  * All kernel rules for this expire by themselves at that time limit, even if a process dies.
  */
+
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
-import type { AddressRequest, ResourceAgentContext } from "../contract.ts";
+import { messageOf } from "../../base/index.ts";
+import { type AddressRequest, isDone, type ResourceAgentContext } from "../contract.ts";
+import { describeResult } from "../node-attributes.ts";
 import { hasConnections } from "./connections.ts";
 import { inRounds } from "./in-rounds.ts";
 import { runNft } from "./run-nft.ts";
@@ -32,6 +35,11 @@ const DRAIN_POLL_MS = 20;
 const CONNECTIONS_MAX = 1_048_575;
 /** A connection that began at the target is remembered this long after its client has closed. */
 const CLOSED_MS = 120_000;
+/** The tunnel of a handover between hosts that share no link. Large packets are fragmented. */
+const TUNNEL_PORT = 5407;
+const TUNNEL_MAC = "02:6c:62:00:00:01";
+const TUNNEL_MTU = 9216;
+const TUNNEL_MAX_MS = 2000;
 
 /** An address that leaves this host; `nic` as it is configured. */
 interface Leaving {
@@ -89,8 +97,8 @@ export function forgetHandover(context: ResourceAgentContext): void {
  */
 export async function passOnToSource(
   context: ResourceAgentContext,
-  { ip, nic }: AddressRequest,
-  { sourceMac, forMs }: { readonly sourceMac: string; readonly forMs: number },
+  { ip, nic }: Pick<AddressRequest, "ip" | "nic">,
+  { sourceMac, forMs, via = nic }: { sourceMac: string; forMs: number; via?: string },
 ): Promise<string | null> {
   const ownMac = await readMac(nic);
   if (ownMac === null) return `nic "${nic}": has no hardware address`;
@@ -115,11 +123,58 @@ export async function passOnToSource(
     `${family} daddr @open tcp flags & (fin|rst) != 0 ${sender} @begun ` +
       `update @begun { ${sender} timeout ${Math.min(CLOSED_MS, 2 * forMs)}ms }`,
     ...(counts ? countUnanswered(passed, sender) : []),
-    `${passed} ether saddr set ${ownMac} ether daddr set ${sourceMac} fwd to "${nic}"`,
+    `${passed} ether saddr set ${ownMac} ether daddr set ${sourceMac} fwd to "${via}"`,
     "}",
   ];
   // An older nft cannot keep sequence numbers in a set.
   return (await load(context, table, linesOf(true))) && load(context, table, linesOf(false));
+}
+
+/**
+ * Makes this host's end of a tunnel to the peer, for hosts that share no link. It takes packets for
+ * the address alone, and lasts as long as the other traces of the handover. Null, or why it failed.
+ */
+export async function openTunnel(
+  context: ResourceAgentContext,
+  ip: string,
+): Promise<string | null> {
+  const peerIp = context.network?.().peerIp ?? "";
+  const name = tunnelOf(context);
+  const admitted = `iifname "${name}" ${isIPv6(ip) ? "ip6" : "ip"} daddr ${ip} accept`;
+  const chain = "chain tunnel { type filter hook prerouting priority -300; policy accept;";
+  const lines = [chain, admitted, `iifname "${name}" drop`, "}"];
+  const problem = await load(context, `inet ${tableName(context, "silent")}`, lines);
+  if (problem !== null || existsSync(`/sys/class/net/${name}`)) return problem;
+  const id = Number.parseInt(name.slice(-6), 16);
+  const input = [
+    `link add ${name} address ${TUNNEL_MAC} mtu ${TUNNEL_MTU} type vxlan id ${id} ` +
+      `remote ${peerIp} dstport ${TUNNEL_PORT} nolearning`,
+    // The filter of reverse paths drops all on an interface without an address, even when loose.
+    `address add 127.0.0.76/32 dev ${name}`,
+    `link set ${name} arp off up`,
+    "",
+  ].join("\n");
+  const result = await context.run("ip", ["-batch", "-"], { input, timeoutMs: TUNNEL_MAX_MS });
+  if (!isDone(result)) return `no tunnel to ${peerIp}: ${describeResult(result)}`;
+  return writeFile(`/proc/sys/net/ipv4/conf/${name}/rp_filter`, "2").then(() => null, messageOf);
+}
+
+/** The same as `passOnToSource`, through that tunnel. Clients come by the way to the peer. */
+export async function passOnByTunnel(
+  context: ResourceAgentContext,
+  ip: string,
+  forMs: number,
+): Promise<string | null> {
+  const words = ["-o", "route", "get", context.network?.().peerIp ?? ""];
+  const route = await context.run("ip", words, { timeoutMs: TUNNEL_MAX_MS });
+  const nic = isDone(route) ? / dev (\S+)/.exec(route.stdout)?.[1] : undefined;
+  if (nic === undefined) return "no route to the other node";
+  const how = { sourceMac: TUNNEL_MAC, forMs, via: tunnelOf(context) };
+  return (await openTunnel(context, ip)) ?? passOnToSource(context, { ip, nic }, how);
+}
+
+function tunnelOf(context: ResourceAgentContext): string {
+  return `lb-${tableName(context, "from").slice(-12)}`;
 }
 
 function setOfSent(name: string, sender: string): string {
@@ -170,6 +225,15 @@ export async function letConnectionsEnd(
     context.log(`ip "${ip}": handed over without waiting for connections: ${problem}`);
     return;
   }
+  await awaitConnections(context, ip, forMs);
+}
+
+/** Waits until the connections at the address have ended, at most `forMs`. */
+export async function awaitConnections(
+  context: ResourceAgentContext,
+  ip: string,
+  forMs: number,
+): Promise<void> {
   const beganAt = performance.now();
   const elapsed = (): number => performance.now() - beganAt;
   while (elapsed() < forMs && !context.signal.aborted) {
@@ -191,6 +255,9 @@ export async function clearHandover(
     // A note that seems to come from the future was made before the host was last started.
     if (ageMs >= 0 && ageMs < olderThanMs) continue;
     if (side === "from") await sayUnanswered(context);
+    if (table[0] === "inet") {
+      await context.run("ip", ["link", "delete", tunnelOf(context)], { timeoutMs: TUNNEL_MAX_MS });
+    }
     await runNft(context, removalOf(table.join(" ")));
     rmSync(path, { force: true });
   }

@@ -30,12 +30,23 @@ import {
 } from "./handover.ts";
 import { IPADDR2_METADATA } from "./metadata.ts";
 import {
+  explainCloud,
   findLastOwner,
   findOtherOwners,
   isStranger,
   listAnswering,
   type Patience,
 } from "./other-owners.ts";
+import {
+  arrive,
+  attract,
+  checkPath,
+  finishLeaving,
+  isOnSegment,
+  pathOf,
+  prepareSource,
+  ranked,
+} from "./paths/index.ts";
 import { findPlace, type Place, readLinkRoutes, recallOwnIp } from "./place.ts";
 import { checkReadiness, checkRoute, listCompared } from "./readiness.ts";
 import { findCloneProblem, type IpSettings, readIpSettings } from "./settings.ts";
@@ -73,12 +84,18 @@ export const IPADDR2_AGENT: ResourceAgent = {
   migrateFrom: action(migrateFrom),
   repair: action(repair),
   watches,
+  pathOf: (context) => {
+    const result = readIpSettings(context);
+    return result.kind === "refused" ? null : pathOf(context, result.settings);
+  },
   checkReadiness: async (context) => {
     const result = readIpSettings(context);
     if (result.kind === "refused") return result.problems.map((problem) => blocks(problem));
     const { place, held } = await look(context, result.settings);
     const findings = checkReadiness(place, await context.addresses.nics(), context.resource);
     if (place.kind !== "place") return findings;
+    if (!isOnSegment(result.settings))
+      return [...findings, ...checkPath(context, result.settings, place.request)];
     const isHeldAfterMove = async (): Promise<boolean> => {
       await context.wait(Math.min(result.settings.handoverMs, HANDOVER_WAIT_MAX_MS) + MOVE_MS);
       // The source of a drain keeps it for longer, and does not answer for it.
@@ -143,7 +160,9 @@ async function migrateTo(
   markHandover(context);
   const { ip, nic } = settings;
   // This is no failure: the stop tries again, and logs it. With a reason it is not held back.
-  const problem = await fallSilent(context, { ip, nic, forMs, isWithTarget: true });
+  const problem = await (isOnSegment(settings)
+    ? fallSilent(context, { ip, nic, forMs, isWithTarget: true })
+    : prepareSource(context, settings));
   return problem === null || drainMsOf(context) === 0 ? found : { ...found, reason: problem };
 }
 
@@ -156,6 +175,8 @@ async function migrateFrom(
   if (place.kind !== "place") return failed(statusOf(place), place.reason);
   const { request } = place;
   const { ip, nic } = request;
+  if (!isOnSegment(settings))
+    return arrive(context, settings, () => take(context, settings, request, held));
   const sourceMac = held.length > 0 ? null : await context.addresses.whoHas(ip, nic, OWNER_WAIT_MS);
   const forMs = settings.handoverMs + drainMsOf(context);
   if (sourceMac !== null && isStranger(context, sourceMac)) {
@@ -199,7 +220,7 @@ async function hold(
   const { ip, nic } = request;
   const elsewhere = held.filter((address) => address.nic !== nic);
   if (elsewhere.length > 0) return failed(OCF_STATUS.error, explainElsewhere(elsewhere, nic));
-  if (held.length === 0 && nic !== "lo") {
+  if (held.length === 0 && nic !== "lo" && isOnSegment(settings)) {
     const owner = await findLastOwner(context, request, patience);
     if (owner !== null) {
       // A machine outside of the cluster had the address at the same time as the node that released
@@ -221,12 +242,13 @@ async function take(
   request: AddressRequest,
   held: readonly KernelAddress[],
 ): Promise<ResourceAgentResult> {
-  const problem = await holdOnly(context, request, held);
+  const problem = await holdOnly(context, ranked(context, settings, request), held);
   if (problem !== null) return failed(OCF_STATUS.error, problem);
   announce(context, request, { ...settings, count: settings.announceCount });
   // A probe would take the address for that of an unfinished handover, and remove it.
   forgetHandover(context);
-  return SUCCEEDED;
+  const unseen = await attract(context, settings);
+  return unseen === null ? SUCCEEDED : failed(OCF_STATUS.error, unseen);
 }
 
 /** Holds the address, and once only: entries of it with another prefix length are removed. */
@@ -248,7 +270,10 @@ async function stop(
   context: ResourceAgentContext,
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
-  if (takeHandoverMark(context)) {
+  await pathOf(context, settings)?.release?.();
+  const isHandover = takeHandoverMark(context);
+  if (isHandover && !isOnSegment(settings)) await finishLeaving(context, settings);
+  else if (isHandover) {
     // Never so long that the stop itself could run out of time: that would count as a failure.
     const forMs = Math.min(settings.handoverMs, Math.floor(context.timeoutMs / 2));
     await letConnectionsEnd(context, { ip: settings.ip, nic: settings.nic, forMs });
@@ -313,6 +338,8 @@ async function monitor(
 ): Promise<ResourceAgentResult> {
   const { place, held } = await lookAsMonitor(context, settings);
   if (held.length === 0) {
+    // No stop follows a probe. A repair opens the port again.
+    await pathOf(context, settings)?.release?.();
     if (context.isProbe && place.kind === "place") {
       context.addresses.expect?.(place.request);
       // No stop follows a probe, so a repair that was given up must not add the address later.
@@ -334,7 +361,8 @@ async function monitor(
   }
   if (context.isProbe && context.isSupervised && place.kind === "place") {
     // A fresh agent takes over the renewal, or the address of its predecessor would expire.
-    const problem = await context.addresses.hold(place.request, { lease: true });
+    const request = ranked(context, settings, place.request);
+    const problem = await context.addresses.hold(request, { lease: true });
     if (problem !== null) return failed(OCF_STATUS.error, problem);
   }
   if (isDraining(context)) {
@@ -367,7 +395,7 @@ async function endDouble(
   // to the host.
   const isByHand = held.every(({ remainingMs }) => remainingMs === null);
   if (context.removesDouble !== true || !isByHand || place.kind !== "place") return null;
-  const [owner] = await listAnswering(context, place.request, true);
+  const [owner] = isOnSegment(settings) ? await listAnswering(context, place.request, true) : [];
   if (owner === undefined) return null;
   const removed = await remove(context, settings);
   if (removed.status !== OCF_STATUS.ok) return null;
@@ -392,8 +420,12 @@ async function validate(
   const { request } = place;
   const { ip, nic } = request;
   if (context.mustBeFree !== true || held.length > 0 || nic === "lo") return SUCCEEDED;
-  const owner = await context.addresses.whoHas(ip, nic, OWNER_WAIT_MS);
-  return owner === null ? SUCCEEDED : failed(OCF_STATUS.error, explainOwner(request, owner));
+  const owner = isOnSegment(settings)
+    ? await context.addresses.whoHas(ip, nic, OWNER_WAIT_MS)
+    : null;
+  if (owner === null) return SUCCEEDED;
+  const cloud = await explainCloud(context, request);
+  return failed(OCF_STATUS.error, cloud ?? explainOwner(request, owner));
 }
 
 async function watches(context: ResourceAgentContext): Promise<readonly Watch[]> {

@@ -3,6 +3,7 @@ import {
   type ResourceAgentMetadata,
   type ResourceAgentParameter,
 } from "../contract.ts";
+import { PATH_PARAMETERS } from "./paths/path-settings.ts";
 
 const IGNORED = "Accepted and ignored, so that configurations of the shell agent can be reused.";
 const REFUSED = "Refused when set: this agent cannot use the address in the way that it asks for.";
@@ -131,7 +132,7 @@ export const IPADDR2_METADATA: ResourceAgentMetadata = {
   longDescription:
     "Holds one address on an interface of this host, makes sure that no other host answers for " +
     "it before it is added, and announces it to the link.",
-  parameters: [...EFFECTIVE, ...IGNORED_PARAMETERS, ...REFUSED_PARAMETERS],
+  parameters: [...EFFECTIVE, ...PATH_PARAMETERS, ...IGNORED_PARAMETERS, ...REFUSED_PARAMETERS],
   actions: [
     { name: "start", timeoutMs: 20_000, intervalMs: 0 },
     { name: "stop", timeoutMs: 20_000, intervalMs: 0 },

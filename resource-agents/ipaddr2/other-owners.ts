@@ -8,10 +8,13 @@ import {
   type Obstacle,
   type ResourceAgentContext,
 } from "../contract.ts";
+import { adviseCloudPath, explainAnsweringAll } from "../host-checks/index.ts";
 import { listOwnMacs } from "../host-checks/local-addresses.ts";
 
 /** IPv6: longest wait for the first answer. */
 const ANSWER_WAIT_MS = 300;
+/** Time that a network has to answer for an address that nobody should have. */
+const CLOUD_WAIT_MS = 100;
 /** Time until a start asks again after the other node has answered. */
 const ASK_AGAIN_MS = 50;
 /** A link that loses packets also loses answers: after an answer, this many must be missing. */
@@ -101,9 +104,11 @@ export async function findOtherOwners(
   const macs = await listAnswering(context, request, isHeld);
   const strangers = macs.filter((mac) => isStranger(context, mac));
   const remedy = `remove it there, then verify: arping -c 2 -I ${nic} ${ip}`;
+  const isOwnerHeard = isHeld || macs.length > strangers.length;
+  const cloud = strangers.length > 0 && !isOwnerHeard ? await explainCloud(context, request) : null;
+  if (cloud !== null) return [blocks(cloud, "", { code: "owner-hidden" })];
   if (strangers.length > 0) {
     const who = strangers.length === 1 ? "another machine has it" : "other machines have it";
-    const isOwnerHeard = isHeld || macs.length > strangers.length;
     const harm = isOwnerHeard
       ? "clients that reach it are not served"
       : "nothing is taken over from a lost node while it answers";
@@ -121,6 +126,18 @@ export async function findOtherOwners(
   const others = isHeld ? `this node and ${macs.join(" and ")}` : macs.join(" and ");
   const problem = `ip "${ip}": ${others} answer for it on the link of ${nic}, expected one`;
   return [blocks(problem, remedy)];
+}
+
+/** The words for an answer that the network gives for all, with what to set; else null. */
+export async function explainCloud(
+  { addresses }: ResourceAgentContext,
+  { ip, nic }: AddressRequest,
+): Promise<string | null> {
+  const own = (await addresses.list()).filter((one) => one.nic === nic);
+  const subnets = own.map((one) => `${one.ip}/${one.prefixLength}`);
+  const whoHas = (other: string) => addresses.whoHas(other, nic, CLOUD_WAIT_MS);
+  const cloud = await explainAnsweringAll({ ip, nic }, subnets, whoHas);
+  return cloud && `ip "${ip}": ${cloud}; ${adviseCloudPath("network=")}`;
 }
 
 /** Hardware addresses of others that answer, in lower case. `isHeld`: this host has it, too. */

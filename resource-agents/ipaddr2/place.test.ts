@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
 import type { KernelAddress } from "../contract.ts";
-import { explainNetmask, findPlace, type HostLinks, recallOwnIp } from "./place.ts";
-import type { IpSettings } from "./settings.ts";
+import {
+  explainNetmask,
+  findPlace,
+  type HostLinks,
+  type PlaceSettings,
+  recallOwnIp,
+} from "./place.ts";
 
-const SETTINGS: IpSettings = {
+const SETTINGS: PlaceSettings = {
   ip: "192.0.2.10",
   nic: null,
   prefixLength: null,

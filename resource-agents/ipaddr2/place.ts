@@ -9,6 +9,9 @@ import {
 import { isInSubnet } from "../host-checks/index.ts";
 import type { IpSettings } from "./settings.ts";
 
+/** The parameters that decide where the address goes. */
+export type PlaceSettings = Omit<IpSettings, "path">;
+
 /** The facts of the host that decide where the address goes. */
 export interface HostLinks {
   readonly nics: readonly { readonly name: string; readonly isUp: boolean }[];
@@ -43,7 +46,7 @@ interface LinkRoute {
  * that the kernel prefers. With both `nic` and `cidr_netmask` the address needs no subnet, unless
  * the host is about to get its own back.
  */
-export function findPlace(settings: IpSettings, host: HostLinks): Place {
+export function findPlace(settings: PlaceSettings, host: HostLinks): Place {
   const names = host.nics.map((nic) => nic.name);
   if (settings.nic !== null && !names.includes(settings.nic)) {
     const expected = names.length > 0 ? `expected one of ${names.join(", ")}` : "it has none";
@@ -75,7 +78,7 @@ export function findPlace(settings: IpSettings, host: HostLinks): Place {
   };
 }
 
-function request(settings: IpSettings, nic: string, subnetLength: number): AddressRequest {
+function request(settings: PlaceSettings, nic: string, subnetLength: number): AddressRequest {
   const prefixLength = settings.prefixLength ?? subnetLength;
   const broadcast = nic === "lo" ? null : findBroadcast(settings, prefixLength);
   const { ip, hasPrefixRoute, isPreferredSource } = settings;
@@ -107,7 +110,7 @@ export function explainNetmask(place: Extract<Place, { kind: "place" }>): string
 }
 
 /** The address that `+` (by default) or `-` stands for: all host bits set, or none of them. */
-function findBroadcast({ ip, broadcast }: IpSettings, prefixLength: number): string | null {
+function findBroadcast({ ip, broadcast }: PlaceSettings, prefixLength: number): string | null {
   if (isIPv6(ip)) return null;
   if (broadcast !== null && broadcast !== "+" && broadcast !== "-") return broadcast;
   if (prefixLength > 30) return null;
@@ -144,7 +147,7 @@ const ownIps = new Map<string, KernelAddress | undefined>();
  * network that is being reactivated differs from one in which the host never had an address.
  */
 export function recallOwnIp(
-  { ip, nic }: IpSettings,
+  { ip, nic }: PlaceSettings,
   addresses: readonly KernelAddress[],
 ): string | undefined {
   const isOwn = (one?: KernelAddress): boolean => one?.nic === nic && !ownIps.has(one.ip);

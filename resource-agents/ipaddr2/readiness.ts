@@ -111,7 +111,7 @@ function missing(program: "arping" | "ndptool"): Obstacle {
   );
 }
 
-function missingNft(): Obstacle {
+export function missingNft(): Obstacle {
   const remedy = `${findProgram("apt-get") === null ? "dnf" : "apt-get"} install nftables`;
   const problem =
     "nft: not found in PATH, this host cannot hear that the other one has an address too";

@@ -1,4 +1,5 @@
 import { isIP, isIPv4, SocketAddress } from "node:net";
+import { findNamedPath, PATHS } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { parseInteger, parseOcfBoolean, textParameter } from "../contract.ts";
 import {
@@ -8,6 +9,7 @@ import {
   type SettingsResult,
   settingsUnlessRefused,
 } from "../server-process/read-parameters.ts";
+import { type PathSettings, readPathSettings } from "./paths/path-settings.ts";
 
 /** Longest interface name with its label that the kernel takes, in characters. */
 const LABEL_MAX_LENGTH = 15;
@@ -47,6 +49,7 @@ export interface IpSettings {
   readonly announceCountRefresh: number;
   /** Time for which connections of a planned move may continue on the old node; 0: they are cut. */
   readonly handoverMs: number;
+  readonly path: PathSettings;
   /** A line for each parameter that was given and has no effect here. */
   readonly ignored: readonly string[];
 }
@@ -58,7 +61,11 @@ export function readIpSettings(context: ResourceAgentContext): SettingsResult<Ip
   const count = (name: string) => readInteger(reading, name, { min: 0, max: ARP_COUNT_MAX });
   const ip = readIp(textParameter(context, "ip"), problems);
   const isV6 = ip?.includes(":") ?? false;
-  const [nic = null, nicLabel] = textParameter(context, "nic")?.split(":", 2) ?? [];
+  const path = readPathSettings(context, problems);
+  // An address that was there before an agent of a cloud stays on its interface.
+  const isOnLoopback = PATHS[findNamedPath(context.parameters) ?? "segment"].isOnLoopback;
+  const [nic = isOnLoopback ? "lo" : null, nicLabel] =
+    textParameter(context, "nic")?.split(":", 2) ?? [];
   const label = nicLabel ?? textParameter(context, "iflabel");
   const settings: IpSettings = {
     ip: ip ?? "",
@@ -73,6 +80,7 @@ export function readIpSettings(context: ResourceAgentContext): SettingsResult<Ip
     announceCountRefresh: count("arp_count_refresh") ?? 0,
     handoverMs:
       1000 * (readInteger(reading, "handover_timeout", HANDOVER_BOUNDS_S) ?? HANDOVER_DEFAULT_S),
+    path,
     ignored: ignoredWords(context),
   };
   problems.push(...labelProblems(nic, label), ...refusedProblems(context));

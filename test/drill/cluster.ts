@@ -1,5 +1,6 @@
 import { parse } from "yaml";
 import { orderedCommands, type RunResult, VIRTUAL_IP, warmCommands } from "../lab/index.ts";
+import type { NetworkLab } from "../lab/networks/index.ts";
 import { DrillError } from "./drill-error.ts";
 import { type DrillHost, type DrillPair, LAB_PLACE, type Place } from "./drill-pair.ts";
 import type { DrillOptions } from "./options.ts";
@@ -50,20 +51,22 @@ export interface Building {
   readonly place: Place;
   readonly options: DrillOptions;
   readonly printer: Printer;
+  readonly network?: NetworkLab | undefined;
 }
 
 /**
  * Builds the cluster by lbctl commands alone, in the order of the guide. Machines that are in one
  * already, from an earlier drill, keep it.
  */
-export async function buildCluster({ pair, place, options, printer }: Building): Promise<void> {
+export async function buildCluster(building: Building): Promise<void> {
+  const { pair, place, options, printer, network } = building;
   const [first, second] = pair.hosts;
   const how = { printer };
   if ((await first.readFile(CLUSTER_FILE)) !== undefined) {
     printer.say(`${first.name} is in a cluster already: the drill goes on with that`);
     return;
   }
-  await mustShow(first, setupCommand(pair, options), how);
+  await mustShow(first, setupCommand(building), how);
   printer.say(`[${first.name}]# lbctl cluster token | [${second.name}]# lbctl cluster join -`);
   const token = await first.run("lbctl", ["cluster", "token"], { timeoutMs: COMMAND_TIMEOUT_MS });
   if (token.status !== 0) throw new DrillError(`lbctl cluster token: ${token.stderr.trim()}`);
@@ -74,8 +77,9 @@ export async function buildCluster({ pair, place, options, printer }: Building):
   await Promise.all(pair.hosts.map((host) => mustShow(host, starting, how)));
   const { form, server } = options;
   const commands = form === "warm" ? warmCommands(server) : orderedCommands(server);
-  for (const line of commands) await mustShow(first, placed(line, place), how);
-  await addGroup({ pair, place, options, printer });
+  for (const line of commands)
+    await mustShow(first, network?.adapt(line) ?? placed(line, place), how);
+  await addGroup(building);
 }
 
 /** The same by `lbctl init` and `join`. The lab's hosts get the other form the long way. */
@@ -162,7 +166,7 @@ function placed(line: string, { link, httpdConfig }: Place): string {
     .replaceAll(`configfile=${labConfig} `, `configfile=${httpdConfig} `);
 }
 
-function setupCommand(pair: DrillPair, options: DrillOptions): string {
+function setupCommand({ pair, options, network }: Building): string {
   const { profile, transport, secondLink, tokenMs } = options;
   const names = pair.hosts.map(({ name }, index) =>
     secondLink ? `${name} addr=192.168.33.${18 + index} addr=192.168.34.${18 + index}` : name,
@@ -172,7 +176,9 @@ function setupCommand(pair: DrillPair, options: DrillOptions): string {
     ...(tokenMs === undefined ? [] : ["--token", String(tokenMs)]),
     ...(transport === undefined ? [] : ["--transport", transport]),
   ];
-  return ["lbctl cluster setup webcluster", ...names, ...settings].join(" ");
+  return ["lbctl cluster setup webcluster", network?.nodes ?? names.join(" "), ...settings].join(
+    " ",
+  );
 }
 
 /** The token timeout that the cluster really has, from its file; else what the profile promises. */

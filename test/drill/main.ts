@@ -1,8 +1,17 @@
 // `npm run drill`: two hosts and a client, a cluster built by lbctl, scenarios, one table.
+
 import { stringify } from "yaml";
 import { type Lab, openLab, ordinaryUser, VIRTUAL_IP } from "../lab/index.ts";
+import { type NetworkLab, openNetworkLab } from "../lab/networks/index.ts";
 import { AddressPings, Watch } from "../lab/watch/index.ts";
-import { buildByInit, describeHosts, groupAddresses, runShown, tokenMsOf } from "./cluster.ts";
+import {
+  buildByInit,
+  buildCluster,
+  describeHosts,
+  groupAddresses,
+  runShown,
+  tokenMsOf,
+} from "./cluster.ts";
 import { DrillError } from "./drill-error.ts";
 import { type DrillPair, LAB_PLACE, type Place } from "./drill-pair.ts";
 import { cleanLabs, sayKept } from "./kept-labs.ts";
@@ -50,6 +59,11 @@ async function main(): Promise<number> {
       await close();
     }
   }
+  if (options.network !== undefined) {
+    const network = await openNetworkLab(options.network);
+    const ground = { pair: network, place: LAB_PLACE, lab: network.lab, network };
+    return drill(ground, options, printer).finally(() => network.close());
+  }
   const lab = await openLab({ keep: options.keep, secondLink: options.secondLink });
   try {
     const status = await drill({ pair: lab, place: LAB_PLACE, lab }, options, printer);
@@ -69,10 +83,11 @@ interface Ground {
   readonly place: Place;
   /** Absent: the hosts are machines. */
   readonly lab?: Lab;
+  readonly network?: NetworkLab;
 }
 
 async function drill(
-  { pair, place, lab }: Ground,
+  { pair, place, lab, network }: Ground,
   options: DrillOptions,
   printer: Printer,
 ): Promise<number> {
@@ -83,7 +98,8 @@ async function drill(
   try {
     const { seconds, slowness, protection } = options;
     const limitMs = limitFor(slowness);
-    await buildByInit({ pair, place, options, printer });
+    const address = network?.layout.address ?? VIRTUAL_IP;
+    await (network ? buildCluster : buildByInit)({ pair, place, options, printer, network });
     endProtection =
       lab &&
       (await protect(lab, protection, async (host) => {
@@ -92,7 +108,7 @@ async function drill(
     await untilReady(pair, limitMs);
     await runShown(pair.hosts[0], "lbctl status", { printer });
     watch = new Watch(pair, {
-      address: VIRTUAL_IP,
+      address,
       link: place.clientLink,
       intervalMs: INTERVAL_MS * slowness,
       timeoutMs: ANSWER_MAX_MS * slowness,
@@ -100,8 +116,7 @@ async function drill(
     const tokenMs = await tokenMsOf(pair.hosts[0], options);
     const more = groupAddresses(options);
     if (more.length > 0) pings = new AddressPings(pair.client, more);
-    const address = VIRTUAL_IP;
-    const settings = { slowness, address, tokenMs, seconds, protection };
+    const settings = { slowness, address, tokenMs, seconds, protection, network };
     const context = { pair, place, watch, pings, printer, ...settings };
     await runScenarios(context, { options, reports });
     await printer.during("waiting until both nodes are ready", untilReady(pair, limitMs));
@@ -167,7 +182,13 @@ async function runScenarios(
 }
 
 /** Why a scenario cannot be run on hosts of this kind. */
-function lackOf(scenario: Scenario, { place, protection }: DrillContext): string | undefined {
+function lackOf(
+  scenario: Scenario,
+  { place, protection, network }: DrillContext,
+): string | undefined {
+  if (scenario.kind === "fault" && scenario.network && scenario.network !== network?.name) {
+    return `needs --network ${scenario.network}`;
+  }
   if (scenario.kind === "fault" && scenario.needsProtection && protection === "nothing") {
     return "needs --with fencing or --with witness";
   }

@@ -1,7 +1,8 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { ServerName } from "../lab/index.ts";
+import { NETWORKS, type NetworkName } from "../lab/networks/index.ts";
 import { PROTECTIONS, type Protection } from "./protection.ts";
-import { DEFAULT_SCENARIOS, SCENARIOS } from "./scenarios/index.ts";
+import { DEFAULT_SCENARIOS, NETWORK_SCENARIOS, SCENARIOS } from "./scenarios/index.ts";
 
 const SERVER_NAMES: readonly ServerName[] = ["apache", "nginx", "haproxy"];
 
@@ -18,6 +19,8 @@ export interface DrillOptions {
   readonly form: "ordered" | "warm";
   readonly server: ServerName;
   readonly protection: Protection;
+  /** Undefined: one plain segment. */
+  readonly network: NetworkName | undefined;
   readonly outputFormat: "text" | "json";
   /** How long the scenarios that only watch go on; each has its own default. */
   readonly seconds: number | undefined;
@@ -64,9 +67,14 @@ export function parseOptions(argv: readonly string[]): DrillOptions {
       new Option("--server <name>", "what serves").choices([...SERVER_NAMES]).default("apache"),
     )
     .addOption(
-      new Option("--with <protection>", "what decides in a full cut: IPMI, or an etcd")
-        .choices(PROTECTIONS)
-        .default("nothing"),
+      new Option("--with <protection>", "what decides in a full cut: IPMI, or an etcd").choices(
+        PROTECTIONS,
+      ),
+    )
+    .addOption(
+      new Option("--network <kind>", "no shared segment; has a witness unless --with is given")
+        .choices(NETWORKS)
+        .conflicts(["keep", "secondLink", "addresses", "transport"]),
     )
     .addOption(
       new Option("--output-format <format>", "json: one object a scenario, one a line")
@@ -98,6 +106,7 @@ function refusedOnVagrant(options: DrillOptions): string | undefined {
   if (options.hosts !== "vagrant") return undefined;
   const { server, secondLink, protection, keep, clean } = options;
   if (server !== "apache") return `--server ${server}: hosts of the Vagrantfile have httpd alone`;
+  if (options.network) return "--network: only for hosts that the drill makes";
   if (secondLink) return "--second-link: hosts of the Vagrantfile have one link";
   if (protection !== "nothing") return `--with ${protection}: only for hosts that the drill makes`;
   if (keep) return "--keep: hosts of the Vagrantfile stay anyhow";
@@ -114,16 +123,20 @@ function refusedWithProtection({ protection, keep }: DrillOptions): string | und
 function fromParsed(found: Record<string, unknown>): DrillOptions {
   const scenarios = Array.isArray(found["scenario"]) ? found["scenario"].map(String) : [];
   const { runs, seconds, profile, transport, addresses, token, slowness } = found;
+  const network = NETWORKS.find((name) => name === found["network"]);
+  const usual = network === undefined ? DEFAULT_SCENARIOS : NETWORK_SCENARIOS[network];
   return {
+    network,
     hosts: found["hosts"] === "vagrant" ? "vagrant" : "namespaces",
-    scenarios: scenarios.length > 0 ? scenarios : DEFAULT_SCENARIOS,
+    scenarios: scenarios.length > 0 ? scenarios : usual,
     runs: typeof runs === "number" ? runs : 1,
     profile: profile === "fast" || profile === "lan" || profile === "vm" ? profile : undefined,
     tokenMs: typeof token === "number" ? token : undefined,
     slowness: typeof slowness === "number" ? slowness : 1,
     transport: transport === "udp" || transport === "udpu" ? transport : undefined,
     server: SERVER_NAMES.find((name) => name === found["server"]) ?? "apache",
-    protection: PROTECTIONS.find((name) => name === found["with"]) ?? "nothing",
+    protection:
+      PROTECTIONS.find((name) => name === found["with"]) ?? (network ? "witness" : "nothing"),
     form: found["form"] === "ordered" ? "ordered" : "warm",
     outputFormat: found["outputFormat"] === "json" ? "json" : "text",
     seconds: typeof seconds === "number" ? seconds : undefined,

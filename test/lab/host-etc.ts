@@ -18,7 +18,7 @@ const LEFT_OUT = [
   // Clusters.
   /^(lb-cluster|corosync|pacemaker|cluster|keepalived)$/,
   // Servers and tools that tests run.
-  /^(apache2|httpd|nginx|haproxy|etcd|ssh|cockpit|ansible|ha_cluster_exporter\..*)$/,
+  /^(apache2|httpd|nginx|haproxy|frr|etcd|ssh|cockpit|ansible|ha_cluster_exporter\..*)$/,
   // Names, and how they are resolved.
   /^(hosts|hosts\.(allow|deny)|hostname|resolv\.conf|nsswitch\.conf|gai\.conf)$/,
   // The history of etckeeper.

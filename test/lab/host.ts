@@ -21,6 +21,8 @@ import type { Port, Switch } from "./switch.ts";
 export interface HostLink {
   readonly link: string;
   readonly addresses: readonly string[];
+  /** The router of the default route, if it is on this link. */
+  readonly gateway?: string;
 }
 
 /** What the lab gives a host to be. */
@@ -96,9 +98,10 @@ export class Host {
     });
     this.#namespaces = namespaces;
     for (const port of this.#plan.ports) await this.#wires.plug(port, namespaces.initPid);
-    const lines = this.#plan.links.flatMap(({ link, addresses }) => [
+    const lines = this.#plan.links.flatMap(({ link, addresses, gateway }) => [
       ...addresses.map((address) => `addr add ${address} dev ${link}${nodad(address)}`),
       `link set ${link} up`,
+      ...(gateway === undefined ? [] : [`route add default via ${gateway}`]),
     ]);
     await mustRun([...this.#enterNetwork(), "ip", "-batch", "-"], {
       input: `link set lo up\n${lines.join("\n")}\n`,

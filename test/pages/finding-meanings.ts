@@ -16,6 +16,8 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "host-resets":
     "the watchdog of a host is about to reset it: the host cannot stop its resources, or " +
     "somebody fences it",
+  "path-down": "the network cannot lead clients to a host: its BGP session is down, for example",
+  "path-unknown": "it is not known whether the network leads clients to the host with the address",
   "own-link-down": "this node's own network link is down",
   "both-standby": "both nodes are in standby, or one is and the other one is offline",
   "clients-shut-out": "a port of the server is closed to clients on the host that serves",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { type Host, openPowerSwitches, type PowerSwitches } from "../lab/index.ts";
+import { type Host, openPowerSwitches, type PowerSwitches, VIRTUAL_IP } from "../lab/index.ts";
 import {
   formGuidePair,
   holds,
@@ -56,6 +56,30 @@ suite("pair: a lost node is fenced", function () {
     });
     return pair.lab.host(placeOf(resourceIn(status, "virtual_ip")));
   }
+
+  test("a network that answers ARP for the crashed host holds no device back", async () => {
+    const lost = await whole();
+    const survivor = pair.lab.peerOf(lost);
+    const onClient = async (script: string) =>
+      assert.equal((await pair.lab.client.run("sh", ["-ec", script])).stderr, "");
+    await onClient(`nft 'table arp fabric { chain out { type filter hook output priority 0;
+      arp operation reply arp saddr ip ${VIRTUAL_IP} arp saddr ether set ${lost.macs[0]}; }; }'
+      nft 'table ip fabric { chain in { type filter hook input priority 0;
+      ip daddr ${VIRTUAL_IP} drop; }; }'
+      ip address add ${VIRTUAL_IP}/32 dev lo`);
+    // A host that comes back would end the silence by itself.
+    const { onBoot } = switches;
+    switches.onBoot = async () => {};
+    await lost.crash();
+    await untilTrue("the survivor holds the address", () => holds(survivor));
+    await onClient(`ip address del ${VIRTUAL_IP}/32 dev lo; nft flush ruleset; ip neigh flush all`);
+    await untilServedBy(pair, survivor.name);
+    await untilTrue("it is switched on", () => lost.isUp);
+    switches.onBoot = onBoot;
+    await must(lost, "lbctl cluster start");
+    await whole();
+    await must(survivor, "lbctl stonith history cleanup; lbctl resource cleanup");
+  });
 
   test("a crashed host is switched off before its address is taken over", async () => {
     const lost = await whole();

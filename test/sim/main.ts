@@ -3,8 +3,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
-
 import { Command, InvalidArgumentError, Option } from "commander";
+import { PATH_NAMES } from "../../base/index.ts";
 
 import { type BatchResult, runBatch } from "./batch.ts";
 import { DEFECTS } from "./defects.ts";
@@ -29,6 +29,7 @@ interface Options {
   readonly report: boolean;
   readonly defects?: string | true;
   readonly search?: number | true;
+  readonly network?: string;
   readonly minutes: number;
   readonly outputFormat: "text" | "json";
 }
@@ -64,6 +65,9 @@ async function main(): Promise<void> {
         .argParser(wholeNumber)
         .conflicts(["seed", "seeds", "hours", "report", "defects", "token", "focus"]),
     )
+    .addOption(
+      new Option("--network <kind>", "the path of the search's address").choices(PATH_NAMES),
+    )
     .option("--minutes <n>", "processor time for each defect", wholeNumber, 10)
     .addOption(
       new Option("--output-format <format>", "of the report")
@@ -88,7 +92,7 @@ async function search(lengthMax: number, options: Options): Promise<void> {
   try {
     await bundleSimulator(path, null);
     const workers = Math.max(1, options.workers);
-    const { played, broken, cpuMs } = await runSearch(path, { lengthMax, workers });
+    const { played, broken, cpuMs } = await runSearch(path, { ...options, lengthMax, workers });
     for (const scenario of broken) console.log(scenario);
     const took = `${Math.round(cpuMs / 1000)} s of processor time`;
     console.log(`${played} sequences played, ${broken.length} broke a rule; ${took}`);

@@ -20,7 +20,11 @@ export interface SearchResult {
 /** Plays all sequences of up to `lengthMax` events with the simulator in `scriptPath`. */
 export async function runSearch(
   scriptPath: string,
-  { lengthMax, workers }: { readonly lengthMax: number; readonly workers: number },
+  {
+    lengthMax,
+    workers,
+    network,
+  }: { lengthMax: number; workers: number } & Pick<SearchOrder, "network">,
 ): Promise<SearchResult> {
   const children = Array.from({ length: workers }, () =>
     fork(scriptPath, { execArgv: WORKER_FLAGS }),
@@ -33,7 +37,7 @@ export async function runSearch(
       let from = 0;
       const work = async (child: (typeof children)[number]): Promise<void> => {
         while (from < count && sum.broken.length < BROKEN_MAX) {
-          const order = { length, from, to: Math.min(count, from + PART_SIZE) };
+          const order = { length, from, to: Math.min(count, from + PART_SIZE), network };
           from = order.to;
           const part = await askWorker(child, order);
           sum.played += order.to - order.from;

@@ -6,6 +6,7 @@
 //       3013 b     cibCommitted …        what happened, written by the runner
 
 import type { ApiRequest, Change } from "../../agent/core/model/index.ts";
+import { PATH_NAMES } from "../../base/index.ts";
 import {
   ask,
   CLONES,
@@ -22,6 +23,7 @@ import { explainUnstable } from "./judge/stability.ts";
 import { Violation } from "./judge/violation.ts";
 import { checkExpectation } from "./scenario-expectations.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
+import { onPath, simulatePath } from "./world/client-path.ts";
 import type { Side } from "./world/network.ts";
 import { SERVICE_FAULTS } from "./world/service-probes.ts";
 
@@ -118,7 +120,13 @@ const COMMANDS: readonly Command[] = [
       const without = sim.config.watchdog === undefined ? FIRST_CHANGES : WATCHDOG_CHANGES;
       const first = sim.fenceDevice.isInForce ? [FENCE_DEVICE] : without;
       const location = { id: "ip-on-a", resource: "ip", node: "a", score: "50" };
-      askChange(sim, sideOf(node), ...first, ...WARM.changes, { kind: "addLocation", ...location });
+      askChange(
+        sim,
+        sideOf(node),
+        ...first,
+        ...WARM.changes.map((one) => onPath(one, sim.network.path)),
+        { kind: "addLocation", ...location },
+      );
     },
   },
   { form: /^recover with (.+)$/, run: (sim, [ids = ""]) => recover(sim, ids.split(", ")) },
@@ -150,6 +158,12 @@ const COMMANDS: readonly Command[] = [
       for (const host of node === "both" ? hosts : [hosts[sideOf(node)]]) {
         service.setFault(host, fault, verb === "break" || verb === "begin");
       }
+    },
+  },
+  {
+    form: /^network (\w+)$/,
+    run: ({ network }, [name]) => {
+      network.path = simulatePath(PATH_NAMES.find((one) => one === name) ?? "segment");
     },
   },
   { form: /^partition$/, run: (sim) => sim.partition(1) },

@@ -47,14 +47,17 @@ export interface SearchOrder {
   readonly length: number;
   readonly from: number;
   readonly to: number;
+  /** Absent: a plain segment. */
+  readonly network?: string | undefined;
 }
 
 /** The scenarios of a part that break a rule, each with that rule as a comment. */
-export function searchPart({ length, from, to }: SearchOrder): readonly string[] {
+export function searchPart({ length, from, to, network }: SearchOrder): readonly string[] {
   const sequences = listSequences(length);
   const broken: string[] = [];
   for (let index = from; index < to; index++) {
-    const text = scenarioAt(sequences, index);
+    const plain = scenarioAt(sequences, index);
+    const text = network === undefined ? plain : plain.replace("\n", `\n> network ${network}\n`);
     try {
       playScenario(text);
     } catch (error) {

@@ -100,6 +100,10 @@ function slow(isHere: boolean, forMs: number): Edit {
   return set({ slowServers: [{ resource: WEB.id, isHere, ...times, isBeingStopped: false }] });
 }
 
+function pathIs(kind: string, text: string): Edit {
+  return within("localHistory", { attributes: { [`#path-${kind}-${VIP.id}`]: text } });
+}
+
 function fencingFailed(reason: string): Edit {
   const attempt = { target: "ip2", method: "reboot", client: "root", by: ["power"] } as const;
   const end = { isOk: false, reason, endedAtWallMs: 1, tookMs: 1 };
@@ -111,6 +115,8 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
   "all is well": [],
   "a new cluster": [configured({ resources: [] }), STOPPED],
   "the agent starts": [set({ ring: null, dc: null }), STOPPED],
+  "the route is not announced": [pathIs("down", "the BGP session with 192.0.2.1 is down")],
+  "the provider does not answer": [pathIs("unknown", "owner_command failed: throttled (status 1)")],
   "the standby has crashed": [GONE],
   "the standby was stopped": [alone("goodbye", "gone")],
   "the agent of the standby hangs": [alone("peerUnwell", "gone")],

@@ -11,7 +11,7 @@ export { mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { runsEverywhere } from "./queries/clone-instances.ts";
 export { type ConnectionDuties, describeConnectionDuties } from "./queries/connection-duties.ts";
 export { describeDeployed } from "./queries/deployed-server.ts";
-export { findLeftRing, isPeerFenced } from "./queries/fencing-due.ts";
+export { findLeftRing, hasArbiter, isPeerFenced } from "./queries/fencing-due.ts";
 export {
   inspectedResources,
   isStoppedHere,
@@ -19,7 +19,9 @@ export {
   listDifferingFiles,
   restingResources,
 } from "./queries/inspected.ts";
+export { findGeneration, findImpliedPath, PATH_ATTRIBUTES } from "./queries/network-paths.ts";
 export { belongsInUnit, planUnitStop, withServerUnits } from "./queries/server-units.ts";
+export { listTendedPaths, type PathRole, type TendedPath } from "./queries/tended-paths.ts";
 export {
   describeWatched,
   findPeerClients,

@@ -31,13 +31,23 @@ suite("what is covered", () => {
 
   test("what rests on asking for the address, or on hearing its holder, needs that to work", () => {
     assert.deepEqual(listOpened({ lacksNft: true }), [SEVERAL_FAILURES]);
-    assert.deepEqual(listOpened({ hasAddressOnLo: true }), [
+    assert.deepEqual(listOpened({ lacksArp: true, hasAddressOnLo: true }), [
+      "agent crash",
       "heartbeat path cut",
       "service link of the active host down",
       SEVERAL_FAILURES,
     ]);
     assert.ok(listOpened({ isOwnerHidden: true }).includes("host crash"));
     assert.ok(listOpened({ isOwnerHidden: true, ...TWO_LEVELS }).includes("host crash"));
+  });
+
+  test("without ARP a device covers as much as on a segment, and only a lease expires", () => {
+    const open = (facts: Partial<CoverageFacts>) =>
+      describeCoverage({ ...FACTS, ...facts }).flatMap((one) => (one.isCovered ? [] : one.failure));
+    assert.deepEqual(open({ ...TWO_LEVELS, lacksArp: true }), open(TWO_LEVELS));
+    assert.ok(open({ lacksArp: true }).includes("heartbeat path cut"));
+    assert.ok(!open({ lacksArp: true }).includes("agent hang"));
+    assert.ok(open({ lacksArp: true, lacksLease: true }).includes("agent hang"));
   });
 
   test("without fencing a full cut has two owners, and a stop that fails no service", () => {

@@ -58,8 +58,14 @@ export interface CoverageFacts {
    * the service watch may move, and both hosts have a gateway to ask. Absent: one link.
    */
   readonly secondLink?: { readonly isWatched: boolean };
-  /** An address is on `lo`, where nobody can ask for it or hear of it. Absent: none is. */
+  /** Nobody can ask for an address by ARP, or hear of it. Absent: that works for all. */
+  readonly lacksArp?: boolean;
+  /** An address is on `lo`, and nothing watches how clients get to it. Absent: none is. */
   readonly hasAddressOnLo?: boolean;
+  /** An agent of a provider moves an address, and no address is a lease. Absent: not so. */
+  readonly lacksLease?: boolean;
+  /** Time that the network takes to follow a takeover, in milliseconds. Absent: none. */
+  readonly settleMs?: number;
   /** Something that is no node answers for an address, and hides the owner. Absent: no. */
   readonly isOwnerHidden?: boolean;
   /** A host lacks nft, by which it would hear that the other one holds an address. Absent: none. */
@@ -80,23 +86,47 @@ const WATCH_MOVES_MS = 5000;
 /** One entry for each kind of failure, the likeliest first. */
 export function describeCoverage(facts: CoverageFacts): readonly Coverage[] {
   const losses = describeLosses(facts).map((one) => byEvidence(one, facts));
-  return [...bySecondLink(losses, facts), describeSeveral(facts)];
+  const rows = [...bySecondLink(losses, facts), describeSeveral(facts)];
+  const { settleMs = 0 } = facts;
+  return rows.map((one) =>
+    one.outageMs > 0 ? { ...one, outageMs: one.outageMs + settleMs } : one,
+  );
 }
 
 /** Every takeover needs the address to be silent when its host is, and to answer otherwise. */
 function byEvidence(one: Coverage, facts: CoverageFacts): Coverage {
-  const { hasAddressOnLo, isOwnerHidden, isFenced, witness } = facts;
+  const { lacksArp, hasAddressOnLo, lacksLease, isOwnerHidden, isFenced } = facts;
   if (isOwnerHidden === true && one.outageMs > 0) {
     return openWithout("a network in which only its holder answers for the address", one);
   }
-  if (hasAddressOnLo !== true) return one;
+  if (lacksArp !== true) return one;
+  const { failure } = one;
   // A host does not notice that the link of its clients is down.
-  if (one.failure === LINK_DOWN) return twoOwnersWithout("an address on that link", one);
-  if (one.failure !== HEARTBEAT_CUT) return one;
-  if (isFenced) return { ...one, by: "one node fences the other" };
-  return witness?.keepsRecords === true
-    ? one
-    : twoOwnersWithout("with nic=lo, only fencing or a witness", one);
+  if (failure === LINK_DOWN && hasAddressOnLo === true) {
+    return twoOwnersWithout("an address on that link", one);
+  }
+  if (isFenced) {
+    if (failure !== HEARTBEAT_CUT) return one;
+    const cut = describeLosses(facts).find((row) => row.failure === FULL_CUT);
+    return { ...one, ...cut, failure };
+  }
+  if (lacksLease === true && NEEDS_LEASE.has(failure)) {
+    return twoOwnersWithout("an IPaddr2 for the address, or fencing,", one);
+  }
+  return hasArbiter(facts) ? one : byHostAlone(one);
+}
+
+function hasArbiter({ isFenced, witness }: CoverageFacts): boolean {
+  return isFenced || witness?.keepsRecords === true;
+}
+
+/** Only a ping is left. A firewall may drop it, and a host answers without its agent. */
+function byHostAlone(one: Coverage): Coverage {
+  const arbiter = "without ARP, only fencing or an etcd witness";
+  if (one.failure === HOST_CRASH && one.isCovered) return { ...one, by: "it answers no ping" };
+  if (one.failure === AGENT_CRASH) return openWithout(arbiter, one);
+  const isOpen = [HEARTBEAT_CUT, LINK_DOWN].includes(one.failure);
+  return isOpen ? twoOwnersWithout(arbiter, one) : one;
 }
 
 /** While tokens pass on the other link no node is lost: only the service watch moves anything. */
@@ -115,11 +145,13 @@ function bySecondLink(
 }
 
 /** The guard ends two owners whatever has caused them, if it can hear the peer. */
-function describeSeveral({ hasAddressOnLo, lacksNft }: CoverageFacts): Coverage {
+function describeSeveral(facts: CoverageFacts): Coverage {
+  const { lacksArp, hasAddressOnLo, lacksNft } = facts;
   const by = "the rows above are for one at a time; once a host hears the other, one gives way";
   const worst = { twoOwnersMs: TWO_OWNERS_MAX_MS, outageMs: WITHOUT_END_MS };
   const row = covered(SEVERAL_FAILURES, by, worst);
   if (hasAddressOnLo === true) return twoOwnersWithout("an address on a link instead of lo", row);
+  if (lacksArp === true && !hasArbiter(facts)) return twoOwnersWithout("fencing or a witness", row);
   return lacksNft === true ? twoOwnersWithout("nft on both hosts", row) : row;
 }
 
@@ -139,14 +171,16 @@ const PAUSE = "pause of a host";
 const LINK_DOWN = "service link of the active host down";
 const ONE_WAY = "paths cut in one direction";
 const HEARTBEAT_CUT = "heartbeat path cut";
+const FULL_CUT = "all paths between the hosts cut";
+const AGENT_CRASH = "agent crash";
 const WITH_DEVICE = "host dies with its fence device";
 const FIRST_WAITS = "the first one waits for the other, from the start of its agent";
 
+/** Failures after which a host that lives has to lose its address by itself. */
+const NEEDS_LEASE: ReadonlySet<string> = new Set([AGENT_CRASH, "agent hang", PAUSE]);
+
 /** Failures that end without a takeover, and so do not wait for a watchdog. */
-const WITHOUT_TAKEOVER: ReadonlySet<string> = new Set([
-  HEARTBEAT_CUT,
-  "all paths between the hosts cut",
-]);
+const WITHOUT_TAKEOVER: ReadonlySet<string> = new Set([HEARTBEAT_CUT, FULL_CUT]);
 
 /** Nothing is taken over before a lost host has surely been reset, if it had to be. */
 function withWatchdogs(one: Coverage, waitMs: number): Coverage {
@@ -182,7 +216,7 @@ function whileApart(one: Coverage, { witness }: CoverageFacts, working: string):
   const mustLetGo = witness?.behindFencing !== undefined && witness.isSilent === true;
   if (one.outageMs === WITHOUT_END_MS) return one;
   if (mustLetGo) return openWithout("a witness that answers", one);
-  if (one.failure !== "all paths between the hosts cut") return one;
+  if (one.failure !== FULL_CUT) return one;
   if (witness?.behindFencing === undefined) return openWithout(working, one);
   return { ...one, by: "the witness lets one of them go on" };
 }
@@ -242,7 +276,7 @@ function withWitness(
       : Math.max(aloneAfterMs + times.aloneMs, startsAfterMs + tokenTimeoutMs);
   return [
     covered(HOST_CRASH, "the witness no longer hears it", after(times.crashMs)),
-    covered("agent crash", "it is restarted, or its address expires", after(times.expiryMs)),
+    covered(AGENT_CRASH, "it is restarted, or its address expires", after(times.expiryMs)),
     covered("agent hang", "its address is removed", { outageMs: times.hangMs }),
     covered(PAUSE, "it gives way as soon as it hears the peer or the witness", {
       twoOwnersMs: tokenGapMs(tokenTimeoutMs),
@@ -254,7 +288,7 @@ function withWitness(
     }),
     covered(ONE_WAY, "the node that is not heard gives way", after(times.givesWayMs)),
     keepsRecords
-      ? covered("all paths between the hosts cut", "the witness lets one of them go on", {})
+      ? covered(FULL_CUT, "the witness lets one of them go on", {})
       : cutOpen("fencing, or a witness that keeps records, would"),
     openWithout("fencing", covered(STUCK, "", {})),
     covered("power cut of both hosts", FIRST_WAITS, { outageMs: startsMs }),
@@ -268,7 +302,7 @@ function withoutFencing({ tokenTimeoutMs, aloneAfterMs }: CoverageFacts): readon
     covered(HOST_CRASH, "its address falls silent, unless the network answers for dead hosts", {
       outageMs: times.crashMs,
     }),
-    covered("agent crash", "it is restarted, or its address expires", { outageMs: times.expiryMs }),
+    covered(AGENT_CRASH, "it is restarted, or its address expires", { outageMs: times.expiryMs }),
     covered("agent hang", "its address is removed", { outageMs: times.hangMs }),
     covered(PAUSE, "it gives way at the first token that it hears", {
       twoOwnersMs: tokenGapMs(tokenTimeoutMs),
@@ -295,7 +329,7 @@ function withFencing(facts: CoverageFacts): readonly Coverage[] {
   return [
     covered(HOST_CRASH, "it is fenced", after(times.crashMs)),
     covered(WITH_DEVICE, "the next level fences it, if that has power", after(nextLevelMs)),
-    covered("agent crash", "it is restarted, or its node is fenced", after(restartMs)),
+    covered(AGENT_CRASH, "it is restarted, or its node is fenced", after(restartMs)),
     covered("agent hang", "its node is fenced", after(times.hangMs + tokenTimeoutMs)),
     covered(PAUSE, "it is fenced", after(times.expiryMs)),
     covered(HEARTBEAT_CUT, "the address answers, and stays where it is", {}),
@@ -305,7 +339,7 @@ function withFencing(facts: CoverageFacts): readonly Coverage[] {
       "the node that is not heard gives way, and is fenced",
       after(times.givesWayMs),
     ),
-    covered("all paths between the hosts cut", "the node that does not serve is fenced", {}),
+    covered(FULL_CUT, "the node that does not serve is fenced", {}),
     covered(STUCK, "its node is fenced once the stop has failed", after(times.crashMs)),
     covered("power cut of both hosts", "the first one waits for the other", {
       outageMs: WITHOUT_END_MS,
@@ -315,7 +349,7 @@ function withFencing(facts: CoverageFacts): readonly Coverage[] {
 
 function cutOpen(by: string): Coverage {
   const worst = { twoOwnersMs: WITHOUT_END_MS };
-  return { ...covered("all paths between the hosts cut", by, worst), isCovered: false };
+  return { ...covered(FULL_CUT, by, worst), isCovered: false };
 }
 
 /** Longest times until the other node knows that it may take over, without any protection. */

@@ -103,6 +103,12 @@ export const META_ATTRIBUTES: readonly ValueDefinition[] = [
     description: "of httpd, nginx or HAProxy: whether it is started in its systemd unit",
   },
   {
+    name: "moves-address",
+    type: { kind: "boolean" },
+    default: "false",
+    description: "its start moves an address at a provider; true for the packaged agents of clouds",
+  },
+  {
     name: "multiple-active",
     type: { kind: "choice", choices: ["block", "stop_only", "stop_start", "stop_unexpected"] },
     default: "stop_start",

@@ -213,6 +213,11 @@ export type AgentEffect =
       readonly waitMs: number;
       /** Number of questions for each address in that time. */
       readonly questions: number;
+      /**
+       * Some networks answer for the dead. With these addresses of the peer, an answer by ARP or
+       * NDP counts only if the address or one of them also answers over IP.
+       */
+      readonly hosts?: readonly string[];
     }
   /** Ask the store that both nodes reach; after `limitMs` the answer is `failed`. */
   | {

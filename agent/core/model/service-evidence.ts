@@ -158,6 +158,8 @@ export interface WatchedService {
     readonly ip: string;
     readonly nic: string;
     readonly holder: "here" | "there" | null;
+    /** For one that the hosts cannot ask for: the peer's own address, or "", stands in for it. */
+    readonly via?: string;
   }[];
   /** Own addresses of the peer; empty: it is not to be probed. */
   readonly peerAddresses: readonly string[];

@@ -44,6 +44,8 @@ export interface Hello {
   readonly answersDeep?: true;
   /** The sender's service watch judges by real clients; that of an older release is left alone. */
   readonly watchesClients?: true;
+  /** The sender knows the parameter `network`; an older release would rely on ARP. */
+  readonly knowsPaths?: true;
   /** The sender takes part in deployments; an older release does not say so. */
   readonly deploys?: true;
   /** Digest of alerts and descriptions, which `stamp` leaves out; an older release lacks them. */

@@ -248,19 +248,20 @@ function listWays(server: Server, addresses: readonly Address[]): readonly Probe
   ];
   return pairs.flatMap(({ listener, address }) => {
     if (listener === undefined || address === undefined) return [];
-    const mustListen = address.holder === "there" || (runsThere && isWildcard(listener.host));
+    const isAtAddress = address.holder === "there" && address.via === undefined;
+    const mustListen = isAtAddress || (runsThere && isWildcard(listener.host));
     return toWays(address, { ...listener, resource }, mustListen);
   });
 }
 
 /** The probe of the other host, and on the holder the count of real clients at the same port. */
 function toWays(
-  { ip: name, nic, peerIp, holder }: Address,
+  { ip: name, nic, peerIp, holder, via }: Address,
   { resource, port, speaks }: { resource: ResourceId; port: number; speaks: Speaks },
   mustListen: boolean,
 ): readonly Probe[] {
   const subject = { resource, name, port };
-  const ip = holder === "here" ? peerIp : name;
+  const ip = holder === "here" || via !== undefined ? peerIp : name;
   const means = { kind: "way", ip, peerIp, nic, speaks, mustListen } as const;
   const kind = holder === "here" ? "wayBack" : "wayIn";
   const way = toProbe({ ...subject, kind }, means, { lane: speaks === "tcp" ? "knock" : "way" });

@@ -84,6 +84,7 @@ function replaceLine(request: LeaseRequest, lifetimeSec: number): string {
     // Duplicate address detection would hold the address back for a second.
     ...(isV6 ? ["nodad"] : []),
     ...(request.hasPrefixRoute === false ? ["noprefixroute"] : []),
+    ...(request.metric === undefined ? [] : ["metric", request.metric]),
   ];
   const preferredSec = isV6 && request.isPreferredSource === false ? 0 : lifetimeSec;
   const lifetime = `valid_lft ${lifetimeSec} preferred_lft ${preferredSec}`;

@@ -151,7 +151,7 @@ function sendToPeer(
   around: Surroundings,
 ): Sender {
   const { kind, ip, name, port, nic, speaks, mustListen } = way;
-  const isIn = kind === "wayIn";
+  const isIn = kind === "wayIn" && ip === name;
   let own = { isClosed: false, dueAtMs: 0 };
   /** The last explanation of a silence. It holds until the next closer look. */
   let silence: Reply | null = null;

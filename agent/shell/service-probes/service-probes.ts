@@ -346,14 +346,15 @@ export function findGrounds(
   const ips = valid.map(({ ip }) => canonicalAddress(ip));
   const networks = listNetworks(ips);
   let movesRoutes = service.movesRoutes;
-  const addresses = valid.map(({ holder, nic }, at) => {
+  const addresses = valid.map(({ holder, nic, via }, at) => {
     const ip = ips[at] ?? "";
     const network = networks.find(({ has }) => has(ip));
     const peerIp = peerAddresses.find((one) => network?.has(one) && !ips.includes(one)) ?? "";
     // A gateway in a network that only the service address is in comes and goes with it.
     const gateway = network ? null : (readDefaultRoute(isIPv6(ip) ? 6 : 4)?.ip ?? "");
     movesRoutes ||= gateway !== null && !networks.some(({ has }) => has(gateway));
-    return { ip, holder, nic: nic || (network?.nic ?? ""), peerIp };
+    const place = { ip, holder, nic: nic || (network?.nic ?? "") };
+    return via === undefined ? { ...place, peerIp } : { ...place, peerIp: peerIp || via, via };
   });
   return { ...service, addresses, known, movesRoutes };
 }

@@ -70,7 +70,13 @@ async function examine(call: Call): Promise<void> {
   const links = "code" in found ? [] : found;
   const group = cluster?.config.multicastGroup ?? null;
   const { digest, statusUrls = [], agentTypes = [] } = cluster ?? {};
-  const plan = { port, addresses: request.addresses, links, group, statusUrls, agentTypes, digest };
+  const known = {
+    statusUrls,
+    agentTypes,
+    digest,
+    hasAddress: Boolean(cluster?.virtualAddresses[0]),
+  };
+  const plan = { port, addresses: request.addresses, links, group, ...known };
   let own = await examineHost(plan);
   const beside = await examinePair(call, { own, request, port, typed, cluster, isAgentHere });
   if (call.has("fix")) {
@@ -155,5 +161,5 @@ async function examinePair(session: Session, known: Known): Promise<Beside> {
     peerCommand,
     onMet: () => terminal.err(`${first.peer} has answered: measuring for 10 s`),
   };
-  return examineByMeeting(plan, own.facts, cluster?.virtualAddresses ?? []);
+  return examineByMeeting(plan, own.facts, cluster?.askedAddresses ?? []);
 }

@@ -1,4 +1,5 @@
 import { monotonicMs, pause } from "../../lab/index.ts";
+import type { NetworkLab } from "../../lab/networks/index.ts";
 import type { AddressPings, Watch } from "../../lab/watch/index.ts";
 import { runShown } from "../cluster.ts";
 import { DrillError } from "../drill-error.ts";
@@ -21,6 +22,8 @@ export interface DrillContext {
   readonly tokenMs: number;
   readonly seconds: number | undefined;
   readonly protection: Protection;
+  /** With `--network`. */
+  readonly network?: NetworkLab | undefined;
 }
 
 /** The two hosts in their parts at the start of a run. */
@@ -45,6 +48,8 @@ export async function prepareRun(context: DrillContext): Promise<Parts> {
   const { pair, watch, slowness } = context;
   const limitMs = limitFor(slowness);
   await untilReady(pair, limitMs);
+  // A host whose path was down is avoided for a while.
+  if (context.network) await untilPathsWork(pair.hosts[0], limitMs);
   const cleanup = await pair.hosts[0].run("lbctl", ["resource", "cleanup"]);
   if (cleanup.status !== 0) {
     throw new DrillError(`lbctl resource cleanup: ${cleanup.stderr.trim() || cleanup.status}`);
@@ -58,6 +63,14 @@ export async function prepareRun(context: DrillContext): Promise<Parts> {
   context.pings?.forgetBefore(monotonicMs() - 3_000);
   const active = pair.host(name);
   return { active, passive: pair.peerOf(active) };
+}
+
+async function untilPathsWork(host: DrillHost, limitMs: number): Promise<void> {
+  const endsAt = monotonicMs() + limitMs;
+  while ((await host.run("lbctl", ["status", "--output-format=json"])).stdout.includes('"path-')) {
+    if (monotonicMs() > endsAt) throw new DrillError("the path to a host does not work");
+    await pause(1000);
+  }
 }
 
 /** How long to wait for something on hosts of this slowness. */

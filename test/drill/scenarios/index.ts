@@ -8,6 +8,7 @@ import {
   ownerUnheard,
   partition,
 } from "./network-faults.ts";
+import { agentHang, apiDown, bgpdKilled, probeClosed } from "./path-faults.ts";
 import {
   addressRemoved,
   agentCrash,
@@ -26,6 +27,7 @@ import {
 } from "./service-faults.ts";
 
 export { type DrillContext, limitFor, type Parts, prepareRun } from "./context.ts";
+export { NETWORK_SCENARIOS } from "./path-faults.ts";
 export type { Deed, FaultScenario, FigureScenario, Mark, Scenario } from "./scenario.ts";
 
 /** Run when none is named, in this order. */
@@ -47,6 +49,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "httpd-crash": httpdCrash,
   "address-removed": addressRemoved,
   "agent-crash": agentCrash,
+  "agent-hang": agentHang,
   "host-crash": hostCrash,
   "heartbeat-cut": heartbeatCut,
   partition,
@@ -59,6 +62,9 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "owner-deaf": ownerDeaf,
   "full-cut": fullCut,
   "owner-cut-off": ownerCutOff,
+  "bgpd-killed": bgpdKilled,
+  "probe-closed": probeClosed,
+  "api-down": apiDown,
   "watchdog-reset": watchdogReset,
   reboot,
   "power-cut": powerCut,

@@ -1,3 +1,4 @@
+import type { NetworkName } from "../../lab/networks/index.ts";
 import type { Place } from "../drill-pair.ts";
 import type { DrillContext, Parts } from "./context.ts";
 
@@ -40,6 +41,8 @@ export interface FaultScenario {
   readonly title: string;
   readonly needs?: Needs;
   readonly needsProtection?: true;
+  /** The only `--network` that has this fault. */
+  readonly network?: NetworkName;
   /** Where the service has to be afterwards, and nowhere else in between. */
   readonly service?: "moves" | "stays";
   /** Why both hosts may hold the address meanwhile, in sentences; without it they must not. */

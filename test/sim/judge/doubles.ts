@@ -155,7 +155,7 @@ export class Doubles {
     const isEnding = (host: Host): boolean =>
       !host.addresses.isEndless(resource) && !host.troubles.has("ip of heartbeat");
     if (unguarded.length > 0) return [0, calm, Number(unguarded.some(isEnding))];
-    if (network.carriesFrames(0) || network.carriesFrames(1)) {
+    if (network.path.hasArp && (network.carriesFrames(0) || network.carriesFrames(1))) {
       return [network.serviceLossPermille > 0 ? 1 / LOSS_FACTOR : 1, calm, 0];
     }
     const hasTokens = network.isCalm && (network.carriesTokens(0) || network.carriesTokens(1));

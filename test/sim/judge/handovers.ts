@@ -130,7 +130,8 @@ export class Handovers {
       if (!isAble || isKept) handover.ableSinceMs = this.#now;
       const limitMs =
         DRAIN_MOST_MS + SLACK_MS + handover.drainMs + (isDisturbed ? 2 * tokenTimeoutMs : 0);
-      if (this.#now - handover.ableSinceMs <= limitMs) continue;
+      const { arrivalMs, leavingMs } = network.path;
+      if (this.#now - handover.ableSinceMs <= limitMs + arrivalMs + leavingMs) continue;
       this.#fail(`handover of ${resource} does not end: ${source.name} still has it`);
     }
   }

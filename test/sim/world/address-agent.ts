@@ -4,6 +4,7 @@ import type { ActionEnd } from "../../../agent/core/execution/index.ts";
 import type { OperationRequest, ResourceId } from "../../../agent/core/model/index.ts";
 import { OCF_STATUS } from "../../../base/index.ts";
 import type { Dice } from "../dice.ts";
+import type { SimulatedPath } from "./client-path.ts";
 import type { Host } from "./host.ts";
 import type { Life } from "./life.ts";
 
@@ -82,6 +83,7 @@ export interface AddressCall {
   readonly host: Host;
   readonly life: Life;
   readonly dice: Dice;
+  readonly path: SimulatedPath;
   /** True once the call was told to end. */
   readonly isAborted: () => boolean;
   readonly hold: (then: Told) => void;
@@ -111,10 +113,10 @@ export function actOnAddress(call: AddressCall, done: Done): void {
   switch (order.operation) {
     case "start":
       if (!isHere && call.isOwnedElsewhere(OWNER_WAIT_MS)) done(endOf("in use elsewhere"));
-      else take(call, done);
+      else take(call, later(call, call.path.startMs, done));
       return;
     case "migrate_from":
-      take(call, done);
+      take(call, later(call, call.path.arrivalMs, done));
       return;
     case "migrate_to":
       if (isHere) host.handovers.mark(order.resource);
@@ -140,6 +142,11 @@ export function repairAddress(call: AddressCall, done: Done): void {
     if (isOwned || call.isAborted()) done(endOf("in use elsewhere"));
     else take(call, done);
   });
+}
+
+/** Ends an operation once the network has had its time. */
+function later({ life }: AddressCall, ms: number, done: Done): Done {
+  return ms === 0 ? done : (end) => life.after(ms, () => done(end));
 }
 
 function take(call: AddressCall, done: Done): void {
@@ -176,7 +183,7 @@ function stop(call: AddressCall, done: Done): void {
   };
   const isHere = host.active.has(order.resource);
   if (!host.handovers.takeMark(order.resource) || call.isAborted() || !isHere) end();
-  else life.after(dice.between(DRAIN_LEAST_MS, DRAIN_MOST_MS), end);
+  else life.after(call.path.leavingMs + dice.between(DRAIN_LEAST_MS, DRAIN_MOST_MS), end);
 }
 
 function remove({ host, order, release }: AddressCall, then: Told): void {

@@ -307,7 +307,10 @@ export class AgentProcess {
       askLease: (want, ip, then) => this.#leases[want](ip, then),
       isLeased: (ip) => this.#leases.isLeased(ip),
       isOwnedElsewhere: (ip, waitMs) =>
-        peerHost().answersFor(ip) && network.isAnswered(questionsOfStart(waitMs, 1)),
+        network.path.hasArp &&
+        peerHost().answersFor(ip) &&
+        network.isAnswered(questionsOfStart(waitMs, 1)),
+      path: () => network.path,
       mayRepair: () => mayRepairHere(this.#driver.state()),
       onAnnounced: (resource) => {
         network.announced.set(resource, host.side);
@@ -447,9 +450,10 @@ export class AgentProcess {
     const peer = peerHost();
     const isLinkUp = (): boolean => network.cuts.serviceLink[host.side] === 0;
     const wasLinkUp = isLinkUp();
-    const isAnswered = ({ ip }: ProbeTarget): boolean =>
+    const isAnswered = ({ ip, isHost }: ProbeTarget): boolean =>
+      (!network.path.hasArp && isHost !== true) ||
       // Half of them at the beginning, half of them until the end.
-      peer.answersFor(ip) && network.isAnswered(Math.ceil(questions / 2));
+      (peer.answersFor(ip) && network.isAnswered(Math.ceil(questions / 2)));
     const atOnce = targets.map(isAnswered);
     const areAll = atOnce.every((isSeen) => isSeen);
     this.life.after(areAll ? 1 : waitMs, () => {

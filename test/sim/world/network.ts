@@ -7,6 +7,7 @@ import type {
   Token,
 } from "../../../agent/core/model/index.ts";
 import type { Dice } from "../dice.ts";
+import { simulatePath } from "./client-path.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** Delay of a packet on a network that is well. */
@@ -62,6 +63,7 @@ export class Network {
   };
   /** To which host clients send what is for an address: to the one that announced it last. */
   readonly announced = new Map<ResourceId, Side>();
+  path = simulatePath("segment");
   /** What questions about addresses, and their answers, get lost each. */
   serviceLossPermille = 0;
   /** Since when the whole network is well; null while it is not. */
@@ -130,7 +132,7 @@ export class Network {
   }
 
   sendNotice(from: Side, notice: HoldNotice): void {
-    if (!this.carriesFrames(from)) return;
+    if (!this.carriesFrames(from) || !this.path.hasArp) return;
     if (this.serviceLossPermille > 0 && this.#dice.happens(this.serviceLossPermille)) this.#lose();
     else this.#receivers.notice(otherSide(from), notice);
   }

@@ -41,6 +41,7 @@ import {
   repairAddress,
   type Told,
 } from "./address-agent.ts";
+import type { SimulatedPath } from "./client-path.ts";
 import { type Host, promotedOf } from "./host.ts";
 import type { Life } from "./life.ts";
 import type { Appointment } from "./timeline.ts";
@@ -72,6 +73,7 @@ export interface RunnerPorts {
   /** Has the heartbeat process hold or release an address; null, or why it did not. */
   readonly askLease: (want: "hold" | "release", ip: string, then: Told) => void;
   readonly isLeased: (ip: string) => boolean;
+  readonly path: () => SimulatedPath;
   /** True when the other host answers for the address, asked for in that time. */
   readonly isOwnedElsewhere: (ip: string, waitMs: number) => boolean;
   /** False while what a repair puts back may be the other host's. */
@@ -335,7 +337,7 @@ export class SimulatedRunner implements OperationRunner {
     const { order, recurring } = job;
     host.addresses.name(ip, order.resource);
     return {
-      ...{ order, ip, host, life, dice },
+      ...{ order, ip, host, life, dice, path: this.#ports.path() },
       isAborted: () => hasTimedOut || recurring?.isCancelled === true,
       hold: (then) => this.#holdInOrder(job.orderId, ip, then),
       release: (then) => askLease("release", ip, then),

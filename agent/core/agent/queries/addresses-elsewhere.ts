@@ -18,6 +18,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, isActive, listActiveIds, newestRecord } from "./active.ts";
 import { cloneOf } from "./clone-instances.ts";
 import { metaOf, viewOf } from "./effective-values.ts";
+import { listPathResources, traitsIn } from "./network-paths.ts";
 import { hasPeer } from "./ring-members.ts";
 
 /** The resources that are an address, with the parameters that they have on one node. */
@@ -34,26 +35,55 @@ export function listAddressIds(cib: Cib): readonly ResourceId[] {
  * The peer's history is not enough, because its last messages may be lost. A disabled resource
  * counts only while that history shows it active, because its address may belong to somebody else.
  */
-export function addressesElsewhere(state: AgentState, now: Instant): readonly ProbeTarget[] {
+function listElsewhere(state: AgentState, now: Instant, all: readonly Primitive[]) {
   const known = state.localHistory.resources.filter(
     (entry) => !hasFailed(entry) && !isBeingProbed(entry),
   );
   const mine = new Set(listActiveIds({ ...state.localHistory, resources: known }));
   const theirs = new Set(listActiveIds(state.peerHistory));
+  return all
+    .filter(({ id }) => !mine.has(id))
+    .filter(({ id }) => theirs.has(id) || metaOf(state, id, now)["target-role"] !== "Stopped");
+}
+
+/** The addresses and the resources of their paths, and those of them that ARP can ask for. */
+function listOwned(state: AgentState, now: Instant) {
+  const paths = listPathResources(state, now).map(({ id }) => id);
+  const traitsOf = traitsIn(state, now);
+  const all = listPrimitivesFor(viewOf(state, now))
+    .filter(({ id, agent }) => isAddressAgent(agent) || paths.includes(id))
+    // For an address that every node has, an answer proves nothing.
+    .filter(({ id }) => cloneOf(state.cib, id) === null);
+  const isAskable = (one: Primitive) => isAddressAgent(one.agent) && traitsOf(one).isArpEvidence;
+  return { all, isAskable };
+}
+
+/** The addresses that are probed for a lost peer: those, or its own where ARP proves nothing. */
+export function addressesElsewhere(state: AgentState, now: Instant): readonly ProbeTarget[] {
+  const { all, isAskable } = listOwned(state, now);
+  const elsewhere = listElsewhere(state, now, all);
+  const askable = elsewhere.filter(isAskable);
+  if (askable.length === 0) return elsewhere.length === 0 ? [] : listPeerHosts(state);
   const there = listAddresses(viewOf(state, now, state.identity.peer.name));
   const ipThere = new Map(there.map(({ id, parameters }) => [id, parameters["ip"]]));
-  return (
-    listAddresses(viewOf(state, now))
-      .filter(({ id }) => !mine.has(id))
-      // For an address that every node has, an answer proves nothing.
-      .filter(({ id }) => cloneOf(state.cib, id) === null)
-      .filter(({ id }) => theirs.has(id) || metaOf(state, id, now)["target-role"] !== "Stopped")
-      .flatMap(({ id, parameters: { ip: ipHere, nic = "" } }) => {
-        // A rule may give the resource another address on each node.
-        const ips = [...new Set([ipHere, ipThere.get(id)])];
-        return ips.flatMap((ip) => (ip === undefined ? [] : [{ ip, nic }]));
-      })
-  );
+  return askable.flatMap(({ id, parameters: { ip: ipHere, nic = "" } }) => {
+    // A rule may give the resource another address on each node.
+    const ips = [...new Set([ipHere, ipThere.get(id)])];
+    return ips.flatMap((ip) => (ip === undefined ? [] : [{ ip, nic }]));
+  });
+}
+
+/** The peer's own addresses, which answer over IP whatever runs there. */
+export function listPeerHosts({ identity }: AgentState): readonly ProbeTarget[] {
+  return identity.peer.addresses.map((ip) => ({ ip, nic: "", isHost: true }));
+}
+
+/** True when ARP can ask for none of the addresses elsewhere, or for none if all are here. */
+export function lacksArpEvidence(state: AgentState, now: Instant): boolean {
+  const { all, isAskable } = listOwned(state, now);
+  if (all.every(isAskable)) return false;
+  const elsewhere = listElsewhere(state, now, all);
+  return !(elsewhere.length > 0 ? elsewhere : all).some(isAskable);
 }
 
 /**

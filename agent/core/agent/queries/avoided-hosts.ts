@@ -2,6 +2,7 @@
  * Every reason for which the agent keeps a resource off a host for a while, in one list. The
  * scheduler gets each as a constraint, whose name lets `lbctl explain` tell the reason.
  */
+
 import type { Instant } from "../../../../base/index.ts";
 import { findWhole } from "../../configuration/index.ts";
 import {
@@ -16,6 +17,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import { isInForce } from "./asides.ts";
 import { cloneOf, findPrimitive } from "./clone-instances.ts";
 import { listCrashing, listHanging, withoutHandover } from "./hanging-copies.ts";
+import { listPathTroubles } from "./network-paths.ts";
 import { avoidedUntil } from "./unsteady-peer.ts";
 import { listWatchedIds } from "./watched-service.ts";
 
@@ -23,7 +25,14 @@ import { listWatchedIds } from "./watched-service.ts";
 export interface Avoided {
   readonly resource: ResourceId;
   readonly node: NodeName;
-  readonly cause: "hanging" | "starting" | "ending" | "unsteady" | "unserved" | "aside";
+  readonly cause:
+    | "hanging"
+    | "starting"
+    | "ending"
+    | "unsteady"
+    | "unserved"
+    | "unreached"
+    | "aside";
   /** Infinite: the copy there is banned. Less: the other node is preferred by as much. */
   readonly score: number;
 }
@@ -47,7 +56,17 @@ export function listAvoided(state: AgentState, now: Instant): readonly Avoided[]
   const unsteady = single.map(({ id: resource }): Avoided => {
     return { resource, node: identity.peer.name, cause: "unsteady", score: INFINITY_SCORE - 1 };
   });
-  return [...banned, ...unsteady, ...listLeft(state)];
+  return [...banned, ...unsteady, ...listLeft(state), ...listUnreached(state)];
+}
+
+/** The addresses whose path is down on one host. If both hosts have such a one, nothing moves. */
+function listUnreached(state: AgentState): readonly Avoided[] {
+  const down = listPathTroubles(state).filter(({ kind }) => kind === "down");
+  const alone = down.filter(({ node }) => down.every((one) => one.node === node));
+  const wholes = new Set(alone.flatMap(({ resource }) => findWhole(state.cib, resource)?.id ?? []));
+  const score = Math.floor((INFINITY_SCORE - 1) / Math.max(1, wholes.size));
+  const node = alone[0]?.node ?? "";
+  return [...wholes].map((resource) => ({ resource, node, cause: "unreached", score }));
 }
 
 /**

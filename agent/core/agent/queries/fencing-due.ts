@@ -4,18 +4,23 @@
  * 1. The peer said goodbye, was fenced or confirmed to be off, and has not been heard since.
  * 2. Fencing. If it fails, a witness that backs it decides as it would alone.
  * 3. The witness.
- * 4. Silent addresses, which all of the above need as well.
+ * 4. Silent addresses, which all of the above need as well, as far as the network lets them tell.
  */
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent } from "../../arbitration/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import { listDevices } from "../../fencing/index.ts";
-import type { Cib, ProbeTarget } from "../../model/index.ts";
+import type { Cib, ProbeAnswer, ProbeTarget } from "../../model/index.ts";
 import { FENCING_FIRST_MS, isPeerGone, mayKeep, type Witness } from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { isServing } from "./active.ts";
-import { addressesElsewhere, hasPeerAddress } from "./addresses-elsewhere.ts";
+import {
+  addressesElsewhere,
+  hasPeerAddress,
+  lacksArpEvidence,
+  listPeerHosts,
+} from "./addresses-elsewhere.ts";
 import { countVotes, hasOtherFiles, hasPeer } from "./ring-members.ts";
 import { isStonithEnabled, usesWatchdog } from "./self-fencing.ts";
 
@@ -128,8 +133,28 @@ export function listEvidence(state: AgentState, now: Instant): readonly ProbeTar
   return listPeerHosts(state);
 }
 
-function listPeerHosts({ identity }: AgentState): readonly ProbeTarget[] {
-  return identity.peer.addresses.map((ip) => ({ ip, nic: "", isHost: true }));
+/** True once the peer is lost, if a device or a witness with records can decide about it. */
+export function hasArbiter(state: AgentState): boolean {
+  if (state.arbitration.peer === "member") return false;
+  return mustFencePeer(state) || witnessInForce(state)?.keepsRecords === true;
+}
+
+/**
+ * The answers that count. A host that answers may or may not hold an address, so where that is all
+ * there is to ask, it holds back a takeover only if nobody else can decide.
+ */
+export function weighAnswers(
+  state: AgentState,
+  answers: readonly ProbeAnswer[],
+  now: Instant,
+): readonly ProbeAnswer[] {
+  const { peer, offSince } = state.arbitration;
+  const isSaidOff = peer !== "member" && (offSince !== null || state.wasUnblocked);
+  const isAnswered = answers.some(({ answeredBy }) => answeredBy !== null);
+  if (!isAnswered || !(isSaidOff || hasArbiter(state)) || !lacksArpEvidence(state, now)) {
+    return answers;
+  }
+  return answers.map((one) => ({ ...one, answeredBy: null }));
 }
 
 /** The witness, if its consent counts; null: there is none, or fencing decides alone. */

@@ -100,3 +100,14 @@ suite("newer properties beside a node that refuses them", () => {
     assert.equal(hasSameNewer(own, { ...peerHello, properties: {} }), true);
   });
 });
+
+suite("paths beside a node that knows none", () => {
+  test("a path without ARP is refused, because that node would rely on ARP", () => {
+    const refusalOf = (network: string) =>
+      refuseForPeer(beside({ newer: "x" }), [
+        { kind: "updateResource", id: "vip", parameters: { network }, meta: {}, operations: [] },
+      ]);
+    const text = "parameter network: ip2 runs a release without it; update it first";
+    assert.deepEqual([refusalOf("routed"), refusalOf("segment")], [{ kind: "failed", text }, null]);
+  });
+});

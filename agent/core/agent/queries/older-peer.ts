@@ -1,11 +1,12 @@
 /** The configuration while the peer runs an older release, as during an upgrade. */
 
-import { canonicalJson, digestText } from "../../../../base/index.ts";
+import { canonicalJson, digestText, findNamedPath, PATHS } from "../../../../base/index.ts";
 import {
   type ApiReply,
   type Change,
   type Cib,
   joinNewer,
+  listPrimitives,
   NEWER_PROPERTIES,
   splitNewer,
   splitProperties,
@@ -59,6 +60,10 @@ export function refuseForPeer(state: AgentState, changes: readonly Change[]): Ap
   if (!knowsAlerts(state) && changes.some(hasAlerts)) {
     return refusal("alerts and descriptions of resources", "them");
   }
+  const { peerHello } = state.meeting;
+  if (peerHello !== null && peerHello.knowsPaths !== true && changes.some(namesPath)) {
+    return refusal("parameter network", "it");
+  }
   const named = changes.flatMap(listProperties);
   const unknown = listUnknownProperties(state).find((one) => named.includes(one));
   return unknown === undefined ? null : refusal(`property ${unknown}`, "it");
@@ -72,6 +77,14 @@ function knowsAlerts({ meeting }: AgentState): boolean {
 function listUnknownProperties({ meeting: { peerHello } }: AgentState): readonly string[] {
   if (peerHello === null) return [];
   return NEWER_NAMES.filter((name) => peerHello.properties?.[name] === undefined);
+}
+
+function namesPath(change: Change): boolean {
+  const all = change.kind === "replaceConfiguration" ? listPrimitives(change.cib) : [change];
+  return all.some((one) => {
+    const path = "parameters" in one ? findNamedPath(one.parameters ?? {}) : null;
+    return !PATHS[path ?? "segment"].isArpEvidence;
+  });
 }
 
 function hasAlerts(change: Change): boolean {

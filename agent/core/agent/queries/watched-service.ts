@@ -12,6 +12,7 @@ import { cloneOf } from "./clone-instances.ts";
 import { propertiesOf, viewAt } from "./effective-values.ts";
 import { isWell } from "./hanging-copies.ts";
 import { isWorkUnderWay } from "./inspected.ts";
+import { traitsIn } from "./network-paths.ts";
 import { hasPeer } from "./ring-members.ts";
 
 const NOTHING: WatchedService = {
@@ -63,10 +64,15 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
   const primitives = listPrimitivesFor(viewAt(state, wallMs));
   const ids = listWatchedIds(state);
   const holderOf = findHolders(state);
-  const addresses = primitives.flatMap(({ id, parameters: { ip = "", nic = "" } }) =>
-    ids.has(id) && ip !== "" ? [{ ip, nic: nic.replace(/:.*/, ""), holder: holderOf(id) }] : [],
-  );
   const isPeerAsked = isPeerWatching(state);
+  const traitsOf = traitsIn(state, now);
+  const addresses = primitives.flatMap((one) => {
+    const { ip = "", nic = "" } = one.parameters;
+    if (!ids.has(one.id) || ip === "") return [];
+    const own = state.identity.peer.addresses.find((is) => is.includes(":") === ip.includes(":"));
+    const via = traitsOf(one).isArpEvidence ? {} : { via: (isPeerAsked && own) || "" };
+    return [{ ip, nic: nic.replace(/:.*/, ""), holder: holderOf(one.id), ...via }];
+  });
   const servers = primitives
     .filter(({ id, agent }) => !ids.has(id) && agent.standard !== "stonith")
     .map(({ id: resource }) => {

@@ -46,6 +46,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     release: state.identity.release,
     answersDeep: true,
     watchesClients: true,
+    knowsPaths: true,
     deploys: true,
     ...describeNewer(state.cib),
     takesBack: true,

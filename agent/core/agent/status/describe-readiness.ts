@@ -1,4 +1,5 @@
 /** Tells people and programs whether the nodes could take over now, and whether they differ. */
+
 import type { Instant } from "../../../../base/index.ts";
 import { describeAbsence, isUnmanagedByOperator } from "../../inspection/index.ts";
 import {
@@ -19,6 +20,7 @@ import { compareNodes, differenceKey } from "../queries/inspected.ts";
 import { hasClients } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { KnownInspection } from "../state/checks-part.ts";
+import { explainPaths } from "./describe-evidence.ts";
 import { whyNotFenced, whyNothingStarts } from "./describe-fencing.ts";
 import { findWatchdogTrouble } from "./describe-self-fencing.ts";
 import { findServiceObstacle, renderAge } from "./describe-service.ts";
@@ -88,6 +90,7 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
   const slow = isActive
     ? []
     : [
+        ...explainPaths(state, false).filter((one) => one.node === name),
         ...findSlow(state, name, now),
         ...findWitnessTrouble(state, name, now),
         ...findWatchdogTrouble(state, name),

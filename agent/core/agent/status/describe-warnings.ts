@@ -24,6 +24,7 @@ import { usesWatchdog, wantsWatchdog } from "../queries/self-fencing.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";
 import { explainUnsteadyPeer } from "../queries/unsteady-peer.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { explainPaths } from "./describe-evidence.ts";
 import { explainFailedFencing, explainUnfenceable, lacksFenceDevice } from "./describe-fencing.ts";
 import { explainLoss } from "./describe-loss.ts";
 import { explainNotes } from "./describe-notes.ts";
@@ -43,6 +44,7 @@ export function findTroubles(state: AgentState, now: Instant): readonly Finding[
     ...explainWitness(state, now),
     ...explainWitnessSpace(state),
     ...explainWatchdogs(state),
+    ...explainPaths(state, true),
     ...explainDegraded(state),
     ...explainUnsteadyPeer(state),
     ...explainFiles(state),

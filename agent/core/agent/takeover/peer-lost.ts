@@ -53,9 +53,11 @@ import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
 import {
   awaitsFencing,
+  hasArbiter,
   isFencingBacked,
   listEvidence,
   mustFencePeer,
+  weighAnswers,
   witnessInForce,
 } from "../queries/fencing-due.ts";
 import { markLeftThere } from "../queries/left-at-loss.ts";
@@ -260,7 +262,7 @@ export function acceptProbe(
   now: Instant,
 ): AgentStep {
   if (state.arbitration.openProbeId !== probed.probeId) return dropEvent(state);
-  const arbitration = noteProbed(state.arbitration, probed.answers, now);
+  const arbitration = noteProbed(state.arbitration, weighAnswers(state, probed.answers, now), now);
   const isSilent = isClaiming(arbitration);
   // Computed once for each period of silence, because a run of the scheduler takes time.
   const isFound = isSilent && isClaiming(state.arbitration);
@@ -296,7 +298,8 @@ export function settleArbitration(state: AgentState, now: Instant): AgentStep {
     : state.arbitration;
   const { state: arbitration, probe } = stepArbitration(asked, now, findVeto(state, now));
   const stepped = arbitration === state.arbitration ? state : { ...state, arbitration };
-  const effects: readonly AgentEffect[] = probe === null ? [] : [probe];
+  const hosts = hasArbiter(state) ? { hosts: state.identity.peer.addresses } : {};
+  const effects: readonly AgentEffect[] = probe === null ? [] : [{ ...probe, ...hosts }];
   const isFreed = wasHeld && decidePresence(arbitration) === "offline";
   if (!isFreed) return { state: stepped, effects };
   const peer = state.identity.peer.name;

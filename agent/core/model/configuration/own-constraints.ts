@@ -20,6 +20,7 @@ const CAUSES = {
   starting: { mark: "-starts-slowly-on-", words: ["the server is still being started on ", ""] },
   ending: { mark: "-keeps-ending-on-", words: ["the server keeps ending on ", ""] },
   unserved: { mark: "-serves-badly-on-", words: ["clients were not served on ", ""] },
+  unreached: { mark: "-has-no-path-to-", words: ["the network does not lead clients to ", ""] },
   aside: { mark: "-steps-aside-from-", words: ["", " has stepped aside"] },
   unsteady: { mark: "-leaves-unsteady-", words: ["the agent of ", " keeps ending"] },
 } as const satisfies Readonly<Record<string, Cause>>;

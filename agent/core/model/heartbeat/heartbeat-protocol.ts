@@ -28,6 +28,8 @@ export interface LeaseRequest {
   readonly hasPrefixRoute?: boolean;
   /** False: IPv6 only, never chosen as a source address. True by default. */
   readonly isPreferredSource?: boolean;
+  /** Metric of the address, which a routing daemon passes on. Absent: none. */
+  readonly metric?: number;
 }
 
 /** What the agent knows about the owners of addresses, for the rule that ends two owners. */

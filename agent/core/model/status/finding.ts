@@ -22,6 +22,8 @@ const STAKES = {
   "clients-shut-out": "service",
   "clients-not-served": "service",
   "both-standby": "service",
+  "path-down": "service",
+  "path-unknown": "failover",
   "switched-on": "failover",
   "no-fence-device": "failover",
   "stopped-device": "failover",

@@ -1,0 +1,155 @@
+/**
+ * What the operations of an address do beyond the lease where ARP does not lead clients to it. In a
+ * planned move the target holds the address, attracts clients and waits for the network to follow;
+ * then the source lets go.
+ */
+
+import { PATHS } from "../../../base/index.ts";
+import {
+  type AddressRequest,
+  type ClientPath,
+  type Obstacle,
+  type ResourceAgentContext,
+  warns,
+} from "../../contract.ts";
+import { findProgram } from "../../find-program.ts";
+import { awaitConnections, drainMsOf, openTunnel, passOnByTunnel } from "../handover.ts";
+import { missingNft } from "../readiness.ts";
+import type { IpSettings } from "../settings.ts";
+import { closedForMs, openProbePath, wasProbed } from "./probe-port.ts";
+import { openCommandPath } from "./provider-commands.ts";
+import { metricOf, openRoutedPath } from "./routed.ts";
+
+/** The part of an operation's time that may pass in waiting for the network. */
+const SHARE_OF_TIMEOUT = 0.6;
+const POLL_MS = 200;
+const ASK_AGAIN_MS = 1000;
+/** The first call may have failed: it is repeated after so many looks. */
+const ATTRACT_EVERY = 4;
+
+/** True for an address that only its holder answers ARP for. */
+export function isOnSegment({ path }: IpSettings): boolean {
+  return PATHS[path.name].isArpEvidence;
+}
+
+/** The path that the address looks after itself; null: it has none. */
+export function pathOf(
+  context: ResourceAgentContext,
+  { ip, path }: IpSettings,
+  leftMs = countDown(context),
+): ClientPath | null {
+  if (!path.isOwn) return null;
+  if (path.name === "probe") return openProbePath(context, ip, path);
+  if (path.name === "routed") return openRoutedPath(ip, path.bgpSocket);
+  return openCommandPath(context, ip, path, () => Math.max(ASK_AGAIN_MS, leftMs()));
+}
+
+/** Finds what is missing for the path; the daemon checks the path itself. */
+export function checkPath(
+  context: ResourceAgentContext,
+  { path }: IpSettings,
+  { nic }: AddressRequest,
+): Obstacle[] {
+  const isLed = path.isOwn || context.network?.().implied === path.name;
+  const lacking = path.name === "probe" ? "probe_port" : "assign_command";
+  return [
+    ...(isLed
+      ? []
+      : [warns(`network=${path.name}: without ${lacking} nothing leads clients here`)]),
+    ...(path.isOwn && nic === "lo" && findProgram("nft") === null ? [missingNft()] : []),
+  ];
+}
+
+/** The request with this node's rank, where the network asks for one. */
+export function ranked(
+  context: ResourceAgentContext,
+  { path }: IpSettings,
+  request: AddressRequest,
+): AddressRequest {
+  const generation = PATHS[path.name].ranksOwners ? context.network?.().generation : undefined;
+  return generation === undefined ? request : { ...request, metric: metricOf(generation) };
+}
+
+/**
+ * Attracts clients once the address is held. A provider's failure fails no start, which would ban
+ * this host: the daemon tries again. Null, or why this host cannot attract them at all.
+ */
+export async function attract(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<string | null> {
+  const isProvider = settings.path.name === "api";
+  const problem = (await pathOf(context, settings)?.attract()) ?? null;
+  if (problem === null || !isProvider) return problem;
+  context.log(`${problem}; it is tried again`);
+  return null;
+}
+
+/** The source of a planned move gets ready for the packets of its connections; null, or why not. */
+export async function prepareSource(
+  context: ResourceAgentContext,
+  { ip, path }: IpSettings,
+): Promise<string | null> {
+  if (!path.isOwn) return "another resource leads the clients here, and cannot drain";
+  // A balancer keeps each connection with its host.
+  return path.name === "probe" ? null : openTunnel(context, ip);
+}
+
+/** The target of a planned move: `take` holds the address, and attracts clients. */
+export async function arrive<Result>(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+  take: () => Promise<Result>,
+): Promise<Result> {
+  const { ip, path, handoverMs } = settings;
+  const leftMs = countDown(context);
+  const forMs = handoverMs + drainMsOf(context);
+  if (path.isOwn && path.name !== "probe" && forMs > 0) {
+    const problem = await passOnByTunnel(context, ip, Math.ceil(forMs + leftMs()));
+    if (problem !== null) context.log(`ip "${ip}": open connections will be cut: ${problem}`);
+  }
+  const result = await take();
+  const own = pathOf(context, settings, leftMs);
+  if (own === null) return result;
+  const openedAtMs = performance.now();
+  let problem = await findAbsence(context, own, settings);
+  for (let turn = 1; problem !== null && leftMs() > 0; turn += 1) {
+    await context.wait(path.name === "api" ? ASK_AGAIN_MS : POLL_MS);
+    if (path.name === "api" && turn % ATTRACT_EVERY === 0) await own.attract();
+    problem = await findAbsence(context, own, settings);
+  }
+  if (problem !== null) context.log(`ip "${ip}": moved although ${problem}`);
+  // A balancer's time counts from the opening of the port, the others' from their word.
+  const passedMs = path.name === "probe" ? performance.now() - openedAtMs : 0;
+  await context.wait(Math.max(0, Math.min(path.settleMs - passedMs, leftMs())));
+  return result;
+}
+
+/** Why the network has not seen this host yet; null: it has. */
+async function findAbsence(
+  context: ResourceAgentContext,
+  own: ClientPath,
+  { path }: IpSettings,
+): Promise<string | null> {
+  if (path.name === "probe")
+    return (await wasProbed(context, path.probePort)) ? null : "no balancer has probed it";
+  const found = await own.whereTo();
+  return found.to === "here" ? null : found.problem;
+}
+
+/** The source of a planned move, once released: it serves those who still come, and ends. */
+export async function finishLeaving(
+  context: ResourceAgentContext,
+  { ip, path, handoverMs }: IpSettings,
+): Promise<void> {
+  const leftMs = countDown(context);
+  const comingMs = path.probePort === 0 ? 0 : path.settleMs - closedForMs(path.probePort);
+  await context.wait(Math.max(0, Math.min(comingMs, leftMs())));
+  await awaitConnections(context, ip, Math.min(handoverMs, leftMs()));
+}
+
+/** Gives the time that an operation may still wait: running out of time would be a failure. */
+function countDown({ timeoutMs, signal, isChangeWaiting }: ResourceAgentContext): () => number {
+  const endsAtMs = performance.now() + timeoutMs * SHARE_OF_TIMEOUT;
+  return () => (signal.aborted || isChangeWaiting?.() ? 0 : endsAtMs - performance.now());
+}
