@@ -60,7 +60,7 @@ export const DEFECTS: readonly Defect[] = [
     file: "membership/change-ring.ts",
     right: "Math.max(state.ring.seq, state.proposal?.seq ?? 0) + 1",
     wrong: "state.ring.seq + 1",
-    by: "host-pause",
+    by: "one-way",
   },
   {
     name: "a silence from before a standstill counts",

@@ -321,6 +321,7 @@ export class Simulation {
           this.write(where.name, [event, ...renderFields(fields)].join(" "));
           this.service.noteLog(event, fields);
         },
+        onToken: (where, token) => this.checks.noteToken(where.side, token),
         onRun: (where, order) => this.checks.noteRun(where, order),
         onEnd: (where, order, outcome) => this.checks.noteEnd(where, order, outcome),
         onExit: (where) => {

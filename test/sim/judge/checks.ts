@@ -13,6 +13,7 @@ import {
   type ResourceId,
   renderCibVersion,
   renderRing,
+  type Token,
 } from "../../../agent/core/model/index.ts";
 import { OCF_STATUS } from "../../../base/index.ts";
 import type { Simulation } from "../simulation.ts";
@@ -52,6 +53,8 @@ export class Checks {
   readonly #sim: Simulation;
   readonly #watched: readonly [Watched, Watched];
   readonly #dcOfRing = new Map<string, string>();
+  /** The last token of each side, if it proposed a ring. */
+  readonly #proposing: [Token | null, Token | null] = [null, null];
   /** Parents of every configuration that was seen on a disk, by digest. */
   readonly #parents = new Map<string, string>();
   readonly #stamps = new WeakMap<Cib, CibStamp>();
@@ -100,6 +103,16 @@ export class Checks {
     const sinceMs = this.#alikeSinceMs.get(resource) ?? Number.POSITIVE_INFINITY;
     if (verdict !== "onlyHere" || this.#now - sinceMs < DEEP_ANSWER_MAX_MS) return;
     this.#fail(`deep checks of ${resource} fail on both hosts, and ${host.name} blames itself`);
+  }
+
+  /** Rule 3: the peer may install a proposal much later, so no ring of one has its number. */
+  noteToken(side: Side, token: Token): void {
+    const proposing = this.#proposing[side];
+    this.#proposing[side] = token.proposal === null ? null : token;
+    if (token.memberIds.length > 1 || proposing?.incarnation !== token.incarnation) return;
+    this.count += 1;
+    if (proposing.proposal === null || !isSameRing(proposing.proposal, token.ring)) return;
+    this.#fail(`ring ${renderRing(token.ring)} was proposed for two nodes, and has one`);
   }
 
   /** Rules 2 and 6, at the moment when a node begins an operation. */

@@ -20,6 +20,7 @@ import type {
   OperationRequest,
   ProbeTarget,
   ResourceId,
+  Token,
   TokenFacts,
   WitnessAnswer,
 } from "../../../agent/core/model/index.ts";
@@ -65,6 +66,7 @@ type ProbeOrder = AgentEffect & { readonly kind: "probeAddresses" };
 /** What agent processes tell the simulation. */
 export interface AgentEvents {
   readonly onLog: (host: Host, line: AgentEffect & { readonly kind: "log" }) => void;
+  readonly onToken: (host: Host, token: Token) => void;
   readonly onRun: (host: Host, order: OperationRequest) => void;
   readonly onEnd: (host: Host, order: OperationRequest, outcome: OperationOutcome) => void;
   /** The process has ended: in order, or because its heartbeat process has gone. */
@@ -272,7 +274,10 @@ export class AgentProcess {
       isSupervised,
       facts,
       ringSeqFloor: host.disk.content.ringSeq,
-      sendToken: (token) => network.sendToken(host.side, token),
+      sendToken: (token) => {
+        this.#ports.events.onToken(host, token);
+        network.sendToken(host.side, token);
+      },
       sendNotice: (notice) => network.sendNotice(host.side, notice),
       report: (report) => this.#takeReport(report),
     });
