@@ -31,8 +31,11 @@ const MARK_VALID_MS = 120_000;
  */
 const KEPT_AT_LEAST_MS = 250;
 const DRAIN_POLL_MS = 20;
-/** Connections that may begin at the target while it passes others on; more go to the source. */
-const CONNECTIONS_MAX = 1_048_575;
+/**
+ * Connections that may begin at the target while it passes others on; more go to the source. The
+ * kernel makes room for the lower 16 bits of this number at once: up to 1 MiB for each address.
+ */
+const CONNECTIONS_MAX = 2 ** 20;
 /** A connection that began at the target is remembered this long after its client has closed. */
 const CLOSED_MS = 120_000;
 /** The tunnel of a handover between hosts that share no link. Large packets are fragmented. */

@@ -349,7 +349,7 @@ export function findGrounds(
   const addresses = valid.map(({ holder, nic, via }, at) => {
     const ip = ips[at] ?? "";
     const network = networks.find(({ has }) => has(ip));
-    const peerIp = peerAddresses.find((one) => network?.has(one) && !ips.includes(one)) ?? "";
+    const peerIp = peerAddresses.find((one) => !ips.includes(one) && network?.has(one)) ?? "";
     // A gateway in a network that only the service address is in comes and goes with it.
     const gateway = network ? null : (readDefaultRoute(isIPv6(ip) ? 6 : 4)?.ip ?? "");
     movesRoutes ||= gateway !== null && !networks.some(({ has }) => has(gateway));
