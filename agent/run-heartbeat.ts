@@ -5,7 +5,12 @@
 import { randomBytes } from "node:crypto";
 import { ADDRESSES_OF_SECOND } from "./core/guard/index.ts";
 import { isPeerMissed } from "./core/membership/index.ts";
-import type { ClusterNode, HeartbeatCommand, HeartbeatReport } from "./core/model/index.ts";
+import {
+  type ClusterNode,
+  type HeartbeatCommand,
+  type HeartbeatReport,
+  isInstant,
+} from "./core/model/index.ts";
 import { HeartbeatDriver, type HeartbeatPorts } from "./driver/index.ts";
 import { exitAfterReports, fatal, report } from "./heartbeat-output.ts";
 import {
@@ -109,6 +114,7 @@ export function runHeartbeat(configure: Configure, scheduling: Scheduling): Hear
     nodes: config.nodes,
     linkCount: local.addresses.length,
     tokenTimeoutMs: config.tokenTimeoutMs,
+    isInstant: isInstant(config),
     incarnation,
     ringSeqFloor: configure.ringSeqFloor,
     facts: configure.facts,

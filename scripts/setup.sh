@@ -123,6 +123,7 @@ test                              spin                spin                   -
 test                              gcc                 gcc                    gcc
 test,routed                       /usr/lib/frr/bgpd   frr                    -
 test,keepalived                   keepalived          keepalived             keepalived
+keepalived                        wrk                 wrk                    -
 test,witness,systemd              openssl             openssl                openssl
 test,witness,systemd              etcd                etcd-server            -
 test,witness,systemd              curl                curl                   curl

@@ -2,6 +2,7 @@
 # The runs that take too long for continuous integration: `npm run test:long -- [PART]...`.
 #   sim                   200 simulated hours
 #   sim-search            every sequence of up to three events
+#   sim-instant           those of up to two, with the profile instant
 #   sim-defects           each planted defect has to be found
 #   sim-calm              60 seeds with calm times between faults, some with watchdogs
 #   debian-11, debian-12  the package on two hosts of that release, with the upgrades from the
@@ -19,7 +20,7 @@
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 shopt -s nullglob
-all=(sim sim-search sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy
+all=(sim sim-search sim-instant sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy
   ansible selinux watchdogs init init-el vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
@@ -37,6 +38,7 @@ for name in "$@"; do
   case $name in
     sim) words=(sim -- --hours 200) ;;
     sim-search) words=(sim -- --search) ;;
+    sim-instant) words=(sim -- --search 2 --token 30) ;;
     sim-defects) words=(sim -- --defects) ;;
     sim-calm) words=(sim -- --seeds 1-60) ;;
     debian-testing) words=(test:systemd -- --release testing) ;;

@@ -30,7 +30,7 @@ export interface SetupOptions {
 
 const USAGE =
   "cluster setup NAME NODE [addr=ADDRESS [addr=ADDRESS]] NODE [addr=ADDRESS [addr=ADDRESS]] " +
-  "[--transport udpu|udp] [--profile fast|lan|vm] [--token MS] [--port N] " +
+  "[--transport udpu|udp] [--profile instant|fast|lan|vm] [--token MS] [--port N] " +
   "[--wait-for-all | --quorum-timeout MS] [--force]";
 
 /** Words that begin a section of options after the nodes, as with pcs. */
@@ -91,7 +91,12 @@ export function makeClusterConfig(
   nodes: readonly NamedNode[],
   options: SetupOptions,
 ): ClusterConfig {
-  const profile = parseChoice("profile", options.profile ?? "lan", ["fast", "lan", "vm"] as const);
+  const profile = parseChoice("profile", options.profile ?? "lan", [
+    "instant",
+    "fast",
+    "lan",
+    "vm",
+  ] as const);
   const transport = parseChoice("transport", options.transport ?? "udpu", ["udpu", "udp"] as const);
   const { tokenMinMs, tokenMaxMs, quorumTimeoutMaxMs } = CLUSTER_LIMITS;
   const tokenMs =
@@ -115,7 +120,7 @@ export function makeClusterConfig(
       options.port === undefined
         ? CLUSTER_LIMITS.port
         : parseWhole("port", options.port, [1, CLUSTER_LIMITS.portMax]),
-    token_timeout_ms: tokenMs,
+    ...(options.token === undefined ? { profile } : { token_timeout_ms: tokenMs }),
     quorum: {
       two_node: 1,
       expected_votes: 1,

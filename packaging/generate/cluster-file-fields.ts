@@ -49,7 +49,9 @@ function fileTexts(): Texts<Fields["file"]> {
     transport: "How tokens are sent: udpu (unicast, the default) or udp (multicast).",
     multicast_group: "Multicast group for transport udp; by default derived from the name.",
     port: `UDP port of the tokens, ${port} by default; messages use the next one.`,
-    profile: `Sets the token timeout: ${profiles.join(", ")}; lan by default.`,
+    profile:
+      `Sets the token timeout: ${profiles.join(", ")}; lan by default. ` +
+      "With instant a crash is noticed long before it.",
     token_timeout_ms:
       "A node that is silent for this many milliseconds counts as lost: from " +
       `${tokenMinMs} to ${tokenMaxMs}, by default the value of the profile.`,

@@ -1,12 +1,15 @@
-// `npm run bench:takeover`: how long clients are without the address when its host crashes, with
-// the profile `fast` and with keepalived, in turn on the same machine.
-import { Command, InvalidArgumentError } from "commander";
-import { type Host, type Lab, openLab, pause, VIRTUAL_IP } from "../lab/index.ts";
+// `npm run bench:takeover`: how long clients are without the service when its host crashes or its
+// server is killed, and how often the address moves for nothing, beside keepalived on one machine.
+import { type ChildProcess, spawn } from "node:child_process";
+import { availableParallelism, loadavg } from "node:os";
+import { createInterface } from "node:readline";
+import { Command, InvalidArgumentError, Option } from "commander";
+import { type Host, killGroup, type Lab, openLab, pause, VIRTUAL_IP } from "../lab/index.ts";
 import { findOutages, Watch } from "../lab/watch/index.ts";
 import { buildCluster } from "./cluster.ts";
 import { DrillError } from "./drill-error.ts";
 import { LAB_PLACE } from "./drill-pair.ts";
-import { openKeepalivedPair, startKeepalived } from "./keepalived-pair.ts";
+import { startKeepalived } from "./keepalived-pair.ts";
 import { spreadOf } from "./measure.ts";
 import { parseOptions } from "./options.ts";
 import { makePrinter } from "./printer.ts";
@@ -15,80 +18,178 @@ import { showSpread } from "./table.ts";
 
 const READY_LIMIT_MS = 120_000;
 const HEALTHY_MS = 1000;
+/** The processes of one host are stopped for this long, once a second. */
+const STOPPED_MS = 50;
+/** By name: the seconds between keepalived's advertisements, or null for a profile of ours. */
+const ENTRANTS = {
+  instant: null,
+  fast: null,
+  "keepalived-10": 0.01,
+  "keepalived-50": 0.05,
+  "keepalived-1000": 1,
+} as const;
+const PARTS = ["crash", "server", "false-moves"] as const;
+const LOADS = ["cores", "wrk", "stops"] as const;
 
-/** A pair whose hosts crash in turn. */
+type Name = keyof typeof ENTRANTS;
+
+interface Settings {
+  readonly runs: number;
+  readonly seconds: number;
+  readonly only: readonly Name[];
+  readonly parts: readonly (typeof PARTS)[number][];
+  readonly loads: readonly (typeof LOADS)[number][];
+}
+
+/** A pair that takes part. */
 interface Contestant {
-  readonly name: string;
+  readonly name: Name;
   readonly lab: Lab;
-  readonly watch: Watch;
-  readonly outagesMs: number[];
-  /** After the host was switched on again. */
-  readonly revive: (host: Host) => Promise<void>;
+  /** After a host was switched on again, or its server was killed. */
+  readonly revive: (host: Host, fault: "crash" | "server") => Promise<unknown>;
 }
 
 async function main(): Promise<void> {
-  const program = new Command("npm run bench:takeover --")
-    .description("crashes the host that has the address, beside keepalived")
-    .option("--runs <n>", "crashes of each", wholeNumber, 10);
-  const { runs }: { readonly runs: number } = program.parse().opts();
-  const contestants: Contestant[] = [];
-  try {
-    contestants.push(await openOwn());
-    contestants.push(await openKeepalived());
-    for (let run = 0; run < runs; run++) for (const each of contestants) await crashOnce(each);
-    const [own, other] = contestants.map(({ name, outagesMs }) => {
-      const spread = spreadOf(outagesMs);
-      console.log(`${name.padEnd(26)} ${showSpread(spread, runs)} ms`);
-      return spread.median;
-    });
-    console.log(`ratio ${((own ?? 0) / (other ?? 1)).toFixed(2)}`);
-  } finally {
-    for (const { watch, lab } of contestants) {
-      await watch.close();
-      await lab.close();
+  const choose = (flags: string, text: string, all: readonly string[]) =>
+    new Option(flags, text).choices(all).default(all, "all");
+  const settings: Settings = new Command("npm run bench:takeover --")
+    .description("crashes hosts, kills servers and counts false moves, beside keepalived")
+    .option("--runs <n>", "faults of each kind", wholeNumber, 10)
+    .option("--seconds <n>", "time in which false moves are counted", wholeNumber, 600)
+    .addOption(choose("--only <names...>", "who takes part", Object.keys(ENTRANTS)))
+    .addOption(choose("--parts <names...>", "what is measured", PARTS))
+    .addOption(choose("--loads <names...>", "the loads, which come together", LOADS))
+    .option("--loaded", "the faults come under the loads too, but for the stops")
+    .parse()
+    .opts();
+  for (const part of settings.parts) {
+    const contestants: Contestant[] = [];
+    const loads: ChildProcess[] = [];
+    try {
+      for (const name of settings.only) contestants.push(await open(name, part === "server"));
+      if (part === "false-moves" || "loaded" in settings)
+        loads.push(...load(contestants, settings));
+      if (part === "false-moves") await countFalseMoves(contestants, settings);
+      else await measureFaults(contestants, part, settings.runs);
+      console.log(`load of the machine: ${loadavg()[0]?.toFixed(1)}`);
+    } finally {
+      for (const child of loads) killGroup(child);
+      for (const { lab } of contestants) await lab.close();
     }
   }
 }
 
-async function openOwn(): Promise<Contestant> {
+async function open(name: Name, tracksServer: boolean): Promise<Contestant> {
   const lab = await openLab();
-  const options = parseOptions(["--form", "warm", "--profile", "fast"]);
+  const advertSec = ENTRANTS[name];
+  if (advertSec !== null) {
+    const start = (host: Host) => startKeepalived(lab, host, { advertSec, tracksServer });
+    for (const host of lab.hosts) start(host);
+    const revive: Contestant["revive"] = async (host, fault) => {
+      await (fault === "crash" ? start(host) : host.run("nginx"));
+      await pause(4000 * advertSec);
+    };
+    return { name, lab, revive };
+  }
+  const options = parseOptions(["--form", "warm", "--server", "nginx", "--profile", name]);
   const printer = { ...makePrinter("text"), say: () => {} };
   await buildCluster({ pair: lab, place: LAB_PLACE, options, printer });
   await untilReady(lab, READY_LIMIT_MS);
-  return contestant("lb-cluster, profile fast", lab, async (host) => {
-    await host.run("lbctl", ["cluster", "start"]);
+  const revive: Contestant["revive"] = async (host, fault) => {
+    await host.run("lbctl", fault === "crash" ? ["cluster", "start"] : ["resource", "cleanup"]);
     await untilReady(lab, READY_LIMIT_MS);
+  };
+  return { name, lab, revive };
+}
+
+function load(contestants: readonly Contestant[], { loads }: Settings): ChildProcess[] {
+  const quiet = { stdio: "ignore", detached: true } as const;
+  // Each ends with this process, however that ends.
+  const burn = () => spawn("sh", ["-c", `while kill -0 ${process.pid}; do :; done`], quiet);
+  const wrk = ["-t1", "-c16", "-d1000h", "-H", "Connection: close", `http://${VIRTUAL_IP}/`];
+  return [
+    ...(loads.includes("cores") ? Array.from({ length: availableParallelism() }, burn) : []),
+    ...(loads.includes("wrk") ? contestants : []).map(({ lab }) =>
+      lab.client.spawn("wrk", wrk, { stdio: "ignore" }),
+    ),
+  ];
+}
+
+/** The pairs take turns, so that all meet the same machine. */
+async function measureFaults(all: readonly Contestant[], fault: "crash" | "server", runs: number) {
+  const rows = all.map((one) => {
+    const outagesMs: number[] = [];
+    return { ...one, watch: new Watch(one.lab, { address: VIRTUAL_IP }), outagesMs };
   });
+  try {
+    for (let run = 0; run < runs; run++) {
+      for (const row of rows) row.outagesMs.push(await strike(row, fault));
+    }
+  } finally {
+    for (const { watch } of rows) await watch.close();
+  }
+  for (const { name, outagesMs } of rows) {
+    console.log(`${fault}: ${name.padEnd(16)} ${showSpread(spreadOf(outagesMs), runs)} ms`);
+  }
 }
 
-async function openKeepalived(): Promise<Contestant> {
-  const lab = await openKeepalivedPair();
-  return contestant("keepalived, advert 50 ms", lab, async (host) => startKeepalived(lab, host));
-}
-
-function contestant(name: string, lab: Lab, revive: Contestant["revive"]): Contestant {
-  const watch = new Watch(lab, { address: VIRTUAL_IP });
-  return { name, lab, watch, outagesMs: [], revive };
-}
-
-async function crashOnce({ name, lab, watch, outagesMs, revive }: Contestant): Promise<void> {
-  await untilServed(name, watch);
+async function strike(row: Contestant & { readonly watch: Watch }, fault: "crash" | "server") {
+  const { name, lab, watch, revive } = row;
+  const untilServed = async (): Promise<void> => {
+    const isServed = await watch.untilHealthy({ forMs: HEALTHY_MS, limitMs: READY_LIMIT_MS });
+    if (!isServed) throw new DrillError(`${name}: clients are not served`);
+  };
+  await untilServed();
   const active = lab.hosts.find((host) => watch.ownersNow().includes(host.name));
   if (active === undefined) throw new DrillError(`${name}: no host has the address`);
-  const crashedAt = await active.crash();
-  while (!watch.probesSince(crashedAt).some(({ ok }) => !ok)) await pause(5);
-  await untilServed(name, watch);
-  const [outage] = findOutages(watch.probes, crashedAt);
-  if (outage?.recoveredAt === undefined) throw new DrillError(`${name}: no outage was seen`);
-  outagesMs.push(outage.recoveredAt - crashedAt);
-  await active.boot();
-  await revive(active);
+  const servers = active.processes().filter((one) => one.name === "nginx");
+  const struckAt =
+    fault === "crash" ? await active.crash() : active.kill(servers.map((one) => one.insidePid));
+  await pause(HEALTHY_MS);
+  await untilServed();
+  const [outage] = findOutages(watch.probes, struckAt);
+  if (fault === "crash") await active.boot();
+  await revive(active, fault);
+  return (outage?.recoveredAt ?? struckAt) - struckAt;
 }
 
-async function untilServed(name: string, watch: Watch): Promise<void> {
-  const isServed = await watch.untilHealthy({ forMs: HEALTHY_MS, limitMs: READY_LIMIT_MS });
-  if (!isServed) throw new DrillError(`${name}: clients are not served`);
+/** A false move: a host gets the address while nothing has failed. */
+async function countFalseMoves(all: readonly Contestant[], { seconds, loads }: Settings) {
+  await pause(5000); // keepalived has chosen its first owner.
+  const rows = await Promise.all(
+    all.map(async (one) => ({ ...one, counts: await Promise.all(one.lab.hosts.map(countGains)) })),
+  );
+  const endsAt = performance.now() + seconds * 1000;
+  for (let turn = 0; performance.now() < endsAt; turn++) {
+    await pause(1000);
+    const pids = (loads.includes("stops") ? all : []).flatMap(({ lab }) =>
+      (lab.hosts[turn % 2]?.processes() ?? [])
+        .filter(({ command }) => /lb-agent|lb-heartbeat|^keepalived/.test(command.join(" ")))
+        .map(({ pid }) => pid),
+    );
+    for (const pid of pids) process.kill(pid, "SIGSTOP");
+    await pause(STOPPED_MS);
+    for (const pid of pids) process.kill(pid, "SIGCONT");
+  }
+  for (const { name, counts } of rows) {
+    const moves = counts.reduce((sum, count) => sum + count(), 0);
+    console.log(`false moves: ${name.padEnd(16)} ${moves} in ${seconds} s`);
+  }
+}
+
+/** Counts from now on, by the kernel's events. A renewal is shown like a new address. */
+async function countGains(host: Host): Promise<() => number> {
+  const { stdout } = host.spawn("ip", ["-o", "monitor", "address"]);
+  let isHeld = (await host.run("ip", ["-o", "address"])).stdout.includes(` ${VIRTUAL_IP}/`);
+  let gains = 0;
+  if (stdout === null) throw new DrillError("ip monitor: no output");
+  createInterface({ input: stdout }).on("line", (line) => {
+    if (!line.includes(` ${VIRTUAL_IP}/`)) return;
+    const isThere = !line.startsWith("Deleted");
+    if (isThere && !isHeld) gains += 1;
+    isHeld = isThere;
+  });
+  return () => gains;
 }
 
 function wholeNumber(text: string): number {

@@ -56,12 +56,13 @@ export async function knockAll(
   return JSON.parse(said.slice(said.indexOf("{")));
 }
 
-/** Opens so many connections to port 80 of each address. They say nothing, and end with the lab. */
+/** Opens so many connections to port 80 of each address. They say nothing; the caller ends them. */
 export async function openIdle({ client }: Lab, counts: Readonly<Record<string, number>>) {
   const line = 'ulimit -n "$(ulimit -Hn)"; exec "$@"';
   const words = [process.execPath, "-e", IDLE, JSON.stringify(counts)];
   const child = client.spawn("sh", ["-c", line, "sh", ...words]);
   await once(child.stdout ?? child, "data");
+  return child;
 }
 
 /** The connections to port 80 that the client's kernel takes for open. */

@@ -63,7 +63,7 @@ async function main(): Promise<void> {
     .addOption(
       new Option("--search [events]", "play every sequence of up to so many events (default: 3)")
         .argParser(wholeNumber)
-        .conflicts(["seed", "seeds", "hours", "report", "defects", "token", "focus"]),
+        .conflicts(["seed", "seeds", "hours", "report", "defects", "focus"]),
     )
     .addOption(
       new Option("--network <kind>", "the path of the search's address").choices(PATH_NAMES),

@@ -24,7 +24,8 @@ export async function runSearch(
     lengthMax,
     workers,
     network,
-  }: { lengthMax: number; workers: number } & Pick<SearchOrder, "network">,
+    token,
+  }: { lengthMax: number; workers: number } & Pick<SearchOrder, "network" | "token">,
 ): Promise<SearchResult> {
   const children = Array.from({ length: workers }, () =>
     fork(scriptPath, { execArgv: WORKER_FLAGS }),
@@ -37,7 +38,7 @@ export async function runSearch(
       let from = 0;
       const work = async (child: (typeof children)[number]): Promise<void> => {
         while (from < count && sum.broken.length < BROKEN_MAX) {
-          const order = { length, from, to: Math.min(count, from + PART_SIZE), network };
+          const order = { length, from, to: Math.min(count, from + PART_SIZE), network, token };
           from = order.to;
           const part = await askWorker(child, order);
           sum.played += order.to - order.from;

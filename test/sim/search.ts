@@ -49,14 +49,16 @@ export interface SearchOrder {
   readonly to: number;
   /** Absent: a plain segment. */
   readonly network?: string | undefined;
+  /** The token timeout; absent: 1000 ms. */
+  readonly token?: number | undefined;
 }
 
 /** The scenarios of a part that break a rule, each with that rule as a comment. */
-export function searchPart({ length, from, to, network }: SearchOrder): readonly string[] {
+export function searchPart({ length, from, to, network, token }: SearchOrder): readonly string[] {
   const sequences = listSequences(length);
   const broken: string[] = [];
   for (let index = from; index < to; index++) {
-    const plain = scenarioAt(sequences, index);
+    const plain = scenarioAt(sequences, index, token ?? 1000);
     const text = network === undefined ? plain : plain.replace("\n", `\n> network ${network}\n`);
     try {
       playScenario(text);
@@ -94,7 +96,7 @@ function listSequences(length: number): readonly Sequence[] {
   );
 }
 
-function scenarioAt(sequences: readonly Sequence[], index: number): string {
+function scenarioAt(sequences: readonly Sequence[], index: number, tokenMs: number): string {
   const protection = PROTECTIONS[index % PROTECTIONS.length] ?? "";
   const rest = Math.floor(index / PROTECTIONS.length);
   const spacingMs = SPACINGS_MS[rest % SPACINGS_MS.length];
@@ -102,7 +104,7 @@ function scenarioAt(sequences: readonly Sequence[], index: number): string {
   if (sequence === undefined) throw new RangeError(`scenario ${index}: there are fewer`);
   const settlesMs = protection.includes("watchdogs") ? SETTLES_MS.withWatchdogs : SETTLES_MS.usual;
   const commands = [
-    `cluster of token 1000 ms, supervised${protection}`,
+    `cluster of token ${tokenMs} ms, supervised${protection}`,
     ...["start a", "start b", "run 1 s", "create protected warm on a", "run 2 s"],
     "expect one owner of ip",
     ...sequence.steps.flatMap((step, at) => (at === 0 ? step : [`run ${spacingMs} ms`, ...step])),

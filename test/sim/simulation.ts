@@ -83,10 +83,10 @@ export class Simulation {
   constructor(options: SimulationOptions) {
     this.dice = new Dice(options.seed, "simulation");
     this.trace = new Trace(options.onLine);
-    this.tokenTimeoutMs = options.tokenTimeoutMs;
     this.isSupervised = options.isSupervised;
     this.isRecorded = options.isRecorded === true;
     this.config = configOf(options);
+    this.tokenTimeoutMs = this.config.tokenTimeoutMs;
     this.#habits = options.habits ?? STEADY_HOSTS;
     this.network = new Network({
       timeline: this.timeline,
@@ -383,8 +383,14 @@ const WITNESS: WitnessConfig = {
   passwordFile: null,
 };
 
+/** No file may name this timeout. It stands for the profile `instant`. */
+const INSTANT_TOKEN_MS = 30;
+
 function configOf(options: SimulationOptions): ClusterConfig {
-  const { tokenTimeoutMs, quorum, witness = null, hasWatchdogs = false } = options;
+  const { quorum, witness = null, hasWatchdogs = false } = options;
+  const isInstant = options.tokenTimeoutMs === INSTANT_TOKEN_MS;
+  const tokenTimeoutMs = isInstant ? 200 : options.tokenTimeoutMs;
+  const usual = tokenTimeoutMs <= 200 ? "fast" : tokenTimeoutMs <= 1000 ? "lan" : "vm";
   return {
     clusterName: "simulated",
     nodes: [
@@ -394,7 +400,7 @@ function configOf(options: SimulationOptions): ClusterConfig {
     transport: "udpu",
     multicastGroup: null,
     port: 5405,
-    profile: tokenTimeoutMs <= 200 ? "fast" : tokenTimeoutMs <= 1000 ? "lan" : "vm",
+    profile: isInstant ? "instant" : usual,
     tokenTimeoutMs,
     quorum,
     ...(witness === null ? {} : { witness: { ...WITNESS, model: witness } }),

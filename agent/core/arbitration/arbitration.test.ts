@@ -308,3 +308,41 @@ suite("arbitration: may this node take over", () => {
     assert.deepEqual(noteHeard(suspected), member());
   });
 });
+
+suite("arbitration: a silence that comes all of a sudden", () => {
+  /** The waits of the probes that get these answers, and the state after them. */
+  function play(isSudden: boolean, answers: readonly (typeof NOBODY | typeof PEER)[]) {
+    let state = noteSuspicion(notePeerJoined(initialArbitration(200, 0)), TARGETS, 0, isSudden);
+    let now = 0;
+    const waits = answers.map((answer) => {
+      now = state.nextProbeAt ?? now;
+      const begun = stepArbitration(state, now, NO_VETO);
+      now += begun.probe?.waitMs ?? 0;
+      state = noteProbed(begun.state, answer, now);
+      return begun.probe?.waitMs;
+    });
+    return [waits, isSilentEarly(state, now)];
+  }
+
+  for (const [title, isSudden, answers, waits, isGone] of [
+    ["needs three short probes", true, [NOBODY, NOBODY, NOBODY], [3, 3, 3], true],
+    ["is not proven by two", true, [NOBODY, NOBODY], [3, 3], false],
+    [
+      "is like any other after an answer",
+      true,
+      [PEER, NOBODY, NOBODY, NOBODY],
+      [3, 20, 20, 20],
+      true,
+    ],
+    [
+      "is none if a later probe is answered",
+      true,
+      [NOBODY, PEER, NOBODY, NOBODY, NOBODY],
+      [3, 3, 20, 20, 20],
+      false,
+    ],
+    ["is the only one with short probes", false, [NOBODY, NOBODY, NOBODY], [20, 20, 20], true],
+  ] as const) {
+    test(title, () => assert.deepEqual(play(isSudden, answers), [waits, isGone]));
+  }
+});

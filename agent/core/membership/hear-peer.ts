@@ -4,6 +4,7 @@
 import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import {
   HELD_FOR_AGENT_MAX_MS,
+  INSTANT_MS,
   isQuick,
   leaseEndMaxMs,
   type PeerVoice,
@@ -76,7 +77,10 @@ export function judgeHearing(state: Membership, now: Instant): MembershipStep {
  */
 function mustGiveWay(state: Membership, now: Instant): boolean {
   if (state.word?.isClaim !== true || state.hasGivenWay || state.standing !== "well") return false;
-  return listen(state, now) === "deaf";
+  // A member may be in its short wait: only it knows what its link has lost.
+  const isShort = state.settings.isInstant === true && isPaired(state);
+  const deafMs = isShort ? INSTANT_MS.hearing : undefined;
+  return listen(state, now, deafMs) === "deaf";
 }
 
 /**
@@ -90,11 +94,11 @@ export function yieldsAddresses(state: Membership, now: Instant): boolean {
 }
 
 /** Judges how the peer is heard now. */
-export function listen(state: Membership, now: Instant): PeerVoice {
+export function listen(state: Membership, now: Instant, deafMs?: number): PeerVoice {
   const { word, heardByPeerAt, settings } = state;
   if (word === null || now >= audibleUntil(word, state)) return "silent";
   const unheardMs = now - Math.max(word.since, heardByPeerAt ?? word.since);
-  return unheardMs >= hearingMs(settings) ? "deaf" : "heard";
+  return unheardMs >= (deafMs ?? hearingMs(settings)) ? "deaf" : "heard";
 }
 
 function judgeVoice(state: Membership, now: Instant): MembershipStep {

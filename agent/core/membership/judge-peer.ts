@@ -6,13 +6,14 @@ import {
   hurryToken,
   isPaired,
   isPeerLive,
+  isSudden,
   latenessMs,
   type Membership,
   type MembershipEffect,
   type MembershipStep,
   type Peer,
   reporting,
-  suspicionMs,
+  suspectedFromMs,
 } from "./membership.ts";
 
 /** Draws the conclusions from what was heard and from the time that has passed. */
@@ -66,10 +67,12 @@ function isLeftOut(state: Membership, peer: Peer): boolean {
 }
 
 function judgeSilence(state: Membership, silentForMs: number): MembershipStep {
-  const isSuspected = silentForMs >= suspicionMs(state.settings);
+  const isSuspected = silentForMs >= suspectedFromMs(state);
   if (isSuspected === state.isSuspected) return unchanged(state);
-  const kind = isSuspected ? "peerSuspected" : "peerHeard";
-  return reporting({ ...state, isSuspected }, { kind });
+  if (!isSuspected) return reporting({ ...state, isSuspected }, { kind: "peerHeard" });
+  const wasSudden = isSudden(state);
+  const report = { kind: "peerSuspected", ...(wasSudden && { isSudden: true }) } as const;
+  return reporting({ ...state, isSuspected, wasSudden }, report);
 }
 
 /**

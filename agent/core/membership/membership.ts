@@ -3,6 +3,7 @@ import {
   type ClusterNode,
   compareCibVersion,
   type HeartbeatReport,
+  INSTANT_MS,
   isQuick,
   type PeerVoice,
   type RingId,
@@ -31,6 +32,8 @@ export interface MembershipSettings {
   readonly nodes: readonly ClusterNode[];
   readonly linkCount: number;
   readonly tokenTimeoutMs: number;
+  /** The profile `instant` is in force. Absent: it is not. */
+  readonly isInstant?: boolean;
   /** Random, 16 hexadecimal digits. */
   readonly incarnation: string;
   /** Rings of this life are numbered above it. */
@@ -149,6 +152,8 @@ export interface Membership {
   /** Highest sequence number of all rings and proposals, made here or shown by live tokens. */
   readonly seqSeen: number;
   readonly isSuspected: boolean;
+  /** The last suspicion came out of calm, with the profile `instant`. */
+  readonly wasSudden: boolean;
   readonly peer: Peer | null;
   readonly pastIncarnations: readonly string[];
   readonly word: Word | null;
@@ -187,6 +192,7 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     proposal: state.proposal,
     seqSeen: state.seqSeen,
     isSuspected: state.isSuspected,
+    wasSudden: state.wasSudden,
     peer: state.peer,
     pastIncarnations: state.pastIncarnations,
     word: state.word,
@@ -245,8 +251,10 @@ export function calmIntervalMs(settings: MembershipSettings): number {
   return intervalMs(settings, TOKENS_PER_TIMEOUT.calm);
 }
 
-function intervalMs({ tokenTimeoutMs }: MembershipSettings, tokensPerTimeout: number): number {
-  return Math.max(1, Math.floor(tokenTimeoutMs / tokensPerTimeout));
+function intervalMs(settings: MembershipSettings, tokensPerTimeout: number): number {
+  const { isInstant, tokenTimeoutMs } = settings;
+  const spanMs = isInstant === true ? INSTANT_MS.token * TOKENS_PER_TIMEOUT.calm : tokenTimeoutMs;
+  return Math.max(1, Math.floor(spanMs / tokensPerTimeout));
 }
 
 /** A peer that has waited this long for a token of this node has missed one. */
@@ -268,6 +276,22 @@ export function latenessMs(settings: MembershipSettings): number {
  */
 export function suspicionMs({ tokenTimeoutMs }: MembershipSettings): number {
   return Math.floor(isQuick(tokenTimeoutMs) ? (3 * tokenTimeoutMs) / 10 : tokenTimeoutMs / 2);
+}
+
+/**
+ * True when a short silence says enough: with the profile `instant`, if no token was missed for a
+ * long time before it. A link that loses packets gets the wait of `fast`.
+ */
+export function isSudden(state: Membership): boolean {
+  if (state.settings.isInstant !== true || state.peer === null) return false;
+  // A peer with another file may take longer to give way.
+  if (state.peer.facts.configHash !== state.facts.configHash) return false;
+  return state.isSuspected ? state.wasSudden : isCalm(state, state.peer.lifeAt);
+}
+
+/** The silence from which the peer is suspected this time. */
+export function suspectedFromMs(state: Membership): number {
+  return isSudden(state) ? INSTANT_MS.suspicion : suspicionMs(state.settings);
 }
 
 export function isPaired(state: Membership): boolean {

@@ -7,10 +7,16 @@
 // Only a node whose standing is `well` is ever paired.
 
 import { andThen, assertNever, earlier, type Instant, unchanged } from "../../../base/index.ts";
-import { leaseLifetimeSec, type Token, type TokenEcho, type TokenFacts } from "../model/index.ts";
+import {
+  INSTANT_MS,
+  leaseLifetimeSec,
+  type Token,
+  type TokenEcho,
+  type TokenFacts,
+} from "../model/index.ts";
 import { acceptToken } from "./accept-token.ts";
 import { standAlone } from "./change-ring.ts";
-import { listen, silenceDueAt } from "./hear-peer.ts";
+import { hearingMs, listen, silenceDueAt } from "./hear-peer.ts";
 import { judgePeer } from "./judge-peer.ts";
 import {
   atStep,
@@ -18,6 +24,7 @@ import {
   hurryToken,
   isPaired,
   isSameFacts,
+  isSudden,
   type LinkLife,
   latenessMs,
   type Membership,
@@ -26,7 +33,7 @@ import {
   type MembershipSettings,
   type MembershipStep,
   reporting,
-  suspicionMs,
+  suspectedFromMs,
   TOKEN_GAP_MIN_MS,
   tokenIntervalMs,
 } from "./membership.ts";
@@ -48,6 +55,7 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
     proposal: null,
     seqSeen: settings.ringSeqFloor,
     isSuspected: false,
+    wasSudden: false,
     peer: null,
     pastIncarnations: [],
     word: null,
@@ -88,7 +96,7 @@ export function nextJudgement(state: Membership): Instant | null {
   // Called after every step, so it avoids allocating lists.
   let judgement: Instant | null = null;
   if (isPaired(state) && peer !== null) {
-    const waitMs = state.isSuspected ? settings.tokenTimeoutMs : suspicionMs(settings);
+    const waitMs = state.isSuspected ? settings.tokenTimeoutMs : suspectedFromMs(state);
     judgement = peer.lifeAt + waitMs;
   }
   judgement = earlier(judgement, silenceDueAt(state));
@@ -143,14 +151,17 @@ function react(state: Membership, event: MembershipEvent, now: Instant): Members
 /** The wait for a peer that is suspected ends before the token timeout does. */
 function giveUpWaiting(state: Membership, now: Instant): MembershipStep {
   const { peer, settings } = state;
-  const isSilent = peer !== null && now - peer.lifeAt >= suspicionMs(settings);
+  const isSilent = peer !== null && now - peer.lifeAt >= suspectedFromMs(state);
+  const isOver = isSudden(state) && now - (state.word?.at ?? now) >= INSTANT_MS.hearing;
+  const word = isOver && state.word ? { ...state.word, at: now - hearingMs(settings) } : state.word;
   // A peer that is heard but does not hear this node cannot answer probes either.
-  const isHeard = listen(state, now) !== "silent";
+  const isHeard = listen({ ...state, word }, now) !== "silent";
   if (!isPaired(state) || !isSilent || isHeard) return unchanged(state);
   // No ring is proposed to it before it shows life again.
   const past = { ...peer, lifeAt: now - settings.tokenTimeoutMs };
   const alone = { reason: "tokenLost", hasPeerReleased: false } as const;
-  return standAlone({ ...state, peer: past }, alone, now);
+  const parted = standAlone({ ...state, peer: past }, alone, now);
+  return { ...parted, state: { ...parted.state, word } };
 }
 
 function takeStanding(

@@ -62,6 +62,8 @@ export {
 export {
   type ClusterConfig,
   type ClusterNode,
+  INSTANT_MS,
+  isInstant,
   isQuick,
   PROFILE_TOKEN_MS,
   profileOf,

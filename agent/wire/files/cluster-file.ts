@@ -62,7 +62,7 @@ export const CLUSTER_FILE_FIELDS = {
   device: DEVICE_FIELDS,
   watchdog: WATCHDOG_FIELDS,
 } as const;
-const PROFILES = ["fast", "lan", "vm"] as const;
+const PROFILES = ["instant", "fast", "lan", "vm"] as const;
 const TRANSPORTS = ["udpu", "udp"] as const;
 
 /** Default for the longest time that a node which starts alone waits for its peer. */
@@ -202,6 +202,7 @@ function renderToken({ profile, tokenTimeoutMs }: ClusterConfig): readonly strin
   }
   return [
     "# fast (token 200 ms), lan (1000 ms) or vm (5000 ms: survives snapshots and live migration).",
+    ...(profile === "instant" ? ["# instant is fast with more tokens, for one quiet switch."] : []),
     `profile: ${profile}`,
   ];
 }

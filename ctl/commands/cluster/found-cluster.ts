@@ -116,7 +116,7 @@ export function renderNextSteps(
     `  on ${isStarted ? peer : "both"}: "${PROGRAM} cluster start"`,
     `  on ${isEnabled ? peer : "both"}: "${PROGRAM} cluster enable" starts it at each boot, too`,
     `Timing (profile ${config.profile}):`,
-    `  ${renderTiming(config.tokenTimeoutMs)}`,
+    `  ${renderTiming(config)}`,
     `  ${renderAlone(config)}`,
     "Failures:",
     ...renderCoverage(coverageOf(config)).map((line) => `  ${line}`),

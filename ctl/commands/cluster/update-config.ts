@@ -23,7 +23,7 @@ export async function updateConfig(call: Call, words: readonly string[]): Promis
   const { waitsForAll, ...others } = readSettings(call);
   const wanted = { ...others, ...(wait && { waitsForAll }), ...readSections(words) };
   const text = await editTiming(readConfigText(call), wanted);
-  const { tokenTimeoutMs } = await parseConfigText(text);
+  const config = await parseConfigText(text);
   const status = await call.withAgent((agent) => waitUntilStable(agent, RETURN_MAX_MS));
   const nodes = listPassiveFirst(status);
   const use = (node: string, isTrial: boolean) =>
@@ -35,7 +35,7 @@ export async function updateConfig(call: Call, words: readonly string[]): Promis
     if (restarts) await untilBack(call, { node, ring });
     call.terminal.out(`${node}: ${restarts ? "uses the new cluster.yaml" : "is up to date"}`);
   }
-  call.terminal.out(`Timing: ${renderTiming(tokenTimeoutMs)}`);
+  call.terminal.out(`Timing: ${renderTiming(config)}`);
 }
 
 /** The text with these settings; comments stay. No line is left that overrules another. */

@@ -1,6 +1,8 @@
 /** The kinds of failure, how the current settings cope with each, and the timing behind that. */
 import {
   type Coverage,
+  INSTANT_MS,
+  isInstant,
   SEVERAL_FAILURES,
   TOKENS_PER_TIMEOUT,
   WITHOUT_END_MS,
@@ -34,8 +36,15 @@ function renderOutage({ failure, outageMs, waitsForDevice, isCovered }: Coverage
   return `outage at most ${outageMs} ms${device} and the start of the resources`;
 }
 
-/** One sentence for a token timeout in milliseconds. */
-export function renderTiming(tokenTimeoutMs: number): string {
+/** One sentence for the timing of a cluster. */
+export function renderTiming(timing: { profile: string; tokenTimeoutMs: number }): string {
+  const { tokenTimeoutMs } = timing;
+  if (isInstant(timing)) {
+    return (
+      `a token every ${INSTANT_MS.token} ms; a node is lost after ${tokenTimeoutMs} ms without ` +
+      "one, or after about 30 ms if its addresses are silent too"
+    );
+  }
   const { calm, restless } = TOKENS_PER_TIMEOUT;
   return (
     `a token every ${tokenTimeoutMs / calm} ms, ${tokenTimeoutMs / restless} ms while ` +

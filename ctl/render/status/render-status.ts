@@ -160,7 +160,7 @@ function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
         .sort(([a], [b]) => (a < b ? -1 : 1))
         .map(([name, count]) => `  * ${name}: ${count}`),
     ],
-    [`Timing (profile ${status.profile}):`, `  * ${renderTiming(status.tokenTimeoutMs)}`],
+    [`Timing (profile ${status.profile}):`, `  * ${renderTiming(status)}`],
     titled("Failures:", renderCoverage(coverage).map(bullet)),
   ];
 }

@@ -60,6 +60,7 @@ export class HeartbeatProcess {
       nodes: config.nodes,
       linkCount: 1,
       tokenTimeoutMs: config.tokenTimeoutMs,
+      isInstant: config.profile === "instant",
       incarnation,
       ringSeqFloor,
       facts,

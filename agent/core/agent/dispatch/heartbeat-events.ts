@@ -22,7 +22,7 @@ export function acceptHeartbeat(
     case "ringChanged":
       return changeRing(state, report, now);
     case "peerSuspected":
-      return withoutEffects(notePeerSuspected(state, now));
+      return withoutEffects(notePeerSuspected(state, now, report.isSudden));
     case "peerHeard":
       return withoutEffects(notePeerHeard(state));
     case "peerVoice":

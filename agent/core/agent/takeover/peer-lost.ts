@@ -83,8 +83,8 @@ import { overruleWitness } from "./witness-events.ts";
 // 1. The peer is suspected.
 
 /** Half of the token timeout has passed in silence: the peer's addresses are probed. */
-export function notePeerSuspected(state: AgentState, now: Instant): AgentState {
-  const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now);
+export function notePeerSuspected(state: AgentState, now: Instant, isSudden = false): AgentState {
+  const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now, isSudden);
   return { ...state, arbitration, witness: state.witness && noteSuspected(state.witness) };
 }
 

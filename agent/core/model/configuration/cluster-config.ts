@@ -22,7 +22,7 @@ export interface ClusterConfig {
   readonly multicastGroup: string | null;
   /** UDP port of tokens; messages use the next one. */
   readonly port: number;
-  readonly profile: "fast" | "lan" | "vm";
+  readonly profile: "instant" | "fast" | "lan" | "vm";
   /** True when the file names a profile, and another token timeout as well; else left out. */
   readonly isProfileOverruled?: true;
   readonly tokenTimeoutMs: number;
@@ -46,7 +46,7 @@ export interface QuorumConfig {
 }
 
 /** Token timeouts of the profiles, in milliseconds. */
-export const PROFILE_TOKEN_MS = { fast: 200, lan: 1000, vm: 5000 } as const;
+export const PROFILE_TOKEN_MS = { instant: 200, fast: 200, lan: 1000, vm: 5000 } as const;
 
 /** The slowest profile whose token timeout is at most this one; `fast` if there is none. */
 export function profileOf(tokenTimeoutMs: number): ClusterConfig["profile"] {
@@ -64,6 +64,32 @@ export const TOKEN_TIMEOUT_MIN_MS = 100;
  */
 export function isQuick(tokenTimeoutMs: number): boolean {
   return tokenTimeoutMs <= PROFILE_TOKEN_MS.fast;
+}
+
+/**
+ * The times of the profile `instant`, in milliseconds. It is `fast` with more tokens, and a shorter
+ * wait for a peer that falls silent all of a sudden, on a link that has lost nothing before
+ * (docs/decisions/0022).
+ */
+export const INSTANT_MS = {
+  /** Between two tokens while all is well; half of it otherwise. */
+  token: 16,
+  /** Silence after which the peer's addresses are asked for. */
+  suspicion: 19,
+  /** Each of the three probes. */
+  probe: 3,
+  /** From an answer to the first of them until `fast` would begin to ask. */
+  again: 40,
+  /** Silence that frees the addresses, and after which their owner gives way to a claim. */
+  hearing: 25,
+} as const;
+
+/** True when the profile `instant` is in force. */
+export function isInstant(config: {
+  readonly profile: string;
+  readonly tokenTimeoutMs: number;
+}): boolean {
+  return config.profile === "instant" && config.tokenTimeoutMs === PROFILE_TOKEN_MS.instant;
 }
 
 /**

@@ -192,7 +192,7 @@ export type HeartbeatReport =
       readonly silentForMs?: number;
     }
   /** Nothing heard for half of the token timeout or so: time to probe the addresses. */
-  | { readonly kind: "peerSuspected" }
+  | { readonly kind: "peerSuspected"; readonly isSudden?: boolean }
   | { readonly kind: "peerHeard" } // Ends a suspicion without a ring change.
   /**
    * The peer is not a member, but its tokens come; `deaf`: it has not heard this node for most of
