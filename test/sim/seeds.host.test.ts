@@ -54,6 +54,7 @@ suite("seeds", () => {
   }).timeout(BUSY_MAX_MS);
 
   for (const [seed, what] of [
+    [10006, "a port that closes on both hosts right after a good probe"],
     [10039, "a route that comes and goes on both hosts"],
     [10054, "an error right after backends have become slow"],
     [10060, "the first answers of slow backends at a peak"],

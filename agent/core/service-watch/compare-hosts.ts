@@ -2,7 +2,7 @@
  * Compares the two hosts. A move needs three answers: clients meet a fault here, or none has come;
  * its cause would stay behind; and the other host has just shown that it does better.
  */
-import { compareText } from "../../../base/index.ts";
+import { compareText, type Instant } from "../../../base/index.ts";
 import {
   ADDRESS_ONLY,
   type ClientReport,
@@ -178,7 +178,7 @@ function isUntouched({ subject, sinceAt }: Standing, own: View, other: View): bo
         one.certainty !== "doubted" &&
         (one.heardAt ?? -1) >= sinceAt - HEARD_MS,
     );
-    return back !== undefined && isProvenGood(back) && (back.provenAt ?? -1) >= sinceAt && isRouted;
+    return back !== undefined && isOpenSince(back, sinceAt) && isRouted;
   }
   const twin = find(other, subject);
   return twin === undefined || (subject.kind === "workers" && isProvenGood(twin));
@@ -228,7 +228,9 @@ function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] 
   if (areClientsServed(own, subject)) return [];
   const clients = find(own, { ...subject, kind: "clients" });
   const isProven = [standing, clients].every((one) => one?.certainty === "proven");
-  return [{ standing, isShared, isProven: isProven && isProvenGood(back), impact }];
+  return [
+    { standing, isShared, isProven: isProven && isOpenSince(back, standing.sinceAt), impact },
+  ];
 }
 
 /**
@@ -256,6 +258,11 @@ function explainsWay(page: Standing): boolean {
 /** Faults of the network also break probes between the hosts, in both directions. */
 function isOfNetwork({ subject, outcome }: Standing): boolean {
   return ["link", "gateway", "largePackets"].includes(subject.kind) || outcome === "lossy";
+}
+
+/** The same rule may have closed the port of both hosts, so an earlier probe proves nothing. */
+function isOpenSince(way: Standing, sinceAt: Instant): boolean {
+  return isProvenGood(way) && (way.provenAt ?? -1) >= sinceAt;
 }
 
 function isProvenGood(standing: Standing): boolean {
