@@ -58,6 +58,8 @@ suite("seeds", () => {
     [10039, "a route that comes and goes on both hosts"],
     [10054, "an error right after backends have become slow"],
     [10060, "the first answers of slow backends at a peak"],
+    [20010, "a gateway that ignores probes, beside slow backends"],
+    [20037, "a night right after a peak"],
   ] as const) {
     test(`seed ${seed}: the watch is not misled by ${what}`, async () => {
       const seeds = { first: seed, last: seed, hours: null };

@@ -96,8 +96,10 @@ function isFailing(meter: Meter): boolean {
   const { countedAt: now, goodAt } = meter;
   const failed = meter.intervals.filter(({ at }) => goodAt === null || at > goodAt);
   const before = listUsual(meter).filter(({ at }) => at < (goodAt ?? 0));
-  const isRecent = now - (failed.findLast(({ bad }) => bad > 0)?.at ?? -MINUTE_MS) < MINUTE_MS / 2;
-  return isRecent && sum(failed).bad >= ERRORS[sum(before.slice(0, -1)).bad > 0 ? "usual" : "rare"];
+  const agoMs = now - (failed.findLast(({ bad }) => bad > 0)?.at ?? -MINUTE_MS);
+  // A few errors count while they keep coming. The last clients of a day may have had bad luck.
+  const areRare = sum(before.slice(0, -1)).bad === 0 && agoMs < missingAfterMs(meter);
+  return agoMs < MINUTE_MS / 2 && sum(failed).bad >= ERRORS[areRare ? "rare" : "usual"];
 }
 
 /** The time from which clients are missing, unless some come before. */

@@ -376,11 +376,11 @@ function tell(
   const isOver = isEvidence && (turn.streak >= RUN_UNSEEN / 2 || !isSuspect);
   const bad = isBad ? { outcome, sinceAt: turn.bad?.sinceAt ?? askedAt } : isOver ? null : turn.bad;
   const isOwn = probe.means.kind !== "way" && probe.means.kind !== "clients";
-  const isLossSeen = now - lossAt < LOSS_MS;
-  const judged =
-    bad && traffic && isOwn ? impactOf(traffic, probe, { ...bad, isLossSeen }) : "none";
+  const signs = { isAnswered: isEvidence && !isBad, isLossSeen: now - lossAt < LOSS_MS };
+  const judged = bad && traffic && isOwn ? impactOf(traffic, probe, { ...bad, ...signs }) : "none";
   // Clients that have given up still count, until one is served again.
-  const isAsBefore = before?.impact === "most" && bad?.outcome === turn.bad?.outcome;
+  const isAsBefore =
+    before?.impact === "most" && bad?.outcome === turn.bad?.outcome && !signs.isAnswered;
   const impact = judged === "unknown" && isAsBefore ? "most" : judged;
   const told = { outcome, detail, impact };
   const isNews = canonicalJson(told) !== canonicalJson(before);

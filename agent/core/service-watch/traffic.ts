@@ -257,19 +257,19 @@ export function isStuck(traffic: Traffic, resource: ResourceId): boolean {
   );
 }
 
-/**
- * The clients that meet a bad outcome of a probe, which has had none but such since `sinceAt`.
- * `isLossSeen`: a connection of this host has just failed.
- */
-export function impactOf(
-  traffic: Traffic,
-  probe: Probe,
-  {
-    outcome,
-    sinceAt,
-    isLossSeen,
-  }: { outcome: ServiceOutcome; sinceAt: Instant; isLossSeen: boolean },
-): Impact {
+/** A bad outcome of a probe, which has had no run of good ones since `sinceAt`. */
+interface BadOutcome {
+  readonly outcome: ServiceOutcome;
+  readonly sinceAt: Instant;
+  /** True when its last answer was good all the same. */
+  readonly isAnswered: boolean;
+  /** True when a connection of this host has just failed. */
+  readonly isLossSeen: boolean;
+}
+
+/** The clients that meet a bad outcome. */
+export function impactOf(traffic: Traffic, probe: Probe, bad: BadOutcome): Impact {
+  const { outcome, sinceAt, isAnswered, isLossSeen } = bad;
   const { resource, kind } = probe.subject;
   const own = resource === "" ? undefined : find(traffic, resource, null);
   const totals = own !== undefined && judge(own) !== "quiet" ? [own] : listTotals(traffic);
@@ -280,6 +280,7 @@ export function impactOf(
   const isSilentRouter = kind === "gateway" && outcome === "noAnswer";
   // A fault that gives errors shows as errors. Backends that are silent stop no connection.
   const isSilencing =
+    !isAnswered &&
     outcome !== "serverError" &&
     (kind !== "members" || (outcome !== "refused" && connections !== "missing")) &&
     (!isSilentRouter || (isLossSeen && connections !== "served"));
@@ -297,10 +298,11 @@ export function impactOf(
     return percent >= RESENT_PERCENT.most ? "most" : orSome(percent >= RESENT_PERCENT.some);
   }
   // Clients that get errors have come through the gateway.
-  const isAnswered = totals.some((one) => isErring(one) || judge(one) === "failing");
-  if (kind === "gateway" && isAnswered && connections !== "missing") return "none";
+  const areErring = totals.some((one) => isErring(one) || judge(one) === "failing");
+  if (kind === "gateway" && areErring && connections !== "missing") return "none";
   // This host answers a request for a connection, whether or not the answer gets any further.
-  if (isSilentRouter) return isPortShort(traffic, probe) ? "none" : ofAll;
+  const isReached = connections === "served" || isPortShort(traffic, probe);
+  if (isSilentRouter) return isReached ? "none" : ofAll;
   // Without a route, clients on the link are served and those behind the gateway get no answer.
   const isHalfServed = connections === "served" && !totals.some(outlivedBy(OUTLIVED_MS));
   if (kind === "gateway") return orSome(isHalfServed && isPortShort(traffic, probe));
@@ -420,8 +422,9 @@ function judge(watched: Watched | undefined): ClientCounts["state"] {
   return watched.isBlind && watched.meter.usual < NOISE_USUAL ? "quiet" : stateOf(watched.meter);
 }
 
-function isErring({ meter }: Watched): boolean {
-  return hasNewErrors(meter);
+/** Errors of clients that have all gone since are over. */
+function isErring(one: Watched): boolean {
+  return hasNewErrors(one.meter) && judge(one) !== "missing";
 }
 
 /** Notes a closer look, if a sign calls for one and its backoff has passed. */
