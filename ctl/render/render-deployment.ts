@@ -264,7 +264,7 @@ export function renderDeployPlan(plan: ShownPlan): string {
     ...(plan.isTried
       ? []
       : [
-          `The server does not run on ${first}, so only files and new members can be tested first.`,
+          `The server does not run on ${first}, so only files and new members are tested first.`,
           `Pages are compared on ${second}, after its clients have met the change.`,
         ]),
   ].join("\n");

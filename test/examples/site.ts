@@ -47,7 +47,7 @@ export class Site {
   constructor(lab: Lab) {
     this.lab = lab;
     [this.rhel, this.debian] = lab.hosts;
-    const program = join(repositoryRoot(), "test", "examples", "outside", "serve.ts");
+    const program = join(repositoryRoot(), "test/examples/outside/serve.ts");
     this.#outside = lab.client.spawn(process.execPath, ["--import=tsx", program], {
       stdio: ["pipe", "pipe", "inherit"],
       cwd: repositoryRoot(),

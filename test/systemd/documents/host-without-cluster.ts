@@ -53,7 +53,7 @@ export async function makeRhelLike(machine: Machine): Promise<void> {
   await write("/usr/local/bin/httpd", HTTPD);
   await machine.must(["chmod", "755", "/usr/local/bin/httpd"]);
   for (const name of OLD_PAIR) {
-    const path = join(repositoryRoot(), "test", "old-clusters", "cman", name);
+    const path = join(repositoryRoot(), "test/old-clusters/cman", name);
     await write(`/srv/old1/${name}`, readFileSync(path, "utf8"));
   }
   await machine.must(["systemctl", "daemon-reload"]);
