@@ -60,7 +60,7 @@ const OWNER_WAIT_MS = 20;
  */
 const OWNER_WAIT_AFTER_STOP_MS = 5;
 /** The same before a repair: each millisecond is outage, and a healthy link answers within 1 ms. */
-const OWNER_WAIT_REPAIR_MS = 2;
+const OWNER_WAIT_REPAIR_MS = 10;
 
 /**
  * Longest wait for the other node to remove an address that was added there by hand. It does so at
