@@ -20,7 +20,7 @@ import { TRACK_AGENT } from "./track/index.ts";
 
 export { runCommand, waitMs } from "./child-process.ts";
 export {
-  type FenceWish,
+  type FenceRequest,
   fenceNode,
   loadExternalResourceAgent,
   type ResourceAgentFolders,

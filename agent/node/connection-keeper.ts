@@ -13,7 +13,7 @@ import {
   type AgentState,
   type ConnectionDuties,
   describeConnectionDuties,
-  hasSameWatchGrounds,
+  hasSameWatchContext,
   isWorkUnderWay,
   restingResources,
 } from "../core/agent/index.ts";
@@ -85,7 +85,7 @@ export class ConnectionKeeper {
       this.#theirs.clear();
       [this.#told, this.#list] = [new Set(), { counts: "", dueAtMs: 0 }];
     }
-    if (this.#grounds === undefined || !hasSameWatchGrounds(this.#grounds, state)) {
+    if (this.#grounds === undefined || !hasSameWatchContext(this.#grounds, state)) {
       this.#timer ??= setTimeout(() => this.#follow(), FOLLOW_AFTER_MS).unref();
       return;
     }

@@ -11,8 +11,8 @@ import {
   describeWatched,
   findPeerClients,
   hasArbiter,
-  hasSameStrayGrounds,
-  hasSameWatchGrounds,
+  hasSameStrayContext,
+  hasSameWatchContext,
   initialAgent,
   isPeerFenced,
   isPeerSteady,
@@ -234,7 +234,7 @@ function withTurnEnds(clock: Clock, parts: NodeParts, strays: StrayAddresses): C
       noteTurn(parts, clock.now());
       parts.heartbeat?.noteWork();
       const state = parts.driver?.state();
-      if (before && state && !hasSameStrayGrounds(before, state)) strays.lookAgain();
+      if (before && state && !hasSameStrayContext(before, state)) strays.lookAgain();
       if (state) noteFenced(isPeerFenced(state) && state.stopping === null, clock.now());
       before = state;
     },
@@ -366,7 +366,7 @@ function openProbes(parts: NodeParts, { driver, given, link }: ProbeParts) {
     ...given,
     service: () => {
       const state = driver.state();
-      const next = hasSameWatchGrounds(grounds, state)
+      const next = hasSameWatchContext(grounds, state)
         ? service
         : describeWatched(state, Date.now());
       grounds = state;

@@ -10,7 +10,7 @@ import {
   runNft,
 } from "../../resource-agents/index.ts";
 
-/** The rule that holds connections loses its effect after this long, unless it is loaded anew. */
+/** The rule that holds connections loses its effect after this long, unless it is loaded again. */
 export const HOLD_RULE_LASTS_MS = 180_000;
 /** A client asks again after 1 s, and again after 2 or 3 s. At 3 s it is refused. */
 const HELD_MS = 2500;

@@ -61,13 +61,13 @@ export function viewPair(status: ClusterStatus, addresses: ReadonlyMap<string, s
   };
 }
 
-interface Surroundings {
+interface SenderPorts {
   readonly status: ClusterStatus;
   readonly shown: readonly ResourceStatus[];
   readonly addresses: ReadonlyMap<string, string>;
 }
 
-function viewHost(node: NodeStatus, { status, shown, addresses }: Surroundings): HostView {
+function viewHost(node: NodeStatus, { status, shown, addresses }: SenderPorts): HostView {
   const { name, state, isOnline, isStandby, isMaintenance } = node;
   const here = shown.filter(({ nodes }) => nodes.includes(name));
   const isWell = isOnline && !isStandby && !isMaintenance;

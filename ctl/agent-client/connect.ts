@@ -104,7 +104,7 @@ export interface AgentClient {
   /** Sends a drill order to `node`; returns the drill's progress. */
   drill(node: string, order: DrillOrder): Promise<string>;
   /** Gives, renews or ends an order to step aside. Answers within about a second. */
-  stepAside(order: AsideWish): Promise<AsideProgress>;
+  stepAside(order: AsideRequest): Promise<AsideProgress>;
   /** Has `node` fenced by the other node, or marks it as fenced; returns lines to print. */
   fence(node: string, what: FencingRequest): Promise<readonly string[]>;
   /** Events of a node since `sinceMs` that follow the one with the id `after`; "": all of them. */
@@ -120,7 +120,7 @@ export interface AgentClient {
 }
 
 /** An order to step aside; the client adds who gives it. */
-export type AsideWish = Omit<AsideOrder, "by">;
+export type AsideRequest = Omit<AsideOrder, "by">;
 
 /** Receives each new status. */
 export type ShowStatus = (status: ClusterStatus, eventsKept: number) => void;

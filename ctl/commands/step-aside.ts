@@ -9,7 +9,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { visibleLine } from "../../base/index.ts";
 import { holdAside } from "../../proto/hold-aside.ts";
-import type { AgentClient, AsideWish } from "../agent-client/connect.ts";
+import type { AgentClient, AsideRequest } from "../agent-client/connect.ts";
 import { CtlError, EXIT, refused } from "../ctl-error.ts";
 
 /** Longest wait for a peer that has stepped aside first. */
@@ -41,7 +41,7 @@ export function parseDrain(text: string | undefined): number {
 /** Repeats an order until the node is aside, or that is refused. `show` gets each answer. */
 export async function stepAside(
   agent: AgentClient,
-  order: AsideWish,
+  order: AsideRequest,
   show: (progress: AsideProgress) => void = () => {},
 ): Promise<AsideProgress> {
   for (;;) {

@@ -17,7 +17,7 @@ const LOOK_BACK_MS = 90 * 86_400_000;
 const DRILL_MAX_MS = 1_800_000;
 
 /** The operator's options for a drill. */
-export interface DrillWish {
+export interface DrillRequest {
   readonly scenario: DrillScenario;
   /** Null: the page at the first address of the cluster. */
   readonly url: URL | null;
@@ -37,7 +37,7 @@ export interface DrillWish {
 export async function tryFailover(
   { terminal }: Session,
   agent: AgentClient,
-  wish: DrillWish,
+  wish: DrillRequest,
 ): Promise<DrillReport | null> {
   const { scenario, resets, tell } = wish;
   const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);

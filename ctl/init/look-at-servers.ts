@@ -44,7 +44,7 @@ const CONTENT_MAX = { files: 2000, bytes: 16 * 2 ** 20 };
 export type NamedServer = Pick<ServerRecipe, "id" | "name" | "parameters">;
 
 /** What the operator has said about a new server. */
-export interface ServerWish {
+export interface ServerRequest {
   readonly config: string | undefined;
   readonly statusPort: number | undefined;
   /** Null: nothing but the server's folder and its certificates. */
@@ -102,7 +102,7 @@ export async function explainFailing(server: NamedServer, paths: Paths): Promise
 }
 
 /** The parameters for a server that no cluster has yet. Throws if it could not be taken over. */
-export async function describeNew(given: NamedServer, wish: ServerWish, paths: Paths) {
+export async function describeNew(given: NamedServer, wish: ServerRequest, paths: Paths) {
   const { name } = given;
   if (findProgram(name) === undefined) {
     throw refused(

@@ -30,7 +30,7 @@ import { readHost } from "../host/cluster-texts.ts";
 import { makeClusterConfig } from "../parse/parse-setup.ts";
 import { parseChoice, parseWhole } from "../parse/parse-values.ts";
 import { provisionalName } from "./greet-peer.ts";
-import type { ServerWish } from "./look-at-servers.ts";
+import type { ServerRequest } from "./look-at-servers.ts";
 import { command } from "./plan-steps.ts";
 import { type Pair, pairOf } from "./read-pair.ts";
 import { SERVER_NAMES } from "./recipe.ts";
@@ -111,7 +111,7 @@ export function parseServer(call: Call) {
   return parseChoice("--server", given.replace(/^apache2?$/, "httpd"), [...SERVER_NAMES, "none"]);
 }
 
-export function parseServerWish(call: Call, addresses: readonly string[]): ServerWish {
+export function parseServerRequest(call: Call, addresses: readonly string[]): ServerRequest {
   const [port, include] = [call.text("statusPort"), call.text("include")];
   const includes = include === "none" ? null : (include?.split(",") ?? []);
   const bad = includes?.find((path) => !/^(?:\/[^/\s]+){2,}\/?$/.test(path) || !existsSync(path));

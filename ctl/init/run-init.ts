@@ -52,7 +52,7 @@ import {
   parseAddresses,
   parsePeer,
   parseServer,
-  parseServerWish,
+  parseServerRequest,
   parseWitness,
   placeAddress,
   WITNESS_CA,
@@ -106,7 +106,7 @@ async function findWork(call: Call, ips: readonly string[]) {
   if (!exists && !call.has("peer")) throw badUsage(USAGE);
   const [named, wish, witness] = [
     parseServer(call),
-    parseServerWish(call, ips),
+    parseServerRequest(call, ips),
     parseWitness(call),
   ];
   const links = await parsePeer(call);

@@ -223,7 +223,7 @@ export function renderWorse({ code, node, subject, answers = ["", ""] }: DeployS
   const [before, after] = answers.map((one) => ANSWERS[one] ?? one);
   return visibleLine(
     code === "memberDown"
-      ? `The new member ${subject} gives ${node} ${after}.`
+      ? `The new backend ${subject} gives ${node} ${after}.`
       : `${subject} gave ${before}, and gives ${after} with the new files on ${node}.`,
   );
 }
@@ -264,7 +264,7 @@ export function renderDeployPlan(plan: ShownPlan): string {
     ...(plan.isTried
       ? []
       : [
-          `The server does not run on ${first}, so only files and new members are tested first.`,
+          `The server does not run on ${first}, so only files and new backends are tested first.`,
           `Pages are compared on ${second}, after its clients have met the change.`,
         ]),
   ].join("\n");

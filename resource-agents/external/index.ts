@@ -19,7 +19,7 @@ import { loadOcfAgent } from "./ocf-agent.ts";
 import { SYSTEMD_RUNS, showUnit } from "./systemctl.ts";
 import { isUnitName, systemdAgent } from "./systemd-unit.ts";
 
-export { type FenceWish, fenceNode } from "./fence/fence-node.ts";
+export { type FenceRequest, fenceNode } from "./fence/fence-node.ts";
 export { listExternalResourceAgents } from "./list-agents.ts";
 export type {
   ResourceAgentFolders,

@@ -86,7 +86,7 @@ export function wasStopCutShort(context: ResourceAgentContext): boolean {
   return isValidMark(begunOf(context));
 }
 
-/** No handover is open any more: the address is gone, or is held anew. */
+/** No handover is open any more: the address is gone, or is held again. */
 export function forgetHandover(context: ResourceAgentContext): void {
   for (const path of [markOf(context), begunOf(context), drainOf(context)]) {
     rmSync(path, { force: true });

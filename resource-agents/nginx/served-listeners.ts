@@ -39,7 +39,7 @@ const CONNECTION_LIMIT_MS = 250;
 
 type Block = readonly Directive[];
 
-interface Surroundings {
+interface SenderPorts {
   readonly parseListen: (
     args: readonly string[],
     isHttp: boolean,
@@ -52,7 +52,7 @@ interface Surroundings {
 /** Finds all that the service watch needs in the directives of the main context. */
 export function findServed(
   directives: Block,
-  around: Surroundings,
+  around: SenderPorts,
 ): {
   served: readonly ServedListener[];
   accessLogs: readonly ServedLog[];
@@ -173,7 +173,7 @@ function findSpacingMs(scopes: readonly Block[]): number | null {
 }
 
 /** The first log that is a file with a fixed name, and gets every request within a second. */
-function findLog(scopes: readonly Block[], around: Surroundings): ServedLog | null {
+function findLog(scopes: readonly Block[], around: SenderPorts): ServedLog | null {
   const given = inherited(scopes, "access_log").map(({ args }) => args);
   if (given.some(([file]) => file === "off")) return null;
   for (const [file = "", name = "combined", ...flags] of given[0] ? given : [[around.accessLog]]) {

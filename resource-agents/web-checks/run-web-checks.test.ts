@@ -41,12 +41,12 @@ suite("deep checks as they are made", () => {
 
   for (const [paths, status, reason] of [
     [["/200", "/200"], 0, ""],
-    [["/200", "/503"], 190, 'check 1: members of "BASE/503" are down: 503'],
+    [["/200", "/503"], 190, 'check 1: backends of "BASE/503" are down: 503'],
     [
       ["/502", "/504"],
       190,
-      'check 0: members of "BASE/502" are down: 502; ' +
-        'check 1: members of "BASE/504" are down: 504',
+      'check 0: backends of "BASE/502" are down: 502; ' +
+        'check 1: backends of "BASE/504" are down: 504',
     ],
     [["/503", "/500"], 1, "check 1: page BASE/500: answered 500, expected status 200"],
     [["/404"], 1, "check 0: page BASE/404: answered 404, expected status 200"],

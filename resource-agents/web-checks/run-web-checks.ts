@@ -87,7 +87,7 @@ async function runOne(check: WebCheck, options: FetchOptions): Promise<Outcome> 
   if (!isGatewayError(page, check)) {
     return { check: label, kind: "failed", words: `${prefix}${problem}` };
   }
-  const words = `members of "${showUrl(url)}" are down: ${page.status}`;
+  const words = `backends of "${showUrl(url)}" are down: ${page.status}`;
   return { check: label, kind: "membersDown", words: `${prefix}${words}` };
 }
 

@@ -319,7 +319,7 @@ suite("apache with a real httpd", function () {
     await succeeds("monitor", { parameters });
     const { status, reason } = await act("monitor", { checkLevel: 10, parameters });
     const url = `http://127.0.0.1:${PORT + 2}/frontend/about`;
-    assert.deepEqual([status, reason], [190, `members of "${url}" are down: 503`]);
+    assert.deepEqual([status, reason], [190, `backends of "${url}" are down: 503`]);
   });
 
   test("members that are down make the service degraded, not failed", async () => {
@@ -328,7 +328,7 @@ suite("apache with a real httpd", function () {
     const parameters = { ...web.parameters, deep_checks: "/health.txt /frontend/about" };
     const { status, reason } = await act("monitor", { checkLevel: 10, parameters });
     const url = `http://localhost:${PORT}/frontend/about`;
-    assert.deepEqual([status, reason], [190, `members of "${url}" are down: 503`]);
+    assert.deepEqual([status, reason], [190, `backends of "${url}" are down: 503`]);
     await succeeds("monitor", { parameters });
   });
 

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { type FenceWish, fenceNode, runCommand, waitMs } from "../../resource-agents/index.ts";
+import { type FenceRequest, fenceNode, runCommand, waitMs } from "../../resource-agents/index.ts";
 
 /** Writes down what it is told; fails for a wrong password, and does not know the outlet 9. */
 const AGENT = `#!/bin/sh
@@ -37,7 +37,7 @@ suite("fence agents", () => {
 
   async function fence(
     parameters: Record<string, string>,
-    wish: Partial<FenceWish> = {},
+    wish: Partial<FenceRequest> = {},
     run = runCommand,
   ) {
     writeFileSync(join(folder, "told"), "");

@@ -9,7 +9,7 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { isSecretName, OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../resource-agents/contract.ts";
 import {
-  type FenceWish,
+  type FenceRequest,
   fenceNode,
   loadExternalResourceAgent,
   runCommand,
@@ -71,7 +71,10 @@ function contextOf(
   };
 }
 
-function fence(wish: Pick<FenceWish, "agentType" | "parameters"> & Partial<FenceWish>, run: Run) {
+function fence(
+  wish: Pick<FenceRequest, "agentType" | "parameters"> & Partial<FenceRequest>,
+  run: Run,
+) {
   const plain = { isDelayed: false, letsTargetWin: false, timeoutMs: 60_000 };
   const ports = { run, wait: waitMs, random: () => 0, onLeftOff: () => {} };
   return fenceNode({ node: "ip2", method: "reboot", ...plain, ...wish }, ports);

@@ -250,7 +250,7 @@ suite("haproxy with a real server", function () {
       act("monitor", { parameters: { ...web.parameters, ...more }, checkLevel: 10 });
     const dead = await deep({ deep_checks: "/ /dead" });
     assert.equal(dead.status, 190);
-    assert.match(dead.reason, /members of .*dead.* are down: 503/);
+    assert.match(dead.reason, /backends of .*dead.* are down: 503/);
     assert.equal((await deep({ testurl: "/x", testregex10: "first" })).status, 0);
     assert.equal((await deep({ testurl: "/x", testregex10: "second" })).status, 1);
   });

@@ -266,7 +266,7 @@ suite("nginx with a real server", function () {
       act("monitor", { parameters: { ...web.parameters, ...more }, checkLevel });
     const dead = await deep({ testurl: "/dead" });
     assert.equal(dead.status, 190);
-    assert.match(dead.reason, /members of .*dead.* are down: 502/);
+    assert.match(dead.reason, /backends of .*dead.* are down: 502/);
     assert.equal((await deep({ testurl: "/x", testregex10: "first" })).status, 0);
     assert.equal((await deep({ testurl: "/x", testregex10: "second" })).status, 1);
     assert.equal((await deep({ test20url: "/x", test20regex: "second" })).status, 0);

@@ -22,7 +22,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "both-standby": "both nodes are in standby, or one is and the other one is offline",
   "clients-shut-out": "a port of the server is closed to clients on the host that serves",
   "clients-not-served":
-    "the host that serves answers with errors, or cannot reach its gateway or its members",
+    "the host that serves answers with errors, or cannot reach its gateway or its backends",
   "stepped-aside": "a host leaves the addresses to the other one during a restart or a deployment",
   "standby-cannot-serve": "the host that would take over has a fault that the active host lacks",
   "profile-overruled":

@@ -179,7 +179,7 @@ for (const [server, form] of [
       assert.equal(judged(first), 1);
       assert.match(
         await must(first, "lbctl status"),
-        /degraded on ip1: members of app .*both nodes/,
+        /degraded on ip1: backends of app .*both nodes/,
       );
       await untilServedBy(pair, "ip1");
     });

@@ -7,11 +7,11 @@ import {
   type NodeHistory,
   type OperationRecord,
   type Primitive,
+  type ProbeState,
   type ResourceInspection,
   type RingReason,
-  type Standing,
-  type Subject,
   subjectKey,
+  type WatchTarget,
 } from "../../agent/core/model/index.ts";
 import { planOperation } from "../../agent/core/scheduler/index.ts";
 import { initialWitness, type Witness, witnessTimes } from "../../agent/core/witness/index.ts";
@@ -149,10 +149,10 @@ export function obstacles(side: Side, ...findings: readonly Obstacle[]): Edit {
 
 /** What the service watch of each node has seen of one subject. */
 export function watched(
-  about: Pick<Subject, "kind"> & Partial<Subject>,
-  seen: { readonly [Name in Side]?: Standing["outcome"] },
+  about: Pick<WatchTarget, "kind"> & Partial<WatchTarget>,
+  seen: { readonly [Name in Side]?: ProbeState["outcome"] },
   detail = "",
-  impact: Standing["impact"] = "most",
+  impact: ProbeState["impact"] = "most",
 ): Edit {
   const subject = { resource: WEB.id, name: "/", port: 80, ...about };
   const times = { goodAt: null, provenAt: 0, heardAt: 0 };
@@ -167,9 +167,9 @@ export function watched(
   return (state) => {
     const add = (side: Side) => {
       const outcome = seen[side];
-      const standings = new Map(state.serviceWatch[side].standings);
-      if (outcome) standings.set(subjectKey(subject), { ...known, outcome, sinceAt: 0 });
-      return { standings, clients: null };
+      const probeStates = new Map(state.serviceWatch[side].probeStates);
+      if (outcome) probeStates.set(subjectKey(subject), { ...known, outcome, sinceAt: 0 });
+      return { probeStates, clients: null };
     };
     return within("serviceWatch", { here: add("here"), there: add("there") })(state);
   };

@@ -161,7 +161,10 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
     ended({ operation: "stop", intervalMs: 0, outcome: { kind: "exited", status: 1 } }),
   ],
   "members are down": [
-    ended({ outcome: { kind: "exited", status: 190 }, reason: 'members of "/shop" are down: 503' }),
+    ended({
+      outcome: { kind: "exited", status: 190 },
+      reason: 'backends of "/shop" are down: 503',
+    }),
   ],
   "connections wait": [slow(true, 3000)],
   "too many clients": [slow(true, 20_000)],

@@ -25,11 +25,11 @@ export { listTendedPaths, type PathRole, type TendedPath } from "./queries/tende
 export {
   describeWatched,
   findPeerClients,
-  hasSameWatchGrounds,
+  hasSameWatchContext,
   isPeerSteady,
   isTakeoverNear,
 } from "./queries/watched-service.ts";
-export { hasSameStrayGrounds } from "./ring/stray-address.ts";
+export { hasSameStrayContext } from "./ring/stray-address.ts";
 export { type AgentState, initialAgent } from "./state/agent-state.ts";
 export type { AgentStart } from "./state/identity.ts";
 export { describeNode, isSettled } from "./status/describe-node.ts";

@@ -27,7 +27,7 @@ export interface AskedPage {
 }
 
 /** A page that the operator adds. Without a port it is asked at each listener. */
-export interface PageWish {
+export interface PageRequest {
   readonly port: number | null;
   readonly site: string | null;
   readonly path: string;
@@ -42,7 +42,7 @@ export interface Listener extends Pick<AskedPage, "host" | "port" | "speaks"> {
 export type PageAnswer = { readonly outcome: string; readonly status?: number } | null;
 
 /** The pages of a server: its root, all that it passes on, and the operator's. */
-export function listPages(listeners: readonly Listener[], wishes: readonly PageWish[]) {
+export function listPages(listeners: readonly Listener[], wishes: readonly PageRequest[]) {
   return listeners.flatMap(({ pages, ...place }): readonly AskedPage[] => {
     const site = pages[0]?.site ?? "";
     const wished = wishes
@@ -73,7 +73,7 @@ export interface Unseen {
 export function sparePages(
   all: readonly AskedPage[],
   closed: readonly { readonly path: string; readonly why: "login" | "limit" }[],
-  wishes: readonly PageWish[],
+  wishes: readonly PageRequest[],
 ) {
   const limited = new Set(closed.flatMap(({ path, why }) => (why === "limit" ? [path] : [])));
   const whyNot = ({ path, speaks }: AskedPage): Unseen["why"] | null => {

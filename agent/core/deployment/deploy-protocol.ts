@@ -6,7 +6,7 @@ import type {
   OperationRequest,
   ResourceId,
 } from "../model/index.ts";
-import type { PageWish, Unseen } from "./compare-answers.ts";
+import type { PageRequest, Unseen } from "./compare-answers.ts";
 import type { DeployStop } from "./deploy-stop.ts";
 import type { ShownDraft } from "./drafts.ts";
 import type { FileChange, RevisionList } from "./revision.ts";
@@ -40,11 +40,11 @@ export interface DeployedServer {
 }
 
 /** The first line of a client. `revision`: null for the files as they are, 0 for the one before. */
-export interface DeployWish {
+export interface DeployRequest {
   readonly kind: "deploy" | "list" | "drafts" | "restore" | "drop";
   readonly resource: ResourceId;
   readonly revision: number | null;
-  readonly checks: readonly PageWish[];
+  readonly checks: readonly PageRequest[];
   readonly drainMs: number;
   readonly isForced: boolean;
   readonly by: string;

@@ -6,12 +6,12 @@ import {
   type Fencing,
   type FencingFacts,
   type FencingLevel,
-  type FencingWish,
+  type FencingRequest,
   NO_FENCING,
 } from "./fencing-steps.ts";
 import { fencingDeadline, noteFenceEnd, stepFencing } from "./index.ts";
 
-const WISH: FencingWish = {
+const WISH: FencingRequest = {
   target: "ip2",
   method: "reboot",
   client: "the cluster",
@@ -38,7 +38,7 @@ class Play {
   readonly #levels: readonly FencingLevel[];
   #callId = 1;
 
-  constructor(levels: readonly FencingLevel[], wish: Partial<FencingWish> = {}) {
+  constructor(levels: readonly FencingLevel[], wish: Partial<FencingRequest> = {}) {
     this.#levels = levels;
     this.fencing = beginFencing(NO_FENCING, { ...WISH, ...wish }, 0);
   }

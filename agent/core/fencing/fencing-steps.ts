@@ -37,7 +37,7 @@ export type FenceDevice = Pick<FenceOrder, "device" | "agent" | "parameters">;
 export type FencingLevel = readonly FenceDevice[];
 
 /** A request to fence a node: who wants it, and how. */
-export interface FencingWish {
+export interface FencingRequest {
   readonly target: string;
   readonly method: FencingMethod;
   readonly client: string;
@@ -50,7 +50,7 @@ export interface FencingWish {
 }
 
 /** A fencing under way. */
-export interface OpenFencing extends FencingWish {
+export interface OpenFencing extends FencingRequest {
   readonly beganAt: Instant;
   readonly phase: "waiting" | "running" | "confirming";
   /**
@@ -113,7 +113,7 @@ export interface FencingStep {
 export const NO_FENCING: Fencing = { open: null, records: [] };
 
 /** Begins a fencing, or joins one of the same node that is under way and may speed it up. */
-export function beginFencing(fencing: Fencing, wish: FencingWish, now: Instant): Fencing {
+export function beginFencing(fencing: Fencing, wish: FencingRequest, now: Instant): Fencing {
   const { open } = fencing;
   if (open !== null && open.target === wish.target) {
     const isHurried = open.phase === "waiting" && !wish.isDelayed;

@@ -115,7 +115,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
 const STOP_WORDS: Readonly<Record<string, string>> = {
   testFailed: "the test failed",
   cannotLeave: "the address had to stay",
-  memberDown: "a new member did not answer",
+  memberDown: "a new backend did not answer",
   pageBroken: "a page broke",
   pageGone: "a page was gone",
   peerLost: "contact was lost with the agent",

@@ -4,13 +4,13 @@ import {
   parseServiceCause,
   type ResourceId,
   type ServiceOutcome,
-  type Subject,
+  type WatchTarget,
 } from "../model/index.ts";
 import { numberOf } from "./operation-end.ts";
 import type { Outage } from "./outage.ts";
 
 /** Subjects that an earlier release probed only after another probe had raised a doubt. */
-const ASKED_IN_DOUBT: ReadonlySet<Subject["kind"]> = new Set([
+const ASKED_IN_DOUBT: ReadonlySet<WatchTarget["kind"]> = new Set([
   "clients",
   "largePackets",
   "workers",

@@ -34,7 +34,7 @@ export const SUBJECT_KINDS = [
 ] as const;
 
 /** One thing that is watched. Both nodes give the same thing the same name. */
-export interface Subject {
+export interface WatchTarget {
   readonly kind: (typeof SUBJECT_KINDS)[number];
   /** The server; "": the subject belongs to the host. */
   readonly resource: ResourceId;
@@ -45,7 +45,7 @@ export interface Subject {
 }
 
 /** The key of a subject in tables and messages. */
-export function subjectKey({ kind, resource, name, port }: Subject): string {
+export function subjectKey({ kind, resource, name, port }: WatchTarget): string {
   return `${kind} ${resource} ${name} ${port}`;
 }
 
@@ -103,7 +103,7 @@ export type Impact = "most" | "some" | "none" | "unknown" | "unrecorded";
  * `gone` (the subject is no longer watched).
  */
 export interface ServiceAnswer {
-  readonly subject: Subject;
+  readonly subject: WatchTarget;
   readonly outcome: ServiceOutcome | "late" | "slow" | "gone";
   /** A status, a gateway, a count, a share or a date; "": nothing. */
   readonly detail: string;
@@ -172,8 +172,8 @@ export interface WatchedService {
 }
 
 /** One node's present knowledge of a subject. */
-export interface Standing {
-  readonly subject: Subject;
+export interface ProbeState {
+  readonly subject: WatchTarget;
   /** The last confirmed outcome. */
   readonly outcome: ServiceOutcome;
   readonly detail: string;
@@ -197,7 +197,7 @@ export interface Standing {
 }
 
 /** A fault, as far as people need to know it. */
-export type ServiceCause = Pick<Standing, "subject" | "outcome" | "detail">;
+export type ServiceCause = Pick<ProbeState, "subject" | "outcome" | "detail">;
 
 /** The node that the service has left, or is to leave, by the verdict of the watch. */
 export interface Departure {
@@ -221,7 +221,7 @@ export interface Departure {
  * so they are 0 or less.
  */
 export interface ServiceNews {
-  readonly changed: readonly Standing[];
+  readonly changed: readonly ProbeState[];
   /** Keys of subjects that the sender no longer watches. */
   readonly gone: readonly string[];
   /** Absent: unchanged. Null: the sender watches nothing. */

@@ -7,10 +7,10 @@ import {
   ADDRESS_ONLY,
   type ClientReport,
   type Impact,
-  type Standing,
+  type ProbeState,
   SUBJECT_KINDS,
-  type Subject,
   subjectKey,
+  type WatchTarget,
 } from "../model/index.ts";
 import { gradeOf, isMet } from "./tracks.ts";
 import { listTelling } from "./traffic.ts";
@@ -18,13 +18,13 @@ import { listTelling } from "./traffic.ts";
 /** What one node knows. `clients` null: it watches nothing. */
 export interface View {
   /** By the keys of their subjects. */
-  readonly standings: ReadonlyMap<string, Standing>;
+  readonly probeStates: ReadonlyMap<string, ProbeState>;
   readonly clients: ClientReport | null;
 }
 
 /** Something that is wrong with a host. */
 export interface Fault {
-  readonly standing: Standing;
+  readonly probeState: ProbeState;
   /** True when the other host is no better. */
   readonly isShared: boolean;
   /** True when both hosts have just shown that it fails here and works there. */
@@ -33,7 +33,7 @@ export interface Fault {
 }
 
 /** Kinds that a host can only say of itself. A host that says nothing has no such fault. */
-const OWN_KINDS: readonly Subject["kind"][] = [
+const OWN_KINDS: readonly WatchTarget["kind"][] = [
   "link",
   "workers",
   "deepCheck",
@@ -50,8 +50,8 @@ const NOTICED_MS = 5000;
 export function listFaults(own: View, other: View): readonly Fault[] {
   const local = listAll(own).flatMap((one) => (isWay(one) ? [] : judgeOwn(one, own, other)));
   const ways = listAll(other).flatMap((one) => (isWay(one) ? judgeWay(one, own, other) : []));
-  const order = ({ standing }: Fault): number => SUBJECT_KINDS.indexOf(standing.subject.kind);
-  const key = ({ standing }: Fault): string => subjectKey(standing.subject);
+  const order = ({ probeState }: Fault): number => SUBJECT_KINDS.indexOf(probeState.subject.kind);
+  const key = ({ probeState }: Fault): string => subjectKey(probeState.subject);
   return [...local, ...ways].toSorted((a, b) => order(a) - order(b) || compareText(key(a), key(b)));
 }
 
@@ -68,7 +68,7 @@ export function levelOf({ impact, isShared }: Fault): "failing" | "unknown" | "d
  * The faults for which clients would be served better by the other host, the best proof first. The
  * other host must have no fault of its own, so that the service never swaps one for another.
  */
-export function listReasonsToLeave(own: View, other: View): readonly Standing[] {
+export function listReasonsToLeave(own: View, other: View): readonly ProbeState[] {
   const isWorse = listFaults(other, own).some(({ isShared }) => !isShared);
   const there = listAll(other).filter((one) => !isWay(one));
   if (isWorse || there.some(({ certainty }) => certainty === "failing")) return [];
@@ -76,20 +76,23 @@ export function listReasonsToLeave(own: View, other: View): readonly Standing[] 
   const pages = listWorkingPages(other);
   const isWayFailing = listAll(own).some((one) => isWay(one) && one.certainty === "failing");
   const reasons = listFaults(own, other).flatMap((fault) => {
-    const { standing, isProven } = fault;
+    const { probeState, isProven } = fault;
     // The other host has its link, or has passed the deep checks, or else it would say so.
-    const isSaid = ["link", "deepCheck"].includes(standing.subject.kind) && other.clients !== null;
-    const isAnswering = pages.some(({ heardAt }) => (heardAt ?? -1) > standing.sinceAt - HEARD_MS);
-    const mayBeClosed = isWayFailing && !isOfNetwork(standing);
+    const isSaid =
+      ["link", "deepCheck"].includes(probeState.subject.kind) && other.clients !== null;
+    const isAnswering = pages.some(
+      ({ heardAt }) => (heardAt ?? -1) > probeState.sinceAt - HEARD_MS,
+    );
+    const mayBeClosed = isWayFailing && !isOfNetwork(probeState);
     const isBetter = (works || isSaid) && (isAnswering || pages.length === 0) && !mayBeClosed;
-    return isProven && isBetter && levelOf(fault) !== "degraded" ? [standing] : [];
+    return isProven && isBetter && levelOf(fault) !== "degraded" ? [probeState] : [];
   });
-  const isGuess = ({ subject }: Standing): number => Number(subject.kind === "clients");
+  const isGuess = ({ subject }: ProbeState): number => Number(subject.kind === "clients");
   return reasons.toSorted((a, b) => isGuess(a) - isGuess(b));
 }
 
 /** Probes of the host with the view `own` that fail for a reason that clients do not share. */
-export function listBlindSpots(own: View, other: View): readonly Standing[] {
+export function listBlindSpots(own: View, other: View): readonly ProbeState[] {
   return listAll(own).filter((one) => {
     const back = isWay(one) ? find(other, counterpartOf(one.subject)) : undefined;
     if (back === undefined || gradeOf(one) < 2 || gradeOf(back) === 2) return false;
@@ -98,7 +101,7 @@ export function listBlindSpots(own: View, other: View): readonly Standing[] {
 }
 
 /** True while the host with this view sees real clients connect at the port of a way. */
-export function areClientsServed(view: View, way: Subject): boolean {
+export function areClientsServed(view: View, way: WatchTarget): boolean {
   return find(view, { ...way, kind: "clients" })?.outcome === "ok";
 }
 
@@ -108,64 +111,64 @@ export function areClientsMissing({ clients }: View): boolean {
 }
 
 /** The subject under which the other node sends the same probe. */
-export function counterpartOf(subject: Subject): Subject {
+export function counterpartOf(subject: WatchTarget): WatchTarget {
   if (subject.kind === "wayIn") return { ...subject, kind: "wayBack" };
   return subject.kind === "wayBack" ? { ...subject, kind: "wayIn" } : subject;
 }
 
 /** True for a probe that one host sends to the other. */
-export function isWay({ subject }: Pick<Standing, "subject">): boolean {
+export function isWay({ subject }: Pick<ProbeState, "subject">): boolean {
   return subject.kind === "wayIn" || subject.kind === "wayBack";
 }
 
 /** The pages that a host is taken to serve. */
-export function listWorkingPages(view: View): readonly Standing[] {
+export function listWorkingPages(view: View): readonly ProbeState[] {
   return listAll(view).filter((one) => one.subject.kind === "page" && gradeOf(one) < 2);
 }
 
-/** All standings of a view. */
-export function listAll({ standings }: View): readonly Standing[] {
-  return [...standings.values()];
+/** All states of a view. */
+export function listAll({ probeStates }: View): readonly ProbeState[] {
+  return [...probeStates.values()];
 }
 
-function judgeOwn(standing: Standing, own: View, other: View): readonly Fault[] {
-  const { subject, outcome, impact } = standing;
-  const grade = gradeOf(standing);
-  if (grade === 0 || isIntended(standing)) return [];
+function judgeOwn(probeState: ProbeState, own: View, other: View): readonly Fault[] {
+  const { subject, outcome, impact } = probeState;
+  const grade = gradeOf(probeState);
+  if (grade === 0 || isIntended(probeState)) return [];
   const twin = find(other, subject);
   if (OWN_KINDS.includes(subject.kind)) {
     if (grade < 2 || listPages(own, subject).some(isIntended)) return [];
-    const isProven = standing.certainty === "proven" && isUntouched(standing, own, other);
+    const isProven = probeState.certainty === "proven" && isUntouched(probeState, own, other);
     // The answers of a server tell nothing about the other host. Its probes do.
     const isShared = subject.kind === "answers" || (twin !== undefined && gradeOf(twin) === 2);
     const isSeen = subject.kind === "clients";
     return [
-      { standing, isShared, isProven: isProven && !isShared, impact: isSeen ? "most" : impact },
+      { probeState, isShared, isProven: isProven && !isShared, impact: isSeen ? "most" : impact },
     ];
   }
   // The twin is better only by probes that it has sent since this fault began.
-  const isFresh = twin?.provenAt != null && twin.provenAt >= standing.sinceAt;
+  const isFresh = twin?.provenAt != null && twin.provenAt >= probeState.sinceAt;
   if (twin !== undefined && isFresh && gradeOf(twin) < grade && !isIntended(twin)) {
     // A page may be missing on purpose, and the standby may have been given it first.
-    if (grade === 1 && own.clients?.counts.length && !standing.wasBetter) return [];
-    const isProven = standing.certainty === "proven" && twin.certainty === "proven";
-    return [{ standing, isShared: false, isProven, impact }];
+    if (grade === 1 && own.clients?.counts.length && !probeState.wasBetter) return [];
+    const isProven = probeState.certainty === "proven" && twin.certainty === "proven";
+    return [{ probeState, isShared: false, isProven, impact }];
   }
   // An answer that neither host has ever bettered is how the service was set up.
-  const isNews = standing.wasBetter || twin?.wasBetter === true || isAllDown(standing, own);
+  const isNews = probeState.wasBetter || twin?.wasBetter === true || isAllDown(probeState, own);
   // A probe that is still open says "slow", unless the other host has long answered its own.
   const isSeen = impact === "most" && subject.resource !== "";
   if (grade < 2 || outcome === "waiting" || !(isNews || isSeen)) return [];
-  return [{ standing, isShared: twin !== undefined, isProven: false, impact }];
+  return [{ probeState, isShared: twin !== undefined, isProven: false, impact }];
 }
 
 /** True for an operator's order, and for load: both would be the same after a move. */
-function isIntended({ outcome }: Standing): boolean {
+function isIntended({ outcome }: ProbeState): boolean {
   return outcome === "maintenance" || outcome === "busy";
 }
 
 /** True when the other host shows no sign of a fault that a host can only say of itself. */
-function isUntouched({ subject, sinceAt }: Standing, own: View, other: View): boolean {
+function isUntouched({ subject, sinceAt }: ProbeState, own: View, other: View): boolean {
   if (subject.kind === "clients") {
     // The other host has no clients to drop, so its port has to be open to this host at least.
     const back = find(own, { ...subject, kind: "wayBack" });
@@ -185,58 +188,58 @@ function isUntouched({ subject, sinceAt }: Standing, own: View, other: View): bo
 }
 
 /** True when a server answers with errors and reaches none of its backends. */
-function isAllDown({ subject: { resource } }: Standing, view: View): boolean {
+function isAllDown({ subject: { resource } }: ProbeState, view: View): boolean {
   const [groups, pages] = [listOf(view, "members", resource), listOf(view, "page", resource)];
-  const isDown = (one: Standing): boolean => gradeOf(one) === 2;
+  const isDown = (one: ProbeState): boolean => gradeOf(one) === 2;
   return groups.length > 0 && groups.every(isDown) && pages.some(isDown);
 }
 
 /** Judges the other host's probe of this one. Each such probe has two ends to blame. */
-function judgeWay(standing: Standing, own: View, other: View): readonly Fault[] {
-  const { subject, outcome } = standing;
-  if (gradeOf(standing) < 2 || outcome === "unsent") return [];
+function judgeWay(probeState: ProbeState, own: View, other: View): readonly Fault[] {
+  const { subject, outcome } = probeState;
+  if (gradeOf(probeState) < 2 || outcome === "unsent") return [];
   // The host's own probes explain it, and say more.
   const pages = listPages(own, subject);
   if (pages.some(explainsWay)) return [];
   // The files may name a port that the server opens only at its next reload.
-  if (outcome === "refused" && pages.length === 0 && !standing.wasBetter) return [];
+  if (outcome === "refused" && pages.length === 0 && !probeState.wasBetter) return [];
   const isCutOff = listAll(other).some(
     (one) =>
       isOfNetwork(one) &&
-      one.sinceAt < standing.sinceAt + NOTICED_MS &&
+      one.sinceAt < probeState.sinceAt + NOTICED_MS &&
       judgeOwn(one, other, own).some(({ isShared }) => !isShared),
   );
   if (isCutOff) return [];
-  const impact = impactOfWay(standing, own);
+  const impact = impactOfWay(probeState, own);
   const back = find(own, counterpartOf(subject));
   if (back === undefined) {
     // The files of the serving host have lost the port. A standby is the first to get such a
     // change.
-    const isLost = subject.kind === "wayIn" && outcome === "refused" && standing.wasBetter;
+    const isLost = subject.kind === "wayIn" && outcome === "refused" && probeState.wasBetter;
     const isThere = listPages(other, subject).some((one) => gradeOf(one) < 2);
-    const isProven = standing.certainty === "proven";
+    const isProven = probeState.certainty === "proven";
     return isLost && isThere && pages.length === 0
-      ? [{ standing, isShared: false, isProven, impact }]
+      ? [{ probeState, isShared: false, isProven, impact }]
       : [];
   }
   // Both firewalls open the port for the service's address alone, which the standby does not have.
-  if (back.detail === ADDRESS_ONLY && !standing.wasBetter) return [];
+  if (back.detail === ADDRESS_ONLY && !probeState.wasBetter) return [];
   const isShared = back.outcome !== "unsent" && (gradeOf(back) === 2 || back.provenAt === null);
-  if (isShared && !standing.wasBetter && !back.wasBetter) return [];
+  if (isShared && !probeState.wasBetter && !back.wasBetter) return [];
   // Packets are lost in both directions, and nothing tells at which end.
   if (isShared && gradeOf(back) < 2 && !isMet({ impact })) return [];
   if (areClientsServed(own, subject)) return [];
   const clients = find(own, { ...subject, kind: "clients" });
-  const isProven = [standing, clients].every((one) => one?.certainty === "proven");
+  const isProven = [probeState, clients].every((one) => one?.certainty === "proven");
   return [
-    { standing, isShared, isProven: isProven && isOpenSince(back, standing.sinceAt), impact },
+    { probeState, isShared, isProven: isProven && isOpenSince(back, probeState.sinceAt), impact },
   ];
 }
 
 /**
  * Clients meet a closed port if they try it in vain. Where they cannot even try, they are missed.
  */
-function impactOfWay({ subject, outcome, wasBetter, provenAt }: Standing, own: View): Impact {
+function impactOfWay({ subject, outcome, wasBetter, provenAt }: ProbeState, own: View): Impact {
   const states = listTelling(own.clients?.counts ?? []).map(({ state }) => state);
   // A port that has let a probe in again does not explain why nobody comes.
   const areMissed = states.includes("missing") && provenAt !== null;
@@ -250,34 +253,34 @@ function impactOfWay({ subject, outcome, wasBetter, provenAt }: Standing, own: V
 }
 
 /** A page that was always cut off wants a client certificate, for example, and explains nothing. */
-function explainsWay(page: Standing): boolean {
+function explainsWay(page: ProbeState): boolean {
   const isClosed = ["noAnswer", "refused"].includes(page.outcome);
   return isClosed || isIntended(page) || (page.outcome === "cut" && page.wasBetter);
 }
 
 /** Faults of the network also break probes between the hosts, in both directions. */
-function isOfNetwork({ subject, outcome }: Standing): boolean {
+function isOfNetwork({ subject, outcome }: ProbeState): boolean {
   return ["link", "gateway", "largePackets"].includes(subject.kind) || outcome === "lossy";
 }
 
 /** The same rule may have closed the port of both hosts, so an earlier probe proves nothing. */
-function isOpenSince(way: Standing, sinceAt: Instant): boolean {
+function isOpenSince(way: ProbeState, sinceAt: Instant): boolean {
   return isProvenGood(way) && (way.provenAt ?? -1) >= sinceAt;
 }
 
-function isProvenGood(standing: Standing): boolean {
-  return standing.certainty === "proven" && gradeOf(standing) < 2;
+function isProvenGood(probeState: ProbeState): boolean {
+  return probeState.certainty === "proven" && gradeOf(probeState) < 2;
 }
 
-function find({ standings }: View, subject: Subject): Standing | undefined {
-  return standings.get(subjectKey(subject));
+function find({ probeStates }: View, subject: WatchTarget): ProbeState | undefined {
+  return probeStates.get(subjectKey(subject));
 }
 
-function listPages(view: View, { resource, port }: Subject): readonly Standing[] {
+function listPages(view: View, { resource, port }: WatchTarget): readonly ProbeState[] {
   return listOf(view, "page", resource).filter(({ subject }) => subject.port === port);
 }
 
-function listOf(view: View, kind: Subject["kind"], resource: string): readonly Standing[] {
+function listOf(view: View, kind: WatchTarget["kind"], resource: string): readonly ProbeState[] {
   return listAll(view).filter(
     ({ subject }) => subject.kind === kind && subject.resource === resource,
   );

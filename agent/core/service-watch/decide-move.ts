@@ -102,13 +102,13 @@ function checkMove(
   const after = percentOf(other.view);
   const isSame = (one: ServiceCause): boolean => keyOf(one) === keyOf(cause);
   const isMet = listFaults(other.view, left.view).some(
-    (fault) => levelOf(fault) !== "degraded" && isSame(fault.standing),
+    (fault) => levelOf(fault) !== "degraded" && isSame(fault.probeState),
   );
   const faults = listFaults(left.view, other.view);
   const isGood = after !== null && (after >= 50 || after > (before ?? 100) + BETTER_PERCENT);
   const isWorse = before !== null && after !== null && after <= before - WORSE_PERCENT;
   if (isGood && !isMet && !isWorse) return { ...departure, result: "better" };
-  const stillServes = faults.every((one) => one.isShared || isSame(one.standing));
+  const stillServes = faults.every((one) => one.isShared || isSame(one.probeState));
   const isFailing = other.view.clients?.counts.some(({ state }) => state === "failing") === true;
   const futile = [...departure.futile, keyOf(cause)];
   if (isWorse && stillServes && left.isEligible && (isFailing || now - at >= TRIAL.mostMs)) {
@@ -117,7 +117,7 @@ function checkMove(
   if (now - at < TRIAL.mostMs) return departure;
   if (!isMet && (after === null || before === null)) return { ...departure, result: "unknown" };
   // A fault that has stayed behind has not followed the address: once it is fixed, it counts again.
-  const hasStayed = faults.some(({ standing }) => isSame(standing));
+  const hasStayed = faults.some(({ probeState }) => isSame(probeState));
   return { ...departure, result: "same", ...(hasStayed ? {} : { futile }) };
 }
 
@@ -128,7 +128,7 @@ function noteFutile(
 ): Departure | null {
   if (last === null || last.futile.length === 0 || now - last.at < FUTILE_NOTED_MS) return last;
   const faults = [...listFaults(a.view, b.view), ...listFaults(b.view, a.view)];
-  if (faults.some(({ standing }) => last.futile.includes(keyOf(standing))))
+  if (faults.some(({ probeState }) => last.futile.includes(keyOf(probeState))))
     return { ...last, at: now };
   return now - last.at < BACKOFF_RESET_MS ? last : { ...last, futile: [] };
 }

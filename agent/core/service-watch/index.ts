@@ -10,7 +10,7 @@ export {
   type View,
 } from "./compare-hosts.ts";
 export { decideMove, verdictDeadline, type WatchedHost } from "./decide-move.ts";
-export { type KnownServer, type Probe, type ProbeGrounds, partOf } from "./plan-probes.ts";
+export { type KnownServer, type Probe, type ProbeContext, partOf } from "./plan-probes.ts";
 export {
   beatMs,
   CONNECT_MS,

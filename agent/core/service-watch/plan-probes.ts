@@ -9,9 +9,9 @@ import {
 import {
   type ClientReport,
   type ResourceId,
-  type Subject,
   subjectKey,
   type WatchedService,
+  type WatchTarget,
 } from "../model/index.ts";
 
 /** Most subjects of one kind. Those beyond it are not watched. */
@@ -47,13 +47,13 @@ export interface KnownServer extends ServedParts {
 }
 
 /** All that the probes follow from. `peerIp`: the peer's own address in the same network, or "". */
-export interface ProbeGrounds extends Omit<WatchedService, "addresses" | "peerAddresses"> {
+export interface ProbeContext extends Omit<WatchedService, "addresses" | "peerAddresses"> {
   readonly addresses: readonly (WatchedService["addresses"][number] & { peerIp: string })[];
   readonly known: readonly KnownServer[];
 }
 
 /** What the shell needs to send a probe. */
-export type ProbeMeans =
+export type ProbeMethod =
   | ({ readonly kind: "page"; readonly ip: string; readonly speaks: Speaks } & ServedPage)
   | {
       readonly kind: "way";
@@ -73,8 +73,8 @@ export type ProbeMeans =
 /** One subject, and the way to probe it. */
 export interface Probe {
   readonly key: string;
-  readonly subject: Subject;
-  readonly means: ProbeMeans;
+  readonly subject: WatchTarget;
+  readonly means: ProbeMethod;
   /** Null: it is sent only after a sign. */
   readonly lane: keyof typeof LANES | null;
   /** True for what nearly every client of a listener or of the host depends on. */
@@ -84,19 +84,19 @@ export interface Probe {
 }
 
 type Speaks = ServedListener["speaks"];
-type Server = KnownServer & ProbeGrounds["servers"][number];
-type Address = ProbeGrounds["addresses"][number];
+type Server = KnownServer & ProbeContext["servers"][number];
+type Address = ProbeContext["addresses"][number];
 
 /** All probes. `otherPorts`: those that clients use at an address, and no known server has. */
 export function planProbes(
-  grounds: ProbeGrounds,
+  context: ProbeContext,
   otherPorts: ClientReport["otherPorts"],
 ): readonly Probe[] {
-  const { addresses, skipped } = grounds;
+  const { addresses, skipped } = context;
   if (addresses.length === 0) return [];
   const isWanted = ({ port }: { port: number }): boolean => !skipped.includes(String(port));
-  const servers = grounds.known.flatMap((server) => {
-    const state = grounds.servers.find(({ resource }) => resource === server.resource);
+  const servers = context.known.flatMap((server) => {
+    const state = context.servers.find(({ resource }) => resource === server.resource);
     const listeners = sortListeners(server.listeners.filter(isWanted)).filter((one) =>
       addresses.some(({ ip }) => isListening(one, ip)),
     );
@@ -121,9 +121,9 @@ export function planProbes(
     }),
   ];
   const kinds = [
-    grounds.movesRoutes ? [] : listNetwork(addresses),
+    context.movesRoutes ? [] : listNetwork(addresses),
     servers.flatMap(listGroups),
-    running.flatMap((server) => listPages(server, grounds)),
+    running.flatMap((server) => listPages(server, context)),
     ways
       .filter(({ means }) => means.kind === "way")
       .map((one, at) => ({ ...one, isMain: at === 0 })),
@@ -146,7 +146,7 @@ export function partOf({ logs, counters }: ServedParts, page: ServedPage): strin
   return log.pattern.includes("?<site>") ? page.site + page.path : page.path;
 }
 
-function toProbe(subject: Subject, means: ProbeMeans, more: Partial<Probe> = {}): Probe {
+function toProbe(subject: WatchTarget, means: ProbeMethod, more: Partial<Probe> = {}): Probe {
   const key = subjectKey(subject);
   return { key, subject, means, lane: null, isMain: false, parts: null, ...more };
 }
@@ -180,7 +180,7 @@ function listGroups(server: Server): readonly Probe[] {
 }
 
 /** The first page of each listener comes before the second of any. */
-function listPages(server: Server, { addresses, paths, skipped }: ProbeGrounds): readonly Probe[] {
+function listPages(server: Server, { addresses, paths, skipped }: ProbeContext): readonly Probe[] {
   const isServing = addresses.some(({ holder }) => holder === "here");
   const ranked = server.listeners.flatMap((listener, position) => {
     const { host, port, speaks } = listener;

@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import type { ServedListener, ServedPage } from "../../../base/index.ts";
 import type { ServiceAnswer } from "../model/index.ts";
 import { addPortCount, judgePort, type PortMeter } from "./client-meters.ts";
-import { type Probe, type ProbeGrounds, planProbes, SUBJECTS_MAX } from "./plan-probes.ts";
+import { type Probe, type ProbeContext, planProbes, SUBJECTS_MAX } from "./plan-probes.ts";
 import { beatMs, NO_PROBES, type ProberEvent, type Reply, stepProber } from "./prober.ts";
 
 const LOG = { file: "log", pattern: "(?<path>)" };
@@ -13,10 +13,10 @@ function pageOf(path: string, more: Partial<ServedPage> = {}): ServedPage {
   return { site: "www", path, group: "app", log: LOG.file, ...more };
 }
 
-function groundsOf(
+function contextOf(
   listeners: readonly Partial<ServedListener>[],
-  more: Partial<ProbeGrounds> = {},
-): ProbeGrounds {
+  more: Partial<ProbeContext> = {},
+): ProbeContext {
   const whole = listeners.map((one): ServedListener => {
     return { host: "*", port: 80, speaks: "http", pages: [pageOf("/")], ...one };
   });
@@ -42,8 +42,8 @@ class Host {
   readonly answers: ServiceAnswer[] = [];
   #reply: (probe: Probe) => Reply["outcome"] | null = () => "ok";
 
-  constructor(grounds: ProbeGrounds) {
-    this.#step({ kind: "planned", grounds });
+  constructor(context: ProbeContext) {
+    this.#step({ kind: "planned", context });
   }
 
   run(ms: number, clients: Clients = {}, reply = this.#reply): this {
@@ -95,12 +95,12 @@ const ofPages = (outcome: Reply["outcome"] | null) => (probe: Probe) =>
   probe.means.kind === "page" ? outcome : "ok";
 
 suite("the probes of a node", () => {
-  const listPages = (grounds: ProbeGrounds) =>
-    planProbes(grounds, []).flatMap(({ subject }) => (subject.kind === "page" ? subject : []));
+  const listPages = (context: ProbeContext) =>
+    planProbes(context, []).flatMap(({ subject }) => (subject.kind === "page" ? subject : []));
 
   test("only listeners that clients of the service reach are probed", () => {
     const hosts = ["*", "0.0.0.0", "::", "127.0.0.1", "192.0.2.20", "192.0.2.18"];
-    const pages = listPages(groundsOf(hosts.map((host, port) => ({ host, port }))));
+    const pages = listPages(contextOf(hosts.map((host, port) => ({ host, port }))));
     assert.deepEqual(
       pages.map(({ port }) => port),
       [0, 1, 4],
@@ -108,7 +108,7 @@ suite("the probes of a node", () => {
   });
 
   test("paths that are set replace those of the files", () => {
-    const [page] = listPages(groundsOf([{}], { paths: ["/health"] }));
+    const [page] = listPages(contextOf([{}], { paths: ["/health"] }));
     assert.equal(page?.name, "http://www/health");
   });
 
@@ -117,7 +117,7 @@ suite("the probes of a node", () => {
       { pages: [pageOf("/", { group: "other" }), pageOf("/shop/a")] },
       { port: 81 },
     ];
-    const probes = planProbes(groundsOf(listeners, { skipped: ["81", "/shop"] }), []);
+    const probes = planProbes(contextOf(listeners, { skipped: ["81", "/shop"] }), []);
     const ofServer = probes.flatMap(({ subject }) => (subject.resource ? subject : []));
     assert.deepEqual(
       ofServer.map(({ kind, port }) => `${kind} ${port}`),
@@ -126,7 +126,7 @@ suite("the probes of a node", () => {
   });
 
   test("thousands of ports reach the limit, and the usual one comes first", () => {
-    const pages = listPages(groundsOf(Array.from({ length: 5000 }, (_, port) => ({ port }))));
+    const pages = listPages(contextOf(Array.from({ length: 5000 }, (_, port) => ({ port }))));
     assert.deepEqual([pages.length, pages[0]?.port], [SUBJECTS_MAX, 80]);
   });
 
@@ -134,14 +134,14 @@ suite("the probes of a node", () => {
     test(`with ${length} paths a host sends under 5,000 a day, none beside clients`, () => {
       const pages = Array.from({ length }, (_, at) => pageOf(at === 0 ? "/" : `/part${at}/`));
       const countIn = (clients: Clients): number =>
-        new Host(groundsOf([{ pages }])).run(300_000, clients).pages.length;
+        new Host(contextOf([{ pages }])).run(300_000, clients).pages.length;
       assert.ok((countIn({}) * DAY_MS) / 300_000 < 5000);
       assert.equal(countIn({ "/": [5, 0] }), 1);
     });
   }
 
   test("a path that looks like an action is requested only when clients fail there", () => {
-    const host = new Host(groundsOf([{ pages: [pageOf("/"), pageOf("/logout")] }]));
+    const host = new Host(contextOf([{ pages: [pageOf("/"), pageOf("/logout")] }]));
     const wasAsked = (): boolean => host.pages.some(({ path }) => path === "/logout");
     host
       .run(100_000)
@@ -153,7 +153,7 @@ suite("the probes of a node", () => {
   });
 
   test("probes stay below a rate limit, whatever the clients get", () => {
-    const host = new Host(groundsOf([{ pages: [pageOf("/", { spacingMs: 3000 })] }]));
+    const host = new Host(contextOf([{ pages: [pageOf("/", { spacingMs: 3000 })] }]));
     const { pages } = host
       .run(9000, { "/": [5, 0] })
       .run(60_000, { "/": [0, 5] }, ofPages("serverError"));
@@ -164,7 +164,7 @@ suite("the probes of a node", () => {
 
 suite("who meets a page that fails", () => {
   const served = () =>
-    new Host(groundsOf([{ pages: [pageOf("/"), pageOf("/api/")] }])).run(20_000, {
+    new Host(contextOf([{ pages: [pageOf("/"), pageOf("/api/")] }])).run(20_000, {
       "/": [20, 0],
       "/api/": [5, 0],
     });
@@ -213,7 +213,7 @@ suite("who meets a page that fails", () => {
   });
 
   test("a gateway that alone is silent a few times has not failed", () => {
-    const host = new Host(groundsOf([{}])).run(1000);
+    const host = new Host(contextOf([{}])).run(1000);
     const hasFailed = (): boolean => host.answers.some(({ outcome }) => outcome === "noAnswer");
     host.focus("gateway", 2000).run(5000, {}, ofKinds({ gateway: "noAnswer" }));
     assert.equal(hasFailed(), false);

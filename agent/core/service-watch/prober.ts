@@ -12,12 +12,12 @@ import {
   type ServiceAnswer,
   type ServiceCause,
   type ServiceOutcome,
-  type Subject,
   subjectKey,
   type WatchFocus,
+  type WatchTarget,
 } from "../model/index.ts";
 import { type PortCount, UNANSWERED } from "./client-meters.ts";
-import { LANES, type Probe, type ProbeGrounds, planProbes } from "./plan-probes.ts";
+import { LANES, type Probe, type ProbeContext, planProbes } from "./plan-probes.ts";
 import { BURST_MS, RUN_UNSEEN } from "./tracks.ts";
 import {
   addPorts,
@@ -77,7 +77,7 @@ export interface ProbeOrder {
 
 /** Things that happen to the prober. */
 export type ProberEvent =
-  | { readonly kind: "planned"; readonly grounds: ProbeGrounds }
+  | { readonly kind: "planned"; readonly context: ProbeContext }
   | { readonly kind: "focused"; readonly focus: WatchFocus }
   /** `peer`: its last report of clients, if that is recent. */
   | { readonly kind: "beat"; readonly peer: ClientReport | null }
@@ -109,7 +109,7 @@ interface OpenProbe {
 
 /** The probes of one node, and what it knows of its clients. */
 export interface Prober {
-  readonly grounds: ProbeGrounds | null;
+  readonly context: ProbeContext | null;
   readonly otherPorts: ClientReport["otherPorts"];
   readonly unrecorded: ClientReport["unrecorded"];
   readonly turns: ReadonlyMap<string, Turn>;
@@ -136,7 +136,7 @@ export interface ProberStep {
 
 /** Nothing is watched yet. */
 export const NO_PROBES: Prober = {
-  grounds: null,
+  context: null,
   otherPorts: [],
   unrecorded: [],
   turns: new Map(),
@@ -157,7 +157,7 @@ export function stepProber(prober: Prober, event: ProberEvent, now: Instant): Pr
   const step = { prober, orders: [], answers: [] };
   switch (event.kind) {
     case "planned":
-      return plan(change(step, { grounds: event.grounds }), prober.otherPorts, now);
+      return plan(change(step, { context: event.context }), prober.otherPorts, now);
     case "focused":
       return sendDue(change(step, { focus: event.focus }), now);
     case "beat": {
@@ -199,8 +199,8 @@ function withTurn(step: ProberStep, turn: Turn): ProberStep {
 
 /** Replaces the probes. One that is sent as before keeps its turn. */
 function plan(step: ProberStep, otherPorts: Prober["otherPorts"], now: Instant): ProberStep {
-  const { grounds, turns: before, open } = step.prober;
-  const probes = grounds === null ? [] : planProbes(grounds, otherPorts);
+  const { context, turns: before, open } = step.prober;
+  const probes = context === null ? [] : planProbes(context, otherPorts);
   const first = { askedAt: NEVER, usualMs: null, goodAt: null, bad: null, streak: 0, told: null };
   const turns = new Map(
     probes.map((probe) => [probe.key, { ...first, ...before.get(probe.key), probe }]),
@@ -224,8 +224,8 @@ function plan(step: ProberStep, otherPorts: Prober["otherPorts"], now: Instant):
 
 /** Clients are counted where an address is. The peer tells what to expect of them. */
 function followAddress(step: ProberStep, peer: ClientReport | null, now: Instant): ProberStep {
-  const { grounds, traffic: before, otherPorts, beatDueAt } = step.prober;
-  const isHolder = grounds?.addresses.some(({ holder }) => holder === "here") === true;
+  const { context, traffic: before, otherPorts, beatDueAt } = step.prober;
+  const isHolder = context?.addresses.some(({ holder }) => holder === "here") === true;
   const traffic = isHolder ? (before ?? startTraffic(peer, now)) : null;
   const isLate = beatDueAt !== null && now - beatDueAt > STOOD_STILL_MS;
   const noted = change(step, { traffic, ...(isLate && { stoodStillAt: now }) });
@@ -237,10 +237,10 @@ function followAddress(step: ProberStep, peer: ClientReport | null, now: Instant
 }
 
 function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): ProberStep {
-  const { traffic, turns, grounds } = step.prober;
-  if (traffic === null || grounds === null) return step;
+  const { traffic, turns, context } = step.prober;
+  if (traffic === null || context === null) return step;
   const isExplained = [...turns.values()].some(({ told }) => told?.impact === "most");
-  const seeksPorts = grounds.known.length < Math.max(1, grounds.servers.length);
+  const seeksPorts = context.known.length < Math.max(1, context.servers.length);
   return tellErring(
     change(step, { traffic: addSample(traffic, sample, { now, isExplained, seeksPorts }) }),
   );
@@ -265,11 +265,11 @@ function tellErring(step: ProberStep): ProberStep {
 }
 
 function report(step: ProberStep, now: Instant): ProberStep {
-  const { grounds, traffic, unrecorded, report: last } = step.prober;
+  const { context, traffic, unrecorded, report: last } = step.prober;
   const seen = traffic
     ? reportClients(traffic)
     : { counts: [], silentMs: 0, drops: 0, otherPorts: [] };
-  const clients = grounds?.addresses.length ? { ...seen, unrecorded } : null;
+  const clients = context?.addresses.length ? { ...seen, unrecorded } : null;
   const shapeOf = (one: ClientReport | null): string => {
     const states = one?.counts.map(({ state, percent }) => state + Math.round(percent / 25));
     return `${states} ${one?.otherPorts.length} ${one?.unrecorded}`;
@@ -515,6 +515,6 @@ function listProbes(turns: Prober["turns"]): readonly Probe[] {
 }
 
 /** An answer that no probe has given. */
-export function toAnswer(subject: Subject, outcome: ServiceAnswer["outcome"]): ServiceAnswer {
+export function toAnswer(subject: WatchTarget, outcome: ServiceAnswer["outcome"]): ServiceAnswer {
   return { subject, outcome, detail: "", impact: "none", askedMsAgo: 0, goodMsAgo: null };
 }

@@ -6,8 +6,8 @@ import {
   type Departure,
   type Impact,
   type ServiceAnswer,
-  type Subject,
   subjectKey,
+  type WatchTarget,
 } from "../model/index.ts";
 import {
   decideMove,
@@ -32,7 +32,7 @@ type Answers = Partial<Record<Name, Outcome | readonly Outcome[]>>;
 
 const TICK_MS = 250;
 
-function subjectOf(name: Name, isServing: boolean): Subject {
+function subjectOf(name: Name, isServing: boolean): WatchTarget {
   const way = { resource: "web", name: "10.0.0.9", port: 80 };
   if (name === "way") return { ...way, kind: isServing ? "wayBack" : "wayIn" };
   if (name === "clients") return { ...way, kind: "clients" };
@@ -83,7 +83,7 @@ class TwoHosts {
   faults(at: 0 | 1): readonly string[] {
     const { here, there } = this.watches[at];
     return listFaults(here, there).map(
-      ({ standing, isShared }) => `${standing.subject.kind}${isShared ? " shared" : ""}`,
+      ({ probeState, isShared }) => `${probeState.subject.kind}${isShared ? " shared" : ""}`,
     );
   }
 

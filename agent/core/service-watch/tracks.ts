@@ -1,5 +1,5 @@
 /**
- * Turns single answers into a standing. One answer changes nothing: it raises a doubt, the subject
+ * Turns single answers into a state. One answer changes nothing: it raises a doubt, the subject
  * is probed closely, and only a run of answers confirms another outcome.
  *
  *   assumed ──late or different answer──▶ doubted, failing ──run of answers──▶ proven ──▶ assumed
@@ -7,10 +7,10 @@
 import type { Instant } from "../../../base/index.ts";
 import {
   OUTCOME_GRADES,
+  type ProbeState,
   type ServiceAnswer,
   type ServiceOutcome,
-  type Standing,
-  type Subject,
+  type WatchTarget,
 } from "../model/index.ts";
 
 /** Time between two probes of a burst. */
@@ -33,7 +33,7 @@ const WINDOW = { answers: 12, faults: 5 } as const;
  */
 const RECOVERY_MS = 12_000;
 /** The same after one bad answer. On a path that loses packets, a few good answers are luck. */
-const TAINT_MS: Partial<Record<Subject["kind"], number>> = {
+const TAINT_MS: Partial<Record<WatchTarget["kind"], number>> = {
   page: RECOVERY_MS,
   members: RECOVERY_MS,
   gateway: 4000,
@@ -42,7 +42,7 @@ const TAINT_MS: Partial<Record<Subject["kind"], number>> = {
 };
 
 /** Answers in a row that confirm an outcome. Kinds with few have many packets behind one answer. */
-const RUNS: Readonly<Record<Subject["kind"], number>> = {
+const RUNS: Readonly<Record<WatchTarget["kind"], number>> = {
   link: 1,
   deepCheck: 1,
   workers: 1,
@@ -66,7 +66,7 @@ const OUTCOME_RUNS: Partial<Record<ServiceOutcome, number>> = {
 };
 
 /** The recent answers about one subject. */
-export interface Track extends Omit<Standing, "certainty" | "wasBetter"> {
+export interface Track extends Omit<ProbeState, "certainty" | "wasBetter"> {
   /** The best confirmed grade so far. */
   readonly best: number;
   /** The last answers, as far as they have the same grade. */
@@ -133,8 +133,8 @@ export function addAnswer(known: Track | undefined, answer: ServiceAnswer, now: 
   });
 }
 
-/** The standing that a track amounts to at this time. */
-export function standingOf(track: Track, now: Instant): Standing {
+/** The state that a track amounts to at this time. */
+export function probeStateOf(track: Track, now: Instant): ProbeState {
   const { subject, outcome, detail, sinceAt, goodAt, provenAt, heardAt } = track;
   const wasBetter = track.best < gradeOf(track);
   const certainty = certaintyOf(track, now);
@@ -144,11 +144,11 @@ export function standingOf(track: Track, now: Instant): Standing {
 }
 
 /** True when clients were seen to meet what a probe has found. */
-export function isMet({ impact }: Pick<Standing, "impact">): boolean {
+export function isMet({ impact }: Pick<ProbeState, "impact">): boolean {
   return impact === "most" || impact === "some";
 }
 
-/** The next time at which the standing changes without an answer; null: it stays. */
+/** The next time at which the state changes without an answer; null: it stays. */
 export function trackDeadline(track: Track, now: Instant): Instant | null {
   const provenUntilAt = certaintyOf(track, now) === "proven" ? track.answeredAt + FRESH_MS : now;
   const times = [track.doubtedUntilAt, provenUntilAt].filter((at) => at > now);
@@ -231,7 +231,7 @@ function isBroken(faults: readonly boolean[]): boolean {
   return faults.slice(faults.indexOf(true), faults.lastIndexOf(true)).includes(false);
 }
 
-function certaintyOf(track: Track, now: Instant): Standing["certainty"] {
+function certaintyOf(track: Track, now: Instant): ProbeState["certainty"] {
   const { run } = track;
   const grade = gradeOf(track);
   const isDoubted = now < track.doubtedUntilAt;

@@ -3,12 +3,12 @@ import { canonicalJson, compareText, earliest, type Instant } from "../../../bas
 import {
   type ClientReport,
   type Departure,
+  type ProbeState,
   type ServiceAnswer,
   type ServiceNews,
-  type Standing,
-  type Subject,
   subjectKey,
   type WatchFocus,
+  type WatchTarget,
 } from "../model/index.ts";
 import {
   areClientsMissing,
@@ -28,7 +28,7 @@ import {
   BURST_MS,
   gradeOf,
   isMet,
-  standingOf,
+  probeStateOf,
   type Track,
   trackDeadline,
 } from "./tracks.ts";
@@ -45,7 +45,7 @@ const INTENDED_AFTER_ANSWERS = 8;
 const FLAPS = { losses: 2, withinMs: 20_000 } as const;
 /** Minutes for which the answers to clients are kept, for people. */
 const MINUTES_KEPT = 15;
-const NO_VIEW: View = { standings: new Map(), clients: null };
+const NO_VIEW: View = { probeStates: new Map(), clients: null };
 
 /** The evidence of both nodes, and the last verdict. */
 export interface ServiceWatch {
@@ -116,13 +116,13 @@ export function noteLinkDown(watch: ServiceWatch, nic: string, now: Instant): Se
 
 /** Takes in the changes of the peer's view. */
 export function noteNews(watch: ServiceWatch, news: ServiceNews, now: Instant): ServiceWatch {
-  const standings = new Map(watch.there.standings);
-  for (const key of news.gone) standings.delete(key);
-  for (const one of news.changed) standings.set(subjectKey(one.subject), shiftStanding(one, now));
+  const probeStates = new Map(watch.there.probeStates);
+  for (const key of news.gone) probeStates.delete(key);
+  for (const one of news.changed) probeStates.set(subjectKey(one.subject), shiftState(one, now));
   const { departure: told, clients = watch.there.clients } = news;
   return {
     ...watch,
-    there: { standings, clients },
+    there: { probeStates, clients },
     peerClients: news.clients?.counts[0] ? { report: news.clients, at: now } : watch.peerClients,
     minutes: addMinute(watch, news.clients, now),
     turnedAt: findTurn(watch.there.clients, clients, now) ?? watch.turnedAt,
@@ -133,8 +133,10 @@ export function noteNews(watch: ServiceWatch, news: ServiceNews, now: Instant): 
 
 /** The ring has ended: the peer's view is void. */
 export function watchAfterRing(watch: ServiceWatch): ServiceWatch {
-  const { standings, clients } = watch.there;
-  return standings.size === 0 && clients === null ? watch : { ...watch, there: NO_VIEW, dueAt: 0 };
+  const { probeStates, clients } = watch.there;
+  return probeStates.size === 0 && clients === null
+    ? watch
+    : { ...watch, there: NO_VIEW, dueAt: 0 };
 }
 
 /** Makes the next review tell the peer everything. */
@@ -154,17 +156,17 @@ export function reviewEvidence(
   const linkLosses = watch.linkLosses.filter(({ at }) => now - at < FLAPS.withinMs);
   const tracks = withIntendedWays(watch);
   const all = [
-    ...[...tracks.values()].map((track) => standingOf(track, now)),
+    ...[...tracks.values()].map((track) => probeStateOf(track, now)),
     ...linkLosses.map(({ nic, at }) => {
       const isFlapping = linkLosses.filter((one) => one.nic === nic).length >= FLAPS.losses;
-      return standingOfLink(nic, isFlapping ? "failing" : "ok", at);
+      return stateOfLink(nic, isFlapping ? "failing" : "ok", at);
     }),
-    ...deadLinks.flatMap(({ nic, at }) => (at > now ? [] : standingOfLink(nic, "noCarrier", at))),
+    ...deadLinks.flatMap(({ nic, at }) => (at > now ? [] : stateOfLink(nic, "noCarrier", at))),
   ];
   const { clients, here: told } = watch;
-  const standings = new Map(all.map((one) => [subjectKey(one.subject), one]));
-  const here = { standings, clients };
-  const changed = [...standings].filter(([key, one]) => !isSame(one, told.standings.get(key)));
+  const probeStates = new Map(all.map((one) => [subjectKey(one.subject), one]));
+  const here = { probeStates, clients };
+  const changed = [...probeStates].filter(([key, one]) => !isSame(one, told.probeStates.get(key)));
   const { focus, bursts } = chooseFocus({ ...watch, here }, now);
   const times = [
     ...[...tracks.values()].map((track) => trackDeadline(track, now)),
@@ -176,8 +178,8 @@ export function reviewEvidence(
   return {
     watch: { ...watch, tracks, linkLosses, here, focus, bursts, dueAt },
     news: {
-      changed: changed.map(([, one]) => shiftStanding(one, -now)),
-      gone: [...told.standings.keys()].filter((key) => !standings.has(key)),
+      changed: changed.map(([, one]) => shiftState(one, -now)),
+      gone: [...told.probeStates.keys()].filter((key) => !probeStates.has(key)),
       ...(clients === told.clients ? {} : { clients }),
     },
   };
@@ -215,7 +217,7 @@ function findTurn(before: ClientReport | null, next: ClientReport | null, now: I
 function withIntendedWays({ tracks, here, there }: ServiceWatch): ServiceWatch["tracks"] {
   const intended = [...tracks].filter(([, track]) => {
     if (!isWay(track) || gradeOf(track) < 2 || track.best === 2) return false;
-    const back = there.standings.get(subjectKey(counterpartOf(track.subject)));
+    const back = there.probeStates.get(subjectKey(counterpartOf(track.subject)));
     const isServed = [here, there].some((view) => areClientsServed(view, track.subject));
     const isClosed = [track, back].every((one) => one?.outcome === "noAnswer");
     return isServed && isClosed && track.run.count >= INTENDED_AFTER_ANSWERS;
@@ -225,7 +227,7 @@ function withIntendedWays({ tracks, here, there }: ServiceWatch): ServiceWatch["
 }
 
 /** No client gets through a link that is down, and none has to be seen for that. */
-function standingOfLink(nic: string, outcome: Standing["outcome"], sinceAt: Instant): Standing {
+function stateOfLink(nic: string, outcome: ProbeState["outcome"], sinceAt: Instant): ProbeState {
   const subject = { kind: "link", resource: "", name: nic, port: 0 } as const;
   const base = {
     subject,
@@ -243,7 +245,7 @@ function standingOfLink(nic: string, outcome: Standing["outcome"], sinceAt: Inst
 
 /** A subject that is worth more probes. `burst`: the reason for one; "": there is none. */
 interface Suspect {
-  readonly subject: Subject;
+  readonly subject: WatchTarget;
   readonly everyMs: number;
   readonly burst: string;
   /** Time between the probes of that burst, where no probe has failed yet. */
@@ -258,7 +260,7 @@ function chooseFocus(watch: ServiceWatch, now: Instant): Pick<ServiceWatch, "foc
   const bursts = new Map([...watch.bursts].filter(([, at]) => now - at < BURST.againMs));
   const periods = new Map<string, number>();
   for (const { subject, everyMs, burst, burstMs = BURST_MS } of suspects.flatMap(withPort)) {
-    const isOwn = here.standings.has(subjectKey(subject));
+    const isOwn = here.probeStates.has(subjectKey(subject));
     const key = subjectKey(isOwn ? subject : counterpartOf(subject));
     const reason = `${key} ${burst}`;
     if (burst !== "" && !bursts.has(reason)) bursts.set(reason, now);
@@ -289,7 +291,7 @@ function listSuspects(own: View, other: View): readonly Suspect[] {
     return [{ subject, everyMs, burst: `${outcome} ${isMet(one)}` }];
   });
   const faults = listFaults(own, other).flatMap((fault): readonly Suspect[] => {
-    const { subject } = fault.standing;
+    const { subject } = fault.probeState;
     if (["link", "deepCheck", "answers"].includes(subject.kind)) return [];
     return [
       { subject, everyMs: periodOf(fault), burst: levelOf(fault) === "failing" ? "met" : "" },
@@ -322,7 +324,7 @@ function listSuspects(own: View, other: View): readonly Suspect[] {
   return [...doubted, ...faults, ...blind, ...missed, ...targets];
 }
 
-function isOfRouter({ kind }: Subject): boolean {
+function isOfRouter({ kind }: WatchTarget): boolean {
   return kind === "gateway" || kind === "largePackets";
 }
 
@@ -330,7 +332,7 @@ function periodOf(fault: Fault): number {
   const level = levelOf(fault);
   if (level === "failing") return EVERY_MS.clients;
   if (level === "unknown") return fault.isShared ? EVERY_MS.readiness : EVERY_MS.move;
-  return fault.isShared && !isWay(fault.standing) ? EVERY_MS.status : EVERY_MS.readiness;
+  return fault.isShared && !isWay(fault.probeState) ? EVERY_MS.status : EVERY_MS.readiness;
 }
 
 /** The way to a port, and the clients at it, are judged together. */
@@ -342,7 +344,7 @@ function withPort(suspect: Suspect): readonly Suspect[] {
     : [suspect, { ...suspect, subject: { ...subject, kind: other } }];
 }
 
-function isSame(a: Standing, b: Standing | undefined): boolean {
+function isSame(a: ProbeState, b: ProbeState | undefined): boolean {
   if (b === undefined || a.outcome !== b.outcome || a.detail !== b.detail) return false;
   // The times of good answers count against a fault of the other host.
   const isHeardAgain = gradeOf(a) < 2 && a.heardAt !== b.heardAt && a.subject.kind !== "clients";
@@ -350,12 +352,12 @@ function isSame(a: Standing, b: Standing | undefined): boolean {
   return isAlike && a.wasBetter === b.wasBetter && !isHeardAgain;
 }
 
-function shiftStanding(standing: Standing, byMs: number): Standing {
+function shiftState(probeState: ProbeState, byMs: number): ProbeState {
   const shift = (at: Instant | null) => (at === null ? null : at + byMs);
   const [goodAt, provenAt, heardAt] = [
-    shift(standing.goodAt),
-    shift(standing.provenAt),
-    shift(standing.heardAt),
+    shift(probeState.goodAt),
+    shift(probeState.provenAt),
+    shift(probeState.heardAt),
   ];
-  return { ...standing, sinceAt: standing.sinceAt + byMs, goodAt, provenAt, heardAt };
+  return { ...probeState, sinceAt: probeState.sinceAt + byMs, goodAt, provenAt, heardAt };
 }

@@ -79,7 +79,7 @@ export class IpQuestions {
   #start(): IpBatch {
     const child = new IpBatch({
       isUrgent: true,
-      onOutput: (saying) => this.#onSaying(child, saying),
+      onOutput: (saying) => this.#onOutput(child, saying),
       onEnd: (reason) => this.#fail(reason),
     });
     this.#child = child;
@@ -87,7 +87,7 @@ export class IpQuestions {
     return child;
   }
 
-  #onSaying(child: IpBatch, saying: BatchOutputLine): void {
+  #onOutput(child: IpBatch, saying: BatchOutputLine): void {
     if (saying.kind === "shown") {
       const [first] = this.#waiting;
       if (first !== undefined) this.#settle(child, first, saying.json);

@@ -8,12 +8,12 @@ import type { ServerNeeds } from "../../../resource-agents/server-process/server
 import {
   type AskedPage,
   type Deployment,
-  type DeployWish,
+  type DeployRequest,
   type FileScope,
   isExcluded,
   isWithin,
   type PageAnswer,
-  type PageWish,
+  type PageRequest,
   type Revision,
   type RevisionList,
   type StepAnswer,
@@ -80,9 +80,9 @@ export type PlannedHost = Survey & { readonly node: string; readonly fallback: s
 /** All that both hosts need for the steps, also after a restart. */
 export interface Plan {
   readonly resource: string;
-  readonly wish: DeployWish;
+  readonly wish: DeployRequest;
   /** The pages of `--check` and of the service watch. */
-  readonly wishes: readonly PageWish[];
+  readonly wishes: readonly PageRequest[];
   readonly revision: Revision;
   /** The list that both hosts get; it has `revision` as stopped. */
   readonly revisions: readonly Revision[];

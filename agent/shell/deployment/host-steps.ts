@@ -21,7 +21,7 @@ const WAIT_MAX_MS = 120_000;
 const RELOADS_MAX = 3;
 
 /** One step under way. `note` tells the operator, if one is watching. */
-export interface Doing {
+export interface StepContext {
   readonly host: Host;
   readonly plan: Plan;
   readonly deployment: Deployment;
@@ -29,10 +29,10 @@ export interface Doing {
 }
 
 /** Makes sure that nothing has changed since the plan, and that all files are here. */
-export async function prepare(doing: Doing): Promise<void> {
-  const { host, plan } = doing;
+export async function prepare(context: StepContext): Promise<void> {
+  const { host, plan } = context;
   const { store } = host;
-  const own = ownPart(doing);
+  const own = ownPart(context);
   // The scope is this host's own, never that of an order.
   const { scope } = await serverOf(host, plan.resource);
   const list = store.readList(plan.resource);
@@ -56,37 +56,37 @@ export async function prepare(doing: Doing): Promise<void> {
 }
 
 /** Puts the files in place, and has the server test them. */
-export async function put(doing: Doing): Promise<void> {
-  const { host, plan, note } = doing;
-  replaceFiles(doing, plan.revision.files, plan.gone);
+export async function put(context: StepContext): Promise<void> {
+  const { host, plan, note } = context;
+  replaceFiles(context, plan.revision.files, plan.gone);
   const problem = await (await serverOf(host, plan.resource)).test();
   if (problem !== "") throw new Stopped("testFailed", problem);
   note("tested");
 }
 
 /** Makes the server use the files. One that should run here, and could not, gets a new try. */
-export async function load(doing: Doing): Promise<void> {
-  const { host, plan } = doing;
+export async function load(context: StepContext): Promise<void> {
+  const { host, plan } = context;
   const pid = await (await serverOf(host, plan.resource)).findPid();
-  if (pid !== 0) return renew(doing, pid);
-  if ((await host.link.describe(plan.resource)).isCloned) await command(doing, "cleanup");
+  if (pid !== 0) return renew(context, pid);
+  if ((await host.link.describe(plan.resource)).isCloned) await command(context, "cleanup");
 }
 
 /** Notes that the revision is in force on this host. */
-export function commit(doing: Doing): void {
-  const { resource, revision, revisions } = doing.plan;
+export function commit(context: StepContext): void {
+  const { resource, revision, revisions } = context.plan;
   const marked = revisions.map((one) =>
     one.number === revision.number ? ({ ...one, state: "deployed" } as const) : one,
   );
-  const list = { inForce: revision.number, revisions: marked, scope: ownPart(doing).scope };
-  closeDrafts(doing.host, resource, revision);
-  doing.host.store.writeList(resource, list);
+  const list = { inForce: revision.number, revisions: marked, scope: ownPart(context).scope };
+  closeDrafts(context.host, resource, revision);
+  context.host.store.writeList(resource, list);
 }
 
 /** Restores the files, and the server if it may have read the new ones. Only the first can fail. */
-export async function undo(doing: Doing): Promise<void> {
-  const { host, plan, deployment, note } = doing;
-  const own = ownPart(doing);
+export async function undo(context: StepContext): Promise<void> {
+  const { host, plan, deployment, note } = context;
+  const own = ownPart(context);
   const { resource, revision } = plan;
   // A resource that was deleted meanwhile has no server, and its files go back all the same.
   const cluster = await host.link.describe(resource).catch(() => null);
@@ -103,21 +103,21 @@ export async function undo(doing: Doing): Promise<void> {
   const base = isReplaced && work === "files" ? own.files : own.fallback;
   const isBad = isReplaced || (deployment.stop !== null && blamesEdit(deployment.stop, host.node));
   keepDraft(host, resource, { revision: revision.number, files: own.files, base, isBad });
-  replaceFiles(doing, base, []);
+  replaceFiles(context, base, []);
   host.link.tell({ kind: "filesWhole" });
   try {
-    await until(doing, ({ isSettled }) => isSettled);
+    await until(context, ({ isSettled }) => isSettled);
     const { findPid } = await serverOf(host, plan.resource);
     const isLoaded = work === "server" || (await findPid()) !== own.pid;
     for (let tries = 1; isLoaded; tries++) {
       const pid = await findPid();
-      const error = pid === 0 ? "" : await renew(doing, pid).catch((each: unknown) => each);
+      const error = pid === 0 ? "" : await renew(context, pid).catch((each: unknown) => each);
       if (error === undefined || (pid === 0 && own.pid === 0)) break;
       if (tries === RELOADS_MAX) throw error;
       // The new files may have ended the server, and have failed its next start too.
-      await until(doing, ({ isBusy }) => !isBusy);
+      await until(context, ({ isBusy }) => !isBusy);
       if ((await findPid()) !== 0) await sleep(tries * 500);
-      else return await command(doing, "cleanup");
+      else return await command(context, "cleanup");
     }
     if (own.fallback !== plan.revision.files) note("restored");
   } catch (error) {
@@ -125,32 +125,32 @@ export async function undo(doing: Doing): Promise<void> {
   }
 }
 
-function replaceFiles(doing: Doing, digest: string, gone: readonly string[]): void {
-  const { host, plan, deployment, note } = doing;
+function replaceFiles(context: StepContext, digest: string, gone: readonly string[]): void {
+  const { host, plan, deployment, note } = context;
   const { store } = host;
   // The leader keeps the edits of a deployment that is taken back; the follower has only copies.
   const copies = host.node === deployment.leader ? "" : plan.revision.files;
   const known = [plan.inForce, copies].flatMap((one) => store.readFiles(one));
   const keptFolder = store.keptFolder(plan.resource, plan.revision.number);
-  const putting = { scope: ownPart(doing).scope, files: store.readFiles(digest), gone, known };
+  const putting = { scope: ownPart(context).scope, files: store.readFiles(digest), gone, known };
   if (putFiles(store, { ...putting, keptFolder })) note("kept", keptFolder);
 }
 
 /** Reloads or restarts through the cluster, which so expects what happens to the server. */
-async function renew(doing: Doing, pid: number): Promise<void> {
-  const { host, plan, note, deployment } = doing;
-  await command(doing, plan.needsRestart ? "restartResource" : "reloadResource");
+async function renew(context: StepContext, pid: number): Promise<void> {
+  const { host, plan, note, deployment } = context;
+  await command(context, plan.needsRestart ? "restartResource" : "reloadResource");
   if (plan.needsRestart) {
     const { findPid } = await serverOf(host, plan.resource);
-    await until(doing, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
-    await until(doing, async (_, idleMs) => idleMs > ((await findPid()) === 0 ? 1000 : 0));
+    await until(context, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
+    await until(context, async (_, idleMs) => idleMs > ((await findPid()) === 0 ? 1000 : 0));
     if ([0, pid].includes(await findPid())) throw new Stopped("loadFailed");
   }
   if (deployment.stop === null) note(plan.needsRestart ? "restarted" : "loaded");
 }
 
 async function command(
-  { host, plan }: Doing,
+  { host, plan }: StepContext,
   kind: Command["kind"] & ("cleanup" | "restartResource" | "reloadResource"),
 ): Promise<void> {
   const { resource, revision } = plan;
@@ -181,6 +181,6 @@ export async function until(
   }
 }
 
-function ownPart({ host, plan, deployment }: Doing) {
+function ownPart({ host, plan, deployment }: StepContext) {
   return plan.hosts[host.node === deployment.leader ? 0 : 1];
 }

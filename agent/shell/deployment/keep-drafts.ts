@@ -6,8 +6,8 @@ import {
   applyDraft,
   blamesEdit,
   type DeployNews,
+  type DeployRequest,
   type DeployStop,
-  type DeployWish,
   type Draft,
   type Drafts,
   type FileEntry,
@@ -57,7 +57,7 @@ export function listDrafts({ store }: Host, resource: string): readonly ShownDra
 }
 
 /** Serves `lbctl resource draft`: lists the drafts, or brings one back, or drops it. */
-export async function serveDraft(host: Host, wish: DeployWish): Promise<DeployNews> {
+export async function serveDraft(host: Host, wish: DeployRequest): Promise<DeployNews> {
   const { store } = host;
   const { scope } = await serverOf(host, wish.resource);
   const { resource } = (await host.link.describe(wish.resource)).order;

@@ -16,7 +16,7 @@ import {
 } from "../../core/deployment/index.ts";
 import { type ApiReply, isAsideSettled } from "../../core/model/index.ts";
 import { ask, type Host } from "./deploy-host.ts";
-import type { Doing } from "./host-steps.ts";
+import type { StepContext } from "./host-steps.ts";
 import {
   awaitChecks,
   chooseBackends,
@@ -57,8 +57,8 @@ export class Leader {
   }
 
   /** Keeps clients away from a host, where the core wants that. */
-  async leave(doing: Doing, node: string, isRepeat = false): Promise<void> {
-    const { plan, deployment, note } = doing;
+  async leave(context: StepContext, node: string, isRepeat = false): Promise<void> {
+    const { plan, deployment, note } = context;
     const { link } = this.#host;
     const { holders, handsOver } = await link.describe(plan.resource);
     const facts: Leaving = {
@@ -72,7 +72,7 @@ export class Leader {
     };
     const wanted = decideLeave(facts);
     if (wanted !== "stepAside") return wanted === "stays" ? note("stays", "", node) : undefined;
-    const end = await this.#stepAside(doing, node);
+    const end = await this.#stepAside(context, node);
     if (end?.phase === "aside" && facts.isHolder) note("handedOver", "", this.#other(node));
     if (end === null || end.phase === "aside") return;
     await this.release();
@@ -82,7 +82,7 @@ export class Leader {
     if (next === "stays") note(next, end.text, node);
     if (next !== "inspectAgain") return;
     await link.request({ kind: "inspectNow", node: this.#other(node) });
-    return this.leave(doing, node, true);
+    return this.leave(context, node, true);
   }
 
   /** Lets the host that is aside have addresses again. */
@@ -93,7 +93,7 @@ export class Leader {
   }
 
   /** Compares what a host answers now with what clients got before. */
-  async compare({ plan, note }: Doing, node: string): Promise<void> {
+  async compare({ plan, note }: StepContext, node: string): Promise<void> {
     const host = this.#host;
     const { resource, wish, revision } = plan;
     const ifRuns = (name: string) =>
@@ -151,7 +151,7 @@ export class Leader {
   }
 
   /** The end of the order; null: the operator has gone meanwhile. */
-  async #stepAside({ plan, deployment, note }: Doing, node: string) {
+  async #stepAside({ plan, deployment, note }: StepContext, node: string) {
     await this.release();
     const isForward = deployment.stop === null;
     const times = { waitMs: 0, drainMs: isForward ? plan.wish.drainMs : 0 };

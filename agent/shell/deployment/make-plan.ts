@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import {
   byPath,
   type DeployedServer,
+  type DeployRequest,
   type DeployStop,
-  type DeployWish,
   type FileEntry,
   findStepBack,
   findWithdrawal,
@@ -13,7 +13,7 @@ import {
   joinRevisions,
   listChanges,
   listEdits,
-  type PageWish,
+  type PageRequest,
   type Revision,
   type ShownPlan,
   withoutEdits,
@@ -40,7 +40,7 @@ const NAMED_MAX = 200;
 const SHOWN_MAX = 40;
 
 /** The plan, and its form for people; or the news that both hosts have these files already. */
-export async function makePlan(host: Host, wish: DeployWish) {
+export async function makePlan(host: Host, wish: DeployRequest) {
   const { store, node } = host;
   const cluster = await host.link.describe(wish.resource);
   const { resource } = cluster.order;
@@ -90,7 +90,7 @@ export async function makePlan(host: Host, wish: DeployWish) {
     hosts.some((one) => isRestartDue(store, server.startOnly, one.fallback, files));
   const facts = { resource, wish, inForce: current?.files ?? "", gone, hosts, first, needsRestart };
   const sparesLeader = isCopy && first !== node;
-  const plan: Plan = { ...facts, ...listed, sparesLeader, wishes: listWishes(wish, cluster) };
+  const plan: Plan = { ...facts, ...listed, sparesLeader, wishes: listRequests(wish, cluster) };
   const unread = stale.flatMap((one) =>
     (one.unread?.paths ?? []).map((path) => ({ node: one.node, path })),
   );
@@ -110,7 +110,7 @@ export async function makePlan(host: Host, wish: DeployWish) {
 }
 
 /** The files of both hosts and of the new revision. `read` gives those that it may touch. */
-async function surveyHosts(host: Host, wish: DeployWish, { current, restored }: Known) {
+async function surveyHosts(host: Host, wish: DeployRequest, { current, restored }: Known) {
   const { store, node, peer } = host;
   const { resource } = wish;
   const server = await serverOf(host, resource);
@@ -121,7 +121,7 @@ async function surveyHosts(host: Host, wish: DeployWish, { current, restored }: 
   const singles = both.filter(isSingleFile).map(({ path }) => path);
   const own = await ask(host, node, { kind: "survey", resource, names: restored ? singles : [] });
   if (restored === undefined && own.problem !== "") throw new Stopped("testFailed", own.problem);
-  if (restored === undefined) checkWishes(wish, own);
+  if (restored === undefined) checkRequests(wish, own);
   const names = [...own.names, ...singles, ...Object.keys(own.outside)];
   const paths = (own.wanted ?? []).map(({ path }) => path);
   const other = await ask(host, peer, { kind: "survey", resource, names, paths });
@@ -218,13 +218,16 @@ export function listOwnChanges({ store }: Host, { hosts: [own] }: Plan): Revisio
   return listChanges(store.readFiles(own.fallback), store.readFiles(own.files));
 }
 
-function checkWishes({ checks }: DeployWish, { served }: Survey): void {
+function checkRequests({ checks }: DeployRequest, { served }: Survey): void {
   const ports = served.listeners.flatMap(({ port, speaks }) => (speaks === "tcp" ? [] : port));
   const unheard = checks.find(({ port }) => port !== null && !ports.includes(port));
   if (unheard !== undefined) throw new Stopped("badCheck", String(unheard.port));
 }
 
-function listWishes({ checks }: DeployWish, { paths }: DeployedServer): readonly PageWish[] {
+function listRequests(
+  { checks }: DeployRequest,
+  { paths }: DeployedServer,
+): readonly PageRequest[] {
   return [...checks, ...paths.map((path) => ({ port: null, site: null, path }))];
 }
 
@@ -251,7 +254,7 @@ function showPlan(
 }
 
 /** The lists of both hosts, with the revision in force and the one that a rollback wants. */
-async function readRevisions(host: Host, { order, peerIs }: DeployedServer, wish: DeployWish) {
+async function readRevisions(host: Host, { order, peerIs }: DeployedServer, wish: DeployRequest) {
   const { resource } = order;
   if (peerIs !== "member") {
     throw new Stopped(peerIs === "away" ? "peerAway" : "peerOlder", "", { node: host.peer });

@@ -8,7 +8,7 @@ import {
   joinPages,
   judgeTrials,
   listPages,
-  type PageWish,
+  type PageRequest,
   sparePages,
   type Trial,
   type Unseen,
@@ -36,7 +36,11 @@ export type Reading = Pick<Survey, "served" | "needs">;
 export type Probing = ReturnType<typeof planProbes>;
 
 /** The pages of the former configurations and of the new one, and the pace that all allow. */
-export function planProbes(olds: readonly Reading[], next: Reading, wishes: readonly PageWish[]) {
+export function planProbes(
+  olds: readonly Reading[],
+  next: Reading,
+  wishes: readonly PageRequest[],
+) {
   const needs = [...olds, next].flatMap((one) => one.needs ?? []);
   const named = listPages(next.served.listeners, wishes);
   const former = olds.flatMap(({ served }) => listPages(served.listeners, wishes));

@@ -9,8 +9,8 @@ import {
   type Deployer,
   type Deployment,
   type DeployNews,
+  type DeployRequest,
   type DeployStop,
-  type DeployWish,
   type EditFate,
   hasReached,
   listSteps,
@@ -19,7 +19,7 @@ import {
 import { withinMs } from "../clock/index.ts";
 import { AgentLink } from "./agent-link.ts";
 import { ask, fetchObjects, type Host, type PeerCall, type Plan, serverOf } from "./deploy-host.ts";
-import { commit, type Doing, load, prepare, put, undo, until } from "./host-steps.ts";
+import { commit, load, prepare, put, type StepContext, undo, until } from "./host-steps.ts";
 import { noteRefused, serveDraft } from "./keep-drafts.ts";
 import { Leader } from "./leader-steps.ts";
 import { listOwnChanges, makePlan } from "./make-plan.ts";
@@ -111,7 +111,7 @@ class DeploymentDriver {
       if (this.#state.deployment !== null) throw new Stopped("busy");
     };
     try {
-      const wish: DeployWish = JSON.parse(await read());
+      const wish: DeployRequest = JSON.parse(await read());
       await serverOf(host, wish.resource);
       const { resource } = (await host.link.describe(wish.resource)).order;
       if (wish.kind === "list")
@@ -239,18 +239,18 @@ class DeploymentDriver {
     // A follower may be interrupted before it has the plan, and so before it has changed anything.
     if (!host.store.has(deployment.plan)) return;
     const plan = host.store.read<Plan>(deployment.plan);
-    const note: Doing["note"] = (code, value = "", at = host.node) => {
+    const note: StepContext["note"] = (code, value = "", at = host.node) => {
       const news = { kind: "note", note: { code, node: at, value: String(value) } } as const;
       if (deployment.leader === host.node) this.#led?.client.tell(news);
       else this.#tellPeer(news);
     };
-    const doing: Doing = { host, plan, deployment, note };
+    const context: StepContext = { host, plan, deployment, note };
     if (work === "leave" && node === plan.first && deployment.stop === null) {
       this.#log("deploymentBegun", plan, null);
       note("sent", "", host.peer);
     }
-    if (work === "leave" || work === "compare") await this.#led?.leader[work](doing, node);
-    else await { prepare, put, load, commit, undo }[work](doing);
+    if (work === "leave" || work === "compare") await this.#led?.leader[work](context, node);
+    else await { prepare, put, load, commit, undo }[work](context);
   }
 
   async #close(deployment: Deployment): Promise<void> {

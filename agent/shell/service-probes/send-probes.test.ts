@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { suite, teardown, test } from "mocha";
 import { BackendSample, probePage } from "./send-probes.ts";
-import { findGrounds } from "./service-probes.ts";
+import { findProbeContext } from "./service-probes.ts";
 
 type Target = Parameters<typeof probePage>[0];
 
@@ -106,7 +106,7 @@ test("the peer is probed only at its own address in the network of the service",
   const addresses = [{ ip: "192.0.2.20", nic: "", holder: "here" }] as const;
   const service = { servers: [], addresses, paths: [], skipped: [], movesRoutes: false };
   const find = (peerAddresses: readonly string[]) =>
-    findGrounds({ ...service, peerAddresses }, [], () => networks).addresses[0];
+    findProbeContext({ ...service, peerAddresses }, [], () => networks).addresses[0];
   const found = { ...addresses[0], nic: "eth0", peerIp: "192.0.2.19" };
   assert.deepEqual(find(["10.0.0.2", "192.0.2.20", "192.0.2.19"]), found);
   assert.equal(find(["10.0.0.2"])?.peerIp, "");

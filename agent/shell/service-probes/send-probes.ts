@@ -44,7 +44,7 @@ type Connect = (host: string, port: number) => Promise<Reply | null>;
 type Means<Kind> = Probe["means"] & { readonly kind: Kind };
 
 /** Things that the probes of one host share. */
-export interface Surroundings {
+export interface SenderPorts {
   readonly findServer: (resource: string) => KnownServer | undefined;
   readonly findRecords: (resource: string) => ClientRecords | undefined;
   /** Runs `act` while the table of the watch is in the kernel; null: it cannot be. */
@@ -67,7 +67,7 @@ export type Sender = (order: ProbeOrder) => Promise<Reply | null>;
 let knocks = 0;
 
 /** Makes the sender of a probe. That opens nothing. */
-export function makeSender({ subject, means }: Probe, around: Surroundings): Sender {
+export function makeSender({ subject, means }: Probe, around: SenderPorts): Sender {
   const knock: Connect = (host, port) =>
     around.withTable(() => connect(host, port, KNOCK_PORTS.first + (knocks++ % KNOCK_PORTS.count)));
   const server = () => around.findServer(subject.resource);
@@ -148,7 +148,7 @@ async function connect(host: string, port: number, localPort?: number): Promise<
 function sendToPeer(
   way: Omit<Means<"way">, "kind"> & Probe["subject"],
   knock: Connect,
-  around: Surroundings,
+  around: SenderPorts,
 ): Sender {
   const { kind, ip, name, port, nic, speaks, mustListen } = way;
   const isIn = kind === "wayIn" && ip === name;

@@ -21,7 +21,7 @@ import {
   countMs,
   type KnownServer,
   NO_PROBES,
-  type ProbeGrounds,
+  type ProbeContext,
   type ProbeOrder,
   type ProberEvent,
   stepProber,
@@ -37,7 +37,7 @@ import {
   WatchTable,
 } from "./kernel-counts.ts";
 import { readDefaultRoute } from "./probe-gateway.ts";
-import { makeSender, type Sender, type Surroundings } from "./send-probes.ts";
+import { makeSender, type Sender, type SenderPorts } from "./send-probes.ts";
 
 /** The servers' files are read again after this long, and at each suspicion. */
 const FILES_MS = 30_000;
@@ -78,7 +78,7 @@ export interface ServiceProbePorts extends ActionPorts {
 export class RunningProbes implements ServiceProbes {
   readonly #ports: ServiceProbePorts;
   readonly #table: WatchTable;
-  readonly #around: Surroundings;
+  readonly #around: SenderPorts;
   readonly #agents = new Map<string, ResourceAgent | null>();
   readonly #senders = new Map<string, { readonly form: string; readonly send: Sender }>();
   #records = new Map<string, ClientRecords>();
@@ -223,8 +223,8 @@ export class RunningProbes implements ServiceProbes {
 
   #plan(): void {
     if (this.#service === null) return;
-    const grounds = findGrounds(this.#service, this.#known);
-    const addresses = grounds.addresses.map(({ ip }) => ip);
+    const context = findProbeContext(this.#service, this.#known);
+    const addresses = context.addresses.map(({ ip }) => ip);
     const peerAddresses = this.#service.peerAddresses.filter((ip) => !addresses.includes(ip));
     const ports = this.#known.flatMap(({ listeners }) => listeners.map(({ port }) => port));
     this.#places = { addresses, peerAddresses, ports: [...new Set(ports)].slice(0, 256) };
@@ -232,8 +232,8 @@ export class RunningProbes implements ServiceProbes {
       all.map((one) => one.address),
     );
     this.#ownAddresses = new Set([...own, ...addresses, ...peerAddresses]);
-    if (JSON.stringify(grounds) === JSON.stringify(this.#prober.grounds)) return;
-    this.#step({ kind: "planned", grounds });
+    if (JSON.stringify(context) === JSON.stringify(this.#prober.context)) return;
+    this.#step({ kind: "planned", context });
     for (const key of this.#senders.keys())
       if (!this.#prober.turns.has(key)) this.#senders.delete(key);
   }
@@ -293,7 +293,7 @@ export class RunningProbes implements ServiceProbes {
     if (news !== null) this.#ports.onNews(news);
   }
 
-  #surroundings(): Surroundings {
+  #surroundings(): SenderPorts {
     const { neighbours, isPeerSteady, peerMacs } = this.#ports;
     return {
       findServer: (id) => this.#known.find(({ resource }) => resource === id),
@@ -336,11 +336,11 @@ export interface Network {
  * Finds the peer's own address in the network of each service address. In any other network, such
  * as one for heartbeats alone, a closed port is as it should be.
  */
-export function findGrounds(
+export function findProbeContext(
   { peerAddresses, ...service }: WatchedService,
   known: readonly KnownServer[],
   listNetworks = readNetworks,
-): ProbeGrounds {
+): ProbeContext {
   // The peer's addresses are spelled as the kernel does.
   const valid = service.addresses.filter(({ ip }) => isIP(ip) !== 0);
   const ips = valid.map(({ ip }) => canonicalAddress(ip));

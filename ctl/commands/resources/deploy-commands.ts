@@ -6,8 +6,8 @@ import { createInterface } from "node:readline";
 import {
   DEPLOY_SOCKET,
   type DeployNews,
-  type DeployWish,
-  type PageWish,
+  type DeployRequest,
+  type PageRequest,
 } from "../../../agent/core/deployment/index.ts";
 import { visibleLine } from "../../../base/index.ts";
 import { badUsage, CtlError, failed, refused, unreachable } from "../../ctl-error.ts";
@@ -98,8 +98,8 @@ function parseRevision(text: string | undefined): number | null {
   throw refused(`revision ${visibleLine(text)}: expected a number of "resource revisions"`);
 }
 
-async function talk(call: Call, wanted: Pick<DeployWish, "kind" | "resource" | "revision">) {
-  const wish: DeployWish = {
+async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" | "revision">) {
+  const wish: DeployRequest = {
     ...wanted,
     checks: call.texts("check").map(parseCheck),
     drainMs: parseDrain(call.text("drain")),
@@ -213,7 +213,7 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
 }
 
 /** The URL only chooses among this pair's own listeners: nothing else is ever asked. */
-function parseCheck(text: string): PageWish {
+function parseCheck(text: string): PageRequest {
   if (/^\/[!-~]*$/.test(text)) return { port: null, site: null, path: text };
   const url = /^https?:\/\//.test(text) && URL.canParse(text) ? new URL(text) : null;
   if (url === null) {

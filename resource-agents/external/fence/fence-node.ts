@@ -12,7 +12,7 @@ import { hostCheckOf, listedNodes, nameOnDevice, readNodeMap } from "./node-name
 const GIVING_TIME_MAX_MS = 10_000;
 
 /** A request to fence a node, and the device to use. */
-export interface FenceWish {
+export interface FenceRequest {
   /** Such as `fence_ipmilan`. */
   readonly agentType: string;
   readonly parameters: Readonly<Record<string, string>>;
@@ -45,7 +45,7 @@ export interface FencePorts {
 }
 
 /** Fences the node. Never rejects. */
-export async function fenceNode(wish: FenceWish, ports: FencePorts): Promise<FenceResult> {
+export async function fenceNode(wish: FenceRequest, ports: FencePorts): Promise<FenceResult> {
   const { run, folder } = ports;
   const agent = await findFenceAgent(wish.agentType, run, folder);
   if (typeof agent === "string")
@@ -142,7 +142,7 @@ export function isKnown({ status }: DeviceAnswer): boolean {
   return status === 0 || status === POWERED_OFF;
 }
 
-function delayOf({ parameters, node }: FenceWish, random: () => number): number {
+function delayOf({ parameters, node }: FenceRequest, random: () => number): number {
   const base = parameters["pcmk_delay_base"] ?? "";
   const own = readNodeMap(base).get(node.toLowerCase());
   const least = parseDurationMs(own ?? base) ?? 0;

@@ -4,7 +4,7 @@ import {
   type AgentState,
   describeWatched,
   findPeerClients,
-  hasSameWatchGrounds,
+  hasSameWatchContext,
   isPeerSteady,
   isTakeoverNear,
 } from "../../../agent/core/agent/index.ts";
@@ -110,7 +110,7 @@ export class SimulatedProbes implements ServiceProbes {
   readonly #ports: ProbePorts;
   readonly #dice: Dice;
   #prober = NO_PROBES;
-  #grounds: AgentState | null = null;
+  #context: AgentState | null = null;
   #planned = "";
   #isBeating = false;
   #sampledAtMs = 0;
@@ -157,17 +157,17 @@ export class SimulatedProbes implements ServiceProbes {
   }
 
   #follow(state: AgentState): void {
-    if (this.#grounds !== null && hasSameWatchGrounds(this.#grounds, state)) return;
-    this.#grounds = state;
+    if (this.#context !== null && hasSameWatchContext(this.#context, state)) return;
+    this.#context = state;
     const service: WatchedService = describeWatched(state, this.#ports.host.wallMs());
     const peerIp =
       isPeerSteady(state) || service.servers.some((one) => one.runsThere) ? "peer" : "";
     const addresses = service.addresses.slice(0, 1).map((one) => ({ ...one, peerIp }));
     const server = service.servers.find(({ resource }) => SERVERS.includes(resource));
     const known = server === undefined ? [] : [{ ...SITE, resource: server.resource }];
-    const grounds = { ...service, addresses, known, servers: server === undefined ? [] : [server] };
-    const planned = JSON.stringify(grounds);
-    if (planned !== this.#planned) this.#step({ kind: "planned", grounds });
+    const context = { ...service, addresses, known, servers: server === undefined ? [] : [server] };
+    const planned = JSON.stringify(context);
+    if (planned !== this.#planned) this.#step({ kind: "planned", context });
     this.#planned = planned;
   }
 
@@ -176,17 +176,17 @@ export class SimulatedProbes implements ServiceProbes {
     const { host } = this.#ports;
     const [nowMs, has] = [host.clockMs(), (fault: ServiceFault) => host.serviceFaults.has(fault)];
     const spanMs = Math.min(1000, nowMs - this.#sampledAtMs);
-    const { traffic, grounds } = this.#prober;
+    const { traffic, context } = this.#prober;
     this.#sampledAtMs = nowMs;
     this.#slowSinceMs = has("slow") ? (this.#slowSinceMs ?? nowMs) : null;
-    if (traffic === null || grounds === null) return;
+    if (traffic === null || context === null) return;
     const times = (count: number, permille: number): number =>
       Array.from({ length: count }).filter(() => this.#dice.happens(permille)).length;
     const came = has("night") || !this.#isLinked() ? 0 : times(CLIENTS_PER_SEC + 1, spanMs * 0.9);
     const more = has("peak") ? 9 * came : 0;
     const isShut = this.#isShut();
     const opened = isShut ? 0 : came + more;
-    const resource = grounds.known[0]?.resource ?? "";
+    const resource = context.known[0]?.resource ?? "";
     const isHeld = has("workers") || nowMs - (this.#slowSinceMs ?? -SLOW_MS) < SLOW_MS;
     const ended = isShut || isHeld || !host.active.has(resource) ? 0 : came + Math.floor(more / 9);
     const good = times(ended, 10 * percentServed(host));
@@ -214,7 +214,7 @@ export class SimulatedProbes implements ServiceProbes {
     if (nowMs - before.atMs < 0.8 * everyMs) return;
     before.atMs = nowMs;
     const { arrived, answered, knocks } = before;
-    const ip = this.#prober.grounds?.addresses[0]?.ip ?? "";
+    const ip = this.#prober.context?.addresses[0]?.ip ?? "";
     const closed = { ip, port: CLOSED_PORT, arrived: knocks, answered: 0, acknowledged: 0 };
     const open = { ip, port: PORT, arrived, answered, acknowledged: 3 * answered };
     this.#step({ kind: "counted", ports: knocks > 0 ? [open, closed] : [open] });

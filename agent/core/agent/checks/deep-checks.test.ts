@@ -139,8 +139,8 @@ suite("a deep check that fails", () => {
   });
 
   for (const [what, status, finding, result, failures] of [
-    ["fails there too", 1, DOWN, /^190 members of app .* are down, seen from both nodes: page/, 0],
-    ["answers 503 there too", 190, DOWN, /^190 members of app .* seen from both nodes: page/, 0],
+    ["fails there too", 1, DOWN, /^190 backends of app .* are down, seen from both nodes: page/, 0],
+    ["answers 503 there too", 190, DOWN, /^190 backends of app .* seen from both nodes: page/, 0],
     ["passes there", 1, WELL, /^1 page: answered 503; passes from ip2$/, 1],
     ["answers 503 here alone", 190, WELL, /^1 page: answered 503; passes from ip2$/, 1],
     ["is not known there", 1, null, /^1 page: answered 503$/, 1],
@@ -181,7 +181,7 @@ suite("a deep check that fails", () => {
     const words = findTroubles(first.state, NOW)
       .map(renderFinding)
       .filter((line) => /degraded/.test(line));
-    assert.match(words[0] ?? "", /^web is degraded on ip1: members of app .* both nodes/);
+    assert.match(words[0] ?? "", /^web is degraded on ip1: backends of app .* both nodes/);
     const again = answered(reported(first.state, 1), DOWN);
     assert.deepEqual(again.effects, []);
     const gone = reported(again.state, 0);

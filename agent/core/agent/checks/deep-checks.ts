@@ -238,7 +238,7 @@ function describeSharedFailure({ report, deep }: HeldReport): string {
   const isOfGateway =
     outcome.kind === "exited" && undegradedStatus(outcome.status) !== outcome.status;
   if (!isOfGateway && groups.length === 0) return "fails the same way on both nodes";
-  const names = groups.length === 0 ? "members" : `members of ${groups.join(", ")}`;
+  const names = groups.length === 0 ? "backends" : `backends of ${groups.join(", ")}`;
   return `${names} are down, seen from both nodes`;
 }
 

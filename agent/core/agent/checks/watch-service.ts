@@ -10,9 +10,9 @@ import {
   type OperationReport,
   type ResourceId,
   type ServiceNews,
-  type Subject,
   serviceCauseFields,
   subjectKey,
+  type WatchTarget,
   withoutNumber,
 } from "../../model/index.ts";
 import {
@@ -235,7 +235,7 @@ function logClients(state: AgentState, now: Instant): AgentStep {
   const { unserved: before, identity, serviceWatch } = state;
   const worst = findWorst(state);
   const found =
-    worst?.level === "failing" ? { node: worst.node, cause: worst.fault.standing } : undefined;
+    worst?.level === "failing" ? { node: worst.node, cause: worst.fault.probeState } : undefined;
   const tell = (next: AgentState, line: AgentEffect): AgentStep =>
     isDcHere(state) ? perform(next, line) : withoutEffects(next);
   if (before === null && found !== undefined) {
@@ -273,16 +273,16 @@ function logClients(state: AgentState, now: Instant): AgentStep {
 /** The time of the first good answer after a fault; null: none has been seen. */
 function recoveredAt(
   { serviceWatch }: AgentState,
-  subject: Subject,
+  subject: WatchTarget,
   sinceAt: Instant,
 ): Instant | null {
   const { here, there, turnedAt } = serviceWatch;
   const isSilent = [here, there].some(({ clients }) => (clients?.silentMs ?? 0) > 0);
   if (!isSilent && turnedAt > sinceAt) return turnedAt;
-  const times = [here, there].flatMap(({ standings }) => {
-    const standing = standings.get(subjectKey(subject));
-    const isFresh = standing !== undefined && standing.certainty !== "assumed";
-    return isFresh && gradeOf(standing) < 2 ? [standing.sinceAt] : [];
+  const times = [here, there].flatMap(({ probeStates }) => {
+    const probeState = probeStates.get(subjectKey(subject));
+    const isFresh = probeState !== undefined && probeState.certainty !== "assumed";
+    return isFresh && gradeOf(probeState) < 2 ? [probeState.sinceAt] : [];
   });
   return times.length === 0 ? null : Math.max(...times);
 }
@@ -293,17 +293,17 @@ function recoveredAt(
 function logDoubt(state: AgentState, now: Instant): AgentStep {
   const worst = isDcHere(state) && state.unserved === null ? findWorst(state) : undefined;
   // The probes need a moment to confirm what the clients have shown.
-  const sinceAt = Math.max(worst?.fault.standing.sinceAt ?? now, state.serviceWatch.turnedAt);
+  const sinceAt = Math.max(worst?.fault.probeState.sinceAt ?? now, state.serviceWatch.turnedAt);
   if (worst === undefined || now - sinceAt < DOUBT.afterMs) return withoutEffects(state);
   const { level, node, fault } = worst;
-  const key = `${level} ${subjectKey(fault.standing.subject)}`;
+  const key = `${level} ${subjectKey(fault.probeState.subject)}`;
   const recent = state.doubtsLogged.filter(({ at }) => now - at < DOUBT.againMs);
   if (recent.length >= DOUBT.mostKept || recent.some((one) => one.key === key))
     return withoutEffects(state);
   const line = log("warning", "clientsInDoubt", {
     node,
     clients: level,
-    ...serviceCauseFields(fault.standing),
+    ...serviceCauseFields(fault.probeState),
   });
   return perform({ ...state, doubtsLogged: [...recent, { key, at: now }] }, line);
 }
@@ -316,7 +316,7 @@ function findWorst(state: AgentState) {
   })[0];
 }
 
-function deepCheckOf(resource: ResourceId): Subject {
+function deepCheckOf(resource: ResourceId): WatchTarget {
   return { kind: "deepCheck", resource, name: "", port: 0 };
 }
 

@@ -102,9 +102,9 @@ export function findPeerClients(state: AgentState, wallMs: number): ClientReport
 }
 
 /** True when `describeWatched` gives the same for both states. It is far cheaper. */
-export function hasSameWatchGrounds(a: AgentState, b: AgentState): boolean {
-  const grounds = ["cib", "localHistory", "peerHistory", "meeting", "ring", "slowServers"] as const;
-  const isSame = grounds.every((name) => a[name] === b[name]);
+export function hasSameWatchContext(a: AgentState, b: AgentState): boolean {
+  const context = ["cib", "localHistory", "peerHistory", "meeting", "ring", "slowServers"] as const;
+  const isSame = context.every((name) => a[name] === b[name]);
   return isSame && a.survey === b.survey && a.inspections.there === b.inspections.there;
 }
 
@@ -139,7 +139,7 @@ export function listServiceFaults({ serviceWatch }: AgentState, isHere: boolean)
   const { here, there } = serviceWatch;
   const faults = isHere ? listFaults(here, there) : listFaults(there, here);
   // A link that flaps, and a deep check, have findings and outages of their own.
-  return faults.filter(({ standing: { subject, outcome } }) => {
+  return faults.filter(({ probeState: { subject, outcome } }) => {
     return subject.kind !== "deepCheck" && (subject.kind !== "link" || outcome === "noCarrier");
   });
 }

@@ -11,7 +11,7 @@ import { restingResources } from "../queries/inspected.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { stepAgent } from "../step-agent.ts";
 import { notePeerDropped } from "./meet.ts";
-import { hasSameStrayGrounds } from "./stray-address.ts";
+import { hasSameStrayContext } from "./stray-address.ts";
 
 const NOW = 5_000_000;
 const PEER_MAC = "02:00:00:00:02:00";
@@ -153,13 +153,13 @@ suite("an address that somebody added on the node that stands by", () => {
     const state = apart(null);
     const { arbitration } = state;
     const silent = { ...state, arbitration: { ...arbitration, answers: [] } };
-    assert.equal(hasSameStrayGrounds(silent, state), false);
+    assert.equal(hasSameStrayContext(silent, state), false);
     assert.equal(
-      hasSameStrayGrounds(state, { ...state, ring: agreed(NOT_HERE, STARTED).ring }),
+      hasSameStrayContext(state, { ...state, ring: agreed(NOT_HERE, STARTED).ring }),
       false,
     );
     const settled = stepAgent(agreed(NOT_HERE, NOT_HERE), SEEN, NOW).state;
-    assert.equal(hasSameStrayGrounds(settled, stepAgent(settled, SEEN, NOW + 1).state), true);
+    assert.equal(hasSameStrayContext(settled, stepAgent(settled, SEEN, NOW + 1).state), true);
   });
 
   test("its owner announces it again when the other has dropped it", () => {

@@ -47,7 +47,7 @@ export function acceptAddress(state: AgentState, seen: SeenAddress, now: Instant
 }
 
 /** False when an address that had to stay in the first state may have to go in the second. */
-export function hasSameStrayGrounds(before: AgentState, after: AgentState): boolean {
+export function hasSameStrayContext(before: AgentState, after: AgentState): boolean {
   const isSame = (part: (typeof GROUNDS)[number]): boolean => before[part] === after[part];
   const answerCount = ({ arbitration }: AgentState): number => arbitration.answers.length;
   return GROUNDS.every(isSame) && answerCount(before) === answerCount(after);

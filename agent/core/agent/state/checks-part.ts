@@ -7,8 +7,8 @@ import type {
   Inspection,
   NodeName,
   OperationReport,
+  ProbeState,
   ResourceId,
-  Standing,
 } from "../../model/index.ts";
 import { NOT_WATCHED, type ServiceWatch } from "../../service-watch/index.ts";
 import type { Asker } from "./asker.ts";
@@ -119,7 +119,7 @@ export interface ChecksPart {
   /** The outage that the watch has seen begin; null: clients are served, as far as it knows. */
   readonly unserved: {
     readonly node: NodeName;
-    readonly cause: Standing;
+    readonly cause: ProbeState;
     readonly at: Instant;
   } | null;
   /** Doubts about clients that were logged lately, by level and subject. */

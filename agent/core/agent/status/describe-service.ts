@@ -49,11 +49,14 @@ export function findServiceObstacle(state: AgentState, node: NodeName): readonly
   const faults = listServiceFaults(state, node === state.identity.local.name);
   const fault = faults.find(({ isShared }) => !isShared);
   if (fault === undefined) return [];
-  const { standing } = fault;
-  const resource = standing.subject.resource || "network";
+  const { probeState } = fault;
+  const resource = probeState.subject.resource || "network";
   const about = { node, resource, severity: "blocks" } as const;
-  const told = { text: describeServiceCause(standing, node), lookAt: lookAtServiceCause(standing) };
-  const code = isPortClosed(standing) ? "port-closed" : "standby-cannot-serve";
+  const told = {
+    text: describeServiceCause(probeState, node),
+    lookAt: lookAtServiceCause(probeState),
+  };
+  const code = isPortClosed(probeState) ? "port-closed" : "standby-cannot-serve";
   return [findingOf(code, { ...about, ...told })];
 }
 
@@ -61,7 +64,7 @@ export function findServiceObstacle(state: AgentState, node: NodeName): readonly
 export function listWatched(state: AgentState): readonly WatchedPath[] {
   const { here, there } = state.serviceWatch;
   const all = [...listFaults(here, there), ...listFaults(there, here)];
-  const faults = new Set(all.map(({ standing }) => standing));
+  const faults = new Set(all.map(({ probeState }) => probeState));
   return [here, there].flatMap((view, side) =>
     listAll(view).map((one) => {
       const { subject, outcome, detail } = one;
@@ -100,25 +103,27 @@ function explainClients(state: AgentState, isHere: boolean, now: Instant): reado
   if (worst === null) return [];
   const { level, faults } = worst;
   const node = nameOf(state, isHere);
-  return faults.slice(0, level === "degraded" ? DEGRADED_MAX : 1).map(({ standing, isShared }) => {
-    const isOfBoth = isShared && standing.subject.kind !== "answers";
-    const cause = describeServiceCause(standing, isOfBoth ? "both hosts" : node);
-    const lookAt = `on ${node}: ${lookAtServiceCause(standing)}`;
-    const about = { node, resource: standing.subject.resource, summary: cause, lookAt };
-    if (level === "degraded") {
-      const unmet = standing.impact === "some" ? "" : ". No client was seen to fail by it";
-      return findingOf("service-degraded", { ...about, text: `Degraded: ${cause}${unmet}` });
-    }
-    const age = renderAge(now - Math.min(...faults.map((one) => one.standing.sinceAt)));
-    const verb = level === "failing" ? "are not" : "may not be";
-    const wouldMove = watchMode(state, now) === "warn" && faults.some(({ isProven }) => isProven);
-    return findingOf(isPortClosed(standing) ? "clients-shut-out" : "clients-not-served", {
-      ...about,
-      severity: level === "failing" ? "blocks" : "warns",
-      text: `Clients ${verb} served: ${cause} (began ${age} ago)`,
-      fix: wouldMove ? "lbctl property set service-watch=move" : "",
+  return faults
+    .slice(0, level === "degraded" ? DEGRADED_MAX : 1)
+    .map(({ probeState, isShared }) => {
+      const isOfBoth = isShared && probeState.subject.kind !== "answers";
+      const cause = describeServiceCause(probeState, isOfBoth ? "both hosts" : node);
+      const lookAt = `on ${node}: ${lookAtServiceCause(probeState)}`;
+      const about = { node, resource: probeState.subject.resource, summary: cause, lookAt };
+      if (level === "degraded") {
+        const unmet = probeState.impact === "some" ? "" : ". No client was seen to fail by it";
+        return findingOf("service-degraded", { ...about, text: `Degraded: ${cause}${unmet}` });
+      }
+      const age = renderAge(now - Math.min(...faults.map((one) => one.probeState.sinceAt)));
+      const verb = level === "failing" ? "are not" : "may not be";
+      const wouldMove = watchMode(state, now) === "warn" && faults.some(({ isProven }) => isProven);
+      return findingOf(isPortClosed(probeState) ? "clients-shut-out" : "clients-not-served", {
+        ...about,
+        severity: level === "failing" ? "blocks" : "warns",
+        text: `Clients ${verb} served: ${cause} (began ${age} ago)`,
+        fix: wouldMove ? "lbctl property set service-watch=move" : "",
+      });
     });
-  });
 }
 
 /** Some causes show only while a host has the clients, so the last one is kept in sight. */

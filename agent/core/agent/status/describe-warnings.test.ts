@@ -17,7 +17,7 @@ const MONITOR: OperationRecord = {
   changedAt: 0,
   changedAtWallMs: 0,
   ranForMs: 10,
-  reason: 'members of "http://127.0.0.1/about" are down: 503',
+  reason: 'backends of "http://127.0.0.1/about" are down: 503',
 };
 
 function withRecord(record: OperationRecord): AgentState {
@@ -34,7 +34,7 @@ suite("what is not as it should be", () => {
 
   test("a service that works, but not fully, is named with the agent's words", () => {
     assert.deepEqual(degraded(MONITOR), [
-      'web is degraded on ip1: members of "http://127.0.0.1/about" are down: 503',
+      'web is degraded on ip1: backends of "http://127.0.0.1/about" are down: 503',
     ]);
   });
 

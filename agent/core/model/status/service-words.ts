@@ -1,5 +1,5 @@
 /** Sentences for the faults that the service watch finds. */
-import type { ServiceCause, Subject } from "../service-evidence.ts";
+import type { ServiceCause, WatchTarget } from "../service-evidence.ts";
 
 /** Says what is wrong on `host`, which may be a name or "both hosts". No full stop. */
 export function describeServiceCause(cause: ServiceCause, host: string): string {
@@ -35,12 +35,12 @@ export function describeServiceCause(cause: ServiceCause, host: string): string 
 }
 
 /** Names what is watched. The ways to a port have one name, whichever host has the address. */
-export function describeSubject({ kind, resource, name, port }: Subject): string {
+export function describeSubject({ kind, resource, name, port }: WatchTarget): string {
   return {
     link: `link ${name}`,
     gateway: `${name} gateway`,
     largePackets: "large packets",
-    members: `members of ${name}`,
+    members: `backends of ${name}`,
     workers: `workers of ${resource}`,
     page: `${name} on port ${port}`,
     deepCheck: `deep checks of ${resource}`,
@@ -68,15 +68,16 @@ export function isPortClosed({ subject, outcome }: Omit<ServiceCause, "detail">)
 }
 
 function describeMembers({ subject, outcome, detail }: ServiceCause, host: string): string {
-  if (outcome === "lossy") return `packets are lost between ${host} and members of ${subject.name}`;
+  if (outcome === "lossy")
+    return `packets are lost between ${host} and backends of ${subject.name}`;
   if (outcome === "maintenance")
-    return `the members of ${subject.name} are in maintenance on ${host}`;
+    return `the backends of ${subject.name} are in maintenance on ${host}`;
   const verbs: Partial<Record<string, string>> = {
     noName: "resolves on",
     failing: "passes its checks on",
   };
   const verb = verbs[outcome] ?? "accepts connections from";
-  const some = Number(detail) > 1 ? `none of the ${detail} members` : "no member";
+  const some = Number(detail) > 1 ? `none of the ${detail} backends` : "no backend";
   return `${some} of ${subject.name} ${verb} ${host}`;
 }
 

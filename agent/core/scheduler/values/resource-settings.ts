@@ -10,7 +10,7 @@ export type Settings = ReturnType<typeof readSettings>;
 export type CloneSettings = ReturnType<typeof readCloneSettings>;
 
 /** Facts on which the default of `requires` depends. */
-interface Surroundings {
+interface SenderPorts {
   readonly options: Options;
   readonly usesUnfencing: boolean;
 }
@@ -19,7 +19,7 @@ const MULTIPLE_ACTIVE = ["stop_start", "stop_only", "block", "stop_unexpected"] 
 const REQUIRES = ["", "nothing", "quorum", "fencing", "unfencing"] as const;
 
 /** Reads meta attributes; a value that makes no sense counts as the default. */
-export function readSettings(meta: NameValues, cluster: Surroundings, isFenceDevice: boolean) {
+export function readSettings(meta: NameValues, cluster: SenderPorts, isFenceDevice: boolean) {
   const threshold = readLeadingScore(meta["migration-threshold"], INFINITY_SCORE);
   return {
     priority: readLeadingScore(meta["priority"], 0),
@@ -68,7 +68,7 @@ export function wantsUnique(meta: NameValues): boolean {
 
 function readRequires(
   text: string | undefined,
-  cluster: Surroundings,
+  cluster: SenderPorts,
   isFenceDevice: boolean,
 ): "nothing" | "quorum" | "fencing" | "unfencing" {
   const { isFencingEnabled, noQuorumPolicy } = cluster.options;
