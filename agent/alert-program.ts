@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { messageOf, visibleLine } from "../base/index.ts";
 import type { NewsLetter } from "./core/model/index.ts";
-import { postWebhook, sendMail } from "./shell/alert-agents/index.ts";
+import { postWebhook, sendMail } from "./shell/alert-agents.ts";
 
 const AGENTS: ReadonlyMap<string | undefined, (letter: NewsLetter) => Promise<string>> = new Map([
   ["mail", sendMail],

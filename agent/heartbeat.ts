@@ -6,8 +6,7 @@
 import { setFlagsFromString } from "node:v8";
 import { splitLines } from "../resource-agents/helper-process.ts";
 import type { HeartbeatDriver } from "./driver/index.ts";
-import { fatal, report } from "./heartbeat-output.ts";
-import { runHeartbeat } from "./run-heartbeat.ts";
+import { fatal, report, runHeartbeat } from "./run-heartbeat.ts";
 import { requestRealtime } from "./shell/heartbeat/index.ts";
 import { HEARTBEAT_LINE_MAX, parseHeartbeatCommand } from "./wire/index.ts";
 

@@ -12,11 +12,17 @@ export {
   SERVER_UNITS,
   SERVERS,
 } from "./agent-traits.ts";
-export { assert, assertNever, InvariantError } from "./assert.ts";
+export {
+  asList,
+  asObject,
+  assert,
+  assertNever,
+  codeOf,
+  InvariantError,
+  isObject,
+  parseJson,
+} from "./assert.ts";
 export { addDuration, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";
-export { type CommandError, ERRORS_AS_JSON, parseCommandError } from "./command-error.ts";
-export { editDistance } from "./edit-distance.ts";
-export { earlier, earliest, type Instant } from "./instant.ts";
 export {
   addressFamily,
   canonicalAddress,
@@ -26,8 +32,13 @@ export {
   isSameAddress,
 } from "./ip-address.ts";
 export { md5 } from "./md5.ts";
-export type { Obstacle } from "./obstacle.ts";
-export { OCF_STATUS } from "./ocf-status.ts";
+export {
+  type CommandError,
+  ERRORS_AS_JSON,
+  type Obstacle,
+  OCF_STATUS,
+  parseCommandError,
+} from "./outcomes.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export {
   HIDDEN,
@@ -53,19 +64,30 @@ export {
   type ServedPage,
   type ServedParts,
 } from "./served-parts.ts";
-export { andThen, inTurn, joinSteps, type Step, unchanged } from "./step.ts";
+export {
+  andThen,
+  earlier,
+  earliest,
+  type Instant,
+  inTurn,
+  joinSteps,
+  type Step,
+  unchanged,
+} from "./step.ts";
 export {
   canonicalJson,
   compareText,
   digestText,
+  editDistance,
   escapeXml,
   groupBy,
   messageOf,
   oneLine,
+  parseBoolean,
+  parseMs,
   quote,
   shellWord,
   sortedText,
+  visibleLine,
+  visibleText,
 } from "./text.ts";
-export { asList, asObject, codeOf, isObject, parseJson } from "./unknown-values.ts";
-export { parseBoolean, parseMs } from "./value-words.ts";
-export { visibleLine, visibleText } from "./visible-text.ts";

@@ -1,4 +1,4 @@
-import type { Instant } from "./instant.ts";
+import type { Instant } from "./step.ts";
 
 /** A reader that polls once per period misses no peak. */
 const PERIOD_MS = 60_000;

@@ -1,6 +1,5 @@
 /** Recognises values that only root should see, and removes them from texts. */
-import { oneLine } from "./text.ts";
-import { visibleLine } from "./visible-text.ts";
+import { oneLine, visibleLine } from "./text.ts";
 
 /** Text in the place of a secret. It cannot be set as a secret itself. */
 export const HIDDEN = "(hidden)";

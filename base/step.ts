@@ -1,3 +1,5 @@
+/** Steps of a state machine, and their times. */
+
 /** Result of a pure machine: its next state and the effects to perform, in order. */
 export interface Step<State, Effect> {
   readonly state: State;
@@ -35,4 +37,21 @@ export function inTurn<State, Effect>(
   parts: readonly ((state: State) => Step<State, Effect>)[],
 ): Step<State, Effect> {
   return parts.reduce<Step<State, Effect>>(andThen, { state, effects: [] });
+}
+
+/**
+ * A moment of this node's monotonic clock, in whole milliseconds. Belongs to one node and one
+ * process: never sent, never stored. Messages carry durations instead.
+ */
+export type Instant = number;
+
+/** The earlier of two deadlines, where null means that nothing is due. */
+export function earlier(a: Instant | null, b: Instant | null): Instant | null {
+  if (a === null) return b;
+  return b === null ? a : Math.min(a, b);
+}
+
+/** The earliest of several deadlines; null when none is set. */
+export function earliest(deadlines: readonly (Instant | null)[]): Instant | null {
+  return deadlines.reduce<Instant | null>(earlier, null);
 }

@@ -1,3 +1,5 @@
+/** Texts for people, and words for values. */
+
 /** Orders two texts by code units: the same on every host, whatever its locale. */
 export function compareText(a: string, b: string): number {
   if (a === b) return 0;
@@ -85,4 +87,113 @@ export function groupBy<Item>(
 /** A word as a person types it in a shell: quoted only when it has to be. */
 export function shellWord(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+// Escapes untrusted texts for display, so that they cannot control a terminal.
+
+// Control characters (including those of ISO 8859), line and paragraph separators, marks that
+// change the direction of writing, lone surrogates, and zero-width marks, which can make two names
+// look the same.
+const STEERING = /[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}\p{Cs}\u200b\u2060\ufeff]/gu;
+
+const NAMES: ReadonlyMap<string, string> = new Map([
+  ["\n", "\\n"],
+  ["\r", "\\r"],
+  ["\t", "\\t"],
+]);
+
+/** The text as one line: line ends and characters that could control a terminal are escaped. */
+export function visibleLine(text: string): string {
+  return text.replace(STEERING, escapeOf);
+}
+
+/**
+ * The text with the same escapes, except that line ends and tabs stay. JSON keeps its meaning: the
+ * escapes are those of JSON.
+ */
+export function visibleText(text: string): string {
+  return text.replace(STEERING, (each) => (each === "\n" || each === "\t" ? each : escapeOf(each)));
+}
+
+function escapeOf(character: string): string {
+  const code = character.charCodeAt(0).toString(16);
+  return NAMES.get(character) ?? `\\u${code.padStart(4, "0")}`;
+}
+
+/**
+ * Number of letters to insert, drop, replace or swap with a neighbour to turn one text into the
+ * other.
+ */
+export function editDistance(from: string, to: string): number {
+  let previous: readonly number[] = [];
+  let row: readonly number[] = Array.from({ length: to.length + 1 }, (_, column) => column);
+  for (let line = 1; line <= from.length; line++) {
+    const next = [line];
+    for (let column = 1; column <= to.length; column++) {
+      const replaced = at(row, column - 1) + (from[line - 1] === to[column - 1] ? 0 : 1);
+      const added = Math.min(at(next, column - 1), at(row, column)) + 1;
+      const isSwap = from[line - 1] === to[column - 2] && from[line - 2] === to[column - 1];
+      const swapped = isSwap ? at(previous, column - 2) + 1 : Number.MAX_SAFE_INTEGER;
+      next.push(Math.min(replaced, added, swapped));
+    }
+    previous = row;
+    row = next;
+  }
+  return at(row, to.length);
+}
+
+function at(row: readonly number[], column: number): number {
+  return row[column] ?? Number.MAX_SAFE_INTEGER;
+}
+
+const TRUE_WORDS: readonly string[] = ["true", "on", "yes", "y", "1"];
+const FALSE_WORDS: readonly string[] = ["false", "off", "no", "n", "0"];
+
+const DURATION = /^(\d{1,15})(us|usec|ms|msec|s|sec|m|min|h|hr)?$/i;
+const ISO_DURATION = /^P(?=.)(?:(\d+)W)?(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?)?$/;
+const ISO_UNITS_MS: readonly number[] = [604_800_000, 86_400_000, 3_600_000, 60_000, 1000];
+
+/** One of Pacemaker's words for true and false, in any case; null when it is neither. */
+export function parseBoolean(text: string): boolean | null {
+  const word = text.toLowerCase();
+  if (TRUE_WORDS.includes(word)) return true;
+  return FALSE_WORDS.includes(word) ? false : null;
+}
+
+/**
+ * Milliseconds of a duration as Pacemaker reads it: `30`, `30s`, `1min`, `500ms`, `2h`, or ISO 8601
+ * weeks to seconds (`PT1M30S`). Null when negative, not recognised, or not a whole number of
+ * milliseconds.
+ */
+export function parseMs(text: string): number | null {
+  const [, digits, unit] = DURATION.exec(text) ?? [];
+  const milliseconds =
+    digits === undefined ? parseIsoDuration(text) : toMilliseconds(Number(digits), unit);
+  return Number.isSafeInteger(milliseconds) ? milliseconds : null;
+}
+
+function toMilliseconds(value: number, unit: string | undefined): number | null {
+  switch (unit?.toLowerCase()) {
+    case "us":
+    case "usec":
+      return value % 1000 === 0 ? value / 1000 : null;
+    case "ms":
+    case "msec":
+      return value;
+    case "m":
+    case "min":
+      return value * 60_000;
+    case "h":
+    case "hr":
+      return value * 3_600_000;
+    default:
+      return value * 1000;
+  }
+}
+
+// Years and months are refused: how long they are depends on the calendar.
+function parseIsoDuration(text: string): number | null {
+  const found = ISO_DURATION.exec(text);
+  if (found === null) return null;
+  return ISO_UNITS_MS.reduce((sum, unit, index) => sum + unit * Number(found[index + 1] ?? 0), 0);
 }

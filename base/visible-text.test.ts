@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { visibleLine, visibleText } from "./visible-text.ts";
+import { visibleLine, visibleText } from "./text.ts";
 
 suite("texts that are shown", () => {
   const rows = [

@@ -1,11 +1,9 @@
 /** The page in Cockpit: follows the pair and renders it again when something has changed. */
 import { render } from "preact";
 import { lbctlOf, type Permission } from "./bridge/lbctl.ts";
-import { followPair } from "./live/follow-pair.ts";
-import { NO_FACTS } from "./live/pair-facts.ts";
+import { followPair, NO_FACTS } from "./live/follow-pair.ts";
 import { TaskRunner } from "./operate/run-task.ts";
-import { type PageFacts, renderPage } from "./view/page.ts";
-import type { Actions } from "./view/task-buttons.ts";
+import { type Actions, type PageFacts, renderPage } from "./view/page.ts";
 
 const { cockpit } = window;
 const lbctl = lbctlOf(cockpit);

@@ -6,8 +6,8 @@ import { setup, suite, teardown, test } from "mocha";
 import { emptyCib } from "../agent/core/model/index.ts";
 import { ownPaths } from "../test/ctl/own-paths.ts";
 import { unreachable } from "./ctl-error.ts";
-import { printKnownIds } from "./known-ids.ts";
 import type { Session } from "./session.ts";
+import { printKnownIds } from "./unknown-name.ts";
 
 const AGENT = { standard: "ocf", provider: "heartbeat", type: "Dummy" };
 const PRIMITIVE = { kind: "primitive", agent: AGENT, parameters: {}, meta: {}, operations: [] };

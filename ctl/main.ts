@@ -40,13 +40,13 @@ function main(): void {
 }
 
 async function ask(question: string): Promise<boolean> {
-  const { askPerson } = await import("./terminal/ask-person.ts");
+  const { askPerson } = await import("./terminal/terminal.ts");
   return askPerson(question, process.stdin, process.stderr);
 }
 
 async function run(session: Session): Promise<number> {
   if (args[0] === KNOWN_IDS_COMMAND) {
-    const { printKnownIds } = await import("./known-ids.ts");
+    const { printKnownIds } = await import("./unknown-name.ts");
     await printKnownIds(session, args.slice(1));
     return EXIT.done;
   }

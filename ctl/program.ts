@@ -9,14 +9,15 @@ import {
   visibleLine,
   withoutSecrets,
 } from "../base/index.ts";
-import { ALERT_COMMAND } from "./commands/alerts/alert-commands.ts";
+import { ALERT_COMMAND } from "./commands/alert-commands.ts";
 import { CIB_COMMAND } from "./commands/asking/cib-commands.ts";
-import { DOCTOR_COMMAND } from "./commands/asking/doctor-commands.ts";
-import { DRIFT_COMMAND } from "./commands/asking/drift-commands.ts";
-import { EXPLAIN_COMMAND } from "./commands/asking/explain-commands.ts";
+import { DOCTOR_COMMAND, DRIFT_COMMAND } from "./commands/asking/doctor-commands.ts";
 import { planningCall } from "./commands/asking/planning-session.ts";
-import { SIMULATE_COMMAND } from "./commands/asking/simulate-commands.ts";
-import { VERIFY_COMMAND } from "./commands/asking/verify-commands.ts";
+import {
+  EXPLAIN_COMMAND,
+  SIMULATE_COMMAND,
+  VERIFY_COMMAND,
+} from "./commands/asking/simulate-commands.ts";
 import { Call, type Options } from "./commands/call.ts";
 import { CLUSTER_COMMAND } from "./commands/cluster/cluster-commands.ts";
 import { INIT_COMMAND, JOIN_COMMAND } from "./commands/cluster/init-commands.ts";
@@ -30,23 +31,21 @@ import {
   withPlan,
 } from "./commands/command-kit.ts";
 import { refuseForFile } from "./commands/configuration/file-agent.ts";
-import { DRILL_COMMAND } from "./commands/drill/drill-commands.ts";
-import { STONITH_COMMAND } from "./commands/fencing/stonith-commands.ts";
-import { TIMELINE_COMMAND } from "./commands/history/timeline-commands.ts";
+import { DRILL_COMMAND } from "./commands/drill-commands.ts";
 import { refuseElsewhere } from "./commands/known-elsewhere.ts";
-import { METRICS_COMMAND } from "./commands/metrics/metrics-commands.ts";
-import { MON_COMMAND } from "./commands/mon/mon-commands.ts";
+import { METRICS_COMMAND } from "./commands/metrics-commands.ts";
+import { MON_COMMAND } from "./commands/mon-commands.ts";
 import { NODE_COMMAND } from "./commands/node-commands.ts";
 import { PROPERTY_COMMAND } from "./commands/property-commands.ts";
 import { CONSTRAINT_COMMAND } from "./commands/resources/constraint-commands.ts";
 import { RESOURCE_COMMAND } from "./commands/resources/resource-commands.ts";
-import { TAG_COMMAND } from "./commands/resources/tag-commands.ts";
+import { TAG_COMMAND } from "./commands/resources/value-commands.ts";
 import { CONFIG_COMMAND, QUORUM_COMMAND, STATUS_COMMAND } from "./commands/status-commands.ts";
+import { STONITH_COMMAND } from "./commands/stonith-commands.ts";
+import { TIMELINE_COMMAND } from "./commands/timeline-commands.ts";
 import { CtlError, EXIT, NoAccessError, systemCode, systemFailure } from "./ctl-error.ts";
 import { HELP_LAYOUT, wordsOf } from "./help/help-layout.ts";
-import { arrangeWords } from "./parse/arrange-words.ts";
-import { modernWords } from "./parse/old-words.ts";
-import { takeFile } from "./parse/take-file.ts";
+import { arrangeWords, modernWords, takeFile } from "./parse/old-words.ts";
 import { PROGRAM } from "./program-name.ts";
 import { printError, type Session } from "./session.ts";
 

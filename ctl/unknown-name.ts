@@ -1,13 +1,31 @@
-/** Messages about unknown names, with the name that was probably meant and those that exist. */
+/** The names that a command takes, and what it says of an unknown one. */
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import {
+  findResource,
   listResources,
   type NamedKind,
   RESOURCES,
   suggestNames,
 } from "../agent/core/configuration/index.ts";
-import type { Cib, ClusterStatus } from "../agent/core/model/index.ts";
-import { refuseAll } from "./ctl-error.ts";
+import {
+  CIB,
+  type Cib,
+  type ClusterStatus,
+  hasShape,
+  primitivesOf,
+  type ResourceId,
+  type ResourceStatus,
+  withContents,
+} from "../agent/core/model/index.ts";
+import { asObject, sortedText } from "../base/index.ts";
+import { CtlError, orError, refuseAll, systemCode } from "./ctl-error.ts";
 import { PROGRAM } from "./program-name.ts";
+import { belongsTo } from "./render/render-resources.ts";
+import type { Session } from "./session.ts";
+
+// Messages about unknown names, with the name that was probably meant and those that exist.
 
 const NODES: NamedKind = { one: "node", many: "nodes" };
 
@@ -47,4 +65,69 @@ function resourceIds(known: Cib | ClusterStatus): readonly string[] {
   if ("constraints" in known) return listResources(known).map(({ id }) => id);
   const ids = known.resources.flatMap(({ id, group, clone }) => [id, group, clone]);
   return [...new Set(ids)].filter((id) => id !== "");
+}
+
+// `lbctl known-ids KIND...`: ids for shell completion, one per line. It runs at a key press, so the
+// configuration is read from this host's disk, which needs no gRPC. The agent is asked only for
+// users who may not read that file. After any failure nothing is printed.
+
+const LISTS: ReadonlyMap<string, (cib: Cib) => readonly string[]> = new Map([
+  ["resources", (cib: Cib) => cib.resources.flatMap(withContents).map(({ id }) => id)],
+  ["nodes", (cib: Cib) => cib.nodes.map(({ name }) => name)],
+  ["constraints", (cib: Cib) => cib.constraints.map(({ id }) => id)],
+  ["tags", (cib: Cib) => (cib.tags ?? []).map(({ id }) => id)],
+]);
+
+/** Prints the ids of these kinds, sorted, each once. */
+export async function printKnownIds(session: Session, kinds: readonly string[]): Promise<void> {
+  const cib = await readCib(session);
+  if (cib === null) return;
+  const ids = new Set(kinds.flatMap((kind) => LISTS.get(kind)?.(cib) ?? []));
+  if (ids.size > 0) session.terminal.data([...ids].toSorted().join("\n"));
+}
+
+async function readCib(session: Session): Promise<Cib | null> {
+  try {
+    const text = readFileSync(join(session.paths.lib, "cib.json"), "utf8");
+    const { content } = asObject(JSON.parse(text));
+    return hasShape(CIB, content) ? content : null;
+  } catch (error) {
+    if (systemCode(error) !== "EACCES") return null;
+  }
+  const cib = await orError(session.withAgent((agent) => agent.getCib()));
+  return cib instanceof CtlError ? null : cib;
+}
+
+// The resources behind a command's ids: tags, groups and clones stand for their contents.
+
+/** The ids, with each tag replaced by its members. */
+export function expandTags(cib: Cib, ids: readonly string[]): readonly ResourceId[] {
+  return ids.flatMap((id) => cib.tags?.find((tag) => tag.id === id)?.members ?? [id]);
+}
+
+/** The primitives in all named resources, and the names themselves, even of missing resources. */
+export function primitivesNamed(cib: Cib, ids: readonly string[]): ReadonlySet<ResourceId> {
+  const named = expandTags(cib, ids);
+  const found = named.flatMap((id) => findResource(cib, id) ?? []);
+  return new Set([...named, ...found.flatMap(primitivesOf).map(({ id }) => id)]);
+}
+
+/** The status of a resource, or of all members and instances of a group or clone. */
+export function resourcesOf({ resources }: ClusterStatus, id: string): readonly ResourceStatus[] {
+  return resources.filter((each) => belongsTo(each, id));
+}
+
+/** Nodes on which a resource, or any member or instance of it, is active; sorted. */
+export function nodesOf(status: ClusterStatus, id: string): readonly string[] {
+  return sortedText(new Set(resourcesOf(status, id).flatMap(({ nodes }) => nodes)));
+}
+
+/** The status of all named resources, in the order of the status. Throws for unknown ids. */
+export function expectResources(
+  status: ClusterStatus,
+  ids: readonly string[],
+): readonly ResourceStatus[] {
+  const unknown = ids.filter((id) => resourcesOf(status, id).length === 0);
+  refuseAll(unknown.map((id) => unknownResource(id, status)));
+  return status.resources.filter((each) => ids.some((id) => belongsTo(each, id)));
 }

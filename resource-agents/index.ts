@@ -29,20 +29,21 @@ export { makeUrgent } from "./helper-process.ts";
 export { listOwnMacs } from "./host-checks/local-addresses.ts";
 export {
   countConnections,
+  countPublished,
   kernelForms,
   parseKernelPlace,
   readConnectionTable,
 } from "./ipaddr2/connections.ts";
-export { countPublished } from "./ipaddr2/published-ports.ts";
 export { runNft } from "./ipaddr2/run-nft.ts";
 export {
   isResourceAgentStandard,
   type KnownResourceAgents,
   metadataName,
+  nearestName,
+  nearestResourceAgent,
   type ResourceAgentSummary,
 } from "./known-agents.ts";
 export { renderMetadataXml } from "./metadata-xml.ts";
-export { nearestName, nearestResourceAgent } from "./nearest-name.ts";
 export { announceAddress } from "./network/announce-address.ts";
 export { openAnnouncer } from "./network/announcer.ts";
 export { ipCommandTable, keepSecondaries } from "./network/ip-command.ts";

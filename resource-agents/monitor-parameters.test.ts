@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { findBuiltInResourceAgent } from "./index.ts";
-import { MONITOR_PARAMETERS } from "./server-process/server-parameters.ts";
+import { MONITOR_PARAMETERS } from "./server-process/read-parameters.ts";
 
 const BALANCERS = ["ocf:heartbeat:apache", "ocf:heartbeat:nginx", "ocf:lb:haproxy"];
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { nearestName, nearestResourceAgent } from "./nearest-name.ts";
+import { nearestName, nearestResourceAgent } from "./known-agents.ts";
 
 suite("nearest name", () => {
   const names = ["IPaddr2", "apache", "Dummy", "nginx"];

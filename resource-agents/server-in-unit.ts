@@ -1,7 +1,7 @@
 /** Gives `systemd:httpd` and its relatives the checks of the built-in agent of that server. */
 import { findServer, OCF_STATUS } from "../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "./contract.ts";
-import { writeDropIn } from "./server-process/unit-limits.ts";
+import { writeDropIn } from "./server-process/server-unit.ts";
 
 /**
  * The agent of a unit, with the checks of its server for as long as the unit starts the usual

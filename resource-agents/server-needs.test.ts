@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { readDirectives } from "./apache/directives.ts";
 import { findApacheNeeds } from "./apache/server-needs.ts";
-import { parseHaproxyConfig } from "./haproxy/parse-config.ts";
-import { findHaproxyNeeds } from "./haproxy/server-needs.ts";
-import { parseNginxConfig } from "./nginx/parse-config.ts";
-import { findNginxNeeds } from "./nginx/server-needs.ts";
+import { findHaproxyNeeds } from "./haproxy/check-readiness.ts";
+import { parseHaproxyConfig } from "./haproxy/read-config.ts";
+import { findNginxNeeds } from "./nginx/check-readiness.ts";
+import { parseNginxConfig } from "./nginx/read-config.ts";
 
 suite("what a configuration needs beyond its server's test", () => {
   let folder = "";

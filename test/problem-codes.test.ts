@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { PROBLEM_CODES } from "./pages/problem-codes.ts";
 
 // These refuse no input: their codes are those of findings, of obstacles, and of a failed call.
-const OTHER_CODES = ["agent/core/agent/status/", "agent/shell/inspector/", "base/command-error.ts"];
+const OTHER_CODES = ["agent/core/agent/status/", "agent/shell/inspector/", "base/outcomes.ts"];
 
 function sourceFiles(folder: string): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: "utf8" })

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { suite, test } from "mocha";
 import type { ResourceStatus } from "../agent/core/model/index.ts";
-import { renderResource } from "../ctl/render/render-resource.ts";
+import { renderResource } from "../ctl/render/render-resources.ts";
 import { nodeState } from "../ctl/render/status/status-sections.ts";
 import { EXAMPLE_STATUS } from "./ctl/example-status.ts";
 

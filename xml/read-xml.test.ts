@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
-import { DEPTH_MAX, readXml } from "./read-xml.ts";
-import { childOf, type XmlElement } from "./xml-element.ts";
+import { childOf, DEPTH_MAX, readXml, type XmlElement } from "./read-xml.ts";
 
 function readLeniently(document: string): XmlElement {
   const read = readXml(document, "lenient");

@@ -9,7 +9,7 @@ import {
 } from "../core/model/index.ts";
 import { hideReply } from "../recording/index.ts";
 import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
-import { withinMs } from "../shell/clock/index.ts";
+import { withinMs } from "../shell/clock.ts";
 import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
 import type { OpenAlerts } from "./open-alerts.ts";
 

@@ -26,7 +26,7 @@ import {
   renderResourceAgentName,
   withoutNumber,
 } from "../core/model/index.ts";
-import { withinMs } from "../shell/clock/index.ts";
+import { withinMs } from "../shell/clock.ts";
 import { type ActionPorts, questionContext } from "../shell/executor/index.ts";
 
 const FILE = "backend-orders.json";

@@ -26,7 +26,7 @@ import {
   renderHold,
   tickle,
 } from "../shell/client-connections.ts";
-import { untilAborted } from "../shell/clock/index.ts";
+import { untilAborted } from "../shell/clock.ts";
 import { type ActionPorts, questionContext } from "../shell/executor/index.ts";
 import { SideChannel } from "./side-channel.ts";
 

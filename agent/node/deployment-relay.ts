@@ -22,8 +22,8 @@ import {
   type ToDeployer,
 } from "../core/deployment/index.ts";
 import type { MessagePacket, ResourceNote } from "../core/model/index.ts";
-import { withinMs } from "../shell/clock/index.ts";
-import type { EventLog } from "../shell/log/index.ts";
+import { withinMs } from "../shell/clock.ts";
+import type { EventLog } from "../shell/event-log.ts";
 import type { OpenRequests } from "../shell/open-requests.ts";
 import type { BackendKeeper } from "./backend-keeper.ts";
 import { SideChannel } from "./side-channel.ts";

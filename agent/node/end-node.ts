@@ -6,8 +6,8 @@ import { execa } from "execa";
 import { messageOf, visibleLine } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import { describeNode, findLeftRing, isWorkUnderWay } from "../core/agent/index.ts";
-import { takeFencedMark } from "../shell/fenced-mark.ts";
-import { endsInRestart, endTools } from "../shell/supervisor/index.ts";
+import { takeFencedMark } from "../shell/fence-devices.ts";
+import { endsInRestart, endTools } from "../shell/supervisor.ts";
 import type { NodeParts } from "./node-parts.ts";
 
 /** Longest time for the goodbye and the last lines of the log, in milliseconds. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { tellJournal } from "./journal-words.ts";
+import { tellJournal } from "./open-events.ts";
 
 suite("sentences for the journal", () => {
   test("an event has the words of the timeline, and a harmless detail has none", () => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { ended, exampleEvents } from "../../test/agent/example-events.ts";
 import type { OutageFacts } from "../core/journal/index.ts";
-import { Journal } from "../shell/journal/index.ts";
+import { Journal } from "../shell/journal.ts";
 import { openInterruptions, type TellInterruption } from "./open-events.ts";
 
 const FACTS: OutageFacts = {

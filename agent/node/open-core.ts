@@ -33,30 +33,26 @@ import {
   StrayAddresses,
 } from "../shell/addresses/index.ts";
 import type { ResourceAgentCatalogue } from "../shell/api/index.ts";
-import { openClock } from "../shell/clock/index.ts";
-import { openDeepLooks } from "../shell/deep-looks.ts";
+import { openClock } from "../shell/clock.ts";
 import { openDrillFaults } from "../shell/drill-faults.ts";
 import { type ActionPorts, Executor } from "../shell/executor/index.ts";
-import { openFenceDevices } from "../shell/fence-devices.ts";
-import { keepFencedMark } from "../shell/fenced-mark.ts";
+import { keepFencedMark, openFenceDevices } from "../shell/fence-devices.ts";
 import { Hints } from "../shell/hints/index.ts";
 import { openFileReader } from "../shell/inspector/index.ts";
-import { openMonitorTrials } from "../shell/monitor-trials.ts";
 import { openAttributeWriter } from "../shell/open-requests.ts";
 import { openReportParts } from "../shell/report-parts.ts";
 import { RunningProbes, type ServiceProbePorts } from "../shell/service-probes/index.ts";
+import { openDeepLooks, openMonitorTrials } from "../shell/trial-calls.ts";
 import { UnitStops } from "../shell/unit-stops.ts";
-import { openWitness } from "../shell/witness/index.ts";
+import { openWitness } from "../shell/witnesses.ts";
 import { BackendKeeper } from "./backend-keeper.ts";
 import { ConnectionKeeper } from "./connection-keeper.ts";
 import { closeNode } from "./end-node.ts";
 import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
-import { tellHeartbeat } from "./open-heartbeat.ts";
-import { openInspection } from "./open-inspection.ts";
+import { openRehearsals, tellHeartbeat } from "./open-heartbeat.ts";
+import { openInspection, useClusterFile } from "./open-inspection.ts";
 import { ProcessRecorder } from "./open-recorder.ts";
 import { PathKeeper } from "./path-keeper.ts";
-import { openRehearsals } from "./rehearse-takeover.ts";
-import { useClusterFile } from "./use-cluster-file.ts";
 
 /** Interval at which the supervisor's status line is computed. */
 const STATUS_EVERY_MS = 500;

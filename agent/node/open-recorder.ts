@@ -6,8 +6,8 @@ import type { AgentState } from "../core/agent/index.ts";
 import type { AgentEvent } from "../core/model/index.ts";
 import type { StepRecorder } from "../driver/index.ts";
 import { Recorder } from "../recording/index.ts";
-import { withinMs } from "../shell/clock/index.ts";
-import type { WriteLog } from "../shell/log/index.ts";
+import { withinMs } from "../shell/clock.ts";
+import type { WriteLog } from "../shell/event-log.ts";
 import { RecordingFiles } from "../shell/recording-files.ts";
 
 /** Longest time for which the event loop may be held up at once. */

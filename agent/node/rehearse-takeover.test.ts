@@ -4,7 +4,7 @@ import { EXAMPLE_RECORD } from "../../test/agent/example-record.ts";
 import { EXAMPLE_START } from "../../test/agent/example-start.ts";
 import { type AgentState, initialAgent } from "../core/agent/index.ts";
 import type { NodeHistory, OperationRecord } from "../core/model/index.ts";
-import { rehearseTakeover } from "./rehearse-takeover.ts";
+import { rehearseTakeover } from "./open-heartbeat.ts";
 
 /** Node ip1 in a ring with ip2, which has the address. */
 function standby(): AgentState {

@@ -11,7 +11,7 @@ import type { MessagePacket } from "../core/model/index.ts";
 import { openLinkQuestions } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { openRequests } from "../shell/open-requests.ts";
-import { raisePriority, SignsOfLife, Supervisor } from "../shell/supervisor/index.ts";
+import { raisePriority, SignsOfLife, Supervisor } from "../shell/supervisor.ts";
 import { openAnswers, openReaderAnswers } from "./answer-requests.ts";
 import { DeploymentRelay } from "./deployment-relay.ts";
 import { EXIT_UNUSABLE_HOST, endNode, failNode } from "./end-node.ts";

@@ -1,17 +1,23 @@
-export type { Clock } from "./clock.ts";
-export type { Disk, LostCib, NotedCib } from "./disk.ts";
-export type { HoldNotices, KernelAddresses, KernelTalk, Watchdog } from "./kernel.ts";
-export type { OperationReport, OperationRunner } from "./operation-runner.ts";
 export type {
   AddressProber,
+  Clock,
   DeepLooks,
+  Disk,
   DrillFaults,
   FenceDevices,
   FileReader,
+  HoldNotices,
+  KernelAddresses,
+  KernelTalk,
+  LostCib,
   MonitorTrials,
+  NotedCib,
+  OperationReport,
+  OperationRunner,
   OutsidePorts,
   Replies,
   ServiceProbes,
   Transport,
+  Watchdog,
   WitnessStore,
 } from "./outside.ts";

@@ -1,15 +1,24 @@
+/** The interfaces to all that is outside of the core. */
+
+import type { Instant } from "../../base/index.ts";
 import type {
   AgentEffect,
   ApiReply,
+  Cib,
+  CibNotes,
   FenceOrder,
+  HeardNotice,
   HeartbeatCommand,
+  HoldNotice,
+  KernelAnswer,
+  KernelTask,
   MessagePacket,
+  OperationReport,
   OperationRequest,
+  ResourceId,
+  UnsharedChange,
   WatchFocus,
 } from "../core/model/index.ts";
-import type { Clock } from "./clock.ts";
-import type { Disk } from "./disk.ts";
-import type { OperationRunner } from "./operation-runner.ts";
 
 /** The ports on which the driver performs the effects of the core. */
 export interface OutsidePorts {
@@ -105,4 +114,97 @@ interface Lifecycle {
  */
 export interface WitnessStore {
   ask(order: AgentEffect & { readonly kind: "askWitness" }): void;
+}
+
+/** This node's monotonic clock, and the one timer of the driver. */
+export interface Clock {
+  now(): Instant;
+  /** Wall-clock milliseconds since 1970: for people to read, and for rules on dates. */
+  wallMs(): number;
+  /** Calls the driver once at this instant, replacing any earlier request. Null cancels it. */
+  wakeAt(at: Instant | null): void;
+}
+
+/** A configuration that lost against the peer's, with the local changes that were lost with it. */
+export interface LostCib {
+  readonly cib: Cib;
+  readonly lost: readonly UnsharedChange[];
+}
+
+/** A configuration with the notes that are stored beside it. */
+export interface NotedCib {
+  readonly cib: Cib;
+  readonly notes: CibNotes;
+}
+
+/** The CIB's place on disk. Every call ends in its callback; failures are values. */
+export interface Disk {
+  /**
+   * Writes the CIB durably: temporary file, fsync, rename, fsync of the folder. The previous
+   * content, if it differs, is kept as an older generation. Calls `done(null)` only after all of
+   * that, or `done` with a one-line problem.
+   */
+  writeCib(noted: NotedCib, done: (problem: string | null) => void): void;
+  /** Remembers the changes of the CIB that no other node has. */
+  writeUnshared(changes: readonly UnsharedChange[], done: (problem: string | null) => void): void;
+  /** Stores a configuration that lost, with the reason (`label`) in its file name. */
+  setAside(copy: LostCib, label: string, done: (problem: string | null) => void): void;
+  /** Removes such a copy, by its name as it was listed. */
+  dropSetAside(name: string, done: (problem: string | null) => void): void;
+  /** Remembers the highest ring sequence number seen. */
+  writeRingSeq(seq: number, done: (problem: string | null) => void): void;
+}
+
+/** The addresses of this host, as the heartbeat process holds them. */
+export interface KernelAddresses {
+  /** Carries out a task after all earlier ones, and answers later, exactly once. */
+  tell(task: KernelTask, talk: KernelTalk): void;
+}
+
+/** The callbacks of one task. */
+export interface KernelTalk {
+  /** Called right before the task goes to the kernel. Returns a reason to refuse it, or null. */
+  refuse(): string | null;
+  answer(writtenAt: Instant, answer: KernelAnswer): void;
+}
+
+/** Notices of what each host holds, on the links of the addresses. All calls return at once. */
+export interface HoldNotices {
+  /** Sends each once. They may get lost. */
+  say(notices: readonly HoldNotice[]): void;
+  /**
+   * Answers later with those that the peer has said within the last second, since the first such
+   * call. A call is dropped while the one before is open.
+   */
+  listen(listenFor: readonly HoldNotice[], answer: (heard: readonly HeardNotice[]) => void): void;
+  /** Nothing is heard until the next call of `listen`. */
+  stop(): void;
+}
+
+/** The watchdog of this host. All calls return at once; their results are reported. */
+export interface Watchdog {
+  /** Opens the device if necessary, and restarts its countdown. */
+  feed(): void;
+  /** Closes the device and leaves it running. Linux counts that as one last feeding. */
+  starve(): void;
+  /** Stops it, so that it will not reset the host; does nothing if it is not open. */
+  stop(): void;
+}
+
+export type { OperationReport };
+
+/**
+ * Runs operations of resource agents. Operations of one resource run one at a time in the order in
+ * which they were given; those of different resources run in parallel. A change of state or role
+ * cancels the recurring monitors of its resource and ends one that is running. Every order ends in
+ * a report, failures of spawning included; nothing is thrown.
+ */
+export interface OperationRunner {
+  run(orderId: number, order: OperationRequest): void;
+  /** Ends a recurring operation: no report follows. Unknown ones are ignored. */
+  cancel(resource: ResourceId, operation: string, intervalMs: number): void;
+  /** Runs the resource's quickest recurring monitor at once; ignored when it has none. */
+  monitorNow(resource: ResourceId): void;
+  /** Announces the addresses that are started here again; see the effect of that name. */
+  announceAgain(resources: readonly ResourceId[], isRepeat?: boolean): void;
 }

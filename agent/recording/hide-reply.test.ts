@@ -10,7 +10,7 @@ import {
   type SchedulerInput,
 } from "../core/model/index.ts";
 import { digestCall, scheduleTransition } from "../core/scheduler/index.ts";
-import { hideReply } from "./hide-reply.ts";
+import { hideReply } from "./stand-ins.ts";
 
 const PASSWORD = "hunter2-and-more";
 const DB: Primitive = {

@@ -1,3 +1,3 @@
-export { hideReply } from "./hide-reply.ts";
 export { Recorder } from "./recorder.ts";
 export { type RecordingHead, type ReplayResult, replayRecording } from "./replay-recording.ts";
+export { hideReply } from "./stand-ins.ts";

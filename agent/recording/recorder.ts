@@ -19,12 +19,15 @@ import {
 } from "../core/model/index.ts";
 import type { StepRecorder } from "../driver/index.ts";
 import { GraphWriter } from "../wire/index.ts";
-import { ArrivedTexts, showText } from "./arrived-texts.ts";
-import { markEffect } from "./effect-marks.ts";
 import type { RecordedStep } from "./recorded-step.ts";
-import { ShownDigests } from "./shown-digests.ts";
-import { StandIns } from "./stand-ins.ts";
-import { EventShortener, RECORDING_FORMAT, type RecordingLine, sealLine } from "./step-lines.ts";
+import { ArrivedTexts, ShownDigests, StandIns, showText } from "./stand-ins.ts";
+import {
+  EventShortener,
+  markEffect,
+  RECORDING_FORMAT,
+  type RecordingLine,
+  sealLine,
+} from "./step-lines.ts";
 
 /** A file is ended after the first step that makes it larger. */
 const FILE_CHARACTERS_MAX = 8 * 1024 * 1024;

@@ -4,13 +4,14 @@ import { messageOf } from "../../base/index.ts";
 import { type AgentState, initialAgent, stepAgent } from "../core/agent/index.ts";
 import { type AgentEvent, RELEASE } from "../core/model/index.ts";
 import { GraphReader } from "../wire/index.ts";
-import { markEffect, wordsOf } from "./effect-marks.ts";
 import {
   EventRestorer,
+  markEffect,
   openLine,
   RECORDING_FORMAT,
   type RecordingLine,
   type WrittenEvent,
+  wordsOf,
 } from "./step-lines.ts";
 
 /** The origin of a recording. */

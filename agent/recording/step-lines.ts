@@ -4,9 +4,8 @@
  * the state, then the steps, each with its event and the marks of its effects.
  */
 import { canonicalJson, digestText } from "../../base/index.ts";
-import type { AgentEvent, MessagePacket } from "../core/model/index.ts";
-import type { WrittenBytes } from "./arrived-texts.ts";
-import { FILLER } from "./stand-ins.ts";
+import type { AgentEffect, AgentEvent, MessagePacket } from "../core/model/index.ts";
+import { FILLER, type WrittenBytes } from "./stand-ins.ts";
 
 /** The version of the format; a file with another version is not read. */
 export const RECORDING_FORMAT = 1;
@@ -139,5 +138,48 @@ export class EventRestorer {
     const text = this.#texts.get(number);
     if (text === undefined) throw new TypeError(`text ${number} is not there`);
     return text.subarray(from, to);
+  }
+}
+
+// The effects of a step as marks: a few words for people, and a digest of the whole effect.
+
+/** Long enough to detect a difference, because collisions can only be accidental. */
+const MARK_CHARACTERS = 8;
+
+/** The bytes of a packet as they may be written, without secrets. */
+export type ShowBytes = (bytes: Uint8Array) => Uint8Array;
+
+/** One effect without its secrets: `run web start 1a2b3c4d`. */
+export function markEffect(effect: AgentEffect, showBytes: ShowBytes): string {
+  return `${nameEffect(effect)} ${digestText(textOf(effect, showBytes)).slice(-MARK_CHARACTERS)}`;
+}
+
+/** The mark without its digest, for people. */
+export function wordsOf(mark: string): string {
+  return mark.slice(0, -MARK_CHARACTERS - 1);
+}
+
+function textOf(effect: AgentEffect, showBytes: ShowBytes): string {
+  if (effect.kind !== "sendPacket") return canonicalJson(effect);
+  const { bytes, ...header } = effect.packet;
+  return `${canonicalJson(header)}${String.fromCharCode(...showBytes(bytes))}`;
+}
+
+function nameEffect(effect: AgentEffect): string {
+  switch (effect.kind) {
+    case "runOperation":
+      return `run ${effect.order.resource} ${effect.order.operation}`;
+    case "cancelOperation":
+      return `cancel ${effect.resource} ${effect.operation}`;
+    case "fence":
+      return `fence ${effect.order.target} by ${effect.order.device}`;
+    case "log":
+      return `log ${effect.event}`;
+    case "reply":
+      return `reply ${effect.reply.kind}`;
+    case "sendPacket":
+      return effect.packet.sequence === 0 ? "acknowledge" : `send packet ${effect.packet.sequence}`;
+    default:
+      return effect.kind;
   }
 }

@@ -7,7 +7,7 @@ import {
 } from "../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../test/agent/example-agent.ts";
 import type { OperationRequest } from "../core/model/index.ts";
-import { openDeepLooks } from "./deep-looks.ts";
+import { openDeepLooks } from "./trial-calls.ts";
 
 const ORDER: OperationRequest = {
   resource: "web",

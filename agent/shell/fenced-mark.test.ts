@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, utimesSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "mocha";
-import { keepFencedMark, takeFencedMark } from "./fenced-mark.ts";
+import { keepFencedMark, takeFencedMark } from "./fence-devices.ts";
 
 test("the mark of a fenced peer counts once, and only while it is true and fresh", () => {
   const folder = mkdtempSync(join(tmpdir(), "fenced-mark-"));

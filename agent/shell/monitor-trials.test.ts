@@ -9,7 +9,7 @@ import {
 } from "../../resource-agents/contract.ts";
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../test/agent/example-agent.ts";
 import type { OperationRequest } from "../core/model/index.ts";
-import { openMonitorTrials } from "./monitor-trials.ts";
+import { openMonitorTrials } from "./trial-calls.ts";
 
 const ORDER: OperationRequest = {
   resource: "web",

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 
-import type { LogEvent } from "./log/index.ts";
+import type { LogEvent } from "./event-log.ts";
 import { RecordingFiles } from "./recording-files.ts";
 
 suite("files of recordings, with a real folder", () => {

@@ -1,7 +1,7 @@
 import { type FileHandle, mkdir, open, readdir, stat, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { messageOf } from "../../base/index.ts";
-import type { WriteLog } from "./log/index.ts";
+import type { WriteLog } from "./event-log.ts";
 
 const FILE_MODE = 0o600;
 const FOLDER_MODE = 0o750;

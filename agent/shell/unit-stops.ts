@@ -15,7 +15,7 @@ import {
   listFolder,
   unitOfProcess,
 } from "../../resource-agents/host-checks/index.ts";
-import { signalOne } from "../../resource-agents/server-process/processes/end-processes.ts";
+import { signalOne } from "../../resource-agents/server-process/processes/end-server.ts";
 import { decideUnitStop, stepUnitStop, type UnitStop } from "../core/execution/index.ts";
 import { type ApiReply, isAsideSettled, type ResourceId } from "../core/model/index.ts";
 import type { ActionPorts, Executor } from "./executor/index.ts";

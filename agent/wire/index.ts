@@ -1,4 +1,6 @@
 export {
+  API_PROTOCOL,
+  checkProtocol,
   decodeAsideOrder,
   decodeAsideProgress,
   decodeChange,
@@ -6,22 +8,20 @@ export {
   decodeCommand,
   decodeDecision,
   decodeProblems,
+  decodeSchedulerInput,
   decodeStatus,
   encodeChange,
   encodeCib,
   encodeCommand,
   encodeDecision,
   encodeForecast,
+  encodeSchedulerInput,
   encodeStatus,
-} from "./api-messages.ts";
-export {
-  API_PROTOCOL,
-  checkProtocol,
   PROBLEMS_MAX,
   PROBLEMS_METADATA,
   PROTOCOL_METADATA,
   spokenProtocols,
-} from "./api-service.ts";
+} from "./api-messages.ts";
 export {
   encodeEtcdQuestion,
   encodeEtcdTrialWrite,
@@ -33,45 +33,51 @@ export {
   witnessKeys,
 } from "./etcd-messages.ts";
 export {
-  AUTHKEY_BYTES,
-  type Authkeys,
-  encodeAuthkeys,
-  parseAuthkeys,
-} from "./files/authkey-file.ts";
-export {
-  CIB_FILE,
-  GENERATIONS_MAX,
-  generationName,
-  openCib,
-  readCibNotes,
-  sealCib,
-} from "./files/cib-record.ts";
-export {
   CLUSTER_FILE_FIELDS,
   CLUSTER_FILE_NAMES,
   CLUSTER_LIMITS,
   type ClusterFile,
+  checkDevice,
+  checkWatchdog,
+  DEVICE_FIELDS,
   encodeClusterFile,
+  findLocalNode,
+  type HostIdentity,
   isClusterName,
   multicastGroupOf,
   parseClusterFile,
   quorumTimeoutDefaultMs,
   readYaml,
+  renderDevice,
+  witnessPair,
 } from "./files/cluster-file.ts";
-export { decodeEvent, encodeEvent } from "./files/event-line.ts";
-export { type ClusterTexts, encodeJoinToken, parseJoinToken } from "./files/join-token.ts";
-export { findLocalNode, type HostIdentity } from "./files/local-node.ts";
-export { checkDevice, DEVICE_FIELDS, renderDevice, witnessPair } from "./files/quorum-device.ts";
-export { openRecord, sealRecord } from "./files/sealed-record.ts";
 export {
+  CIB_FILE,
+  decodeEvent,
   decodeUnshared,
+  encodeEvent,
+  GENERATIONS_MAX,
+  generationName,
+  openCib,
+  openRecord,
+  readCibNotes,
   readCopiedCib,
   readLost,
   SET_ASIDE_NAME,
+  sealCib,
   sealCopy,
+  sealRecord,
   UNSHARED_KIND,
-} from "./files/set-aside-copy.ts";
-export { checkWatchdog } from "./files/watchdog-section.ts";
+} from "./files/disk-records.ts";
+export {
+  AUTHKEY_BYTES,
+  type Authkeys,
+  type ClusterTexts,
+  encodeAuthkeys,
+  encodeJoinToken,
+  parseAuthkeys,
+  parseJoinToken,
+} from "./files/join-token.ts";
 export type { ApiMessage } from "./message-codec.ts";
 export {
   encodeHeartbeatLine,
@@ -79,7 +85,6 @@ export {
   parseHeartbeatCommand,
   parseHeartbeatReport,
 } from "./packets/heartbeat-line.ts";
-export { createMessageCodec, encodeMessage, type MessageCodec } from "./packets/message-packet.ts";
 export {
   AUTHKEY_BYTES_MIN,
   BODY_BYTES_MAX,
@@ -93,6 +98,12 @@ export {
   PROTOCOL_VERSIONS,
   type RefusalCause,
 } from "./packets/seal.ts";
-export { createTokenCodec, encodeToken, type TokenCodec } from "./packets/token-packet.ts";
-export { decodeSchedulerInput, encodeSchedulerInput } from "./scheduler-input.ts";
+export {
+  createMessageCodec,
+  createTokenCodec,
+  encodeMessage,
+  encodeToken,
+  type MessageCodec,
+  type TokenCodec,
+} from "./packets/token-packet.ts";
 export { GraphReader, GraphWriter } from "./value-graph.ts";

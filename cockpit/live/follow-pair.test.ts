@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Lbctl } from "../bridge/lbctl.ts";
-import { followPair, oneAtATime } from "./follow-pair.ts";
-import { NO_FACTS, type PairFacts } from "./pair-facts.ts";
+import { followPair, NO_FACTS, oneAtATime, type PairFacts } from "./follow-pair.ts";
 
 const ANSWERS: Readonly<Record<string, string>> = {
   timeline: '{"events":[],"outages":[],"lines":[{"key":"1","atWallMs":0,"who":"ip1","text":"a"}]}',

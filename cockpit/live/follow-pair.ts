@@ -1,8 +1,8 @@
 /** Follows the pair: `lbctl status --follow` reports each change, and then the rest is reread. */
-import type { ClusterEvent } from "../../agent/core/model/index.ts";
+import type { Cib, ClusterEvent, ClusterStatus } from "../../agent/core/model/index.ts";
+import type { PastFailover } from "../../ctl/drill/render-drill.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";
 import { type Lbctl, NoAccess, type RunningCommand, splitLines } from "../bridge/lbctl.ts";
-import type { PairFacts, PairStatus } from "./pair-facts.ts";
 
 /** Time between two attempts to reach an agent that is gone. */
 const RETRY_MS = 2_000;
@@ -112,3 +112,64 @@ async function reportRead(report: Report, read: () => Promise<Partial<PairFacts>
     (error: Error) => report({ problem: error.message }),
   );
 }
+
+/** Formats times in the host's time zone, so that they agree with its logs and with `lbctl`. */
+export interface HostClock {
+  /** `Thu 2026-12-24`. */
+  day(wallMs: number): string;
+  /** `10:41:07`. */
+  time(wallMs: number): string;
+}
+
+/** The clock of a time zone, such as `Europe/Berlin`. */
+export function hostClock(timeZone: string): HostClock {
+  // Swedish writes dates as ISO 8601 does.
+  const date = new Intl.DateTimeFormat("sv-SE", { timeZone, dateStyle: "short" });
+  const weekday = new Intl.DateTimeFormat("en-GB", { timeZone, weekday: "short" });
+  const time = new Intl.DateTimeFormat("sv-SE", { timeZone, timeStyle: "medium" });
+  return {
+    day: (wallMs) => `${weekday.format(wallMs)} ${date.format(wallMs)}`,
+    time: (wallMs) => time.format(wallMs),
+  };
+}
+
+// The page's facts about the pair, as `lbctl` prints them.
+
+/** One document of `lbctl status --follow`. */
+export type PairStatus = ClusterStatus & {
+  readonly verdictParts: {
+    readonly state: string;
+    readonly ongoing: string;
+    readonly past: string;
+    readonly tone: "good" | "warning" | "bad";
+  };
+  readonly timeZone: string;
+  readonly eventsKept: number;
+};
+
+/** Everything that is shown apart from the user's own actions. Null: not read yet. */
+export interface PairFacts {
+  readonly status: PairStatus | null;
+  /** Reason why updates have stopped; "": they are arriving. */
+  readonly lost: string;
+  /** Lines of the last day, oldest first. */
+  readonly timeline: readonly TimelineLine[] | null;
+  /** Drills and failovers of the last 90 days, newest first. */
+  readonly past: readonly PastFailover[] | null;
+  readonly cib: Cib | null;
+  /** The end of each certificate of this host, by its file. */
+  readonly certificates: ReadonlyMap<string, number>;
+  /** The error from `lbctl` when anything but the status could not be read; "": none. */
+  readonly problem: string;
+}
+
+/** Before the first answer. */
+export const NO_FACTS: PairFacts = {
+  status: null,
+  lost: "",
+  timeline: null,
+  past: null,
+  cib: null,
+  certificates: new Map(),
+  problem: "",
+};

@@ -9,7 +9,7 @@ import {
   listNodeTasks,
   listServerTasks,
   type Task,
-} from "./list-tasks.ts";
+} from "./run-task.ts";
 
 const [FIRST, SECOND] = EXAMPLE_STATUS.nodes;
 assert.ok(FIRST !== undefined && SECOND !== undefined);

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Lbctl } from "../bridge/lbctl.ts";
-import type { Task } from "./list-tasks.ts";
-import { type OpenTask, TaskRunner } from "./run-task.ts";
+import { type OpenTask, type Task, TaskRunner } from "./run-task.ts";
 
 const TASK: Task = { name: "Do it", planWords: ["it", "--plan"], words: ["it"] };
 

@@ -3,7 +3,7 @@
 import { h, type JSX } from "preact";
 import { renderSeconds } from "../../agent/core/journal/index.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
-import type { HostClock } from "../live/host-clock.ts";
+import type { HostClock } from "../live/follow-pair.ts";
 
 /** The width of the plot, the time at which it ends, and the clock for its labels. */
 export interface PlotOptions {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
-import { hostClock } from "../live/host-clock.ts";
+import { hostClock } from "../live/follow-pair.ts";
 import { layOutOutages } from "./draw-outages.ts";
 
 const DAY_MS = 86_400_000;

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { type Box, describePair, fitText, layOutPair } from "./draw-pair.ts";
-import type { HostView, ItemView, PairView } from "./view-pair.ts";
+import {
+  type Box,
+  describePair,
+  fitText,
+  type HostView,
+  type ItemView,
+  layOutPair,
+  type PairView,
+} from "./draw-pair.ts";
 
 const item = (id: string): ItemView => ({ id, note: "", tone: "good" });
 

@@ -7,8 +7,7 @@ import {
   type WatchedPath,
 } from "../../agent/core/model/index.ts";
 import { groupBy } from "../../base/index.ts";
-import type { HostClock } from "../live/host-clock.ts";
-import type { PairFacts, PairStatus } from "../live/pair-facts.ts";
+import type { HostClock, PairFacts, PairStatus } from "../live/follow-pair.ts";
 
 const LEVELS = {
   served: ["sign good", "● Clients are served"],

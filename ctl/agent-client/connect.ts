@@ -1,5 +1,4 @@
 /** The connection to the agent on this host. Loads gRPC, so it is imported when it is needed. */
-
 import {
   Client,
   type ClientOptions,
@@ -9,6 +8,12 @@ import {
   type MethodDefinition,
   type ServiceError,
 } from "@grpc/grpc-js";
+import {
+  findOutages,
+  type Outage,
+  orderEvents,
+  outageFacts,
+} from "../../agent/core/journal/index.ts";
 import {
   type AlertTest,
   type AsideOrder,
@@ -41,7 +46,7 @@ import {
 } from "../../agent/wire/index.ts";
 import { asList, isObject } from "../../base/index.ts";
 import { type ApiDefinition, loadApiDefinition } from "../../proto/api-definition.ts";
-import { readingSocket } from "../../proto/socket-owners.ts";
+import { readingSocket } from "../../proto/sockets.ts";
 import {
   AgentEndedError,
   type CtlError,
@@ -51,8 +56,7 @@ import {
   unreachable,
 } from "../ctl-error.ts";
 import type { Paths } from "../paths.ts";
-import { type FoundAgent, noAgent } from "./find-agent.ts";
-import { mayNotChange } from "./may-not.ts";
+import { type FoundAgent, mayNotChange, noAgent } from "./find-agent.ts";
 
 const READ_TIMEOUT_MS = 5_000;
 const CHANGE_TIMEOUT_MS = 60_000;
@@ -327,4 +331,38 @@ function isAlertTest(value: unknown): value is AlertTest {
 
 function isShownFile(value: unknown): value is ShownFile {
   return isObject(value) && "text" in value && "problem" in value;
+}
+
+// The events of both nodes, from the agent of this host.
+
+export interface History {
+  /** The events of both nodes, merged into one sequence. */
+  readonly events: readonly ClusterEvent[];
+  readonly outages: readonly Outage[];
+}
+
+/** Reads the history since `sinceMs`, in wall-clock milliseconds. */
+export async function readHistory(agent: AgentClient, sinceMs: number): Promise<History> {
+  const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);
+  const names = status.nodes.map(({ name }) => name);
+  const lists = await Promise.all(
+    names.map((node) => readEvents(agent, { node, sinceMs, after: "" })),
+  );
+  // A wrong clock may have dated older events into this period; ordering corrects their times.
+  const events = orderEvents(lists).filter(({ atWallMs }) => atWallMs >= sinceMs);
+  return { events, outages: findOutages(events, outageFacts(cib, status.resources)) };
+}
+
+/** Reads, page by page, a node's events since `sinceMs` that follow the event `after`. */
+export async function readEvents(
+  agent: AgentClient,
+  from: { readonly node: string; readonly sinceMs: number; readonly after: string },
+): Promise<readonly ClusterEvent[]> {
+  const events: ClusterEvent[] = [];
+  for (;;) {
+    const after = events.at(-1)?.id ?? from.after;
+    const page = await agent.listEvents(from.node, from.sinceMs, after);
+    events.push(...page.events);
+    if (!page.hasMore || page.events.length === 0) return events;
+  }
 }

@@ -1,17 +1,25 @@
 /** State shared by the parts that read keepalived.conf, and the resources that they make. */
 
-import type {
-  Condition,
-  Constraint,
-  NameValues,
-  NodeName,
-  Primitive,
-  Resource,
-  ResourceAgentName,
-  Rule,
+import { readFileSync, realpathSync, statSync } from "node:fs";
+import { isIPv6, SocketAddress } from "node:net";
+import { networkInterfaces } from "node:os";
+import { dirname } from "node:path";
+import {
+  type Cib,
+  type Condition,
+  type Constraint,
+  type NameValues,
+  type NodeName,
+  type Primitive,
+  type Problem,
+  primitivesOf,
+  type Resource,
+  type ResourceAgentName,
+  type Rule,
 } from "../../agent/core/model/index.ts";
-import { ADDRESS_AGENT, SERVERS } from "../../base/index.ts";
-import { badOldConfig, type FileReading } from "./old-cluster.ts";
+import { ADDRESS_AGENT, isAddressName, OCF_STATUS, SERVERS } from "../../base/index.ts";
+import { knownResourceAgents, runCommand, runOperation } from "../local-agents/index.ts";
+import { badOldConfig, type FileReading, type ImportLines, NO_EQUIVALENT } from "./old-cluster.ts";
 import { allOf, type Statement } from "./parse-keepalived.ts";
 
 /** The file of this host, and that of the other host if it is known. */
@@ -59,7 +67,7 @@ export interface Wanted {
 
 const MONITOR_MS = 10_000;
 
-export function agentOf(type: string): ResourceAgentName {
+function agentOf(type: string): ResourceAgentName {
   const known = [ADDRESS_AGENT, ...SERVERS].find((one) => one.type === type);
   return { standard: "ocf", provider: known?.provider ?? "lb", type };
 }
@@ -146,4 +154,120 @@ export function readNumber(
   if (/^[+-]?\d{1,5}(?:\.\d+)?$/.test(text)) return Number(text);
   problems.push(badOldConfig(`${place}: ${keyword}`, text, "must be a number below 100000"));
   return undefined;
+}
+
+// The settings of keepalived that are left out, each with what replaces it.
+
+/** The first row whose pattern fits the keyword counts. */
+const REASONS: readonly (readonly [keywords: RegExp, reason: string])[] = [
+  [/^smtp_/, "mail is sent by an alert, with its own settings"],
+  [/^notify|notify_fifo/, 'has no such event; see "lbctl alert create path=FILE"'],
+  [/^virtual_rules$|^static_/, "put them into the network configuration of both hosts"],
+  [/vmac|ipvlan/, "the address uses the host's own MAC address, and announces each move"],
+  [/^virtual_server|^lvs_/, "lb-cluster has no IPVS; balance with HAProxy, nginx or httpd"],
+  [/^authentication$/, "the cluster's key protects all packets"],
+  [/^advert_int$/, 'the token timeout replaces it: "lbctl cluster setup --profile"'],
+  [/track_file$/, 'to move the address away use "lbctl node standby"'],
+  [/garp_lower|garp_extra|_prio/, "the holder announces its addresses again after a split"],
+  [/garp_|gna_/, "see the parameters arp_count and arp_interval of IPaddr2"],
+  [/^dont_track_primary$/, "the link of an address is always watched"],
+  [/router_id$|version$|^vrrp_|^mcast_|^debug$|^accept$/, "only concerns keepalived and VRRP"],
+  [/^include$/, "no file matches"],
+];
+
+/** Reports each statement of the block that is not one of `known`. */
+export function dropOthers(lines: ImportLines, block: Statement, known: readonly string[]): void {
+  for (const { keyword, values, line } of block.children) {
+    if (known.includes(keyword)) continue;
+    const reason = REASONS.find(([keywords]) => keywords.test(keyword))?.[1] ?? NO_EQUIVALENT;
+    // A value may be a password, and so may the arguments of a script.
+    const value = /pass|auth|key/.test(keyword) ? "" : (values[0]?.split(" ")[0] ?? "");
+    lines.drop(`${block.values[0] ?? ""} ${keyword} ${value}`.trim(), reason, line);
+  }
+}
+
+// Looks at this host for an import from keepalived, which must not stop what serves.
+
+const MONITOR_MAX_MS = 20_000;
+const SCRIPT_MAX_BYTES = 256 * 1024;
+const [STICKY, GROUP_WRITES, OTHERS_WRITE] = [0o1000, 0o020, 0o002];
+
+/** An address of the new configuration. `nic`: the interface that has it here; null: none. */
+export interface ImportedAddress {
+  readonly id: string;
+  readonly ip: string;
+  /** The id of its group, or its own. */
+  readonly whole: string;
+  readonly wantedNic: string | undefined;
+  readonly nic: string | null;
+}
+
+/** A server counts only if the cluster's own monitor finds it working. */
+export async function lookAtHost(runFolder: string): Promise<KeepalivedHost> {
+  const works = async (type: string): Promise<string[]> => {
+    const agent = await knownResourceAgents().find(`ocf:${agentOf(type).provider}:${type}`);
+    if (typeof agent === "string") return [];
+    const order = { resource: type, parameters: {}, checkLevel: 0, timeoutMs: MONITOR_MAX_MS };
+    const call = { agent, order, node: "", runFolder, isFull: false };
+    const { status } = await runOperation({ ...call, operation: "monitor" });
+    return status === OCF_STATUS.ok ? [type] : [];
+  };
+  const servers = (await Promise.all(SERVERS.toReversed().map(({ type }) => works(type)))).flat();
+  const user = await runCommand("id", ["keepalived_script"], { timeoutMs: MONITOR_MAX_MS });
+  const hasScriptUser = user.kind === "exited" && user.status === 0;
+  return { servers, hasScriptUser, readScript, isUnsafe };
+}
+
+function readScript(path: string): string {
+  try {
+    const stats = statSync(path);
+    const isSmall = stats.isFile() && stats.size <= SCRIPT_MAX_BYTES;
+    const text = isSmall ? readFileSync(path, "utf8") : "";
+    return text.includes("\0") ? "" : text;
+  } catch {
+    return "";
+  }
+}
+
+/** As `enable_script_security` judges the file and each folder above it. */
+function isUnsafe(program: string): boolean {
+  if (!program.startsWith("/")) return false;
+  try {
+    for (let path = realpathSync(program); path !== "/"; path = dirname(path)) {
+      const stats = statSync(path);
+      const others = stats.mode & (stats.gid === 0 ? OTHERS_WRITE : OTHERS_WRITE | GROUP_WRITES);
+      const isKept = stats.isDirectory() && (stats.mode & STICKY) !== 0;
+      if (stats.uid !== 0 || (others !== 0 && !isKept)) return true;
+    }
+  } catch {
+    // Readiness reports a script that is missing.
+  }
+  return false;
+}
+
+/** The addresses of a configuration in the order of their starts, with their place on this host. */
+export function listAddresses(cib: Cib, nics = networkInterfaces()): ImportedAddress[] {
+  return cib.resources.flatMap((resource) =>
+    primitivesOf(resource).flatMap(({ id, agent, parameters: { ip = "", nic: wantedNic } }) => {
+      if (!isAddressName(agent.type)) return [];
+      const plain = isIPv6(ip) ? new SocketAddress({ address: ip, family: "ipv6" }).address : ip;
+      const [name] =
+        Object.entries(nics).find(([, all]) => all?.some(({ address }) => address === plain)) ?? [];
+      return [{ id, ip, whole: resource.id, wantedNic, nic: name?.replace(/:.*/, "") ?? null }];
+    }),
+  );
+}
+
+/** The addresses that serve on this host, and that the cluster would stop when it finds them. */
+export function findRestarts(addresses: readonly ImportedAddress[]): Problem[] {
+  return addresses.flatMap(({ ip, whole, wantedNic, nic }, at) => {
+    if (nic === null) return [];
+    const refuse = (why: string) => [badOldConfig("address", ip, `would be stopped: ${why}`)];
+    if (wantedNic !== undefined && wantedNic !== nic) {
+      return refuse(`it serves on ${nic}, not on ${wantedNic}; remove use_vmac from keepalived`);
+    }
+    const absent = addresses.slice(0, at).find((one) => one.whole === whole && one.nic === null);
+    if (absent === undefined) return [];
+    return refuse(`${absent.ip} of its group is not on this host; restart keepalived`);
+  });
 }

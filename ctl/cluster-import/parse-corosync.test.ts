@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { type CorosyncSection, parseCorosync } from "./parse-corosync.ts";
+import { type CorosyncSection, parseCorosync } from "./read-corosync.ts";
 
 function parsed(text: string): CorosyncSection {
   const result = parseCorosync(text);

@@ -3,6 +3,17 @@
 import type { Transport } from "../../agent/core/model/index.ts";
 import { attributeOf, childOf, childrenOf, type XmlElement } from "../cib-xml/index.ts";
 import {
+  type FileReading,
+  LINKS_MAX,
+  NO_EQUIVALENT,
+  type OldCluster,
+  type OldNode,
+  readCount,
+  readPort,
+  showPair,
+  UNKNOWN,
+} from "./old-cluster.ts";
+import {
   ALWAYS_SEALED,
   MULTICAST_DEFAULT,
   NO_GROUP,
@@ -11,16 +22,7 @@ import {
   reasonOf,
   renderPort,
   UNKNOWN_TRANSPORT,
-} from "./corosync-reasons.ts";
-import {
-  type FileReading,
-  NO_EQUIVALENT,
-  type OldCluster,
-  type OldNode,
-  showPair,
-  UNKNOWN,
-} from "./old-cluster.ts";
-import { LINKS_MAX, readCount, readPort } from "./read-numbers.ts";
+} from "./read-corosync.ts";
 
 /** The agent that hands fencing to Pacemaker. */
 const REDIRECTION = "fence_pcmk";

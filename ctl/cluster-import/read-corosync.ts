@@ -1,26 +1,17 @@
 /** Reads corosync.conf of corosync 1, 2 and 3 (corosync.conf(5), votequorum(5)). */
-
-import type { Transport } from "../../agent/core/model/index.ts";
-import {
-  ALWAYS_SEALED,
-  MULTICAST_DEFAULT,
-  NO_GROUP,
-  NO_TWO_NODE,
-  ONE_VOTE,
-  reasonOf,
-  renderPort,
-  UNKNOWN_TRANSPORT,
-} from "./corosync-reasons.ts";
+import type { Problem, Transport } from "../../agent/core/model/index.ts";
 import {
   badOldConfig,
   type FileReading,
+  LINKS_MAX,
+  NO_EQUIVALENT,
   type OldCluster,
   type OldNode,
+  readCount,
+  readPort,
   showPair,
   UNKNOWN,
 } from "./old-cluster.ts";
-import type { CorosyncEntry, CorosyncSection } from "./parse-corosync.ts";
-import { LINKS_MAX, readCount, readPort } from "./read-numbers.ts";
 
 /** Names of a node's address on each link. */
 const RING_ADDRESS = /^ring(\d)_addr$/;
@@ -251,4 +242,214 @@ function dropSections({ lines }: FileReading, root: CorosyncSection): void {
   for (const each of root.sections) {
     if (!read.has(each.name)) drop(each, each.name, reasonOf("section", each.name));
   }
+}
+
+// Parses the text of corosync.conf into sections with their lines (corosync.conf(5)).
+
+/** Longest text that is read, in UTF-16 units, and longest line of it. */
+export const COROSYNC_LENGTH_MAX = 1024 * 1024;
+const LINE_LENGTH_MAX = 1024;
+/** Deepest nesting of sections and most lines; a real file needs 2 and some dozens. */
+const DEPTH_MAX = 8;
+const LINES_MAX = 20_000;
+/** Sections of which every corosync.conf has at least one. */
+const SECTIONS: ReadonlySet<string> = new Set(["totem", "nodelist", "quorum"]);
+
+/** One `name: value`. */
+interface CorosyncEntry {
+  readonly name: string;
+  readonly value: string;
+  readonly line: number;
+}
+
+/** One `name { ... }`, or the whole file, whose name is empty. */
+export interface CorosyncSection {
+  readonly name: string;
+  readonly line: number;
+  readonly entries: readonly CorosyncEntry[];
+  readonly sections: readonly CorosyncSection[];
+}
+
+export type ParsedCorosync =
+  | { readonly kind: "sections"; readonly root: CorosyncSection }
+  | { readonly kind: "refused"; readonly problems: readonly Problem[] };
+
+interface OpenSection extends CorosyncSection {
+  readonly entries: CorosyncEntry[];
+  readonly sections: OpenSection[];
+}
+
+/**
+ * Parses the whole text. As in corosync itself, a brace must end its line and a comment needs a
+ * line of its own. Corosync 1 has a setting outside any section, `compatibility`.
+ */
+export function parseCorosync(text: string): ParsedCorosync {
+  if (text.length > COROSYNC_LENGTH_MAX) {
+    return refuse("file", `${text.length} characters`, `at most ${COROSYNC_LENGTH_MAX}`);
+  }
+  const lines = text.split("\n", LINES_MAX + 1);
+  if (lines.length > LINES_MAX) return refuse("file", "too many lines", `at most ${LINES_MAX}`);
+  const root = section("", 1);
+  const open: OpenSection[] = [root];
+  for (const [index, given] of lines.entries()) {
+    const problem = readLine(open, given.trim(), index + 1);
+    if (problem !== null) return { kind: "refused", problems: [problem] };
+  }
+  const unclosed = open.at(-1);
+  if (unclosed !== undefined && unclosed !== root) {
+    return refuse(`line ${unclosed.line}`, `${unclosed.name} {`, "has no closing brace");
+  }
+  if (!root.sections.some(({ name }) => SECTIONS.has(name))) {
+    return refuse("file", "no totem { }", "must be cluster.conf, corosync.conf or a CIB");
+  }
+  return { kind: "sections", root };
+}
+
+/** Adds a line to the innermost open section; returns its problem, or null. */
+function readLine(open: OpenSection[], text: string, line: number): Problem | null {
+  if (text === "" || text.startsWith("#")) return null;
+  const wrong = (expected: string): Problem => badOldConfig(`line ${line}`, cut(text), expected);
+  if (text.length > LINE_LENGTH_MAX) return wrong(`is longer than ${LINE_LENGTH_MAX} characters`);
+  const inside = open.at(-1);
+  if (inside === undefined) return wrong("closes nothing");
+  if (text.endsWith("{")) {
+    const name = text.slice(0, -1).trim();
+    if (!/^[\w.-]+$/.test(name)) return wrong("must be NAME { to open a section");
+    if (open.length > DEPTH_MAX) return wrong(`is nested deeper than ${DEPTH_MAX} sections`);
+    const opened = section(name, line);
+    inside.sections.push(opened);
+    open.push(opened);
+    return null;
+  }
+  if (text === "}") {
+    if (open.length === 1) return wrong("closes a section that is not open");
+    open.pop();
+    return null;
+  }
+  const [, name = "", value = ""] = /^([^:{}]+?)\s*:\s*(.*)$/.exec(text) ?? [];
+  if (!/^[\w.-]+$/.test(name)) return wrong("must be NAME {, NAME: VALUE, } or a comment");
+  inside.entries.push({ name, value, line });
+  return null;
+}
+
+function section(name: string, line: number): OpenSection {
+  return { name, line, entries: [], sections: [] };
+}
+
+function refuse(path: string, found: string, expected: string): ParsedCorosync {
+  return { kind: "refused", problems: [badOldConfig(path, found, expected)] };
+}
+
+/** Enough of a line to find it in the file. The value is cut off, because it may be a key. */
+function cut(text: string): string {
+  const shown = text.replace(/:.*/, ":").slice(0, 40);
+  return `"${shown}"`;
+}
+
+// Reasons why settings of corosync.conf are left out, by section and name (corosync.conf(5)), and
+// the texts that are shared with the reader of cman's cluster.conf.
+
+/** Text for settings that say whether and how messages are encrypted. */
+export const ALWAYS_SEALED =
+  "always sealed here: encrypted and authenticated, with a key of its own (authkey)";
+/** Text for a cluster in which a node cannot continue alone. */
+export const NO_TWO_NODE =
+  "without two_node a node alone has no quorum: it takes nothing over unless no-quorum-policy is " +
+  "ignore";
+/** Text for an unknown transport. */
+export const UNKNOWN_TRANSPORT = `${UNKNOWN}: transport udpu, which works on every network`;
+/** Text for a transport that is not given. */
+export const MULTICAST_DEFAULT = "not given: multicast, transport udp";
+/** Text for a multicast group where another transport is used. */
+export const NO_GROUP = "only multicast has a group";
+/** Text for the votes of a node. */
+export const ONE_VOTE = "each node has one vote";
+
+/** Text for the port of the tokens. */
+export function renderPort(port: string): string {
+  return `port ${port}; lb-cluster uses the next port as well, not the one before`;
+}
+
+const TIMER = "there is no such timer: tokens go both ways at a tenth of the token timeout";
+const SIZE = "lb-cluster's packets fit an MTU of 1280, and its ring queues nothing";
+const KNET = "links are plain UDP, and all of them carry every token";
+const ADDRESS = "nodes have addresses here, from the list of nodes or by their names";
+const SEAL = "everything between the nodes is sealed here with a key of its own (authkey)";
+const VOTES = "there are two nodes with a vote each";
+const LOG = "lb-agent has its own log settings";
+
+const TOTEM: ReadonlyMap<string, string> = new Map([
+  ["version", "only describes the file itself"],
+  ["config_version", "only describes the file itself"],
+  ["cluster_uuid", "a cluster is known by its name and key"],
+  ["clear_node_high_bit", "lb-cluster numbers its nodes 1 and 2"],
+  ["nodeid", "lb-cluster numbers its nodes 1 and 2"],
+  ["vsftype", "there are no such filters"],
+  ["threads", "not needed"],
+  ["autojoin", "the list of nodes is fixed"],
+  ["block_unlisted_ips", "a packet that is not sealed with the key is dropped anyway"],
+  ["ip_version", "the address family follows from the addresses"],
+  ["token_coefficient", "matters only with three nodes or more"],
+  ["token_warning", "lbctl status says when a node was not heard"],
+  ["crypto_model", SEAL],
+  ["keyfile", SEAL],
+  ["key", SEAL],
+  ["rrp_mode", KNET],
+  ["link_mode", KNET],
+  ["rrp_problem_count_timeout", KNET],
+  ["rrp_problem_count_threshold", KNET],
+  ["rrp_token_expired_timeout", KNET],
+  ["netmtu", SIZE],
+  ["window_size", SIZE],
+  ["max_messages", SIZE],
+  ["miss_count_const", SIZE],
+  ["token_retransmit", TIMER],
+  ["token_retransmits_before_loss_const", TIMER],
+  ["hold", TIMER],
+  ["join", TIMER],
+  ["send_join", TIMER],
+  ["consensus", TIMER],
+  ["merge", TIMER],
+  ["downcheck", TIMER],
+  ["fail_recv_const", TIMER],
+  ["seqno_unchanged_const", TIMER],
+  ["heartbeat_failures_allowed", TIMER],
+  ["max_network_delay", TIMER],
+  ["cancel_token_hold_on_retransmit", TIMER],
+]);
+
+const INTERFACE: ReadonlyMap<string, string> = new Map([
+  ["bindnetaddr", ADDRESS],
+  ["memberaddr", ADDRESS],
+  ["ttl", "the nodes are on one link"],
+]);
+
+const QUORUM: ReadonlyMap<string, string> = new Map([
+  ["last_man_standing", VOTES],
+  ["last_man_standing_window", VOTES],
+  ["auto_tie_breaker", VOTES],
+  ["auto_tie_breaker_node", VOTES],
+  ["allow_downscale", VOTES],
+  ["expected_votes_tracking", VOTES],
+]);
+
+/** Sections that are left out as a whole; `aisexec`, `amf`, `service` are those of corosync 1. */
+const SECTION_REASONS: ReadonlyMap<string, string> = new Map([
+  ["logging", LOG],
+  ["service", "loads services into corosync 1; lb-agent manages the resources itself"],
+  ["aisexec", "lb-agent runs as root"],
+  ["amf", NO_EQUIVALENT],
+  ["system", "lb-heartbeat requests realtime scheduling itself"],
+  ["resources", "the lb-agent unit has its own watchdog"],
+  ["nozzle", "there are no such network devices"],
+  ["uidgid", "root and the groups haclient and haadmin may use lbctl"],
+  ["event", NO_EQUIVALENT],
+]);
+
+const REASONS = { totem: TOTEM, interface: INTERFACE, quorum: QUORUM, section: SECTION_REASONS };
+
+/** The reason why a setting of `totem`, `quorum` or an `interface`, or a section, is left out. */
+export function reasonOf(place: keyof typeof REASONS, name: string): string {
+  const isOfKnet = name.startsWith("knet_") && (place === "totem" || place === "interface");
+  return isOfKnet ? KNET : (REASONS[place].get(name) ?? UNKNOWN);
 }

@@ -11,6 +11,7 @@ import { addressFamily, isLinkLocal } from "../../base/index.ts";
 import { idPool } from "../cib-xml/index.ts";
 import {
   compare,
+  dropOthers,
   type KeepalivedFiles,
   makePrimitive,
   needClone,
@@ -19,27 +20,24 @@ import {
   readNumber,
   ruleOf,
 } from "./keepalived-reading.ts";
-import { dropOthers } from "./keepalived-reasons.ts";
 import {
+  CHECKS,
   GARPS,
   MAIL,
   MAIL_SWITCHES,
+  NOTIFIES,
   readAddress,
   readAnnouncements,
   readMail,
-  readRoutes,
-} from "./keepalived-resources.ts";
-import {
-  CHECKS,
-  NOTIFIES,
   readNotifies,
+  readRoutes,
   readTrack,
   readTracks,
   reportChecks,
   TRACKS,
   type Track,
   type Tracking,
-} from "./keepalived-scripts.ts";
+} from "./keepalived-resources.ts";
 import { badOldConfig, type FileReading, ImportLines, type OldNode } from "./old-cluster.ts";
 import { allOf, entriesOf, type Statement, valueIn } from "./parse-keepalived.ts";
 

@@ -5,7 +5,7 @@ import { suggestNames } from "../../agent/core/configuration/index.ts";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { refused } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";
-import { unguard } from "../parse/arrange-words.ts";
+import { unguard } from "../parse/old-words.ts";
 import type { Place } from "../parse/parse-resource.ts";
 import { PROGRAM } from "../program-name.ts";
 import type { Call, Options } from "./call.ts";

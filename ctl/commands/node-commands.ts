@@ -21,7 +21,7 @@ import {
   pickNamed,
   WAIT,
 } from "./command-kit.ts";
-import { CAPACITY_COMMAND } from "./resources/utilization-commands.ts";
+import { CAPACITY_COMMAND } from "./resources/value-commands.ts";
 import { DRAIN, parseDrain, whileAside } from "./step-aside.ts";
 
 const SWITCHES = [

@@ -7,9 +7,9 @@ import { badUsage, refuseAll, refused } from "../ctl-error.ts";
 import { parseValues, someWords } from "../parse/parse-values.ts";
 import { renderProperties } from "../render/configuration/render-config.ts";
 import { unknownProperty } from "../unknown-name.ts";
-import { askKeepers, warnOfNoDevice } from "./ask-keepers.ts";
 import type { Call } from "./call.ts";
 import { type CommandSpec, FORMAT, IGNORED_FORCE, WAIT } from "./command-kit.ts";
+import { askKeepers, warnOfNoDevice } from "./step-aside.ts";
 
 const OPTIONS = [
   ["--all", "also show unset properties, with their defaults"],

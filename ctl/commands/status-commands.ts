@@ -35,8 +35,7 @@ import {
   WAIT,
 } from "./command-kit.ts";
 import { HISTORY_COMMANDS } from "./configuration/history-commands.ts";
-import { followStatus } from "./follow-agent.ts";
-import { parseWait, waitUntilStable } from "./wait-until-stable.ts";
+import { followStatus, parseWait, waitUntilStable } from "./wait-until-stable.ts";
 
 const UNIT_LINK = "/etc/systemd/system/multi-user.target.wants/lb-agent.service";
 /** Limit of `status wait` without a number, as with pcs. */

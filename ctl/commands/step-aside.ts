@@ -6,11 +6,14 @@ import {
   type AsideProgress,
   DRAIN_MAX_MS,
   isAsideSettled,
+  KEPT_BY,
 } from "../../agent/core/model/index.ts";
 import { visibleLine } from "../../base/index.ts";
 import { holdAside } from "../../proto/hold-aside.ts";
 import type { AgentClient, AsideRequest } from "../agent-client/connect.ts";
 import { CtlError, EXIT, refused } from "../ctl-error.ts";
+import type { Session } from "../session.ts";
+import type { Keepers } from "../what-if/index.ts";
 
 /** Longest wait for a peer that has stepped aside first. */
 const WAIT_MS = 60_000;
@@ -79,4 +82,25 @@ function describeProgress(node: string, { phase, text, connections }: AsideProgr
   if (connections === 0 || phase === "refused") return "";
   const count = connections === 1 ? "1 connection" : `${connections} connections`;
   return phase === "draining" ? `${count} left on ${node}` : `${count} cut on ${node}`;
+}
+
+/** Asks the agent why resources are kept as they are; an older agent gives no reasons. */
+export async function askKeepers(agent: AgentClient): Promise<Keepers> {
+  const { input } = await agent.apply([], { isDryRun: true });
+  if (input === null) return { of: () => "", ofAll: "" };
+  const { findKeepers } = await import("../what-if/index.ts");
+  return findKeepers(input);
+}
+
+/**
+ * Warns after a change of fencing that has left the cluster without a device. Running resources
+ * keep running, so this would otherwise go unnoticed until the first failure.
+ */
+export function warnOfNoDevice({ terminal }: Session, { ofAll }: Keepers): void {
+  const what = KEPT_BY.noFenceDevice;
+  if (!ofAll.includes(what)) return;
+  terminal.err(
+    `Warning: ${what}: nothing is started or taken over; create one with "lbctl stonith create", ` +
+      'or turn fencing off with "lbctl property set stonith-enabled=false"',
+  );
 }

@@ -3,8 +3,15 @@ import type { Finding, NameValues } from "../../agent/core/model/index.ts";
 import { PACKET_SENT_BYTES_MAX } from "../../agent/wire/index.ts";
 import { setSwitch } from "./check-host.ts";
 import { doctorFinding, type HostReport, renderStep } from "./doctor-finding.ts";
-import { LINK_DOWN, type Met, type WayErrors } from "./meet-peer.ts";
-import { type Heard, lossPercent, type SelfLook, type Way } from "./meeting.ts";
+import {
+  type Heard,
+  LINK_DOWN,
+  lossPercent,
+  type Met,
+  type SelfLook,
+  type Way,
+  type WayErrors,
+} from "./meet-peer.ts";
 
 const LOSS_MAX_PERCENT = 2;
 /** Half of the shortest token timeout that a profile has. */

@@ -15,8 +15,7 @@ import { checkMeeting, compareHosts, measureTrips, measureWays } from "./check-m
 import type { DoctorFacts } from "./doctor-facts.ts";
 import { doctorFinding, type HostReport, listReported, withoutAdvice } from "./doctor-finding.ts";
 import { askOwners } from "./examine-host.ts";
-import { type MeetingPlan, meetPeer } from "./meet-peer.ts";
-import { parseReport } from "./meeting.ts";
+import { type MeetingPlan, meetPeer, parseReport } from "./meet-peer.ts";
 import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
 
 type Asked = Pick<AgentClient, "getStatus" | "readFiles">;

@@ -28,8 +28,7 @@ import { resolveNodes } from "../host/resolve-nodes.ts";
 import type { Paths } from "../paths.ts";
 import type { NicLook } from "./doctor-facts.ts";
 import { doctorFinding } from "./doctor-finding.ts";
-import { localAddressTo } from "./meet-peer.ts";
-import type { Way } from "./meeting.ts";
+import { localAddressTo, type Way } from "./meet-peer.ts";
 
 /** Bytes of an IP header and a UDP header. */
 const HEADER_BYTES = { ipv4: 28, ipv6: 48 } as const;

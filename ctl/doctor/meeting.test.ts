@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { checkMeeting, measureWays } from "./check-meeting.ts";
 import { doctorFinding, toReported } from "./doctor-finding.ts";
-import { parseCounters } from "./meet-peer.ts";
 import {
   hear,
   isOver,
   MEASURE_MS,
   type Meeting,
   openMeeting,
+  parseCounters,
   parseReport,
   speak,
   TICK_MS,
   type Way,
-} from "./meeting.ts";
+} from "./meet-peer.ts";
 
 const SELF = { stallMs: 0, firewallDropCount: 0, returnPathDropCount: 0 };
 const FINDING = doctorFinding("no-watchdog", { text: "é ".repeat(900) });

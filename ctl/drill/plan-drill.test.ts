@@ -8,7 +8,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { onNode, setOf } from "../../test/agent/example-set.ts";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
-import { firstPage } from "./plan-drill.ts";
+import { firstPage } from "./run-drill.ts";
 
 function pageOf(
   parameters: NameValues,

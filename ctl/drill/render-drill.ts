@@ -1,8 +1,7 @@
 import { type Failover, type PastDrill, renderSeconds } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
 import { renderDay, renderTime } from "../render/history/render-timeline.ts";
-import type { DrillPlan } from "./plan-drill.ts";
-import type { DrillReport } from "./run-drill.ts";
+import type { DrillPlan, DrillReport } from "./run-drill.ts";
 
 /** The effect of each scenario; `NODE` stands for the active node. */
 const EFFECTS: Readonly<Record<DrillScenario, string>> = {

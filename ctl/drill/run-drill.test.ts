@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { test } from "mocha";
 import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
-import type { DrillPlan } from "./plan-drill.ts";
-import { type DrillAgent, runDrill } from "./run-drill.ts";
+import { type DrillAgent, type DrillPlan, runDrill } from "./run-drill.ts";
 
 const PLAN: DrillPlan = {
   scenario: "switchover",

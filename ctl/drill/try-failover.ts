@@ -2,14 +2,12 @@
 
 import { listDrills, type PastDrill } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
-import type { AgentClient } from "../agent-client/connect.ts";
-import { readHistory } from "../agent-client/read-history.ts";
+import { type AgentClient, readHistory } from "../agent-client/connect.ts";
 import { failed, refused } from "../ctl-error.ts";
 import { ENDING_SIGNALS, onSignals } from "../host/own-process.ts";
 import { type Session, whoAsks } from "../session.ts";
-import { type DrillPlan, firstPage, planDrill } from "./plan-drill.ts";
 import { renderPlan } from "./render-drill.ts";
-import { type DrillReport, runDrill } from "./run-drill.ts";
+import { type DrillPlan, type DrillReport, firstPage, planDrill, runDrill } from "./run-drill.ts";
 
 /** Period searched for past drills, whose durations are shown. */
 const LOOK_BACK_MS = 90 * 86_400_000;

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
 import { exampleObstacle } from "../../test/ctl/example-obstacle.ts";
-import { findHazards, listMoves } from "./find-hazards.ts";
-import type { Impact } from "./judge-impact.ts";
+import { findHazards, type Impact, listMoves } from "./judge-impact.ts";
 
 const PLACES = { resource: "web", from: "ip2", to: "ip1" } as const;
 const IMPACT: Impact = {

@@ -13,8 +13,7 @@ import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, refusedBy } from "../ctl-error.ts";
 import { openTerminal } from "../terminal/terminal.ts";
 import { announceCommand } from "./index.ts";
-import { judgeCommand } from "./judge-impact.ts";
-import { renderAskedFor } from "./render-impact.ts";
+import { judgeCommand, renderAskedFor } from "./judge-impact.ts";
 
 const NODES = ["ip1", "ip2"];
 const [EXAMPLE_NODE] = EXAMPLE_STATUS.nodes;

@@ -13,10 +13,16 @@ import { messageOf } from "../../base/index.ts";
 import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import type { Terminal } from "../session.ts";
-import { findHazards, listMoves, listStarts } from "./find-hazards.ts";
 import { intentOfChanges } from "./intent.ts";
-import type { Disruption, Impact } from "./judge-impact.ts";
-import { renderAskedFor, renderSideEffects } from "./render-impact.ts";
+import {
+  type Disruption,
+  findHazards,
+  type Impact,
+  listMoves,
+  listStarts,
+  renderAskedFor,
+  renderSideEffects,
+} from "./judge-impact.ts";
 
 /** Longest wait for a forecast: an agent that takes longer would delay the change as much. */
 const FORECAST_MAX_MS = 10_000;

@@ -8,7 +8,7 @@ import type {
   NodeName,
   ResourceId,
 } from "../../agent/core/model/index.ts";
-import { primitivesNamed } from "../named-resources.ts";
+import { primitivesNamed } from "../unknown-name.ts";
 
 /** The stops, moves and restarts that the user asks for. Ids are those of primitives. */
 export interface Intent {

@@ -1,6 +1,7 @@
-/** Finds the effects that disrupt resources, and which were not asked for. Loads the scheduler. */
+/** What a change would do to the service, and the words for that. */
 import {
   type Absence,
+  type ClusterStatus,
   type Command,
   isAddressAgent,
   listPrimitives,
@@ -10,9 +11,13 @@ import {
   type SchedulerInput,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
-import { compareText } from "../../base/index.ts";
+import { compareText, groupBy } from "../../base/index.ts";
+import { listWords } from "../list-words.ts";
+import { renderSeconds } from "../render/transition/render-transition.ts";
 import { type Effect, simulateChange, supposeCommand } from "../what-if/index.ts";
 import { type Intent, intentOfCommand } from "./intent.ts";
+
+// Finds the effects that disrupt resources, and which were not asked for. Loads the scheduler.
 
 /** A disruption of something that is running. */
 export interface Disruption {
@@ -109,4 +114,105 @@ function baseOf(resource: ResourceId | null): string {
 
 function isIn(ids: ReadonlySet<ResourceId>, resource: ResourceId | null): boolean {
   return resource !== null && (ids.has(resource) || ids.has(withoutNumber(resource)));
+}
+
+// Finds planned starts on a node whose own checks say that the resource would not start.
+
+const HAZARDS_MAX = 3;
+
+export function listMoves({ disruptions }: Impact): readonly Disruption[] {
+  return disruptions.filter(
+    ({ what, to }) => to !== null && (what === "move" || what === "migrate"),
+  );
+}
+
+/** The disruptions that start a resource again, on any node. */
+export function listStarts(impact: Impact): readonly Disruption[] {
+  return [...listMoves(impact), ...impact.disruptions.filter(({ what }) => what === "restart")];
+}
+
+/** One sentence for each obstacle to these starts, at most three. */
+export function findHazards(
+  starts: readonly Disruption[],
+  { readiness }: Pick<ClusterStatus, "readiness">,
+): readonly string[] {
+  const hazards = starts.flatMap(({ what, resource, to }) => {
+    const id = withoutNumber(resource ?? "");
+    const findings = readiness.find(({ node }) => node === to)?.findings ?? [];
+    const isAgain = what === "restart";
+    const says = isAgain ? `${to} could not start ${id} again` : `${to} is not ready for ${id}`;
+    // Bans are ignored: the change must be lifting them, or nothing would move there.
+    return findings
+      .filter((one) => one.severity === "blocks" && one.resource === id && one.code !== "forbidden")
+      .map(({ text }) => `${says}: ${text}`);
+  });
+  return [...new Set(hazards)].slice(0, HAZARDS_MAX);
+}
+
+// A line or two about the effect of a command on running resources.
+
+const NAMES_SHOWN_MAX = 6;
+/** Shortest time that is shown as "at least": a shorter one would say nothing. */
+const LEAST_SHOWN_MS = 100;
+
+const VERBS: Readonly<Record<Disruption["what"], string>> = {
+  stop: "stops",
+  restart: "restarts",
+  move: "moves",
+  migrate: "hands over",
+  demote: "demotes",
+  fence: "fences",
+};
+
+/** The effects that were asked for, in one line; "" when there are none. */
+export function renderAskedFor({ disruptions, absence }: Impact): string {
+  const asked = disruptions.filter(({ isAskedFor }) => isAskedFor);
+  if (asked.length === 0) return "";
+  const text = renderDisruptions(asked);
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}${renderAbsence(asked, absence)}`;
+}
+
+/** The effects that were not asked for, in one line; "" when there are none. */
+export function renderSideEffects({ disruptions, absence }: Impact): string {
+  const others = disruptions.filter(({ isAskedFor }) => !isAskedFor);
+  if (others.length === 0) return "";
+  const last = others.filter(({ isLast }) => isLast);
+  const pronoun = new Set(others.map(({ resource }) => resource)).size === 1 ? "it" : "they";
+  const them = last.length === others.length ? pronoun : listNames(last);
+  const nowhere = last.length === 0 ? "" : `; ${them} will not run anywhere`;
+  const also = others.length < disruptions.length ? "also " : "";
+  return `this ${also}${renderDisruptions(others)}${renderAbsence(others, absence)}${nowhere}`;
+}
+
+/** `moves virtual_ip and webserver from ip1 to ip2; stops proxy on ip1`. */
+function renderDisruptions(disruptions: readonly Disruption[]): string {
+  const groups = groupBy(disruptions, ({ what, from, to }) => [what, from, to].join(" "));
+  return [...groups.values()].map(renderGroup).join("; ");
+}
+
+function renderGroup(disruptions: readonly Disruption[]): string {
+  const [first] = disruptions;
+  if (first === undefined) return "";
+  const { what, from, to } = first;
+  if (what === "fence") return `fences ${from}`;
+  const place = what === "move" || what === "migrate" ? `from ${from} to ${to}` : `on ${from}`;
+  return `${VERBS[what]} ${listNames(disruptions)} ${place}`;
+}
+
+function listNames(disruptions: readonly Disruption[]): string {
+  const names = [...new Set(disruptions.map(({ resource }) => resource ?? ""))];
+  const more = names.length - NAMES_SHOWN_MAX;
+  if (more > 0) return `${names.slice(0, NAMES_SHOWN_MAX).join(", ")} and ${more} more`;
+  return listWords(names);
+}
+
+/** The time for which resources are away, shown only if some of them come back. */
+function renderAbsence(disruptions: readonly Disruption[], absence: Absence | null): string {
+  const isBack = disruptions.some(({ what }) => what === "move" || what === "restart");
+  if (!isBack || absence === null) return "";
+  if (!absence.isWhole && absence.ms < LEAST_SHOWN_MS) return "";
+  const time = renderSeconds(absence.ms);
+  return absence.isWhole
+    ? ` (usually unavailable for ${time})`
+    : ` (unavailable for at least ${time})`;
 }

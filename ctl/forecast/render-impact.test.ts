@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Absence } from "../../agent/core/model/index.ts";
-import { renderAskedFor } from "./render-impact.ts";
+import { renderAskedFor } from "./judge-impact.ts";
 
 suite("how long something is away", () => {
   const rows: readonly (readonly [Absence | null, string])[] = [

@@ -12,10 +12,10 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { probeSocket } from "../../proto/probe-socket.ts";
+import { probeSocket } from "../../proto/sockets.ts";
 import { CtlError, EXIT, failed, systemCode, unreachable } from "../ctl-error.ts";
 import type { Paths } from "../paths.ts";
-import { startNode } from "./child-processes.ts";
+import { startNode } from "./own-process.ts";
 import { runHost, runHostMeanwhile } from "./run-host.ts";
 
 const UNIT = "lb-agent.service";

@@ -17,13 +17,13 @@ import { digestText, oneLine } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import { hasSystemd, isUnitActive } from "../host/agent-process.ts";
-import { startNode } from "../host/child-processes.ts";
 import {
   hasCluster,
   readClusterTexts,
   requireAuthkeys,
   writeClusterTexts,
 } from "../host/cluster-texts.ts";
+import { startNode } from "../host/own-process.ts";
 import type { Paths } from "../paths.ts";
 import type { Session } from "../session.ts";
 import { findClaim, isAlone, until, untilStatus, WAIT_MAX_MS, withClaim } from "./carry-out.ts";

@@ -6,8 +6,14 @@ import { setup, suite, teardown, test } from "mocha";
 import { readPaths } from "../paths.ts";
 import type { Session } from "../session.ts";
 import { carryOut } from "./carry-out.ts";
-import { BROUGHT, noteBegun, REMOVED_FOLDER, readRecord, undoEntry } from "./change-record.ts";
-import { listFiles } from "./kept-files.ts";
+import {
+  BROUGHT,
+  listFiles,
+  noteBegun,
+  REMOVED_FOLDER,
+  readRecord,
+  undoEntry,
+} from "./change-record.ts";
 import { command, type InitStep } from "./plan-steps.ts";
 
 const CHANGE =

@@ -2,8 +2,11 @@
  * The record of what `init` and `join` have changed on this host, for the next run and for
  * `cluster destroy`. An entry is on the disk before its change begins.
  */
+
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { execa } from "execa";
 import {
   type FixStep,
@@ -14,22 +17,15 @@ import {
   VALUES,
   type ValueOf,
 } from "../../agent/core/model/index.ts";
-import { parseJson } from "../../base/index.ts";
+import { codeOf, parseJson } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import { commandLine } from "../command-line.ts";
 import { BACKUP_ENDING } from "../commands/cluster/join-cluster.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import { replaceFile } from "../host/cluster-texts.ts";
+import { runHost } from "../host/run-host.ts";
 import type { Paths } from "../paths.ts";
 import type { Session } from "../session.ts";
-import {
-  copyInto,
-  digest,
-  type Listing,
-  listChanged,
-  listFiles,
-  restoreFiles,
-} from "./kept-files.ts";
 import type { InitStep } from "./plan-steps.ts";
 
 /** In the state folder: the files that `cluster destroy` took off the host. They outlive it. */
@@ -200,4 +196,83 @@ function recordPath({ etc }: Paths): string {
 
 function copiesOf({ lib }: Paths, key: string): string {
   return join(lib, `before-${digest(key).slice(0, 12)}${BACKUP_ENDING}`);
+}
+
+// Copies of files from before a step, and the way back to them.
+
+/** Kind, content, mode and owner of each file, link and folder, by its path. */
+type Listing = Readonly<Record<string, string>>;
+
+/** Lists these files and folders, and all below them. Links are not followed. */
+export function listFiles(tops: readonly string[]): Listing {
+  const found: Record<string, string> = {};
+  const visit = (path: string): void => {
+    const stat = fs.lstatSync(path, { throwIfNoEntry: false });
+    if (stat === undefined) return;
+    const access = `${stat.mode} ${stat.uid} ${stat.gid}`;
+    if (stat.isSymbolicLink()) found[path] = `link ${fs.readlinkSync(path)}`;
+    if (stat.isFile()) found[path] = `file ${access} ${digest(fs.readFileSync(path))}`;
+    if (!stat.isDirectory()) return;
+    found[path] = `folder ${access}`;
+    for (const name of fs.readdirSync(path).sort()) visit(join(path, name));
+  };
+  for (const top of tops) visit(top);
+  return found;
+}
+
+function digest(content: string | Buffer): string {
+  return createHash("sha256").update(content).digest("hex");
+}
+
+/** The paths at which two listings differ, each folder before its files. */
+function listChanged(one: Listing, other: Listing): readonly string[] {
+  return Object.keys({ ...one, ...other })
+    .filter((path) => one[path] !== other[path])
+    .sort();
+}
+
+/** Copies files below a folder that only root may enter, with their owners and labels. */
+function copyInto(folder: string, paths: readonly string[]): void {
+  fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const present = paths.filter((path) => fs.lstatSync(path, { throwIfNoEntry: false }));
+  // Some releases of cp fail with `--parents` and a full path.
+  const words = ["-a", "--parents", "-t", folder, "--", ...present.map((path) => path.slice(1))];
+  if (present.length > 0) must("env", ["--chdir=/", "cp", ...words]);
+  must("find", [folder, "!", "-type", "l", "-exec", "sync", "{}", "+"]);
+}
+
+/** The highest folder above a file that does not exist yet, or else the file. */
+export function topOf(path: string): string {
+  return fs.existsSync(dirname(path)) ? path : topOf(dirname(path));
+}
+
+/** Makes the files as they were. It can be repeated. */
+function restoreFiles(folder: string, before: Listing, now: Listing): void {
+  const changed = listChanged(before, now);
+  const isFolder = (listing: Listing, path: string) => listing[path]?.startsWith("folder") === true;
+  for (const path of changed.toReversed()) {
+    if (!isFolder(now, path)) fs.rmSync(path, { force: true });
+    else if (!isFolder(before, path)) removeIfEmpty(path);
+  }
+  for (const path of changed.filter((one) => before[one] !== undefined)) {
+    fs.mkdirSync(isFolder(before, path) ? path : dirname(path), { recursive: true });
+    if (isFolder(before, path)) {
+      const { mode, uid, gid } = fs.statSync(folder + path);
+      fs.chownSync(path, uid, gid);
+      fs.chmodSync(path, mode);
+    } else must("cp", ["-a", "-T", "--", folder + path, path]);
+  }
+}
+
+function removeIfEmpty(path: string): void {
+  try {
+    fs.rmdirSync(path);
+  } catch (error) {
+    if (codeOf(error) !== "ENOTEMPTY") throw error;
+  }
+}
+
+function must(program: string, words: readonly string[]): void {
+  const { isDone, said } = runHost(program, words);
+  if (!isDone) throw failed(said);
 }

@@ -9,7 +9,7 @@ import { digestText, isSameAddress } from "../../base/index.ts";
 import { type Call, isRoot } from "../commands/call.ts";
 import { hasCommonKey } from "../commands/cluster/join-cluster.ts";
 import { readSecretLine } from "../commands/cluster/read-secret-line.ts";
-import { inspectNodes } from "../commands/resources/check-commands.ts";
+import { inspectNodes } from "../commands/resources/agent-commands.ts";
 import { failed, refused, unreachable } from "../ctl-error.ts";
 import { askRoute } from "../doctor/check-network.ts";
 import {
@@ -32,9 +32,8 @@ import {
   withClaim,
   wrap,
 } from "./carry-out.ts";
-import { BROUGHT, describeFiles, noteBegun, noteEnded, runStep } from "./change-record.ts";
+import { BROUGHT, describeFiles, noteBegun, noteEnded, runStep, topOf } from "./change-record.ts";
 import { answerFirstHost, notWaiting, provisionalName, renameNode } from "./greet-peer.ts";
-import { topOf } from "./kept-files.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
 import { lookAtServer, requireInstalled } from "./look-at-servers.ts";
 import {

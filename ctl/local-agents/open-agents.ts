@@ -1,5 +1,9 @@
-import type { KnownResourceAgents } from "../../resource-agents/index.ts";
-import { knownResourceAgents, runCommand } from "../../resource-agents/index.ts";
+import { readCertificates } from "../../resource-agents/host-checks/index.ts";
+import {
+  type KnownResourceAgents,
+  knownResourceAgents,
+  runCommand,
+} from "../../resource-agents/index.ts";
 
 /** The agents of this host, from the folder in OCF_ROOT if that is set. */
 export function openLocalResourceAgents(run = runCommand): KnownResourceAgents {
@@ -25,4 +29,10 @@ export async function readSecretNames(
     return [agent, parameters.filter(({ isSecret }) => isSecret).map(({ name }) => name)];
   };
   return new Map(await Promise.all(agents.map(read)));
+}
+
+/** Expiry of the first certificate in a file, in wall-clock milliseconds; null: unknown. */
+export function readExpiry(file: string): number | null {
+  const read = readCertificates(file);
+  return read.kind === "read" ? read.facts.validToMs : null;
 }

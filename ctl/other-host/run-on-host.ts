@@ -9,10 +9,8 @@ import { commandLine } from "../command-line.ts";
 import { findCommand } from "../commands/command-kit.ts";
 import { refused, systemCode, unreachable } from "../ctl-error.ts";
 import { wordsOf } from "../help/help-layout.ts";
-import { runToEnd } from "../host/child-processes.ts";
-import { arrangeWords, unguard } from "../parse/arrange-words.ts";
-import { modernWords } from "../parse/old-words.ts";
-import { takeFile } from "../parse/take-file.ts";
+import { runToEnd } from "../host/own-process.ts";
+import { arrangeWords, modernWords, takeFile, unguard } from "../parse/old-words.ts";
 import { buildProgram, OPTIONS_WITH_VALUE, report } from "../program.ts";
 import type { Session } from "../session.ts";
 

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ImportLine } from "../cib-xml/index.ts";
-import { renderXml, type XmlTree } from "../cib-xml/xml-text.ts";
+import { renderXml, type XmlTree } from "../cib-xml/xml-document.ts";
 import { readCibText } from "../commands/asking/read-text-file.ts";
 import { CtlError, EXIT, refusedBy } from "../ctl-error.ts";
-import { renderImportLine } from "../render/configuration/render-import.ts";
+import { renderImportLine } from "../render/configuration/render-config.ts";
 import type { Session } from "../session.ts";
 import {
   badUsage,

@@ -4,9 +4,7 @@
  */
 import { visibleLine } from "../../base/index.ts";
 import type { Session } from "../session.ts";
-import { CCS } from "./ccs.ts";
 import { CIBADMIN } from "./cibadmin.ts";
-import { CFGTOOL, QUORUMTOOL } from "./corosync-quorumtool.ts";
 import {
   ATTRD_UPDATER,
   CRM_ATTRIBUTE,
@@ -15,11 +13,10 @@ import {
   CRM_STANDBY,
 } from "./crm-attribute.ts";
 import { CRM_MON } from "./crm-mon/crm-mon.ts";
-import { CRM_NODE, CRMADMIN } from "./crm-node.ts";
 import { CRM_RESOURCE } from "./crm-resource.ts";
-import { answerPcs } from "./pcs.ts";
+import { CCS, CFGTOOL, CRM_NODE, CRMADMIN, QUORUMTOOL } from "./node-tools.ts";
+import { answerPcs, CRM_SIMULATE, CRM_VERIFY, STONITH_ADMIN } from "./pcs.ts";
 import { runTool, STATUS, type Tool } from "./tool.ts";
-import { CRM_SIMULATE, CRM_VERIFY, STONITH_ADMIN } from "./translations.ts";
 
 /** All tools, the most used first, except `pcs`, whose command lines are those of `lbctl`. */
 export const TOOLS: readonly Tool[] = [

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { arrangeWords, unguard } from "./arrange-words.ts";
+import { arrangeWords, unguard } from "./old-words.ts";
 
 suite("order of words and options", () => {
   const rows = [

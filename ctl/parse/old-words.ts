@@ -1,8 +1,8 @@
-/**
- * Translates command lines of pcs 0.9 to 0.12 and of crmsh into the current syntax. Those with the
- * same meaning simply work; for the rest, the refusal names the alternative.
- */
+/** Command lines as pcs takes them, in the form that the commands expect. */
 import { badUsage, refused } from "../ctl-error.ts";
+
+// Translates command lines of pcs 0.9 to 0.12 and of crmsh into the current syntax. Those with the
+// same meaning simply work; for the rest, the refusal names the alternative.
 
 /** Translates the words after the first two into the current syntax. */
 type Form = (rest: readonly string[]) => readonly string[];
@@ -214,4 +214,81 @@ function showWords(rest: readonly string[]): readonly string[] {
   if (rest.includes("--groups")) return ["resource", "group", "list"];
   if (rest.length === 0) return ["resource", "status"];
   return ["resource", "config", ...rest.filter((word) => word !== "--full")];
+}
+
+// Options stand anywhere on pcs's command line, and a score such as -INFINITY is not an option. So
+// the words are put in the order that the option parser wants: words first, options after them.
+
+/** Options that take the next word when it is 0 or 1. */
+const WITH_FLAG = ["--wait-for-all"];
+
+/** Prefix for a word that begins with `-` but is not an option. No real argument contains it. */
+const GUARD = "\u0000";
+
+const NEGATIVE = /^-(?:\d|INFINITY$)/i;
+
+/**
+ * The arguments with all words first, then all options. Words like -INFINITY are guarded. Options
+ * in `withValue` take the next word when it is not given with `=`.
+ */
+export function arrangeWords(args: readonly string[], withValue: readonly string[]): string[] {
+  const words: string[] = [];
+  const options: string[] = [];
+  const isMonitor = args.find((arg) => !arg.startsWith("-")) === "mon";
+  for (let index = 0; index < args.length; index++) {
+    const arg = args[index] ?? "";
+    const next = args[index + 1];
+    if (arg === "--") {
+      words.push(...args.slice(index + 1).map(guard));
+      break;
+    }
+    if (!arg.startsWith("-") || arg === "-" || (NEGATIVE.test(arg) && !isMonitor)) {
+      words.push(guard(arg));
+      continue;
+    }
+    if (arg === "--wait" && next !== undefined && /^\d+$/.test(next)) {
+      throw refused(
+        `--wait ${next}: write --wait=${next}; as a separate argument the number is ambiguous`,
+      );
+    }
+    options.push(arg);
+    if (next !== undefined && (withValue.includes(arg) || isFlagValue(arg, next))) {
+      // One argument, so that a value that begins with `-` stays a value.
+      options[options.length - 1] = `${arg}=${next}`;
+      index += 1;
+    }
+  }
+  return [...words, ...options];
+}
+
+/** A word as it was typed. */
+export function unguard(word: string): string {
+  return word.startsWith(GUARD) ? word.slice(GUARD.length) : word;
+}
+
+function guard(word: string): string {
+  return word.startsWith("-") && word !== "-" ? `${GUARD}${word}` : word;
+}
+
+function isFlagValue(option: string, next: string): boolean {
+  return WITH_FLAG.includes(option) && /^[01]$/.test(next);
+}
+
+const OPTION = "-f";
+/** The command in which `-f` has another meaning. */
+const MONITOR = "mon";
+/** Commands that take a file as an argument, and only read it. */
+const READERS = ["verify", "cluster verify", "simulate"];
+
+/** Takes `-f FILE` out of a command line; as with pcs, it may stand before or after the command. */
+export function takeFile(args: readonly string[]): { file?: string; others: readonly string[] } {
+  const at = args.indexOf(OPTION);
+  const isOther = at < 0 || (at > 0 && firstWords(args, 1)[0] === MONITOR);
+  if (isOther) return { others: args };
+  const file = args[at + 1];
+  const others = [...args.slice(0, at), ...args.slice(at + 2)];
+  if (file === undefined || others.length === 0) throw badUsage("-f FILE COMMAND");
+  const [family = "", command = ""] = firstWords(others, 2);
+  const isRead = READERS.includes(family) || READERS.includes(`${family} ${command}`);
+  return isRead ? { others: [...others, file] } : { file, others };
 }

@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { CtlError } from "../ctl-error.ts";
-import { parseColocation, parseLocation, parseOrder } from "./parse-constraint.ts";
-import { parseColocationSets, parseOrderSets } from "./parse-constraint-set.ts";
+import {
+  parseColocation,
+  parseColocationSets,
+  parseLocation,
+  parseOrder,
+  parseOrderSets,
+} from "./parse-constraint.ts";
 import { parseRule } from "./parse-rule.ts";
 
 function words(line: string): readonly string[] {

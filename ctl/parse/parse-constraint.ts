@@ -11,6 +11,7 @@ import {
   type NameValues,
   type ObjectOf,
   ORDER_ACTIONS,
+  type ResourceSetInput,
 } from "../../agent/core/model/index.ts";
 import { badUsage, refused } from "../ctl-error.ts";
 import { parseRule } from "./parse-rule.ts";
@@ -162,7 +163,7 @@ export function parseColocation(words: readonly string[]): Change {
 }
 
 /** The members of a constraint that these options give; throws for a wrong value. */
-export function parseNamed<All extends Members>(options: All, given: NameValues): ObjectOf<All> {
+function parseNamed<All extends Members>(options: All, given: NameValues): ObjectOf<All> {
   return parseOptions(
     options,
     (name) => given[name],
@@ -201,7 +202,7 @@ export function parseOrder(words: readonly string[]): Change {
 }
 
 /** The kind of an order, and whether it also applies in reverse for stopping. */
-export function parseStrength(options: NameValues): { strength: string; isSymmetrical: boolean } {
+function parseStrength(options: NameValues): { strength: string; isSymmetrical: boolean } {
   const { kind, score, symmetrical } = options;
   const strength = kind ?? (score === "0" ? "Optional" : "Mandatory");
   const isSymmetrical =
@@ -229,4 +230,48 @@ function takeRole(words: readonly string[]): { words: readonly string[]; role?: 
   const role = ROLES.find((each) => each.toLowerCase() === first.toLowerCase());
   if (role === undefined || rest.length === 0) return { words };
   return role === "Started" ? { words: rest } : { words: rest, role };
+}
+
+// Parses set constraints: `set ID... [options] [set ...] [setoptions ...]`.
+
+export function parseColocationSets(words: readonly string[]): Change {
+  const { sets, setOptions } = parseSets("colocation", words);
+  const options = onlyKnown(setOptions, ["id", "score", ...optionNames("colocationSets")]);
+  return {
+    kind: "addColocationSets",
+    id: options["id"] ?? null,
+    score: options["score"] ?? "INFINITY",
+    sets,
+    ...parseNamed(CONSTRAINT_OPTIONS.colocationSets, options),
+  };
+}
+
+export function parseOrderSets(words: readonly string[]): Change {
+  const { sets, setOptions } = parseSets("order", words);
+  const options = onlyKnown(setOptions, ["id", "kind", "symmetrical"]);
+  return { kind: "addOrderSets", id: options["id"] ?? null, ...parseStrength(options), sets };
+}
+
+/** The words after the first `set`. */
+function parseSets(kind: "colocation" | "order", words: readonly string[]) {
+  const end = words.indexOf("setoptions");
+  const setOptions = end < 0 ? [] : words.slice(end + 1);
+  const parts: string[][] = [[]];
+  for (const word of end < 0 ? words : words.slice(0, end)) {
+    if (word === "set") parts.push([]);
+    else parts.at(-1)?.push(word);
+  }
+  const sets = parts.map((part): ResourceSetInput => {
+    const resources = part.filter((word) => !word.includes("="));
+    if (resources.length === 0) {
+      throw badUsage(
+        `constraint ${kind} set ID... [NAME=VALUE...] ` +
+          "[set ID... [NAME=VALUE...]]... [setoptions NAME=VALUE...]",
+      );
+    }
+    return { resources, options: parseFilledValues(part.filter((word) => word.includes("="))) };
+  });
+  const stray = setOptions.find((word) => !word.includes("="));
+  if (stray !== undefined) throw refused(`missing value of '${stray}' option`);
+  return { sets, setOptions };
 }

@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Condition, NameValues, Rule } from "../../agent/core/model/index.ts";
 import { CtlError } from "../ctl-error.ts";
-import { renderLocationRule, renderRuleLines } from "../render/configuration/render-rule.ts";
-import { parseRule } from "./parse-rule.ts";
-import { renderRule } from "./rule-text.ts";
+import { renderLocationRule, renderRuleLines } from "../render/configuration/config-lines.ts";
+import { parseRule, renderRule } from "./parse-rule.ts";
 
 type AttributeCondition = Condition & { readonly kind: "attribute" };
 type DateCondition = Condition & { readonly kind: "date" };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { takeFile } from "./take-file.ts";
+import { takeFile } from "./old-words.ts";
 
 suite("-f FILE on the command line", () => {
   const rows = [

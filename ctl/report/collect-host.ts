@@ -1,6 +1,6 @@
-/** Everything that this host knows of the cluster, as files without passwords and keys. */
-
+/** The parts of a report: those of this host, and the peer's. */
 import {
+  appendFileSync,
   copyFileSync,
   mkdirSync,
   readdirSync,
@@ -10,14 +10,17 @@ import {
 } from "node:fs";
 import { release, version } from "node:os";
 import { join } from "node:path";
-import { RELEASE } from "../../agent/core/model/index.ts";
+import { execa } from "execa";
+import { isReleasedWord, RELEASE, reportPartName } from "../../agent/core/model/index.ts";
 import { asObject, messageOf, shownCommands } from "../../base/index.ts";
-import { systemCode } from "../ctl-error.ts";
+import type { AgentClient } from "../agent-client/connect.ts";
+import { CtlError, orError, systemCode } from "../ctl-error.ts";
 import { clusterFilePaths } from "../host/cluster-texts.ts";
 import { hideParameterSecrets } from "../parameter-secrets.ts";
 import type { Session } from "../session.ts";
 import { renderJson } from "../shown-facts.ts";
-import type { Outputs, runForReport } from "./run-for-report.ts";
+
+// Everything that this host knows of the cluster, as files without passwords and keys.
 
 /** The period that a report covers, in wall-clock milliseconds. */
 export interface Period {
@@ -114,4 +117,62 @@ async function writeCib(lib: string, folder: string): Promise<void> {
   const content = { ...asObject(asObject(record)["content"]), lineage: undefined };
   const shown = await hideParameterSecrets(content);
   writeFileSync(join(folder, "cib.json"), `${renderJson(shown)}\n`);
+}
+
+/** Longest time for each command; the report is made without those that hang. */
+const COMMAND_MAX_MS = 15_000;
+const OUTPUT_MAX_BYTES = 32 * 1024 * 1024;
+
+/** Commands by the names of the files that get their output. */
+type Outputs = Readonly<Record<string, readonly [string, ...string[]]>>;
+
+/** Runs all commands at once, each into its file. `lbctl` means the running program. */
+export async function runForReport(outputs: Outputs, folder: string): Promise<void> {
+  const own = [...process.execArgv, process.argv[1] ?? ""];
+  const runs = Object.entries(outputs).map(async ([name, [program, ...rest]]) => {
+    const isOwn = program === "lbctl";
+    const args = isOwn ? [...own, ...rest] : rest;
+    const text = await outputOf(isOwn ? process.execPath : program, args);
+    writeFileSync(join(folder, name), isOwn ? text : shownCommands(text));
+  });
+  await Promise.all(runs);
+}
+
+/** A command's whole output, and the reason for a failure that it did not report itself. */
+async function outputOf(program: string, args: readonly string[]): Promise<string> {
+  const { stdout, stderr, failed, timedOut, shortMessage } = await execa(program, args, {
+    stdin: "ignore",
+    reject: false,
+    stripFinalNewline: false,
+    timeout: COMMAND_MAX_MS,
+    killSignal: "SIGKILL",
+    maxBuffer: OUTPUT_MAX_BYTES,
+  });
+  const isExplained = !failed || (stderr !== "" && !timedOut);
+  return `${stdout}${stderr}${isExplained ? "" : `${shortMessage}\n`}`;
+}
+
+/** More parts than the largest archive that a node can produce. */
+const PARTS_MAX = 4000;
+
+/** Fetches a node's own archive, part by part. Returns "" on success, otherwise the reason. */
+export async function fetchReport(
+  agent: AgentClient,
+  node: string,
+  { path, sinceMs, untilMs }: Period & { readonly path: string },
+): Promise<string> {
+  for (let number = 0; number < PARTS_MAX; number++) {
+    const name = reportPartName({ number, sinceMs, untilMs });
+    const files = await orError(agent.readFiles(node, [name]));
+    if (files instanceof CtlError) {
+      return isReleasedWord("unknown-files", files.message)
+        ? "its release cannot create reports"
+        : files.message;
+    }
+    const [part] = files;
+    if (part === undefined || part.problem !== "") return part?.problem ?? "no answer";
+    if (part.text === "") return number === 0 ? "an empty answer" : "";
+    appendFileSync(path, Buffer.from(part.text, "base64"));
+  }
+  return `more than ${PARTS_MAX} parts`;
 }

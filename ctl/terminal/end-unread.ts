@@ -1,7 +1,7 @@
 /** Ends a command that prints indefinitely when the reader of its pipe has gone. */
 
 import { fstatSync } from "node:fs";
-import { startBeside } from "../host/child-processes.ts";
+import { startBeside } from "../host/own-process.ts";
 import { isClosedPipe } from "./finish-unread.ts";
 
 const OUTPUT = 1;

@@ -1,4 +1,6 @@
 /** The terminal, pipe or file that `lbctl` writes to. */
+
+import { createInterface } from "node:readline";
 import { styleText } from "node:util";
 import { visibleText } from "../../base/index.ts";
 import { type ShownLine, type Tone, wrapLine } from "../render/shown-line.ts";
@@ -55,4 +57,22 @@ function onScreen(line: ShownLine, output: Outlet): readonly string[] {
   const lines = wrapLine({ ...line, text: visibleText(text), ...seen }, columns);
   if (tone === undefined || output.hasColors?.() !== true) return lines;
   return lines.map((each) => styleText(TONE_COLOURS[tone], each, { validateStream: false }));
+}
+
+/** Asks on standard error and reads one line: true for `y` or `yes`. Closing the input means no. */
+export function askPerson(
+  question: string,
+  input: NodeJS.ReadableStream,
+  output: NodeJS.WritableStream,
+): Promise<boolean> {
+  const lines = createInterface({ input, output, terminal: false });
+  return new Promise((resolve) => {
+    lines.once("line", (line) => {
+      resolve(/^\s*y(?:es)?\s*$/i.test(line));
+      lines.close();
+    });
+    // After a line was read, this has no effect.
+    lines.once("close", () => resolve(false));
+    output.write(question);
+  });
 }

@@ -27,8 +27,7 @@ import {
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { OCF_STATUS } from "../../base/index.ts";
-import { takeNodeDown } from "./change-input.ts";
-import { type Fault, isMeant } from "./fault.ts";
+import { type Fault, isMeant, takeNodeDown } from "./change-input.ts";
 
 /** The outcome of one action. `skipped`: its turn never came. */
 export interface Happening {

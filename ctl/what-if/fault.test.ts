@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { isMeant, parseFault, renderFault } from "./fault.ts";
+import { isMeant, parseFault, renderFault } from "./change-input.ts";
 
 suite("supposed failures", () => {
   const written = [

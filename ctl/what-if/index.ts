@@ -1,11 +1,19 @@
 export type { Happening } from "./carry-out-transition.ts";
-export { moveTimeTo, type NodeSupposition, putInStandby, supposeNodes } from "./change-input.ts";
-export { describeDecisions } from "./describe-decisions.ts";
+export {
+  type Fault,
+  moveTimeTo,
+  type NodeSupposition,
+  parseFault,
+  putInStandby,
+  supposeNodes,
+} from "./change-input.ts";
 export {
   type DescribedSimulation,
   type DescribedStep,
+  describeDecisions,
   describeSimulation,
 } from "./describe-simulation.ts";
+export { findKeepers, type Keepers } from "./explain/explain-cause.ts";
 export { type ExplainedCluster, explainCluster } from "./explain/explain-cluster.ts";
 export {
   explainFacts,
@@ -17,8 +25,6 @@ export type {
   Explanation,
   Remedy,
 } from "./explain/explanation.ts";
-export { findKeepers, type Keepers } from "./explain/why-kept.ts";
-export { type Fault, parseFault } from "./fault.ts";
 export { type Picture, type PicturedResource, pictureBefore } from "./picture.ts";
 export { type Effect, type PlannedEffects, planEffects, simulateChange } from "./plan-effects.ts";
 export {

@@ -1,13 +1,15 @@
 /** The state of the cluster at one moment: its nodes, and what runs where in which role. */
-import { readBoolean } from "../../agent/core/configuration/index.ts";
-import type {
-  NodeName,
-  NodeStanding,
-  ResourceId,
-  ResourceState,
-  RoleNodes,
-  SchedulerInput,
-  Transition,
+import { findResource, readBoolean } from "../../agent/core/configuration/index.ts";
+import {
+  type Cib,
+  type NodeName,
+  type NodeStanding,
+  primitivesOf,
+  type ResourceId,
+  type ResourceState,
+  type RoleNodes,
+  type SchedulerInput,
+  type Transition,
 } from "../../agent/core/model/index.ts";
 
 /** One resource of a picture. Instances of an anonymous clone are joined under one id. */
@@ -59,4 +61,10 @@ export function isSwitchedOn(
   const permanent = cib.nodes.find(({ name }) => name === node)?.attributes ?? {};
   const transient = histories.find((history) => history.node === node)?.attributes ?? {};
   return readBoolean({ ...permanent, ...transient }, attribute, false);
+}
+
+/** Ids of the primitives in a resource; the id itself when the configuration does not have it. */
+export function primitiveIdsOf(cib: Cib, id: ResourceId): readonly ResourceId[] {
+  const found = findResource(cib, id);
+  return found === null ? [id] : primitivesOf(found).map((primitive) => primitive.id);
 }

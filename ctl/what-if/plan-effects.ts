@@ -11,7 +11,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { OCF_STATUS } from "../../base/index.ts";
 import type { Course, Happening } from "./carry-out-transition.ts";
-import { clonedIds, describeDecisions } from "./describe-decisions.ts";
+import { clonedIds, describeDecisions } from "./describe-simulation.ts";
 import { runSteps, type Simulation, STEPS_MAX } from "./run-steps.ts";
 
 /** An effect on one resource, or on a node where `resource` is null. */

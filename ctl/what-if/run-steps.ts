@@ -16,7 +16,7 @@ import {
   changeHistory,
   type Happening,
 } from "./carry-out-transition.ts";
-import { type Fault, isMeant, renderFault } from "./fault.ts";
+import { type Fault, isMeant, renderFault } from "./change-input.ts";
 
 /** More steps than a cluster of two nodes needs to become stable, whatever happens to it. */
 export const STEPS_MAX = 20;

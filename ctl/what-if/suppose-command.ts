@@ -15,8 +15,8 @@ import {
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { changeHistory } from "./carry-out-transition.ts";
+import { primitiveIdsOf } from "./picture.ts";
 import type { Effect } from "./plan-effects.ts";
-import { primitiveIdsOf } from "./primitive-ids.ts";
 
 /** The input after the command. `local` is the node on which the command is given. */
 export function supposeCommand(

@@ -6,7 +6,6 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { RELEASE } from "../../agent/core/model/index.ts";
 import { listBuiltInResourceAgents } from "../../resource-agents/index.ts";
-import { renderResourceAgentPages } from "./agent-page.ts";
 import { readCommandTree } from "./command-tree.ts";
 import { renderBashCompletion } from "./completion/bash-completion.ts";
 import { listCompleted } from "./completion/completed-words.ts";
@@ -17,7 +16,7 @@ import {
   renderClusterFilePage,
   renderPropertiesPage,
 } from "./daemon-pages.ts";
-import { renderLbctlPage } from "./lbctl-page.ts";
+import { renderLbctlPage, renderResourceAgentPages } from "./lbctl-page.ts";
 
 const [, , folder = "", day = ""] = process.argv;
 if (folder === "" || !/^\d{4}-\d\d-\d\d$/.test(day)) {

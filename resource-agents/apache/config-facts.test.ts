@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { findStatusPlace } from "./check-server.ts";
 import { type ConfigFacts, findConfigFacts, type Listen, parseListen } from "./config-facts.ts";
 import { joinLines, readDirectives, splitDirective } from "./directives.ts";
 import { readApacheSettings } from "./settings.ts";
-import { findStatusPlace } from "./status-page.ts";
 
 const MODULES = new Set(["ssl_module", "proxy_module", "mpm_event_module"]);
 const NO_FACTS: ConfigFacts = {

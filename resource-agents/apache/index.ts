@@ -3,27 +3,40 @@
 import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, SUCCEEDED } from "../contract.ts";
-import { withFile } from "../server-process/config-complaint.ts";
-import { checkInstalled } from "../server-process/installed.ts";
+import { withFile } from "../server-process/complaints.ts";
 import {
   DEEP_CHECK_LEVEL,
   monitorServer,
   type ServerKind,
   serverAgent,
 } from "../server-process/server-agent.ts";
-import { checkDeep, explainStatus, findServerDeep, readServerChecks } from "./check-server.ts";
-import { APACHE_METADATA } from "./metadata.ts";
+import { checkInstalled } from "../server-process/server-checks.ts";
+import {
+  checkDeep,
+  explainStatus,
+  findServerDeep,
+  findStatusPlace,
+  readServerChecks,
+} from "./check-server.ts";
+import {
+  checkServerReadiness,
+  listServerCompared,
+  makeRunFolders,
+  reloadServer,
+  startServer,
+  stopServer,
+  testConfig,
+} from "./control-server.ts";
 import { findServerProcesses } from "./processes.ts";
-import { checkServerReadiness } from "./readiness/check-readiness.ts";
-import { listServerCompared } from "./readiness/list-compared.ts";
-import { reloadServer } from "./reload-server.ts";
 import { describeKnownServer, describeServer, findParent, type Server } from "./server.ts";
 import { findFittingUnit } from "./server-environment.ts";
 import { findApacheNeeds } from "./server-needs.ts";
-import { type ApacheSettings, neededFiles, readApacheSettings } from "./settings.ts";
-import { makeRunFolders, startServer, testConfig } from "./start-server.ts";
-import { findStatusPlace } from "./status-page.ts";
-import { stopServer } from "./stop-server.ts";
+import {
+  APACHE_METADATA,
+  type ApacheSettings,
+  neededFiles,
+  readApacheSettings,
+} from "./settings.ts";
 
 /** The MPM with its limits, and the variables of Debian's envvars. A reload ignores them. */
 const START_ONLY =

@@ -1,4 +1,4 @@
-import { type GivenOption, readOptions } from "../server-process/command-line.ts";
+import { type GivenOption, readOptions } from "../server-process/master-agent.ts";
 import {
   isLiveId,
   listProcesses,

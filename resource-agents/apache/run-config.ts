@@ -7,7 +7,7 @@ import {
   stampFile,
   stampFiles,
 } from "../host-checks/index.ts";
-import { placeFirst } from "../server-process/config-complaint.ts";
+import { placeFirst } from "../server-process/complaints.ts";
 import { type ConfigFacts, findConfigFacts } from "./config-facts.ts";
 import { type Directive, type IncludedFile, readDirectives } from "./directives.ts";
 import type { ServerVariables } from "./server-environment.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { findServed } from "./config-facts.ts";
 import { splitDirective } from "./directives.ts";
-import { findServed } from "./served-listeners.ts";
 
 const TIME = "[28/Dec/2026:04:02:40 +0000]";
 

@@ -1,7 +1,10 @@
 import type { ResourceAgentContext } from "../contract.ts";
-import { withFile } from "../server-process/config-complaint.ts";
-import type { ServerProcess, ServerProcesses } from "../server-process/processes/find-processes.ts";
-import { findKnownParent } from "../server-process/processes/known-parents.ts";
+import { withFile } from "../server-process/complaints.ts";
+import {
+  findKnownParent,
+  type ServerProcess,
+  type ServerProcesses,
+} from "../server-process/processes/find-processes.ts";
 import { findServerProcesses, isOfServer } from "./processes.ts";
 import { lastRunConfig, type RunConfig, readRunConfig, serverKey } from "./run-config.ts";
 import { readServerEnvironment } from "./server-environment.ts";

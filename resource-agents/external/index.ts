@@ -16,10 +16,9 @@ import {
 } from "./load-result.ts";
 import { INIT_FOLDER_DEFAULT, isScriptName, loadLsbScript } from "./lsb-script.ts";
 import { loadOcfAgent } from "./ocf-agent.ts";
-import { SYSTEMD_RUNS, showUnit } from "./systemctl.ts";
-import { isUnitName, systemdAgent } from "./systemd-unit.ts";
+import { isUnitName, SYSTEMD_RUNS, showUnit, systemdAgent } from "./systemd-unit.ts";
 
-export { type FenceRequest, fenceNode } from "./fence/fence-node.ts";
+export { type FenceRequest, fenceNode } from "./fence/device-agent.ts";
 export { listExternalResourceAgents } from "./list-agents.ts";
 export type {
   ResourceAgentFolders,

@@ -10,7 +10,7 @@ import {
   type RunResourceAgentCommand,
 } from "./load-result.ts";
 import { INIT_FOLDER_DEFAULT, isScriptName } from "./lsb-script.ts";
-import { SYSTEMD_RUNS } from "./systemctl.ts";
+import { SYSTEMD_RUNS } from "./systemd-unit.ts";
 
 const NAMES_MAX = 5000;
 const SYSTEMCTL_TIMEOUT_MS = 10_000;

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import type { CommandResult } from "../contract.ts";
 import { overridePath } from "../host-checks/index.ts";
-import { parseUnitState, showUnit, tellSystemd } from "./systemctl.ts";
-import { isUnitName, overrideText } from "./systemd-unit.ts";
+import { isUnitName, overrideText, parseUnitState, showUnit, tellSystemd } from "./systemd-unit.ts";
 
 suite("what systemd says and is told", () => {
   test("the state of a unit is read by name, in any order", () => {

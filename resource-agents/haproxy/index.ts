@@ -2,24 +2,23 @@
 
 import type { ResourceAgent } from "../contract.ts";
 import { masterAgent } from "../server-process/master-agent.ts";
-import { checkHaproxyReadiness, listHaproxyCompared } from "./check-readiness.ts";
-import { checkDeep, explainServing, findHaproxyDeep } from "./check-server.ts";
-import { HAPROXY_METADATA } from "./metadata.ts";
-import { findHaproxyProcesses, findMaster, findMasterOrLeft } from "./processes.ts";
+import { HAPROXY_BACKENDS } from "./ask-haproxy.ts";
+import { checkHaproxyReadiness, findHaproxyNeeds, listHaproxyCompared } from "./check-readiness.ts";
+import { checkDeep, explainServing, findHaproxyDeep, prepareReload } from "./check-server.ts";
 import { readHaproxyLines } from "./read-config.ts";
-import { prepareReload } from "./reload-server.ts";
 import {
   describeHaproxy,
   explainListening,
   explainOutput,
   findFittingUnit,
+  findHaproxyProcesses,
+  findMaster,
+  findMasterOrLeft,
   masterSocket,
   prepareStart,
   testHaproxyConfig,
 } from "./server.ts";
-import { findHaproxyNeeds } from "./server-needs.ts";
-import { HAPROXY_BACKENDS } from "./server-states.ts";
-import { neededFiles, readHaproxySettings } from "./settings.ts";
+import { HAPROXY_METADATA, neededFiles, readHaproxySettings } from "./settings.ts";
 
 const SERVER = masterAgent({
   name: "haproxy",

@@ -6,9 +6,8 @@ import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { parsePeers, parseProcesses } from "./ask-haproxy.ts";
 import { HAPROXY_AGENT } from "./index.ts";
-import { splitLine } from "./parse-config.ts";
-import { isOfConfig, masterSocketOf } from "./processes.ts";
-import { parseBind, readHaproxyConfig } from "./read-config.ts";
+import { parseBind, readHaproxyConfig, splitLine } from "./read-config.ts";
+import { isOfConfig, masterSocketOf } from "./server.ts";
 import { type HaproxySettings, readHaproxySettings } from "./settings.ts";
 
 suite("configuration of haproxy", () => {

@@ -1,5 +1,6 @@
 import { readdirSync, statSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
+import { parseMs, type ServedPage } from "../../base/index.ts";
 import type { ResourceAgentContext, ServedListener } from "../contract.ts";
 import {
   areUnchanged,
@@ -9,9 +10,8 @@ import {
   stampFiles,
   withoutBrackets,
 } from "../host-checks/index.ts";
-import { type MemberGroup, originOf } from "../web-checks/index.ts";
-import { type ConfigLine, parseHaproxyConfig, splitLine } from "./parse-config.ts";
-import { findGroups, findServed } from "./served-listeners.ts";
+import { joinListeners, toPages } from "../server-process/served-parts.ts";
+import { gatherGroups, type MemberGroup, originOf, parseMember } from "../web-checks/index.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
@@ -234,4 +234,250 @@ function valuesOf(words: readonly string[], names: readonly string[]): string[] 
     const value = names.includes(word) ? words[at + 1] : undefined;
     return value === undefined ? [] : [value];
   });
+}
+
+// The listeners of HAProxy, the paths that they pass on, their backends and limits.
+
+/** The spacing of requests where clients are tracked, and no rate is found. */
+const TRACKED_MS = 1000;
+
+type Words = readonly string[];
+
+/** A frontend, backend or listen. */
+interface Proxy {
+  readonly kind: string;
+  readonly name: string;
+  readonly isHttp: boolean;
+  readonly lines: readonly Words[];
+}
+
+/** The places of frontends. Their pages are `/`, and those that `use_backend` names. */
+function findServed(
+  lines: readonly ConfigLine[],
+  parseBind: (words: Words) => readonly { host: string | null; port: number; isTls: boolean }[],
+): readonly ServedListener[] {
+  const proxies = listProxies(lines);
+  const fronts = proxies.filter(({ kind }) => kind !== "backend");
+  const all = fronts.flatMap((front) => {
+    const pages = listPages(front, proxies);
+    return valuesOfKeyword(front, "bind").flatMap((words) =>
+      parseBind(words).map(({ host, port, isTls }): ServedListener => {
+        const isAsked = front.isHttp && !words.includes("accept-proxy") && !words.includes("proto");
+        const isBoth = host === "::" && !words.includes("v6only");
+        const speaks = isAsked ? (isTls ? "https" : "http") : "tcp";
+        return { host: isBoth ? "*" : (host ?? "0.0.0.0"), port, speaks, pages };
+      }),
+    );
+  });
+  return joinListeners(all);
+}
+
+/** The servers of each backend and listen. One whose port depends on the client's is left out. */
+function findGroups(lines: readonly ConfigLine[]): readonly MemberGroup[] {
+  const members = listProxies(lines).flatMap(({ name: group, isHttp, lines: own }) =>
+    own.flatMap((words) => {
+      const [first, , second = "", third = ""] = words;
+      const place = first === "server" ? second : first === "server-template" ? third : "";
+      const member = parseMember(place.replace(/^(?:ipv[46]|tcp[46]?)@/, ""), null);
+      if (member === null || words.includes("disabled")) return [];
+      return [{ ...member, group, ...(isHttp ? {} : ({ speaks: "tcp" } as const)) }];
+    }),
+  );
+  return gatherGroups(members);
+}
+
+/** A section without a mode has that of the defaults that it names, or else of the last ones. */
+function listProxies(lines: readonly ConfigLine[]): readonly Proxy[] {
+  const modes = new Map<string | undefined, string | undefined>();
+  const sections = new Map<ConfigLine["section"], Words[]>();
+  for (const { section, words } of lines) {
+    if (sections.get(section)?.push(words) === undefined) sections.set(section, [words]);
+  }
+  return [...sections].flatMap(([{ kind, name }, all]) => {
+    const from = all[0]?.[2] === "from" ? all[0][3] : undefined;
+    const given = all.findLast(([first]) => first === "mode")?.[1];
+    const mode = given ?? (kind === "defaults" && from === undefined ? "tcp" : modes.get(from));
+    if (kind === "defaults") modes.set(name, mode).set(undefined, mode);
+    const isProxy = ["frontend", "backend", "listen"].includes(kind);
+    return isProxy ? [{ kind, name, isHttp: mode === "http", lines: all }] : [];
+  });
+}
+
+function valuesOfKeyword({ lines }: Proxy, keyword: string): readonly Words[] {
+  return lines.flatMap(([first, ...rest]) => (first === keyword ? [rest] : []));
+}
+
+function listPages(front: Proxy, proxies: readonly Proxy[]): readonly ServedPage[] {
+  const toPage = (site: string, path: string, group: string | undefined) => {
+    const back = proxies.find(({ kind, name }) => kind !== "frontend" && name === group);
+    const spacingMs = findSpacingMs([...front.lines, ...(back?.lines ?? [])], proxies);
+    return toPages(site, path, { group: back?.name ?? null, spacingMs });
+  };
+  const pathsOf = (words: Words): Words =>
+    words.includes("path_beg") ? words.filter((word) => word.startsWith("/")) : [];
+  const acls = valuesOfKeyword(front, "acl");
+  const chosen = valuesOfKeyword(front, "use_backend").flatMap(([group, word, ...condition]) => {
+    const terms = [condition, ...acls.filter(([name = ""]) => condition.includes(name))];
+    const site = /\bhdr\(host\) (?:-i )?([\w.-]+)/i.exec(terms.flat().join(" "))?.[1];
+    const paths = terms.flatMap(pathsOf);
+    if (word !== "if" || condition.some((one) => one.startsWith("!"))) return [];
+    const own = paths.length === 0 && site !== undefined ? ["/"] : paths;
+    return own.flatMap((path) => toPage(site ?? "", path, group));
+  });
+  const usual = valuesOfKeyword(front, "default_backend").at(-1)?.[0] ?? front.name;
+  const others = ["/", ...front.lines.flatMap(pathsOf)]
+    .filter((path) => !chosen.some((one) => one.site === "" && one.path === path))
+    .flatMap((path) => toPage("", path, path === "/" ? usual : undefined));
+  // Without a default backend, `/` of no site is answered with 503 on purpose.
+  return others[0]?.group === undefined ? [...chosen, ...others] : [...others, ...chosen];
+}
+
+/** The period of the slowest rate in any table, over the lowest limit; null: nobody is tracked. */
+function findSpacingMs(lines: readonly Words[], proxies: readonly Proxy[]): number | null {
+  const text = lines.map((words) => words.join(" ")).join("\n");
+  if (!/\btrack-sc/.test(text)) return null;
+  const tables = proxies.flatMap((proxy) => valuesOfKeyword(proxy, "stick-table")).join(" ");
+  const periods = [...tables.matchAll(/_rate\((\w+)\)/g)].map(
+    ([, time = ""]) => parseMs(time) ?? 0,
+  );
+  const limits = [...text.matchAll(/_rate\S* g[te] ([1-9]\d*)/g)].map(([, count]) => Number(count));
+  return Math.ceil(Math.max(0, ...periods) / Math.min(...limits)) || TRACKED_MS;
+}
+
+// The lines of an HAProxy configuration that count, with their variables filled in.
+
+type Variables = Readonly<Record<string, string>>;
+
+/** A section, by its keyword and its name, such as `frontend` and `web`. */
+export interface Section {
+  readonly kind: string;
+  readonly name: string;
+  isDisabled: boolean;
+}
+
+export interface ConfigLine {
+  readonly words: readonly string[];
+  readonly section: Section;
+  /** The folder in which its relative paths begin. */
+  readonly folder: string;
+}
+
+/** What the server has before it reads its first line. */
+export interface SenderPorts {
+  readonly environment: Variables;
+  readonly folder: string;
+  /** Judges the condition of an `.if`; null: not known. */
+  readonly holds: (condition: string, variables: Variables) => Promise<boolean | null>;
+}
+
+const SECTIONS: ReadonlySet<string> = new Set(
+  `global defaults frontend backend listen peers userlist resolvers mailers program cache ring
+  http-errors fcgi-app log-forward crt-store traces`.split(/\s+/),
+);
+/** `$NAME`, `${NAME}`, `${NAME[*]}` for several words, or `${NAME-DEFAULT}`. */
+const VARIABLE = /^\$(?:\{([\w.]+)(\[\*\])?(?:-([^}]*))?\}|(\w+))/;
+
+/** Parses the files in the order in which the server reads them. */
+export async function parseHaproxyConfig(
+  files: readonly string[],
+  surroundings: SenderPorts,
+): Promise<ConfigLine[]> {
+  const variables: Record<string, string> = { ...surroundings.environment, HAPROXY_MWORKER: "1" };
+  const keeps = followConditions((condition) => surroundings.holds(condition, variables));
+  const lines: ConfigLine[] = [];
+  const defaults: Section[] = [];
+  let section: Section = { kind: "", name: "", isDisabled: false };
+  let defaultPath: readonly string[] = [];
+  for (const file of files) {
+    for (const text of readText(file).split("\n")) {
+      const words = (await keeps(text)) ? splitLine(text, variables) : [];
+      const [first, second = "", third = ""] = words;
+      if (first === undefined) continue;
+      if (SECTIONS.has(first)) section = openSection(words, defaults);
+      if (first === "defaults") defaults.push(section);
+      if (first === "disabled" || first === "enabled") section.isDisabled = first === "disabled";
+      if (first === "default-path") defaultPath = [second, third];
+      if (first === "setenv") variables[second] = third;
+      if (first === "presetenv") variables[second] ??= third;
+      if (first === "unsetenv") for (const name of words.slice(1)) delete variables[name];
+      lines.push({
+        words,
+        section,
+        folder: resolve(surroundings.folder, folderOf(defaultPath, file)),
+      });
+    }
+  }
+  return lines;
+}
+
+/** A proxy inherits from the defaults that it names after `from`, else from the last ones. */
+function openSection(
+  [kind = "", ...rest]: readonly string[],
+  defaults: readonly Section[],
+): Section {
+  const isProxy = kind === "frontend" || kind === "listen";
+  const parent = rest.includes("from")
+    ? defaults.findLast(({ name }) => name === rest.at(-1))
+    : defaults.findLast(() => isProxy);
+  return { kind, name: rest[0] ?? "", isDisabled: parent?.isDisabled ?? false };
+}
+
+function folderOf([policy, origin = ""]: readonly string[], file: string): string {
+  if (policy === "config") return dirname(file);
+  return policy === "parent" ? dirname(dirname(file)) : origin;
+}
+
+/**
+ * Makes a function that says of each line in turn whether it counts. After a condition that is not
+ * known no branch does: a guess must not become a reason against the server.
+ */
+function followConditions(holds: (condition: string) => Promise<boolean | null>) {
+  const open: ("taken" | "waiting" | "over")[] = [];
+  const isTaken = (): boolean => open.every((branch) => branch === "taken");
+  return async (text: string): Promise<boolean> => {
+    const [, word, condition = ""] = /^\s*\.(if|elif|else|endif)\b(.*)/.exec(text) ?? [];
+    if (word === undefined) return isTaken();
+    const mayBeTaken = word === "if" ? isTaken() : open.pop() === "waiting";
+    if (word === "endif") return false;
+    const answer = mayBeTaken
+      ? word === "else" || (await holds(condition.replace(/\s#.*/, "")))
+      : null;
+    open.push(answer === null ? "over" : answer ? "taken" : "waiting");
+    return false;
+  };
+}
+
+/**
+ * The words of one line: quotes keep blanks, a backslash keeps the next character, `#` begins a
+ * comment, variables are expanded inside double quotes.
+ */
+export function splitLine(line: string, environment: Variables): string[] {
+  const words: string[] = [];
+  let word: string | null = null;
+  let quote = "";
+  for (let at = 0; at < line.length; at++) {
+    const char = line.charAt(at);
+    if (quote === "" ? char === '"' || char === "'" : char === quote) {
+      quote = quote === "" ? char : "";
+      word ??= "";
+    } else if (char === "\\" && quote !== "'") {
+      at += 1;
+      word = (word ?? "") + line.charAt(at);
+    } else if (char === "$" && quote === '"') {
+      const [whole, braced, several, fallback, plain] = VARIABLE.exec(line.slice(at)) ?? ["$"];
+      const text: string = (word ?? "") + (environment[braced ?? plain ?? ""] ?? fallback ?? "");
+      words.push(...(several === undefined ? [text] : text.split(/\s+/)));
+      word = words.pop() ?? "";
+      at += whole.length - 1;
+    } else if (quote === "" && char === "#") {
+      break;
+    } else if (quote === "" && /\s/.test(char)) {
+      if (word !== null) words.push(word);
+      word = null;
+    } else {
+      word = (word ?? "") + char;
+    }
+  }
+  if (word !== null) words.push(word);
+  return words;
 }

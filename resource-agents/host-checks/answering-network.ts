@@ -1,6 +1,6 @@
 /** Recognises a network that answers every ARP request itself, as those of clouds do. */
 import { isIPv4 } from "node:net";
-import { isInSubnet } from "./plain-address.ts";
+import { isInSubnet } from "./local-addresses.ts";
 
 /** Places in the subnet at which it is asked, and the number of them that must answer. */
 const SHARES = [0.93, 0.61, 0.37, 0.79, 0.23];

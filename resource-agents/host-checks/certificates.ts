@@ -2,7 +2,7 @@ import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "
 import { readFileSync } from "node:fs";
 import { codeOf, messageOf, shellWord } from "../../base/index.ts";
 import { blocks, type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
-import { stampFile } from "./file-stamps.ts";
+import { stampFile } from "./read-files.ts";
 
 const EXPIRY_WARNED_DAYS = 14;
 const DAY_MS = 86_400_000;

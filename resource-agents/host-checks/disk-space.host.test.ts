@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { checkFolders } from "./disk-space.ts";
+import { checkFolders } from "./resources-left.ts";
 
 suite("room on disk", () => {
   let folder: string;

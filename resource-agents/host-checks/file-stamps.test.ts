@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { stampFile } from "./file-stamps.ts";
+import { stampFile } from "./read-files.ts";
 
 suite("stamps of files", () => {
   let folder: string;

@@ -2,7 +2,7 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { shellWord } from "../../base/index.ts";
 import { type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
-import { withoutBrackets } from "./plain-address.ts";
+import { withoutBrackets } from "./local-addresses.ts";
 import { readText } from "./read-files.ts";
 
 const HOSTS_FILE = "/etc/hosts";

@@ -12,15 +12,6 @@ export {
   readCertificates,
   readKey,
 } from "./certificates.ts";
-export { checkFolders, type DiskSpace, readDiskSpace } from "./disk-space.ts";
-export {
-  areUnchanged,
-  type FileStamps,
-  isOlder,
-  isTouched,
-  stampFile,
-  stampFiles,
-} from "./file-stamps.ts";
 export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
 export {
   checkPorts,
@@ -38,14 +29,28 @@ export {
   checkListenAddress,
   explainAbsentAddress,
   isAddressHere,
+  isInSubnet,
   isReachedHere,
   NONLOCAL_BIND_SYSCTLS,
+  plainAddress,
   readInterfaces,
   readSysctl,
+  showHostPort,
+  withoutBrackets,
 } from "./local-addresses.ts";
-export { readMemory } from "./memory.ts";
-export { isInSubnet, plainAddress, showHostPort, withoutBrackets } from "./plain-address.ts";
-export { listFolder, readLink, readText, statOf } from "./read-files.ts";
+export {
+  areUnchanged,
+  type FileStamps,
+  isOlder,
+  isTouched,
+  listFolder,
+  readLink,
+  readText,
+  stampFile,
+  stampFiles,
+  statOf,
+} from "./read-files.ts";
+export { checkFolders, type DiskSpace, readDiskSpace, readMemory } from "./resources-left.ts";
 
 export {
   activeLinkOf,

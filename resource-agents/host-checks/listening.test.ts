@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
 import { suite, teardown, test } from "mocha";
 import { checkPorts, isInTheWay, parseListening, readListening } from "./listening.ts";
-import { plainAddress } from "./plain-address.ts";
+import { plainAddress } from "./local-addresses.ts";
 
 suite("listening sockets", () => {
   const servers: Server[] = [];

@@ -11,7 +11,7 @@ import {
 import { endianness } from "node:os";
 import { codeOf, shellWord } from "../../base/index.ts";
 import { blocks, type Obstacle, warns } from "../contract.ts";
-import { plainAddress, showHostPort } from "./plain-address.ts";
+import { plainAddress, showHostPort } from "./local-addresses.ts";
 import { readLink, readText } from "./read-files.ts";
 import { handoverUnitOf, isUnitActive, overridePath, unitOfProcess } from "./systemd-units.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { totalmem } from "node:os";
 import { suite, test } from "mocha";
-import { readMemory } from "./memory.ts";
+import { readMemory } from "./resources-left.ts";
 
 suite("memory of the host", () => {
   test("what is available is part of what the kernel says there is", async () => {

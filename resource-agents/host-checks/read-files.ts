@@ -1,5 +1,6 @@
 /** Reads of files that may be missing or unreadable, such as those of a process that has ended. */
-import { readdirSync, readFileSync, readlinkSync, type Stats, statSync } from "node:fs";
+import { lstatSync, readdirSync, readFileSync, readlinkSync, type Stats, statSync } from "node:fs";
+import type { LoadedServer } from "../contract.ts";
 
 /** The text of a file; "" when it cannot be read. */
 export function readText(path: string): string {
@@ -35,4 +36,45 @@ export function statOf(path: string): Stats | null {
   } catch {
     return null;
   }
+}
+
+/** The kernel counts the age of a process in coarse steps. */
+const AGE_ERROR_MS = 50;
+
+/** Stamps of files and folders by path. A stamp changes whenever the content does. */
+export type FileStamps = ReadonlyMap<string, string | null>;
+
+/**
+ * A stamp that changes with the content of a file: inode, times and size. Null when the file is
+ * missing or cannot be reached. It includes ctime, because a replacement may have an older mtime.
+ */
+export function stampFile(path: string): string | null {
+  const stat = statOf(path);
+  return stat === null ? null : `${stat.ino} ${stat.mtimeMs} ${stat.ctimeMs} ${stat.size}`;
+}
+
+/** Stamps of several files and folders; links are followed. */
+export function stampFiles(paths: Iterable<string>): FileStamps {
+  return new Map([...new Set(paths)].map((path) => [path, stampFile(path)]));
+}
+
+/** True while all files and folders are the same as when they were stamped. */
+export function areUnchanged(stamps: FileStamps): boolean {
+  for (const [path, known] of stamps) if (stampFile(path) !== known) return false;
+  return true;
+}
+
+/** True for a file or folder that has not changed since this time, or that is not there. */
+export function isOlder(path: string, atMs: number): boolean {
+  const stat = statOf(path);
+  return stat === null || stat.ctimeMs < atMs;
+}
+
+/** True if a file, or the link to it, was touched after a running server read it. */
+export function isTouched(loaded: LoadedServer, path: string): boolean {
+  const stat = loaded.readAtOnce.includes(path) ? null : statOf(path);
+  if (stat === null) return false;
+  const link = lstatSync(path, { throwIfNoEntry: false }) ?? stat;
+  const readAtMs = loaded.readAtStart.includes(path) ? loaded.startedAtWallMs : loaded.atWallMs;
+  return Math.max(stat.ctimeMs, link.ctimeMs) > readAtMs + AGE_ERROR_MS;
 }

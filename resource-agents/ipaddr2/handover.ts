@@ -9,19 +9,16 @@
  *
  * All kernel rules for this expire by themselves at that time limit, even if a process dies.
  */
-
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
-import { messageOf } from "../../base/index.ts";
+import { isLinkLocal, messageOf } from "../../base/index.ts";
 import { type AddressRequest, isDone, type ResourceAgentContext } from "../contract.ts";
 import { describeResult } from "../node-attributes.ts";
-import { hasConnections } from "./connections.ts";
-import { inRounds } from "./in-rounds.ts";
-import { runNft } from "./run-nft.ts";
-import { silenceTable } from "./silence.ts";
+import { hasConnections, hexOfV6 } from "./connections.ts";
+import { inRounds, runNft } from "./run-nft.ts";
 
 /** Time after which a migration counts as over: a stop is then a plain one again. */
 const MARK_VALID_MS = 120_000;
@@ -344,4 +341,53 @@ function noteOf(context: ResourceAgentContext, side: "from" | "silent"): string 
 function tableName({ resource }: ResourceAgentContext, side: "from" | "silent"): string {
   const digest = createHash("sha256").update(resource).digest("hex").slice(0, 12);
   return `lb_handover_${side}_${digest}`;
+}
+
+// Rules of nft that drop ARP or neighbour requests for an address of this host for a while.
+
+/** A table for nft: its family, and what is in it. */
+export interface SilenceTable {
+  readonly family: "arp" | "ip6";
+  readonly lines: readonly string[];
+}
+
+interface Silence {
+  readonly forMs: number;
+  readonly isWithOther: boolean;
+  /** Counts for a link-local address, which another interface may keep. */
+  readonly nic?: string | null;
+}
+
+/**
+ * Silent for `forMs`: from now on, or with `isWithOther` from the moment when another host
+ * announces the address.
+ */
+export function silenceTable(
+  ip: string,
+  { forMs, isWithOther, nic = null }: Silence,
+): SilenceTable {
+  const { family, announced, asked } = packetsOf(ip);
+  const elements = isWithOther ? "" : `elements = { ${family} timeout ${forMs}ms };`;
+  // The set has room for one element, the protocol. The silence lasts while that is in it.
+  const set = `type ether_type; flags dynamic,timeout; size 1; timeout ${forMs}ms; ${elements}`;
+  const lines = [
+    `set silent { ${set} }`,
+    "chain asked { type filter hook input priority 0; policy accept;",
+    ...(nic !== null && isLinkLocal(ip) ? [`iifname != "${nic}" accept`] : []),
+    ...(isWithOther ? [`${announced} update @silent { meta protocol }`] : []),
+    `${asked} meta protocol @silent drop`,
+    "}",
+  ];
+  return { family, lines };
+}
+
+function packetsOf(ip: string) {
+  if (!isIPv6(ip)) {
+    const [announced, asked] = [`arp saddr ip ${ip}`, `arp daddr ip ${ip}`];
+    return { family: "arp", announced, asked } as const;
+  }
+  // nft 1.0.6 has no name for the target address, which follows 8 bytes of ICMPv6.
+  const target = `@th,64,128 0x${hexOfV6(ip)}`;
+  const announced = `icmpv6 type nd-neighbor-advert ${target}`;
+  return { family: "ip6", announced, asked: `icmpv6 type nd-neighbor-solicit ${target}` } as const;
 }

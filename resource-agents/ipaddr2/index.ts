@@ -14,7 +14,7 @@ import {
   type Watch,
 } from "../contract.ts";
 import { type WithSettings, withSettings } from "../server-process/read-parameters.ts";
-import { awaitNetwork } from "./await-network.ts";
+import { awaitNetwork, untilAnswered } from "./await-network.ts";
 import {
   clearHandover,
   drainMsOf,
@@ -50,7 +50,6 @@ import {
 import { findPlace, type Place, readLinkRoutes, recallOwnIp } from "./place.ts";
 import { checkReadiness, checkRoute, listCompared } from "./readiness.ts";
 import { findCloneProblem, type IpSettings, readIpSettings } from "./settings.ts";
-import { untilAnswered } from "./until-answered.ts";
 
 /** Time that another owner of the address has to answer before a start. */
 const OWNER_WAIT_MS = 20;

@@ -18,8 +18,7 @@ import {
   announcerProgram,
   type PacketKind,
 } from "./announcer.ts";
-import { sendEmptyDatagram } from "./empty-datagram.ts";
-import { type NeighbourTable, readArpTable } from "./neighbours.ts";
+import { type NeighbourTable, readArpTable, sendEmptyDatagram } from "./neighbours.ts";
 
 const LINK_TIMEOUT_MS = 2000;
 const NEIGHBOURS_SOLICITED_MAX = 64;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { suite, test } from "mocha";
-import { sendEmptyDatagram } from "./empty-datagram.ts";
+import { sendEmptyDatagram } from "./neighbours.ts";
 
 suite("empty datagrams", () => {
   test("many at once go out, beside others that the kernel refuses", async () => {

@@ -2,15 +2,14 @@
  * Finds out who on the link answers for an address. Without raw sockets: the kernel is made to ask.
  */
 
+import { createSocket, type Socket } from "node:dgram";
 import { isIPv6, SocketAddress } from "node:net";
-import { waitMs } from "../child-process.ts";
-import { parseJsonRecords } from "../contract.ts";
+import { runCommand, waitMs } from "../child-process.ts";
+import { isDone, parseJsonRecords } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { isInSubnet } from "../host-checks/index.ts";
 import { readInterfaces } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
-import { askByArping, solicit } from "./ask-outside.ts";
-import { sendEmptyDatagram } from "./empty-datagram.ts";
 
 const POLL_MIN_MS = 3;
 /** A healthy link answers within 1 ms. */
@@ -225,4 +224,116 @@ function readOwnLinks(): OwnLinks {
     ownLinks = { readAt, macs, nics };
   }
   return ownLinks;
+}
+
+// Questions for an address outside the interface's subnets. A datagram to it would go to a gateway
+// or nowhere, and the silence that follows would prove nothing.
+
+const SILENCES = 3;
+const ROUND_MIN_MS = 25;
+const ROUND_MAX_MS = 2000;
+const COMMAND_TIMEOUT_MS = 5000;
+/** Interfaces on which nobody can answer. */
+const NO_LINK = /is down|not ARPable|not available|No such device/;
+
+/**
+ * Asks from 0.0.0.0: with `rp_filter` the holder would ignore a sender from another network.
+ * Resolves to its MAC, or null. Rejects when no question goes out.
+ */
+async function askByArping(ip: string, nic: string, waitMs: number): Promise<string | null> {
+  let roundMs = Math.max(ROUND_MIN_MS, Math.ceil(waitMs / SILENCES));
+  for (let silences = 0; silences < SILENCES; ) {
+    if (roundMs > ROUND_MAX_MS) throw new Error(`arping -I ${nic}: no question was sent`);
+    // Its own limit counts whole seconds.
+    const words = ["-s", "INT", String(roundMs / 1000), "arping", "-D", "-I", nic, ip];
+    const options = { timeoutMs: COMMAND_TIMEOUT_MS, environment: { LC_ALL: "C" } };
+    const result = await runCommand("timeout", words, options);
+    const said = result.kind === "exited" ? result.stdout + result.stderr : "";
+    const mac = /reply from \S+ \[([0-9a-f:]+)\]/i.exec(said)?.[1];
+    if (mac !== undefined || NO_LINK.test(said)) return mac?.toLowerCase() ?? null;
+    // On a busy host it may be ended before it has asked.
+    if (/^Sent [1-9]/m.test(said)) silences += 1;
+    else roundMs *= 2;
+  }
+  return null;
+}
+
+/** Makes the kernel ask the link. False: a route leads there, so a datagram does it. */
+async function solicit(ip: string, nic: string): Promise<boolean> {
+  const run = (...words: string[]) => runCommand("ip", words, { timeoutMs: COMMAND_TIMEOUT_MS });
+  if (isIPv6(ip) && isDone(await run("neigh", "replace", ip, "dev", nic, "use"))) return true;
+  const route = await run("route", "get", ip);
+  if (isDone(route) && !/ via /.test(route.stdout) && route.stdout.includes(` dev ${nic} `)) {
+    return false;
+  }
+  const needed = isIPv6(ip) ? "a newer iproute2" : "arping";
+  throw new Error(`cannot ask who has it on ${nic}: expected ${needed}, or a route to it`);
+}
+
+// Datagrams that only make the kernel resolve the address of their receiver.
+
+/** The discard port: nothing has to listen there, only the address resolution matters. */
+const DISCARD_PORT = 9;
+/**
+ * A datagram to an address without an answer stays in the kernel for seconds, and counts against
+ * its socket's buffer. With more of them the next one would block, and no request would go out.
+ */
+const DATAGRAMS_OF_SOCKET_MAX = 32;
+
+type Family = "udp4" | "udp6";
+
+/** One socket for what is sent at the same time: opening a socket costs more than its datagrams. */
+interface SharedSocket {
+  readonly socket: Socket;
+  readonly open: Set<() => void>;
+  sent: number;
+}
+
+const sockets = new Map<Family, SharedSocket>();
+
+/** Resolves when the kernel has taken the datagram or refused it; both are fine here. */
+export function sendEmptyDatagram({
+  to,
+  from,
+}: {
+  readonly to: string;
+  readonly from: string | null;
+}): Promise<void> {
+  const family = isIPv6(to.split("%")[0] ?? to) ? "udp6" : "udp4";
+  return new Promise((resolve) => {
+    const shared = from === null ? sharedSocket(family) : openSocket(family);
+    const { socket, open } = shared;
+    const done = (): void => {
+      if (!open.delete(done)) return;
+      resolve();
+      if (open.size === 0) close(family, shared);
+    };
+    open.add(done);
+    shared.sent++;
+    const send = (): void => socket.send(Buffer.alloc(0), DISCARD_PORT, to, done);
+    if (from === null) send();
+    else socket.bind(0, from, send);
+  });
+}
+
+function sharedSocket(family: Family): SharedSocket {
+  const current = sockets.get(family);
+  if (current !== undefined && current.sent < DATAGRAMS_OF_SOCKET_MAX) return current;
+  const next = openSocket(family);
+  sockets.set(family, next);
+  return next;
+}
+
+function openSocket(family: Family): SharedSocket {
+  const shared: SharedSocket = { socket: createSocket(family), open: new Set(), sent: 0 };
+  shared.socket.on("error", () => {
+    // A socket that could not be opened calls none of its callbacks.
+    for (const done of [...shared.open]) done();
+  });
+  return shared;
+}
+
+function close(family: Family, shared: SharedSocket): void {
+  if (sockets.get(family) === shared) sockets.delete(family);
+  shared.socket.close();
 }

@@ -22,9 +22,8 @@ import {
   runChecksUntil,
   type WebChecksResult,
 } from "../web-checks/index.ts";
-import { findMaster } from "./processes.ts";
 import { hostOfListen, type Listen, tcpListens } from "./read-config.ts";
-import type { NginxServer } from "./server.ts";
+import { findMaster, type NginxServer } from "./server.ts";
 
 /** Check levels of further checks, the same as in the shell agent. */
 const LEVEL_TEST20 = 20;

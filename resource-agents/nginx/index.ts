@@ -2,15 +2,12 @@
 
 import { OCF_STATUS } from "../../base/index.ts";
 import { failed, type ResourceAgent, SUCCEEDED } from "../contract.ts";
-import { reloadedBut } from "../server-process/config-complaint.ts";
-import { findComplaint, markLog, readSince } from "../server-process/log-mark.ts";
+import { findComplaint, markLog, readSince, reloadedBut } from "../server-process/complaints.ts";
 import { masterAgent, type ReloadLook } from "../server-process/master-agent.ts";
 import type { ServerProcess } from "../server-process/processes/find-processes.ts";
 import { readBuild } from "./build.ts";
-import { checkNginxReadiness, listNginxCompared } from "./check-readiness.ts";
+import { checkNginxReadiness, findNginxNeeds, listNginxCompared } from "./check-readiness.ts";
 import { checkDeeper, explainServing, findNginxDeep } from "./check-server.ts";
-import { NGINX_METADATA } from "./metadata.ts";
-import { findMaster, findMasterOrLeft, findServingWorkers } from "./processes.ts";
 import { readNginxTree } from "./read-config.ts";
 import {
   describeKnownNginx,
@@ -18,13 +15,15 @@ import {
   explainListening,
   explainOutput,
   findFittingUnit,
+  findMaster,
+  findMasterOrLeft,
+  findServingWorkers,
   type NginxServer,
   prepareStart,
   processesOf,
   testNginxConfig,
 } from "./server.ts";
-import { findNginxNeeds } from "./server-needs.ts";
-import { askForDefaultConfig, neededFiles, readNginxSettings } from "./settings.ts";
+import { askForDefaultConfig, NGINX_METADATA, neededFiles, readNginxSettings } from "./settings.ts";
 
 /** A reload refuses another key for a zone of limits. */
 const START_ONLY = /^[ \t]*limit_(?:req|conn)_zone\s.*/gm;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { suite, test } from "mocha";
-import { isConfigTest } from "./processes.ts";
+import { isConfigTest } from "./server.ts";
 
 suite("processes of nginx", () => {
   for (const [words, isTest] of [

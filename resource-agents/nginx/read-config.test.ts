@@ -3,9 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseBuild, USUAL_BUILD } from "./build.ts";
-import { parseNginxConfig } from "./parse-config.ts";
-import { isMasterOf } from "./processes.ts";
-import { parseListen, readNginxConfig } from "./read-config.ts";
+import { parseListen, parseNginxConfig, readNginxConfig } from "./read-config.ts";
+import { isMasterOf } from "./server.ts";
 import type { NginxSettings } from "./settings.ts";
 
 suite("configuration of nginx", () => {

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { parseNginxConfig } from "./parse-config.ts";
-import { parseListen } from "./read-config.ts";
-import { findServed } from "./served-listeners.ts";
+import { findServed, parseListen, parseNginxConfig } from "./read-config.ts";
 
 function servedBy(text: string) {
   const around = { parseListen, ofPrefix: (path: string) => path, accessLog: "/default.log" };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { findRotated } from "./check-logs.ts";
+import { findRotated } from "./server-checks.ts";
 
 suite("logs that a server still writes to after they were rotated", () => {
   const exists = (path: string): boolean => path === "/log/access_log" || path === "/log/web.log";

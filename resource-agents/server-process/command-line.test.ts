@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { readOptions } from "./command-line.ts";
+import { readOptions } from "./master-agent.ts";
 
 suite("options of a command line", () => {
   for (const [line, expected] of [

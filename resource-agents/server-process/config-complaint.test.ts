@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { placeFirst, withFile } from "./config-complaint.ts";
+import { placeFirst, withFile } from "./complaints.ts";
 
 suite("what a server says of its configuration", () => {
   const rows = [

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { parseEnvironmentFile } from "./environment-file.ts";
+import { parseEnvironmentFile } from "./unit-environment.ts";
 
 suite("files of variables, as systemd reads them", () => {
   for (const [text, expected] of [

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 
-import { explainAbsence } from "./installed.ts";
+import { explainAbsence } from "./server-checks.ts";
 
 suite("what of a server is not on this host", () => {
   const folder = mkdtempSync(join(tmpdir(), "lbt-installed-"));

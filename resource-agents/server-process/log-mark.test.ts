@@ -4,7 +4,7 @@ import { appendFileSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { findComplaint, markLog, readSince } from "./log-mark.ts";
+import { findComplaint, markLog, readSince } from "./complaints.ts";
 
 const OLD = "[Fri Dec 18 15:00:00.1 2026] [mpm_event:notice] [pid 7:tid 7] AH00491: caught SIGTERM";
 const FIRST = "[Fri Dec 18 15:31:00.1 2026] [ssl:emerg] [pid 9:tid 9] AH02565: keys do not match";

@@ -1,5 +1,4 @@
 /** The actions of a server whose master process is driven by signals: nginx and HAProxy. */
-
 import { OCF_STATUS } from "../../base/index.ts";
 import {
   type CommandResult,
@@ -10,14 +9,21 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../contract.ts";
-import { checkInstalled, type NeededFiles } from "./installed.ts";
-import { deadlineOf } from "./processes/end-processes.ts";
-import { endMaster } from "./processes/end-server.ts";
-import { isAlive, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
-import { removeForeignPidFile } from "./processes/run-files.ts";
-import { type ServerKind, type StopSettings, serverAgent } from "./server-agent.ts";
+import { deadlineOf, endMaster } from "./processes/end-server.ts";
+import {
+  isAlive,
+  removeForeignPidFile,
+  type ServerProcess,
+  type ServerProcesses,
+} from "./processes/find-processes.ts";
+import {
+  type ServerKind,
+  type StopSettings,
+  serverAgent,
+  startUntilServing,
+} from "./server-agent.ts";
+import { checkInstalled, type NeededFiles } from "./server-checks.ts";
 import { askToReload, launchServer, prepareUnitStop } from "./server-unit.ts";
-import { startUntilServing } from "./start-until-serving.ts";
 
 /**
  * Starts a program as if it were a daemon: ends with 0 once the PID file names it, or with its
@@ -199,4 +205,33 @@ async function reload<Settings extends StopSettings, Server extends MasterServer
     await context.wait(kind.reloadPollMs);
   }
   return failed(OCF_STATUS.error, explain(`${kind.name} did not reload: its master has ended`));
+}
+
+/** One option of a command line; `value` is null for a letter that takes none. */
+export interface GivenOption {
+  readonly letter: string;
+  readonly value: string | null;
+}
+
+/**
+ * Parses a command line as getopt(3) does: letters may be combined, and a value follows its letter
+ * directly or is the next word. Stops at the first word that is not an option. `lettersWithValue`
+ * are the letters that take a value.
+ */
+export function readOptions(words: readonly string[], lettersWithValue: string): GivenOption[] {
+  const found: GivenOption[] = [];
+  const left = [...words];
+  for (let word = left.shift(); word !== undefined; word = left.shift()) {
+    if (!/^-[^-]/.test(word)) break;
+    for (let at = 1; at < word.length; at++) {
+      const letter = word.charAt(at);
+      if (!lettersWithValue.includes(letter)) {
+        found.push({ letter, value: null });
+        continue;
+      }
+      found.push({ letter, value: word.slice(at + 1) || (left.shift() ?? "") });
+      break;
+    }
+  }
+  return found;
 }

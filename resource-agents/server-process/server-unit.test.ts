@@ -3,9 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { renderOwnUnit } from "./server-unit.ts";
+import { renderLimits, renderOwnUnit, renderStop } from "./server-unit.ts";
 import { OWN_DROP_IN, readUnitCommand, readUnitEnvironment } from "./unit-environment.ts";
-import { renderLimits, renderStop } from "./unit-limits.ts";
 
 const STOP = { gracefulSignal: "SIGQUIT", gracefulMs: 100 } as const;
 const STOCK = { openFiles: 1024, openFilesHard: 524_288, tasks: 4915 };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { readSysInfoSettings } from "./settings.ts";
+import { readSysInfoSettings } from "./index.ts";
 
 const ROOT = { path: "/", attribute: "root_free" };
 const GIB = 1024 ** 3;

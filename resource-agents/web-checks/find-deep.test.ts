@@ -7,8 +7,8 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../contract.ts";
-import { type DeepServer, findDeepHere, withGroups } from "./find-deep.ts";
 import type { WebCheck } from "./read-web-checks.ts";
+import { type DeepServer, findDeepHere, withGroups } from "./run-web-checks.ts";
 
 const CONTEXT: Pick<ResourceAgentContext, "timeoutMs" | "signal"> = {
   timeoutMs: 2000,

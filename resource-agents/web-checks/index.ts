@@ -6,8 +6,6 @@ export {
   failureOf,
   readServedCertificate,
 } from "./ask-socket.ts";
-export { parseExtendedRegex } from "./extended-regex.ts";
-export { findDeepHere, withGroups } from "./find-deep.ts";
 export {
   type FoundMember,
   gatherGroups,
@@ -31,9 +29,10 @@ export {
 export {
   type DeepChecks,
   hasDeepChecks,
+  parseExtendedRegex,
   readWebChecks,
   type WebChecksResult,
   withoutCredentials,
 } from "./read-web-checks.ts";
-export { joinResults, runChecksUntil } from "./run-web-checks.ts";
+export { findDeepHere, joinResults, runChecksUntil, withGroups } from "./run-web-checks.ts";
 export { answerOrStill } from "./standing-still.ts";

@@ -7,7 +7,7 @@ import { unescape as unescapePercents } from "node:querystring";
 import { TLSSocket } from "node:tls";
 import { oneLine } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import { showHostPort, withoutBrackets } from "../host-checks/plain-address.ts";
+import { showHostPort, withoutBrackets } from "../host-checks/local-addresses.ts";
 import { afterReading, askSocket, type Failure, failureOf, UNVERIFIED } from "./ask-socket.ts";
 
 /** Only this much of a page is read. */

@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import { messageOf, OCF_STATUS } from "../../base/index.ts";
-import { parseExtendedRegex } from "./extended-regex.ts";
 import { type Expectation, parseStatuses } from "./page.ts";
 
 /** More checks than this are a mistake: all of them run at once. */
@@ -169,4 +168,32 @@ export function withoutCredentials(text: string): string {
 
 function refused(reason: string): WebChecksResult {
   return { kind: "refused", status: OCF_STATUS.notConfigured, reason };
+}
+
+/** POSIX character classes by name, as written inside brackets in JavaScript. */
+const CLASSES: Readonly<Record<string, string>> = {
+  alnum: "0-9A-Za-z",
+  alpha: "A-Za-z",
+  blank: " \\t",
+  cntrl: "\\x00-\\x1f\\x7f",
+  digit: "0-9",
+  graph: "!-~",
+  lower: "a-z",
+  print: " -~",
+  punct: "!-/:-@\\[-`{-~",
+  space: "\\s",
+  upper: "A-Z",
+  xdigit: "0-9A-Fa-f",
+};
+
+/** Translates an extended regular expression (`grep -Ei`) to JavaScript; null if it is invalid. */
+export function parseExtendedRegex(text: string): RegExp | null {
+  const source = text
+    .replace(/\[:([a-z]+):\]/g, (whole, name: string) => CLASSES[name] ?? whole)
+    .replace(/\\[<>]/g, "\\b");
+  try {
+    return new RegExp(source, "i");
+  } catch {
+    return null;
+  }
 }

@@ -6,7 +6,7 @@ import { execFileSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { openUdpLinks } from "../../agent/shell/heartbeat/index.ts";
-import { openTransport } from "../../agent/shell/transport/index.ts";
+import { openTransport } from "../../agent/shell/message-transport.ts";
 import { EXAMPLE_CONFIG } from "./example-start.ts";
 
 const ADDRESS = "192.0.2.7";

@@ -203,7 +203,7 @@ const READS_SENTENCE = new RegExp(
 
 /** Files that may look into one, and why. The list may only shrink. */
 const MAY_READ_SENTENCES: Readonly<Record<string, string>> = {
-  "agent/core/inspection/copy-command.ts":
+  "agent/core/inspection/compare-inspections.ts":
     "a server's complaint: released nodes send it without the names of its files",
   "agent/core/scheduler/read/history/apply-failcounts.ts":
     "a resource agent's reason: released histories and OCF have it as one text",

@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { suite, test } from "mocha";
-import { CLUSTER_METRICS } from "../../ctl/render/metrics/cluster-metrics.ts";
-import { renderMetrics } from "../../ctl/render/metrics/render-metrics.ts";
+import { CLUSTER_METRICS, renderMetrics } from "../../ctl/render/render-metrics.ts";
 import { EXAMPLE_STATUS } from "../ctl/example-status.ts";
 import { runPromtool } from "./promtool.ts";
 

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { CHANGING_GROUP, READING_GROUP } from "../../proto/socket-owners.ts";
+import { CHANGING_GROUP, READING_GROUP } from "../../proto/sockets.ts";
 import { ordinaryUser } from "./ordinary-user.ts";
 
 /** A name in a host's /etc/hosts. */

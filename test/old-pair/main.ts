@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseCorosync } from "../../ctl/cluster-import/parse-corosync.ts";
+import { parseCorosync } from "../../ctl/cluster-import/read-corosync.ts";
 import type { Host } from "../lab/index.ts";
 import { must, openPair, run, startBoth, untilServedBy, untilServing } from "../pair/pair.ts";
 import { OLD_FILES, prepareHosts, startOldPair, stopOldPair } from "./old-pair.ts";

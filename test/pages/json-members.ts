@@ -5,7 +5,7 @@
  */
 import type { Failover } from "../../agent/core/journal/index.ts";
 import type { ClusterEvent } from "../../agent/core/model/index.ts";
-import type { printedFinding } from "../../ctl/commands/asking/verify-commands.ts";
+import type { printedFinding } from "../../ctl/commands/asking/simulate-commands.ts";
 import type { ReportedFinding } from "../../ctl/doctor/doctor-finding.ts";
 import type { Examination } from "../../ctl/doctor/render-doctor.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";

@@ -9,7 +9,7 @@ import {
 } from "../../agent/core/configuration/index.ts";
 import { FINDING_CODES } from "../../agent/core/model/index.ts";
 import { DOCTOR_CODES } from "../../ctl/doctor/doctor-finding.ts";
-import { listClusterFileFields } from "../../packaging/generate/cluster-file-fields.ts";
+import { listClusterFileFields } from "../../packaging/generate/daemon-pages.ts";
 import { describeExitCodes } from "./exit-codes.ts";
 import { FINDING_MEANINGS } from "./finding-meanings.ts";
 import { listPrintedObjects } from "./json-members.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { parseCib } from "../../agent/core/configuration/index.ts";
-import { openDisk } from "../../agent/shell/disk/index.ts";
+import { openDisk } from "../../agent/shell/cluster-disk.ts";
 import { readClusterFiles } from "../../agent/shell/read-cluster-files.ts";
 import { decodeEvent } from "../../agent/wire/index.ts";
 import { readCibDocument } from "../../ctl/cib-xml/read/read-cib-document.ts";

@@ -8,9 +8,8 @@ export {
 } from "./alerts/step-alerts.ts";
 export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
 export { mayRepairHere } from "./queries/addresses-elsewhere.ts";
-export { runsEverywhere } from "./queries/clone-instances.ts";
 export { type ConnectionDuties, describeConnectionDuties } from "./queries/connection-duties.ts";
-export { describeDeployed } from "./queries/deployed-server.ts";
+export { runsEverywhere } from "./queries/effective-values.ts";
 export { findLeftRing, hasArbiter, isPeerFenced } from "./queries/fencing-due.ts";
 export {
   inspectedResources,
@@ -20,7 +19,12 @@ export {
   restingResources,
 } from "./queries/inspected.ts";
 export { findGeneration, findImpliedPath, PATH_ATTRIBUTES } from "./queries/network-paths.ts";
-export { belongsInUnit, planUnitStop, withServerUnits } from "./queries/server-units.ts";
+export {
+  belongsInUnit,
+  describeDeployed,
+  planUnitStop,
+  withServerUnits,
+} from "./queries/servers.ts";
 export { listTendedPaths, type PathRole, type TendedPath } from "./queries/tended-paths.ts";
 export {
   describeWatched,
@@ -29,10 +33,10 @@ export {
   isPeerSteady,
   isTakeoverNear,
 } from "./queries/watched-service.ts";
-export { hasSameStrayContext } from "./ring/stray-address.ts";
+export { hasSameStrayContext } from "./ring/host-signs.ts";
 export { type AgentState, initialAgent } from "./state/agent-state.ts";
 export type { AgentStart } from "./state/identity.ts";
 export { describeNode, isSettled } from "./status/describe-node.ts";
+export { looksTheSame } from "./status/describe-peer.ts";
 export { describeStatus } from "./status/describe-status.ts";
-export { looksTheSame } from "./status/looks-the-same.ts";
 export { agentDeadline, stepAgent } from "./step-agent.ts";

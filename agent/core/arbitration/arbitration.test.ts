@@ -3,6 +3,7 @@ import type { RingReason } from "../model/index.ts";
 import {
   type Arbitration,
   decidePresence,
+  explainHold,
   initialArbitration,
   isAboutToDecide,
   isClaiming,
@@ -18,7 +19,6 @@ import {
   questionsOfProbe,
   stepArbitration,
 } from "./arbitration.ts";
-import { explainHold } from "./explain-hold.ts";
 
 const TOKEN_MS = 1000;
 const TARGETS = [{ ip: "192.0.2.20", nic: "eth0" }];

@@ -459,7 +459,7 @@ export function isPeerSilent(state: Arbitration, now: Instant): boolean {
  * The peer has just said that its addresses stay, and none of them has answered since: then its
  * link is down rather than its host, and they are back with that link.
  */
-export function isLeftUnheard({ leftUntilAt, wasAnswered }: Arbitration, now: Instant): boolean {
+function isLeftUnheard({ leftUntilAt, wasAnswered }: Arbitration, now: Instant): boolean {
   return leftUntilAt !== null && now < leftUntilAt && !wasAnswered;
 }
 
@@ -482,4 +482,60 @@ function silentProbesNeeded({ wasAnswered, tokenTimeoutMs }: Arbitration): numbe
   const pauseMs = Math.max(tokenTimeoutMs, 1000 * leaseLifetimeSec(tokenTimeoutMs));
   const ofPause = Math.ceil(pauseMs / probeWaitMs(tokenTimeoutMs));
   return Math.max(ofPause, Math.ceil(SILENT_QUESTIONS_NEEDED / questions));
+}
+
+/**
+ * Head start of the serving node when both nodes fence, in milliseconds. Two nodes that lose each
+ * other may differ by this much in noticing it.
+ */
+export function headStartMs(tokenTimeoutMs: number): number {
+  return Math.max(250, Math.floor((3 * tokenTimeoutMs) / 10));
+}
+
+// Reasons why the resources of a lost peer are not taken over.
+
+/** The reason why the resources of a lost peer are not taken over. */
+export interface TakeoverHold {
+  /** The same while only counts and times change. `probing`: no other reason is known. */
+  readonly kind: string;
+  /** A clause for people. */
+  readonly reason: string;
+  /** A sentence that says how a person can end it. */
+  readonly advice?: string;
+}
+
+/** Says why the peer's resources are not taken over; null when nothing is held. */
+export function explainHold(
+  state: Arbitration,
+  now: Instant,
+  peerMacs: readonly string[] = [],
+): TakeoverHold | null {
+  if (state.peer !== "lost" || now < state.lostUntilAt) return null;
+  if (state.peerVoice !== "silent") {
+    return { kind: "heard", reason: "its packets show that it is running" };
+  }
+  const [answer] = state.answers;
+  if (answer !== undefined) return explainAnswer(answer, peerMacs);
+  if (!state.couldAsk) {
+    const reason = "this node cannot probe its addresses: its own service link is down";
+    return { kind: "ownLinkDown", reason };
+  }
+  if (isLeftUnheard(state, now)) {
+    const reason = "its agent left its addresses there a moment ago, and they do not answer";
+    return { kind: "leftUnheard", reason };
+  }
+  return { kind: "probing", reason: "its addresses are being probed on the service network" };
+}
+
+function explainAnswer({ ip, answeredBy }: ProbeAnswer, peerMacs: readonly string[]): TakeoverHold {
+  if (answeredBy === ip) {
+    return { kind: "hostAnswers", reason: `the host answers at ${ip}: only its agent is silent` };
+  }
+  if (peerMacs.length > 0 && !peerMacs.includes(answeredBy ?? "")) {
+    const stranger = `${answeredBy}, which is not a node of the cluster`;
+    const reason = `the address ${ip} is in use by ${stranger}`;
+    return { kind: "stranger", reason, advice: "Remove it from that machine" };
+  }
+  const reason = `its address ${ip} still answers on the service network (from ${answeredBy})`;
+  return { kind: "addressAnswers", reason };
 }

@@ -14,8 +14,12 @@ import {
   TWO_OWNERS_MAX_MS,
   WITHOUT_END_MS,
 } from "../model/index.ts";
-import { HELD_PROBE_GAP_MS, probeWaitMs, SILENT_PROBES_NEEDED } from "./arbitration.ts";
-import { headStartMs } from "./head-start.ts";
+import {
+  HELD_PROBE_GAP_MS,
+  headStartMs,
+  probeWaitMs,
+  SILENT_PROBES_NEEDED,
+} from "./arbitration.ts";
 
 /** The settings, and the state of the protections, from which the rows follow. */
 export interface CoverageFacts {

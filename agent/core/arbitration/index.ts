@@ -2,6 +2,8 @@ export {
   type Arbitration,
   arbitrationDeadline,
   decidePresence,
+  explainHold,
+  headStartMs,
   initialArbitration,
   isAboutToDecide,
   isClaiming,
@@ -20,8 +22,7 @@ export {
   noteTargets,
   noteVoice,
   stepArbitration,
+  type TakeoverHold,
   type Veto,
 } from "./arbitration.ts";
 export { type CoverageFacts, describeCoverage } from "./describe-coverage.ts";
-export { explainHold, type TakeoverHold } from "./explain-hold.ts";
-export { headStartMs } from "./head-start.ts";

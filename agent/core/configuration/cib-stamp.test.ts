@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Cib, type CibStamp, emptyCib, LINEAGE_MAX } from "../model/index.ts";
-import { descendsFrom, hasSameContent, nextVersion, stampOf } from "./cib-stamp.ts";
+import { descendsFrom, hasSameContent, nextVersion, stampOf } from "./parse-cib.ts";
 
 const BY = { atWallMs: 5, by: "root" };
 const FIRST = emptyCib(["ip1", "ip2"]);

@@ -1,14 +1,27 @@
-import type {
-  NameValues,
-  OperationDefinition,
-  OperationInput,
-  ResourceId,
+/** The operations of a resource, as its configuration defines them. */
+import {
+  type Cib,
+  type Condition,
+  type LocationRule,
+  listPrimitives,
+  type NameValues,
+  type OperationDefinition,
+  type OperationInput,
+  type Primitive,
+  type ResourceId,
+  type Rule,
 } from "../model/index.ts";
 import { idText } from "./listed-ids.ts";
 import { assignValues } from "./named-values.ts";
 import { quote } from "./near-names.ts";
 import { TABLES } from "./value-tables.ts";
-import { parseDuration, readText, renderDuration, renderValueType } from "./value-types.ts";
+import {
+  parseDuration,
+  readBoolean,
+  readText,
+  renderDuration,
+  renderValueType,
+} from "./value-types.ts";
 
 /**
  * Interval of a monitor for which none was given, in milliseconds; any other operation runs once.
@@ -134,4 +147,68 @@ function readDurationOption(path: string, options: NameValues, name: string) {
   const expected = `must be ${renderValueType({ kind: "duration" })}`;
   const at = `${path} ${quote(name)}`;
   return { value: null, problems: [{ code: "bad-value", path: at, found: quote(text), expected }] };
+}
+
+// Tells whether anything would notice that a resource has failed.
+
+/** `disabled`: it has recurring monitors, and each of them says `enabled=false`. */
+export type Monitoring = "enabled" | "disabled" | "missing";
+
+/** Tells whether a running primitive has a recurring monitor, of its own or of its template. */
+export function findMonitoring(cib: Cib, { operations, template }: Primitive): Monitoring {
+  const ofTemplate = cib.templates?.find(({ id }) => id === template)?.operations ?? [];
+  const monitors = [...operations, ...ofTemplate].filter(watchesWhatRuns);
+  if (monitors.length === 0) return "missing";
+  const isEnabled = monitors.some(({ options }) => readBoolean(options, "enabled", true));
+  return isEnabled ? "enabled" : "disabled";
+}
+
+/** A monitor of the role Stopped looks only at the nodes where the resource does not run. */
+function watchesWhatRuns({ name, intervalMs, options }: OperationDefinition): boolean {
+  return name === "monitor" && intervalMs > 0 && options["role"]?.toLowerCase() !== "stopped";
+}
+
+// Ping resources: they set a node attribute according to how many hosts answer.
+
+const AGENTS: ReadonlySet<string> = new Set(["ping", "pingd"]);
+/** The attribute that a ping resource sets by default. */
+export const PING_ATTRIBUTE = "pingd";
+
+/** One ping resource, its attribute and the hosts that it pings. */
+export interface Ping {
+  readonly id: ResourceId;
+  readonly attribute: string;
+  /** As written in the configuration; "": not set. */
+  readonly hosts: string;
+  /** The value of the attribute while all hosts answer. */
+  readonly valueMax: number;
+}
+
+/** The ping resources of a configuration. */
+export function listPings(cib: Cib): readonly Ping[] {
+  return listPrimitives(cib)
+    .filter(({ agent }) => AGENTS.has(agent.type))
+    .map(({ id, parameters }) => {
+      const hosts = parameters["host_list"] ?? "";
+      const count = hosts.split(/\s+/).filter((host) => host !== "").length;
+      return {
+        id,
+        attribute: parameters["name"] ?? PING_ATTRIBUTE,
+        hosts,
+        valueMax: count * Number(parameters["multiplier"] ?? 1),
+      };
+    });
+}
+
+/** Names of attributes that can be set; each once. */
+export function listRuleAttributes({ rule, score }: LocationRule): readonly string[] {
+  const scored = typeof score === "number" ? [] : [score.attribute];
+  return [...new Set([...conditionsOf(rule), ...scored])].filter((name) => !name.startsWith("#"));
+}
+
+function conditionsOf({ conditions }: Rule): readonly string[] {
+  return conditions.flatMap((condition: Condition): readonly string[] => {
+    if (condition.kind === "rule") return conditionsOf(condition);
+    return condition.kind === "attribute" ? [condition.attribute] : [];
+  });
 }

@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { compareCibVersion } from "../model/index.ts";
 import { applyChanges } from "./change/apply-changes.ts";
 import { checkCib } from "./check/check-cib.ts";
-import { stampOf } from "./cib-stamp.ts";
-import { firstCib } from "./first-cib.ts";
+import { firstCib, stampOf } from "./parse-cib.ts";
 
 const NODES = ["ip1", "ip2"];
 

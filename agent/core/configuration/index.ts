@@ -1,11 +1,11 @@
 export {
   isForGood,
   type KeptChange,
+  listMissing,
   listOverridden,
   type MissingChange,
   mergeSplit,
-} from "./after-split/merge-changes.ts";
-export { listMissing } from "./after-split/missing-changes.ts";
+} from "./after-split.ts";
 export {
   applyChanges,
   type ChangeContext,
@@ -13,28 +13,38 @@ export {
   editCib,
 } from "./change/apply-changes.ts";
 export { nodeOf, resourcesNamedIn, rulesOf, setsOf } from "./change/named-in-constraint.ts";
-export { checkCib, checkSize } from "./check/check-cib.ts";
+export { checkCib, checkSize, renderLevelTarget } from "./check/check-cib.ts";
 export { CONSTRAINTS_MAX } from "./check/check-constraints.ts";
-export { renderLevelTarget } from "./check/check-fencing.ts";
 export { PRIMITIVES_MAX } from "./check/check-resources.ts";
-export { checkCount } from "./check/check-scores.ts";
-export { descendsFrom, hasSameContent, listAncestors, nextVersion, stampOf } from "./cib-stamp.ts";
+export { checkCount } from "./check/check-rules.ts";
 export { PROPERTIES, WITHOUT_EFFECT } from "./cluster-properties.ts";
-export { firstCib } from "./first-cib.ts";
-export { listPings, listRuleAttributes, PING_ATTRIBUTE } from "./list-pings.ts";
-export { mapValues, type ValueMapper } from "./map-values.ts";
-export { findMonitoring, type Monitoring } from "./monitoring.ts";
+export {
+  findMonitoring,
+  listPings,
+  listRuleAttributes,
+  type Monitoring,
+  PING_ATTRIBUTE,
+} from "./define-operation.ts";
 export {
   attributeNames,
   attributesOf,
+  mapValues,
   optionNames,
   optionWords,
   parseOptions,
   renderOptionUsage,
-} from "./named-members.ts";
+  type ValueMapper,
+} from "./named-values.ts";
 export { type NamedKind, RESOURCES, suggestNames } from "./near-names.ts";
-export { OPERATION_NAMES } from "./operation-names.ts";
-export { parseCib } from "./parse-cib.ts";
+export {
+  descendsFrom,
+  firstCib,
+  hasSameContent,
+  listAncestors,
+  nextVersion,
+  parseCib,
+  stampOf,
+} from "./parse-cib.ts";
 export {
   findGroupOf,
   findResource,
@@ -51,6 +61,7 @@ export {
 export {
   DURATION_MAX_MS,
   normalValue,
+  OPERATION_NAMES,
   parseDuration,
   readBoolean,
   readDurationMs,

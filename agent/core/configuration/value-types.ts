@@ -185,3 +185,20 @@ export function readDurationMs(values: NameValues, name: string, fallback: numbe
 function textOf<Value>(value: Value | null, render: (value: Value) => string): string | null {
   return value === null ? null : render(value);
 }
+
+/** Operations that a resource agent can be asked for. */
+export const OPERATION_NAMES: readonly string[] = [
+  "monitor",
+  "start",
+  "stop",
+  "promote",
+  "demote",
+  "notify",
+  "migrate_to",
+  "migrate_from",
+  "reload",
+  "reload-agent",
+  "status",
+  "validate-all",
+  "meta-data",
+];

@@ -8,8 +8,7 @@ import type {
 } from "../model/index.ts";
 import type { PageRequest, Unseen } from "./compare-answers.ts";
 import type { DeployStop } from "./deploy-stop.ts";
-import type { ShownDraft } from "./drafts.ts";
-import type { FileChange, RevisionList } from "./revision.ts";
+import type { FileChange, RevisionList, ShownDraft } from "./revision.ts";
 import type { DeployStep } from "./step-deployment.ts";
 
 /** The socket in the run folder on which `lbctl` reaches `lb-deploy`. Only root may open it. */

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { applyDraft, decideUndo } from "./drafts.ts";
-import { type FileEntry, findStepBack, findWithdrawal, type Revision } from "./revision.ts";
+import {
+  applyDraft,
+  decideUndo,
+  type FileEntry,
+  findStepBack,
+  findWithdrawal,
+  type Revision,
+} from "./revision.ts";
 import { listSteps } from "./step-deployment.ts";
 
 suite("an undo", () => {

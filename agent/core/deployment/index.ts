@@ -35,22 +35,16 @@ export {
   type ToDeployer,
 } from "./deploy-protocol.ts";
 export type { DeployStop, StopCode } from "./deploy-stop.ts";
+export { findOwnLine, findUnmet, type Wanted } from "./objections.ts";
 export {
   addDraft,
   applyDraft,
   blamesEdit,
+  byPath,
   DRAFTS_FOLDER,
   type Draft,
   type Drafts,
   decideUndo,
-  noteDrafts,
-  type ShownDraft,
-  tellDraft,
-} from "./drafts.ts";
-export { decideAfterRefusal, decideLeave, type Leaving } from "./leave-host.ts";
-export { findOwnLine, findUnmet, type Wanted } from "./objections.ts";
-export {
-  byPath,
   type FileEntry,
   type FileScope,
   findForbidden,
@@ -63,11 +57,14 @@ export {
   joinRevisions,
   listChanges,
   listEdits,
+  noteDrafts,
   REVISION_BYTES_MAX,
   REVISION_FILES_MAX,
   type Revision,
   type RevisionList,
+  type ShownDraft,
   sortEntries,
+  tellDraft,
   withoutEdits,
 } from "./revision.ts";
 export {
@@ -76,7 +73,10 @@ export {
   type Deployer,
   type Deployment,
   type DeployStep,
+  decideAfterRefusal,
+  decideLeave,
   hasReached,
+  type Leaving,
   listSteps,
   type StepAnswer,
   stepDeployment,

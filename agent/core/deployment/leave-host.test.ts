@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { decideAfterRefusal, decideLeave, type Leaving } from "./leave-host.ts";
+import { decideAfterRefusal, decideLeave, type Leaving } from "./step-deployment.ts";
 
 /** The second host of a usual deployment. */
 const ACTIVE: Leaving = {

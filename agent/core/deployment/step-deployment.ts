@@ -11,7 +11,7 @@
  * served on both hosts, and asks again when the follower is back.
  */
 import { type Step, unchanged } from "../../../base/index.ts";
-import type { NodeName } from "../model/index.ts";
+import type { AsideProgress, NodeName } from "../model/index.ts";
 import type { DeployStop } from "./deploy-stop.ts";
 
 /** One step, and the node that it concerns. `put` includes the server's own test. */
@@ -238,4 +238,44 @@ function isDeciding({ node }: Deployer, { leader, ahead }: Deployment): boolean 
 /** True when a host or the contact has failed, and not a step. */
 export function isCrash(stop: DeployStop | null): boolean {
   return stop?.code === "interrupted" || stop?.code === "peerLost";
+}
+
+// Whether clients are moved off a host before it loads files, and whether they may stay.
+
+/** A host that is about to load files. */
+export interface Leaving {
+  /** It has an address of the service. */
+  readonly isHolder: boolean;
+  /** It is the first to get the files, so they are untried. */
+  readonly isFirst: boolean;
+  /** False: the deployment is being taken back. */
+  readonly isForward: boolean;
+  /** The server runs on both hosts. */
+  readonly hasTwin: boolean;
+  /** All addresses move without losing a request. */
+  readonly handsOver: boolean;
+  readonly needsRestart: boolean;
+  readonly isForced: boolean;
+}
+
+/** A host steps aside where that costs its clients less than a reload in place. */
+export function decideLeave(host: Leaving): "nothing" | "stays" | "stepAside" {
+  if (!host.hasTwin || (!host.isHolder && !host.isFirst)) return "nothing";
+  const isHarmless = !host.needsRestart && !(host.isFirst && host.isForward);
+  return host.isHolder && !host.handsOver && isHarmless ? "stays" : "stepAside";
+}
+
+/** The cluster has refused to let the host step aside. `isRepeat`: for the second time. */
+export function decideAfterRefusal(
+  host: Leaving,
+  reason: AsideProgress["reason"],
+  isRepeat: boolean,
+): "inspectAgain" | "busy" | "nothing" | "cannotLeave" | "stays" {
+  // The last inspection of the other host may be one of its former files.
+  if (reason === "peer-not-ready" && host.isHolder && !isRepeat) return "inspectAgain";
+  if (reason === "peer-aside") return "busy";
+  if (!host.isHolder) return "nothing";
+  // Its clients would meet untried files, or a restart. Continue if a constraint pins the address.
+  const isHarmful = host.isForward && (host.isFirst || host.needsRestart);
+  return isHarmful && reason !== "address-stays" && !host.isForced ? "cannotLeave" : "stays";
 }

@@ -2,8 +2,18 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
 import type { OperationRequest } from "../model/index.ts";
-import { type ActionEnd, decideJob, decideReport, type JobFacts, NO_RUN } from "./job.ts";
-import { mayHold, NO_STARTS, noteEnded, noteHolding, noteOrder } from "./ordered-starts.ts";
+import {
+  type ActionEnd,
+  decideJob,
+  decideReport,
+  type JobFacts,
+  mayHold,
+  NO_RUN,
+  NO_STARTS,
+  noteEnded,
+  noteHolding,
+  noteOrder,
+} from "./index.ts";
 
 const START: OperationRequest = {
   resource: "ip",

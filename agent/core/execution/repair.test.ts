@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
 import type { OperationRequest } from "../model/index.ts";
-import { countRepair, isRepairable } from "./job.ts";
+import { countRepair, isRepairable } from "./index.ts";
 
 const MONITOR: OperationRequest = {
   resource: "ip-1",

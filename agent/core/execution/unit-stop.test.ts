@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { decideUnitStop, stepUnitStop, type UnitStop } from "./unit-stop.ts";
+import { decideUnitStop, stepUnitStop, type UnitStop } from "./index.ts";
 
 suite("a stop of a server's unit that somebody else asks for", () => {
   const USUAL = {

@@ -7,9 +7,11 @@ import {
   type FencingFacts,
   type FencingLevel,
   type FencingRequest,
+  fencingDeadline,
   NO_FENCING,
-} from "./fencing-steps.ts";
-import { fencingDeadline, noteFenceEnd, stepFencing } from "./index.ts";
+  noteFenceEnd,
+  stepFencing,
+} from "./index.ts";
 
 const WISH: FencingRequest = {
   target: "ip2",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { mayFence } from "./may-fence.ts";
+import { mayFence } from "./index.ts";
 
 suite("nodes that a device may be for, by its configuration", () => {
   const rows = [

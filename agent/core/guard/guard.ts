@@ -141,7 +141,7 @@ export interface Lease {
   readonly heldAt: Instant;
   /** Time at which the last renewal that worked was written, plus its extra lifetime. */
   readonly renewedAt: Instant;
-  /** True when it has an extra lifetime; see long-leases.ts. */
+  /** True when it has an extra lifetime; see renew-leases.ts. */
   readonly isLong: boolean;
   /** Earliest time for the next renewal. */
   readonly renewAfter: Instant;

@@ -7,12 +7,12 @@ export {
   initialGuard,
   leaseMarginMs,
 } from "./guard.ts";
+export { ROUND_MS } from "./one-owner.ts";
 export {
   type LeaseRings,
   mayAskAgain,
   NO_LEASE_RINGS,
   noteLeaseRing,
-} from "./lease-rings.ts";
-export { ADDRESSES_OF_SECOND } from "./long-leases.ts";
-export { ROUND_MS } from "./one-owner.ts";
+} from "./refuse-lease.ts";
+export { ADDRESSES_OF_SECOND } from "./renew-leases.ts";
 export { guardDeadline, refuseTask, stepGuard } from "./step-guard.ts";

@@ -35,9 +35,15 @@ import {
   type KernelAnswered,
   needsNoRenewal,
 } from "./guard.ts";
-import { checkLongLeases, shortenLeases } from "./long-leases.ts";
 import { endHandovers, hearPeer, noteOwning, roundDueAt, runRound } from "./one-owner.ts";
-import { endRenewal, refuseRenewal, renewalDueAt, renewDue } from "./renew-leases.ts";
+import {
+  checkLongLeases,
+  endRenewal,
+  refuseRenewal,
+  renewalDueAt,
+  renewDue,
+  shortenLeases,
+} from "./renew-leases.ts";
 import {
   askLease,
   endTask,

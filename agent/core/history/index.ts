@@ -1,5 +1,5 @@
-export { compareFindings, type DeepComparison } from "./compare-findings.ts";
 export {
+  addLocks,
   applyForgetting,
   applyForgettingAway,
   clearFailures,
@@ -7,9 +7,16 @@ export {
   forgetOperation,
   forgetResource,
   isProbedAgain,
+  keepFormerLocks,
+  keepLocks,
+  markLeftActive,
+  releaseLocks,
   uncountMonitor,
+  unmarkLeftActive,
 } from "./forget.ts";
 export {
+  compareFindings,
+  type DeepComparison,
   degradedStatus,
   isFailure,
   isFoundActive,
@@ -17,13 +24,4 @@ export {
   isProbe,
   undegradedStatus,
 } from "./judge.ts";
-export {
-  addLocks,
-  keepFormerLocks,
-  keepLocks,
-  markLeftActive,
-  releaseLocks,
-  unmarkLeftActive,
-} from "./locks.ts";
-export { recordResult } from "./record-result.ts";
-export { estimateTimes, isTimed, usualTimeMs } from "./usual-time.ts";
+export { estimateTimes, isTimed, recordResult, usualTimeMs } from "./record-result.ts";

@@ -6,6 +6,7 @@ import {
   type OperationRecord,
   type ResourceHistory,
 } from "../model/index.ts";
+import { giveUpLeftActive } from "./forget.ts";
 import {
   addLocks,
   keepFormerLocks,
@@ -15,7 +16,6 @@ import {
   releaseLocks,
   unmarkLeftActive,
 } from "./index.ts";
-import { giveUpLeftActive } from "./locks.ts";
 import type { RecordOptions } from "./record-result.ts";
 
 const SINCE_S = 1_700_000_000;

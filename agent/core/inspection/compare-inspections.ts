@@ -1,9 +1,13 @@
+/** Where two hosts differ, and the command that makes them the same. */
 import { compareText, sortedText } from "../../../base/index.ts";
 import {
+  type ClusterStatus,
   type ComparedFact,
   type Difference,
+  type Finding,
   fitsDriftEntry,
   type Inspection,
+  type NodeName,
   type ResourceId,
   splitDriftEntries,
 } from "../model/index.ts";
@@ -80,4 +84,72 @@ function addFact(
   const found = sides.get(key) ?? { kind, name, resources: [], here: "", there: "" };
   const resources = sortedText(new Set([...found.resources, resource]));
   sides.set(key, { ...found, resources, [side]: value });
+}
+
+/** Names that need no quoting in a shell. */
+const PLAIN = /^[\w@%+=:,./-]+$/;
+
+const REPLACED = "/var/backups/lb-cluster";
+/** The value of a certificate or key whose file is not there. */
+const ABSENT = "not found";
+
+/** The command that copies files of one node to the same places on the other one. */
+export function copyCommand(from: NodeName, to: NodeName, paths: readonly string[]): string {
+  return paths.map((path) => `on ${from}: scp -p ${path} ${to}:${path}`).join("; then ");
+}
+
+/** The state of both nodes, and a problem of a resource on one of them. */
+type Facts = Pick<ClusterStatus, "drift" | "readiness">;
+type Problem = { readonly [Name in "node" | "resource" | "problem"]: string };
+
+/**
+ * Finds a command that fixes a problem with files on one node by copying them from the other node,
+ * if the resource has no problem there; "": none. The replaced files may be the newer ones, such as
+ * the first half of a renewal, so the command keeps them.
+ */
+export function findGoodCopy({ drift, readiness }: Facts, found: Problem): string {
+  const { node, resource } = found;
+  const other = readiness.find((one) => one.node !== node);
+  if (other?.findings.every((one) => one.resource !== resource) !== true) return "";
+  const copies = listCopies(drift, other.node, found);
+  const lost = new Set(copies.filter((one) => isOn(one, node)).map(({ name }) => name));
+  const keep = `on ${node}: install -Dm600 --backup=t -t ${REPLACED} ${[...lost].join(" ")}; then `;
+  const paths = [...new Set(copies.map(({ name }) => name))];
+  return `${lost.size === 0 ? "" : keep}${copyCommand(other.node, node, paths)}`;
+}
+
+/**
+ * Finds the command that brings the files which a server has not read yet to the other node too;
+ * "": they do not differ. A deployment takes the certificates below /etc, and no others.
+ */
+export function findNewCopy({ drift, readiness }: Facts, found: Problem): string {
+  const { node, resource } = found;
+  const other = readiness.find((one) => one.node !== node);
+  const copies = listCopies(drift, node, found);
+  const isUnread = (one: Finding) => one.resource === resource && one.code === "files-unread";
+  if (other === undefined || copies.length === 0 || other.findings.some(isUnread)) return "";
+  const loose = copies.filter(({ kind, name }) => isOfPair(kind) && !name.startsWith("/etc/"));
+  const copy = copyCommand(node, other.node, [...new Set(loose.map(({ name }) => name))]);
+  return `${copy && `${copy}; then `}on ${node}: lbctl resource deploy ${resource}`;
+}
+
+/** The differing files that a problem names. A certificate and its key go together. */
+function listCopies(drift: Facts["drift"], from: NodeName, { resource, problem }: Problem) {
+  const copies = drift.differences.filter(
+    (one) => isOn(one, from) && PLAIN.test(one.name) && (one.kind === "file" || isOfPair(one.kind)),
+  );
+  const named = copies.filter(({ name }) => problem.includes(name));
+  const isOfTls = named.some(({ kind }) => isOfPair(kind));
+  return copies.filter((one) => {
+    const isBeside = isOfTls && isOfPair(one.kind) && one.resources.includes(resource);
+    return named.includes(one) || isBeside;
+  });
+}
+
+function isOn({ sides }: Facts["drift"]["differences"][number], node: NodeName): boolean {
+  return sides.some((side) => side.node === node && side.value !== "" && side.value !== ABSENT);
+}
+
+function isOfPair(kind: string): boolean {
+  return kind === "certificate" || kind === "key";
 }

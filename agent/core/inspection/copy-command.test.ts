@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
 import type { ClusterStatus } from "../model/index.ts";
-import { findGoodCopy } from "./copy-command.ts";
+import { findGoodCopy } from "./compare-inspections.ts";
 import { listFindings } from "./list-findings.ts";
 
 type Difference = ClusterStatus["drift"]["differences"][number];

@@ -2,7 +2,7 @@
 
 import type { ClusterEvent, EventCode } from "../model/index.ts";
 import { describeServiceCause, inSentences, parseServiceCause, tellAside } from "../model/index.ts";
-import { isFoundStopped, numberOf, readOperation } from "./operation-end.ts";
+import { isFoundStopped, numberOf, readOperation } from "./read-facts.ts";
 
 /** Shorter run times of operations are not shown. */
 const SHOWN_MIN_MS = 95;

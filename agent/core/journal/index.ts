@@ -9,19 +9,26 @@ export {
   typedOn,
   wordsOf,
 } from "./event-words.ts";
-export { findCauses } from "./find-causes.ts";
 export {
   type Failover,
+  findCauses,
+  findDrill,
   findFailover,
   isCommand,
   isQuickRepair,
+  listDrills,
   listFailovers,
   listMissed,
+  type PastDrill,
 } from "./find-failover.ts";
-export { findOutages, type OutageFacts } from "./find-outages.ts";
-export { findDrill, listDrills, type PastDrill } from "./list-drills.ts";
-export { isFoundStopped, numberOf, readOperation } from "./operation-end.ts";
+export { findOutages, type OutageFacts, outageFacts } from "./find-outages.ts";
 export { orderEvents } from "./order-events.ts";
 export { joinSpans, type Outage, renderLength } from "./outage.ts";
-export { outageFacts } from "./outage-facts.ts";
-export { type AlertFacts, membersOf, readFacts } from "./read-facts.ts";
+export {
+  type AlertFacts,
+  isFoundStopped,
+  membersOf,
+  numberOf,
+  readFacts,
+  readOperation,
+} from "./read-facts.ts";

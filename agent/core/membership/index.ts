@@ -1,5 +1,5 @@
-export { isPeerMissed, tokenOverdueAt, yieldsAddresses } from "./hear-peer.ts";
-export { measureToken } from "./measure-token.ts";
+export { measureToken } from "./accept-token.ts";
+export { isPeerMissed, tokenOverdueAt, yieldsAddresses } from "./judge-peer.ts";
 export type {
   Membership,
   MembershipEffect,

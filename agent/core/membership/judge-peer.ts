@@ -1,7 +1,15 @@
+/** Judges the peer by its tokens: is it a member, and is it heard? */
 import { andThen, type Instant, unchanged } from "../../../base/index.ts";
-import { isSameRing } from "../model/index.ts";
+import {
+  HELD_FOR_AGENT_MAX_MS,
+  INSTANT_MS,
+  isQuick,
+  isSameRing,
+  leaseEndMaxMs,
+  type PeerVoice,
+  type Token,
+} from "../model/index.ts";
 import { joinPeer, standAlone } from "./change-ring.ts";
-import { judgeHearing } from "./hear-peer.ts";
 import {
   hurryToken,
   isPaired,
@@ -10,10 +18,13 @@ import {
   latenessMs,
   type Membership,
   type MembershipEffect,
+  type MembershipSettings,
   type MembershipStep,
+  missedMs,
   type Peer,
   reporting,
   suspectedFromMs,
+  type Word,
 } from "./membership.ts";
 
 /** Draws the conclusions from what was heard and from the time that has passed. */
@@ -128,4 +139,138 @@ function judgeLinks(state: Membership, now: Instant): MembershipStep {
     return { kind: "report", report: { kind: "linkChanged", link, isUp: false } };
   });
   return { state: { ...state, links }, effects };
+}
+
+// A token proves two separate things: its arrival shows that this node hears the peer, and its echo
+// shows that the peer hears this node. This file handles the first alone (docs/decisions/0021).
+
+/**
+ * Silence for this long means that the peer cannot be heard. It is shorter than the wait for a lost
+ * peer, which may end before a short token timeout does: a crashed peer's last tokens must not hold
+ * back the takeover.
+ */
+export function hearingMs({ tokenTimeoutMs }: MembershipSettings): number {
+  return Math.floor(isQuick(tokenTimeoutMs) ? tokenTimeoutMs / 2 : (3 * tokenTimeoutMs) / 4);
+}
+
+/** Remembers a token that is newer than all that came from the same incarnation. */
+export function noteWord(state: Membership, token: Token, now: Instant): Membership {
+  // Another incarnation is a replay while the peer is heard. Later it may be its deaf successor.
+  const isHeard = isPeerLive(state, now) && !state.isSuspected;
+  if (token.incarnation !== state.peer?.incarnation && isHeard) return state;
+  const { word, settings } = state;
+  if (token.incarnation === word?.incarnation && token.sequence <= word.sequence) return state;
+  const isAfterSilence = word === null || now - word.at >= hearingMs(settings);
+  const since = isAfterSilence ? now : word.since;
+  const { incarnation, sequence, facts } = token;
+  const fresh = { incarnation, sequence, at: now, since, facts, isClaim: isClaim(state, token) };
+  return { ...state, word: fresh };
+}
+
+/** Remembers which of this node's rounds the peer has heard. */
+export function noteHeardByPeer(state: Membership, sequence: number): Membership {
+  const round = state.sent.find((each) => each.sequence === sequence);
+  if (round === undefined || round.at <= (state.heardByPeerAt ?? round.at - 1)) return state;
+  return { ...state, heardByPeerAt: round.at };
+}
+
+/** An older release sends no claim; a ring of the peer without this node then counts as one. */
+function isClaim({ ring, settings }: Membership, token: Token): boolean {
+  if (token.claims !== null) return token.claims;
+  const isApart = !token.memberIds.includes(settings.localId);
+  return isApart && !token.hasWithdrawn && token.ring.seq >= ring.seq;
+}
+
+/** Draws the conclusions from hearing a peer that does not hear this node. */
+function judgeHearing(state: Membership, now: Instant): MembershipStep {
+  if (mustGiveWay(state, now)) {
+    const given = { ...state, hasGivenWay: true };
+    return standAlone(given, { reason: "evicted", hasPeerReleased: false }, now);
+  }
+  const isClaimed = state.word?.isClaim === true && listen(state, now) !== "silent";
+  const next = state.hasGivenWay && !isClaimed ? { ...state, hasGivenWay: false } : state;
+  // Reported before the loss, so that the agent does not take over from a peer that it can hear.
+  return isPaired(next) && isPeerLive(next, now) ? unchanged(next) : judgeVoice(next, now);
+}
+
+/**
+ * True when the peer has not heard this node for most of the token timeout and is taking over. The
+ * peer waits for the whole timeout, so this node drops its resources first.
+ */
+function mustGiveWay(state: Membership, now: Instant): boolean {
+  if (state.word?.isClaim !== true || state.hasGivenWay || state.standing !== "well") return false;
+  // A member may be in its short wait: only it knows what its link has lost.
+  const isShort = state.settings.isInstant === true && isPaired(state);
+  const deafMs = isShort ? INSTANT_MS.hearing : undefined;
+  return listen(state, now, deafMs) === "deaf";
+}
+
+/**
+ * True while no address may be held because of the peer's claim. A process that the peer has never
+ * heard does not wait: the claim began before it, against an address that its predecessor has left.
+ */
+export function yieldsAddresses(state: Membership, now: Instant): boolean {
+  if (state.hasGivenWay) return true;
+  if (state.heardByPeerAt !== null || state.word?.isClaim !== true) return false;
+  return listen(state, now) !== "silent";
+}
+
+/** Judges how the peer is heard now. */
+export function listen(state: Membership, now: Instant, deafMs?: number): PeerVoice {
+  const { word, heardByPeerAt, settings } = state;
+  if (word === null || now >= audibleUntil(word, state)) return "silent";
+  const unheardMs = now - Math.max(word.since, heardByPeerAt ?? word.since);
+  return unheardMs >= (deafMs ?? hearingMs(settings)) ? "deaf" : "heard";
+}
+
+function judgeVoice(state: Membership, now: Instant): MembershipStep {
+  const peerVoice = listen(state, now);
+  if (peerVoice === state.peerVoice) return unchanged(state);
+  const tell = (next: Membership) =>
+    reporting({ ...next, peerVoice }, { kind: "peerVoice", voice: peerVoice });
+  const last = state.word?.facts;
+  const hasLeft = last?.state === "leaving" || last?.state === "unwell";
+  if (peerVoice !== "silent" || !hasLeft) return tell(state);
+  // The peer left while it was heard. Report that first: silence alone would look like a crash.
+  const reason = last.state === "leaving" ? "goodbye" : "peerUnwell";
+  return andThen(
+    standAlone(state, { reason, hasPeerReleased: last.holds.length === 0 }, now),
+    tell,
+  );
+}
+
+/** True while tokens are sent to a peer that shows no life, and has not said that it leaves. */
+export function isPeerMissed({ peer, isSuspected, memberIds }: Membership): boolean {
+  if (peer === null || peer.facts.state === "leaving") return false;
+  return isSuspected || memberIds.length === 1;
+}
+
+/** Least wait for a token before it counts as overdue: a busy host delays some. */
+const OVERDUE_MIN_MS = 250;
+
+/** Time at which the next token of a member is overdue; null: the peer is no member. */
+export function tokenOverdueAt(state: Membership): Instant | null {
+  if (!isPaired(state) || state.peer === null) return null;
+  return state.peer.lifeAt + Math.max(OVERDUE_MIN_MS, missedMs(state.settings));
+}
+
+/** Time at which the peer counts as silent if no token comes; null: it does already. */
+export function silenceDueAt(state: Membership): Instant | null {
+  const { word, peerVoice } = state;
+  return word === null || peerVoice === "silent" ? null : audibleUntil(word, state);
+}
+
+/**
+ * Time until which the peer counts as heard: while it is well, or may have left an address behind.
+ * If packets to the peer are lost, that address cannot be probed, so its lease must end first.
+ */
+function audibleUntil({ at, since, facts }: Word, state: Membership): Instant {
+  const { settings, peerVoice, heardByPeerAt } = state;
+  if (facts.state === "member" || facts.state === "joining") {
+    // Judged at its last token, so the crash of a peer that heard this node adds no delay.
+    const wasDeaf = at - Math.max(since, heardByPeerAt ?? since) >= hearingMs(settings);
+    return at + (wasDeaf ? leaseEndMaxMs(settings.tokenTimeoutMs) : hearingMs(settings));
+  }
+  const mayHold = peerVoice === "deaf" && facts.state === "unwell" && facts.holds.length > 0;
+  return mayHold ? at + HELD_FOR_AGENT_MAX_MS : at;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { MembershipWorld, TIMEOUT_MS } from "../../../test/agent/membership-world.ts";
-import { measureToken } from "./measure-token.ts";
+import { measureToken } from "./accept-token.ts";
 
 suite("what a token shows of the way between the nodes", () => {
   const world = new MembershipWorld(1);

@@ -16,8 +16,7 @@ import {
 } from "../model/index.ts";
 import { acceptToken } from "./accept-token.ts";
 import { standAlone } from "./change-ring.ts";
-import { hearingMs, listen, silenceDueAt } from "./hear-peer.ts";
-import { judgePeer } from "./judge-peer.ts";
+import { hearingMs, judgePeer, listen, silenceDueAt } from "./judge-peer.ts";
 import {
   atStep,
   FAREWELL_ROUNDS,

@@ -3,17 +3,19 @@ import { suite, test } from "mocha";
 import { nextRandom, type Random, seededRandom } from "../../../test/sim/random.ts";
 
 import type { MessagePacket } from "../model/index.ts";
-import { FRAGMENT_BYTES, QUEUE_BYTES_MAX, WINDOW_PACKETS } from "./channel.ts";
 import {
   type Channel,
   type ChannelEffect,
+  FRAGMENT_BYTES,
   findTrouble,
   nextDeadline,
   openChannel,
+  QUEUE_BYTES_MAX,
   receivePacket,
   sendText,
   stepTime,
   TEXT_BYTES_MAX,
+  WINDOW_PACKETS,
 } from "./index.ts";
 
 const RING = { representative: 1, seq: 7 };

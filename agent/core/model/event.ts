@@ -1,7 +1,6 @@
 import type { Instant } from "../../../base/index.ts";
-import type { Cib } from "./configuration/cib.ts";
-import type { CibNotes } from "./configuration/cib-notes.ts";
-import type { SetAsideCopy, UnsharedChange } from "./configuration/unshared-change.ts";
+import type { SetAsideCopy, UnsharedChange } from "./configuration/change.ts";
+import type { Cib, CibNotes } from "./configuration/cib.ts";
 import type { FenceOrder, FenceOutcome } from "./fence-order.ts";
 import type { HeartbeatReport, OwnersView, TokenFacts } from "./heartbeat/heartbeat-protocol.ts";
 import type { MessagePacket } from "./heartbeat/packet.ts";

@@ -1,4 +1,4 @@
-import type { Instant } from "../../../base/index.ts";
+import { type Instant, OCF_STATUS } from "../../../base/index.ts";
 import type { ResourceAgentName } from "./configuration/resource.ts";
 import type { NameValues } from "./configuration/shape.ts";
 import type { NodeName, ResourceId } from "./names.ts";
@@ -141,4 +141,39 @@ export interface NodeHistory {
 /** A node that has done nothing yet. */
 export function emptyHistory(node: NodeName): NodeHistory {
   return { node, resources: [], failcounts: [], attributes: {} };
+}
+
+/** The words that Pacemaker's tools use for the exit statuses of the OCF resource agent API. */
+const STATUS_WORDS = [
+  "ok",
+  "error",
+  "invalid parameter",
+  "unimplemented feature",
+  "insufficient privileges",
+  "not installed",
+  "not configured",
+  "not running",
+  "promoted",
+  "promoted (failed)",
+] as const;
+
+const DEGRADED_WORDS: Readonly<Record<number, string>> = {
+  [OCF_STATUS.degraded]: "degraded",
+  [OCF_STATUS.degradedPromoted]: "promoted (degraded)",
+};
+
+/** The outcome as Pacemaker's tools word it. */
+export function describeOutcome(outcome: OperationOutcome): string {
+  switch (outcome.kind) {
+    case "exited":
+      return (
+        STATUS_WORDS[outcome.status] ?? DEGRADED_WORDS[outcome.status] ?? `status ${outcome.status}`
+      );
+    case "timedOut":
+      return "Timed Out";
+    case "notSpawned":
+      return "could not be run";
+    case "pending":
+      return "pending";
+  }
 }

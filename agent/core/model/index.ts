@@ -1,18 +1,6 @@
 export { isAddressAgent, isBuiltInAddressAgent, listAddresses } from "./address-agent.ts";
 export type { AlertCall, AlertMessage, AlertTest, News, NewsLetter } from "./alert-call.ts";
 export {
-  ASIDE_MAX_MS,
-  ASIDE_ORDER,
-  ASIDE_PROGRESS,
-  type Aside,
-  type AsideOrder,
-  type AsideProgress,
-  DRAIN_MAX_MS,
-  DRAIN_META,
-  isAsideSettled,
-  tellAside,
-} from "./aside.ts";
-export {
   ALERT_AGENTS,
   ALERT_SUBJECTS,
   type Alert,
@@ -21,27 +9,32 @@ export {
 } from "./configuration/alert.ts";
 export {
   AGENT_RESTARTS,
+  type Asked,
   type Assignments,
   CHANGE,
   type Change,
+  type ChangeApart,
   type ChangeOf,
   type CloneInput,
   COMMAND,
   type Command,
   type DefaultsOwner,
+  isForResourceAgents,
   type LocationRuleInput,
+  type LostChange,
+  MONITOR_CHANGES,
+  mayClone,
   type OperationInput,
   type ResourceSetInput,
+  type SetAsideCopy,
+  type UnsharedChange,
 } from "./configuration/change.ts";
 export {
-  hasShape,
-  listShapeProblems,
-  SHAPE_PROBLEMS_MAX,
-} from "./configuration/check-shape.ts";
-export {
   CIB,
+  CIB_NOTES,
   type Cib,
   type CibNode,
+  type CibNotes,
   type CibStamp,
   CLONE_INSTANCES_MAX,
   compareCibVersion,
@@ -50,15 +43,11 @@ export {
   type LastChange,
   LINEAGE_MAX,
   listPrimitives,
+  NO_NOTES,
   renderCibVersion,
   type Tag,
-} from "./configuration/cib.ts";
-export {
-  CIB_NOTES,
-  type CibNotes,
-  NO_NOTES,
   type Unconfirmed,
-} from "./configuration/cib-notes.ts";
+} from "./configuration/cib.ts";
 export {
   type ClusterConfig,
   type ClusterNode,
@@ -80,6 +69,7 @@ export {
   type ColocationSets,
   type Constraint,
   type ConstraintRole,
+  isOwnConstraint,
   type LocationConstraint,
   type LocationRule,
   type LocationRules,
@@ -88,13 +78,14 @@ export {
   type OrderAction,
   type OrderConstraint,
   type OrderSets,
+  ownConstraintId,
   RESOURCE_SET,
   type ResourceDiscovery,
   type ResourceSet,
   SET_ORDERINGS,
+  tellOwnConstraint,
 } from "./configuration/constraint.ts";
 export { KEPT_BY } from "./configuration/kept-by.ts";
-export { isForResourceAgents, MONITOR_CHANGES, mayClone } from "./configuration/monitor-changes.ts";
 export {
   joinNewer,
   NEWER_PROPERTIES,
@@ -102,11 +93,6 @@ export {
   splitNewer,
   splitProperties,
 } from "./configuration/newer-members.ts";
-export {
-  isOwnConstraint,
-  ownConstraintId,
-  tellOwnConstraint,
-} from "./configuration/own-constraints.ts";
 export {
   type Clone,
   type Group,
@@ -140,34 +126,21 @@ export {
   choice,
   FLAG,
   type Form,
+  hasShape,
   INTEGER,
   list,
+  listShapeProblems,
   type Members,
   type NameValues,
   nullable,
   type ObjectOf,
   object,
+  SHAPE_PROBLEMS_MAX,
   type Shape,
   TEXT,
   VALUES,
   type ValueOf,
 } from "./configuration/shape.ts";
-export type {
-  Asked,
-  ChangeApart,
-  LostChange,
-  SetAsideCopy,
-  UnsharedChange,
-} from "./configuration/unshared-change.ts";
-export { describeOutcome } from "./describe-outcome.ts";
-export {
-  DRILL_LEASE_MS,
-  DRILL_SCENARIOS,
-  type DrillOrder,
-  type DrillProgress,
-  type DrillScenario,
-  parseDrillOrder,
-} from "./drill.ts";
 export type {
   AgentEffect,
   AgentEvent,
@@ -183,32 +156,30 @@ export type {
   FencingRecord,
   FencingRequest,
 } from "./fence-order.ts";
-export type {
-  HeartbeatCommand,
-  HeartbeatCounters,
-  HeartbeatMeasures,
-  HeartbeatReport,
-  LeaseRequest,
-  OwnersView,
-  PacketCounters,
-  Pause,
-  PeerVoice,
-  ProtocolVersions,
-  RefusedPackets,
-  TokenFacts,
-} from "./heartbeat/heartbeat-protocol.ts";
-export {
-  type HeardNotice,
-  type HoldNotice,
-  staysBefore,
-  TWO_OWNERS_MAX_MS,
-} from "./heartbeat/hold-notice.ts";
 export {
   type AddressPlace,
   FOREVER_SEC,
+  type HeardNotice,
+  type HeartbeatCommand,
+  type HeartbeatCounters,
+  type HeartbeatMeasures,
+  type HeartbeatReport,
+  type HoldNotice,
   type KernelAnswer,
   type KernelTask,
-} from "./heartbeat/kernel-task.ts";
+  type LeaseRequest,
+  type OwnersView,
+  type PacketCounters,
+  type Pause,
+  type PeerVoice,
+  type ProtocolVersions,
+  QUESTION_GAP_MIN_MS,
+  questionsOfStart,
+  type RefusedPackets,
+  staysBefore,
+  type TokenFacts,
+  TWO_OWNERS_MAX_MS,
+} from "./heartbeat/heartbeat-protocol.ts";
 export { HELD_FOR_AGENT_MAX_MS, leaseEndMaxMs, leaseLifetimeSec } from "./heartbeat/lease-time.ts";
 export {
   type MessagePacket,
@@ -217,7 +188,6 @@ export {
   type TokenEcho,
 } from "./heartbeat/packet.ts";
 export { isSameRing, type RingId, type RingReason, renderRing } from "./heartbeat/ring.ts";
-export { QUESTION_GAP_MIN_MS, questionsOfStart } from "./heartbeat/start-questions.ts";
 export type { WatchdogConfig, WatchdogFacts, WatchdogFeeding } from "./heartbeat/watchdog.ts";
 export type {
   WitnessAnswer,
@@ -229,6 +199,7 @@ export type {
   WitnessSpace,
 } from "./heartbeat/witness-record.ts";
 export {
+  describeOutcome,
   emptyHistory,
   type Failcount,
   type NodeHistory,
@@ -246,13 +217,29 @@ export {
   withoutNumber,
 } from "./names.ts";
 export { RELEASE } from "./release.ts";
-export type {
-  Absence,
-  ApiReply,
-  ApiRequest,
-  ClonedResource,
-  Forecast,
-  MonitorTrial,
+export {
+  type Absence,
+  type ApiReply,
+  type ApiRequest,
+  ASIDE_MAX_MS,
+  ASIDE_ORDER,
+  ASIDE_PROGRESS,
+  type Aside,
+  type AsideOrder,
+  type AsideProgress,
+  type ClonedResource,
+  DRAIN_MAX_MS,
+  DRAIN_META,
+  DRILL_LEASE_MS,
+  DRILL_SCENARIOS,
+  type DrillOrder,
+  type DrillProgress,
+  type DrillScenario,
+  type Forecast,
+  isAsideSettled,
+  type MonitorTrial,
+  parseDrillOrder,
+  tellAside,
 } from "./request.ts";
 export {
   ADDRESS_ONLY,
@@ -285,11 +272,6 @@ export {
   parseEventsFile,
 } from "./status/cluster-event.ts";
 export {
-  explainDriftEntry,
-  fitsDriftEntry,
-  splitDriftEntries,
-} from "./status/drift-entries.ts";
-export {
   commandOf,
   FINDING_CODES,
   type Finding,
@@ -301,60 +283,65 @@ export {
   findingOfObstacle,
   inSentences,
   isAboutClients,
+  isReleasedWord,
   makeFinding,
   mergeFindings,
   renderFinding,
   sortFindings,
+  splitWarning,
 } from "./status/finding.ts";
-export type {
-  ComparedFact,
-  DeepFinding,
-  DeepQuestion,
-  Difference,
-  DiskFacts,
-  DiskUse,
-  HostFacts,
-  HostInspection,
-  Inspection,
-  NicFacts,
-  ResourceInspection,
-  ResourceNote,
-  ShownFile,
-} from "./status/inspection.ts";
-export { isReleasedWord, splitWarning } from "./status/released-words.ts";
-export { renderBytes } from "./status/render-bytes.ts";
 export {
-  DOCTOR_FILE,
-  parseReportPart,
-  REPORT_PART_BYTES,
-  type ReportPart,
-  reportPartName,
-} from "./status/report-part.ts";
+  type ComparedFact,
+  type DeepFinding,
+  type DeepQuestion,
+  type Difference,
+  type DiskFacts,
+  type DiskUse,
+  explainDriftEntry,
+  fitsDriftEntry,
+  type HostFacts,
+  type HostInspection,
+  type Inspection,
+  type NicFacts,
+  type ResourceInspection,
+  type ResourceNote,
+  renderBytes,
+  type ShownFile,
+  splitDriftEntries,
+} from "./status/inspection.ts";
 export {
   describeServiceCause,
   describeSubject,
   isPortClosed,
   lookAtServiceCause,
 } from "./status/service-words.ts";
-export type {
-  ClientStatus,
-  ClusterStatus,
-  DifferenceStatus,
-  DriftStatus,
-  FailcountStatus,
-  FailureStatus,
-  Interruption,
-  LinkStatus,
-  NodeStatus,
-  OperationStatus,
-  ReadinessStatus,
-  ResourcePlace,
-  ResourceStatus,
-  WatchdogsStatus,
-  WatchedPath,
-  WitnessStatus,
+export {
+  type ClientStatus,
+  type ClusterStatus,
+  type Coverage,
+  type DifferenceStatus,
+  DOCTOR_FILE,
+  type DriftStatus,
+  type FailcountStatus,
+  type FailureStatus,
+  HOST_CRASH,
+  type Interruption,
+  type LinkStatus,
+  type NodeStatus,
+  type OperationStatus,
+  parseReportPart,
+  REPORT_PART_BYTES,
+  type ReadinessStatus,
+  type ReportPart,
+  type ResourcePlace,
+  type ResourceStatus,
+  reportPartName,
+  SEVERAL_FAILURES,
+  type WatchdogsStatus,
+  type WatchedPath,
+  WITHOUT_END_MS,
+  type WitnessStatus,
 } from "./status/status.ts";
-export { type Coverage, HOST_CRASH, SEVERAL_FAILURES, WITHOUT_END_MS } from "./status/status.ts";
 export {
   type Action,
   type ActionTask,

@@ -1,10 +1,22 @@
-import type { AsideOrder, AsideProgress } from "./aside.ts";
-import type { Change, Command } from "./configuration/change.ts";
+/** Requests to the agent, with the orders to step aside and those of drills. */
+
+import { parseJson } from "../../../base/index.ts";
+import type { Asked, Change, Command } from "./configuration/change.ts";
 import type { Cib } from "./configuration/cib.ts";
 import type { ResourceAgentName } from "./configuration/resource.ts";
-import type { NameValues } from "./configuration/shape.ts";
-import type { Asked } from "./configuration/unshared-change.ts";
-import type { DrillOrder } from "./drill.ts";
+import {
+  COUNT,
+  choice,
+  hasShape,
+  INTEGER,
+  kind,
+  type NameValues,
+  object,
+  oneOf,
+  TEXT,
+  VALUES,
+  type ValueOf,
+} from "./configuration/shape.ts";
 import type { FencingRequest } from "./fence-order.ts";
 import type { NodeName, Problem, ResourceId } from "./names.ts";
 import type { ShownFile } from "./status/inspection.ts";
@@ -127,3 +139,130 @@ export type ApiReply =
    * The cluster could not do it: no DC yet, disk full, the peer was lost meanwhile. One clear line.
    */
   | { readonly kind: "failed"; readonly text: string };
+
+// Orders by which a host steps aside: for a while the addresses prefer the other one.
+
+/** What a host steps aside for, in words. */
+const ASIDE_CAUSES = {
+  "unit-restart": "a restart of its server by systemd",
+  deployment: "a deployment",
+  "rolling-restart": "a rolling restart",
+  standby: "standby",
+} as const;
+
+/** Longest `forMs` and `waitMs` of an order; more is cut. */
+export const ASIDE_MAX_MS = 600_000;
+/** Longest time for which connections may finish; more is cut. */
+export const DRAIN_MAX_MS = 3_600_000;
+
+/** Tells the steps of a handover for how many milliseconds connections may finish. */
+export const DRAIN_META = "CRM_meta_drain_ms";
+
+/** The shape of orders. */
+export const ASIDE_ORDER = object({
+  // An order with a known id renews or ends that one, so it may be repeated at any time.
+  id: TEXT,
+  node: TEXT,
+  cause: choice(["unit-restart", "deployment", "rolling-restart", "standby"]),
+  by: TEXT,
+  // Time for which the node stays aside after the last order; 0 ends it.
+  forMs: COUNT,
+  // Longest wait for a peer that has stepped aside itself.
+  waitMs: COUNT,
+  // Time for which the node keeps the connections that it has.
+  drainMs: COUNT,
+});
+
+/** Asks that a node gives its addresses to the other one, and does not get them back meanwhile. */
+export type AsideOrder = ValueOf<typeof ASIDE_ORDER>;
+
+/** The shape of the answers. */
+export const ASIDE_PROGRESS = object({
+  phase: choice(["waiting", "leaving", "draining", "aside", "refused", "over"]),
+  // Why it waits, or was refused.
+  reason: choice([
+    "",
+    "peer-away",
+    "peer-older",
+    "peer-not-ready",
+    "peer-aside",
+    "address-stays",
+    "cannot-drain",
+    "too-many",
+  ]),
+  // The same for people.
+  text: TEXT,
+  // While it drains: those that are left. Afterwards: those that were cut.
+  connections: COUNT,
+});
+
+/** How far an order has got. */
+export type AsideProgress = ValueOf<typeof ASIDE_PROGRESS>;
+
+/** True when the asker has nothing more to wait for. */
+export function isAsideSettled({ phase }: Pick<AsideProgress, "phase">): boolean {
+  return phase === "aside" || phase === "refused" || phase === "over";
+}
+
+/** `steps aside for a deployment`. A newer release may have more causes. */
+export function tellAside(cause: string): string {
+  const [, words = cause] = Object.entries(ASIDE_CAUSES).find(([code]) => code === cause) ?? [];
+  return `steps aside for ${words}`;
+}
+
+/** An order as the cluster has it. In messages its times count from the moment of sending. */
+export interface Aside extends AsideProgress {
+  readonly order: AsideOrder;
+  /** The beginning of its phase; in a drain, of the move. */
+  readonly sinceAt: number;
+  /** The last time that it was ordered. */
+  readonly askedAt: number;
+}
+
+// Orders with which `lbctl drill` tries a failover on a pair in production.
+
+/** Everything that can be done to the node that serves. */
+export const DRILL_SCENARIOS = [
+  "switchover",
+  "server-killed",
+  "agent-killed",
+  "heartbeat-cut",
+  "host-crash",
+] as const;
+
+/** One of `DRILL_SCENARIOS`. */
+export type DrillScenario = (typeof DRILL_SCENARIOS)[number];
+
+/**
+ * Time without a message from `lbctl` after which a drill ends by itself. Messages come each
+ * second; this leaves room for a busy host.
+ */
+export const DRILL_LEASE_MS = 10_000;
+
+const ID = { id: TEXT };
+const SCENARIO = { scenario: choice(DRILL_SCENARIOS) };
+
+const DRILL_ORDER = oneOf(
+  // To the passive node, which measures: the drill begins.
+  kind("begin", { ...ID, ...SCENARIO, by: TEXT, promisedMs: INTEGER }),
+  // To the passive node: the drill goes on.
+  kind("goOn", ID),
+  // To the passive node: move the resources back, and keep the measurements.
+  kind("end", { ...ID, result: VALUES }),
+  // To the node that serves: cause the failure.
+  kind("strike", { ...ID, ...SCENARIO }),
+  // To the node that was struck: forget the failures that the drill caused.
+  kind("forget", ID),
+);
+
+/** One order of a drill; all orders of a drill carry its id. */
+export type DrillOrder = ValueOf<typeof DRILL_ORDER>;
+
+/** Progress of a drill, from the node that measures: `returning` while resources move back. */
+export type DrillProgress = "open" | "returning" | "over";
+
+/** Parses an order from JSON; null: it is invalid, or from a newer release. */
+export function parseDrillOrder(text: string): DrillOrder | null {
+  const order = parseJson(text);
+  return hasShape(DRILL_ORDER, order) ? order : null;
+}

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { QuorumConfig } from "../model/index.ts";
-import { decideQuorum } from "./decide-quorum.ts";
+import { decideQuorum } from "./index.ts";
 
 const TWO_NODES: QuorumConfig = {
   isTwoNode: true,

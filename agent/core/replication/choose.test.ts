@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { decideOwnership, electDc, type Side } from "./choose.ts";
+import { decideOwnership, electDc, type Side } from "./index.ts";
 
 interface Given {
   readonly epoch?: number;

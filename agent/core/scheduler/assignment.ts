@@ -2,7 +2,7 @@ import { compareText } from "../../../base/index.ts";
 import { INFINITY_SCORE } from "../model/index.ts";
 import { isAvailable, onlyOf, primitivesIn } from "./fact-questions.ts";
 import type { Facts, Node, Resource } from "./facts.ts";
-import { highestRole, ROLE, type Role } from "./role.ts";
+import { highestRole, ROLE, type Role } from "./score.ts";
 
 // The value of the second phase, and questions about it. Only `assign/` makes it.
 

@@ -1,7 +1,17 @@
-import type { ActiveRole, NodeName, ResourceDiscovery } from "../model/index.ts";
-import type { Facts, Failure, Location, Node, Resource } from "./facts.ts";
-import { ROLE, type Role } from "./role.ts";
-import type { Options } from "./values/cluster-options.ts";
+import type { Instant } from "../../../base/index.ts";
+import {
+  type ActiveRole,
+  type ConstraintRole,
+  type NodeName,
+  primitivesOf,
+  type ResourceDiscovery,
+  type ResourceId,
+  withContents,
+  withoutNumber,
+} from "../model/index.ts";
+import type { Copy, Facts, Failure, Location, Node, Resource } from "./facts.ts";
+import { addScores, ROLE, type Role, readRole } from "./score.ts";
+import type { Options } from "./values/resource-settings.ts";
 
 // Questions that several phases ask of the facts.
 
@@ -150,4 +160,60 @@ export function healthValues(attributes: Node["attributes"]): readonly string[] 
 export function isDisabled(resource: Resource): boolean {
   const { targetRole } = resource.settings;
   return targetRole === ROLE.stopped || (targetRole === ROLE.unpromoted && isPromotable(resource));
+}
+
+/** Finds what constraints name: resources, tags and templates. */
+export interface Targets {
+  /** The resource of that id; for something inside a clone the clone. Null: there is none. */
+  find(id: ResourceId): Resource | null;
+  /** The resources that some ids stand for, with tags and templates replaced by their members. */
+  expand(ids: readonly ResourceId[]): readonly Resource[];
+}
+
+export function indexTargets({ cib, resources, byId }: Facts): Targets {
+  const cloned = new Map<string, Resource>();
+  for (const clone of resources.filter(({ kind }) => kind === "clone")) {
+    for (const { id } of withContents(clone.definition)) cloned.set(id, clone);
+  }
+  const find = (id: ResourceId): Resource | null => byId.get(id) ?? cloned.get(id) ?? null;
+  const membersOf = (name: string): readonly ResourceId[] => {
+    const primitives = resources.flatMap(({ definition }) => primitivesOf(definition));
+    const users = primitives.filter(({ template }) => template === name).map(({ id }) => id);
+    return users.length > 0 ? users : (cib.tags?.find(({ id }) => id === name)?.members ?? []);
+  };
+  const expand = (ids: readonly ResourceId[]): readonly Resource[] =>
+    ids.flatMap((id) => find(id) ?? membersOf(id).flatMap((member) => find(member) ?? []));
+  return { find, expand };
+}
+
+/** The rank of a role that a constraint asks for; `Started` asks for nothing. */
+export function constraintRole(role: ConstraintRole | null | undefined): Role {
+  return role === "Started" ? ROLE.unknown : readRole(role);
+}
+
+/** Failures of a resource on a node that have not expired, all operations together. */
+export function countFailures(facts: Facts, copy: Copy): number {
+  const { count, expiresAt } = sumFailures(copy);
+  return expiresAt !== null && facts.now >= expiresAt ? 0 : count;
+}
+
+/** True when a history or a failcount under that id is of this resource, or of a twin of it. */
+export function isOfResource({ isUnique, id, baseId }: Resource, known: ResourceId): boolean {
+  return isUnique ? known === id : withoutNumber(known) === baseId;
+}
+
+/** All failures of a resource on a node, and the time at which they expire; null: never. */
+export function sumFailures({ resource, node }: Copy): {
+  count: number;
+  expiresAt: Instant | null;
+} {
+  const own = node.failcounts.filter((each) => isOfResource(resource, each.resource));
+  const count = own.reduce((sum, each) => addScores(sum, each.count), 0);
+  // Two times of 0 mean that the time of the failure was not recorded.
+  const dated = own.filter(
+    (x) => x.count > 0 && (x.lastFailureAt > 0 || x.lastFailureAtWallMs > 0),
+  );
+  const { failureTimeoutMs } = resource.settings;
+  if (dated.length === 0 || failureTimeoutMs === 0) return { count, expiresAt: null };
+  return { count, expiresAt: Math.max(...dated.map((x) => x.lastFailureAt)) + failureTimeoutMs };
 }

@@ -14,9 +14,8 @@ import type {
   ResourceHistory,
   ResourceId,
 } from "../model/index.ts";
-import type { Role } from "./role.ts";
-import type { Options } from "./values/cluster-options.ts";
-import type { CloneSettings, Settings } from "./values/resource-settings.ts";
+import type { Role } from "./score.ts";
+import type { CloneSettings, Options, Settings } from "./values/resource-settings.ts";
 
 // The value of the first phase. Only `read/` makes it.
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { dummy, smallInput } from "../../../test/scheduler/small-input.ts";
 import type { NameValues } from "../model/index.ts";
+import { countFailures } from "./fact-questions.ts";
 import type { Definition } from "./facts.ts";
-import { countFailures } from "./failcounts.ts";
 import { completeFacts, readPresent } from "./read/read-input.ts";
 
 function read(id: string, resources: readonly Definition[], failcounts: readonly string[]) {

@@ -1,4 +1,4 @@
-export { digestCall, digestOrder, digestRestart } from "./calls/call-digests.ts";
+export { digestCall, digestOrder, digestRestart } from "./calls/changed-calls.ts";
 export { digestOperation, planOperation, planOperationOn } from "./calls/operation-order.ts";
 export {
   assignPlacements,

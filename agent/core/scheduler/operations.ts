@@ -2,7 +2,7 @@ import type { ActionTask, NameValues } from "../model/index.ts";
 import type { Assigned, Assignment } from "./assignment.ts";
 import { type Binding, ORDER } from "./binding.ts";
 import type { Facts, Migration, Node, Resource } from "./facts.ts";
-import { type Draft, memo } from "./memo.ts";
+import { type Draft, memo } from "./score.ts";
 import type { Settings } from "./values/resource-settings.ts";
 
 // The value of the third phase. `act/` makes the actions, most of them optional; `order/` takes

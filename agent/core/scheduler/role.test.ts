@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ROLE, type Role, stepsBetween } from "./role.ts";
+import { ROLE, type Role, stepsBetween } from "./score.ts";
 
 const { stopped, started, unpromoted, promoted } = ROLE;
 

@@ -1,9 +1,14 @@
 import type { ClonedResource, SchedulerInput, Transition } from "../model/index.ts";
 import { planOperations } from "./act/plan-operations.ts";
 import { assignResources } from "./assign/assign-resources.ts";
-import { PRESENT } from "./explain/activity.ts";
-import { describeMeta, describePlacements, describePlan } from "./explain/describe-plan.ts";
-import { describeNodes, describeStates } from "./explain/describe-states.ts";
+import { PRESENT } from "./explain/describe-decisions.ts";
+import {
+  describeMeta,
+  describeNodes,
+  describePlacements,
+  describePlan,
+  describeStates,
+} from "./explain/describe-plan.ts";
 import { primitivesIn } from "./fact-questions.ts";
 import { findFutile, orderActions } from "./order/order-actions.ts";
 import { completeFacts, readPresent } from "./read/read-input.ts";

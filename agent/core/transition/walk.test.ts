@@ -8,7 +8,7 @@ import {
   markBegun,
   markEnded,
   readyActions,
-} from "./walk.ts";
+} from "./index.ts";
 
 function action(id: number, after: readonly number[]): Action {
   return { id, node: "ip1", task: { kind: "clearFailcount", resource: `r${id}` }, after };

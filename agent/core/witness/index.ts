@@ -1,5 +1,6 @@
 export { acceptAnswer, stepWitness, witnessDeadline } from "./step-witness.ts";
 export {
+  FENCING_FIRST_MS,
   hasMissedGoodbye,
   initialWitness,
   isPeerGone,
@@ -14,7 +15,8 @@ export {
   noteTogether,
   overrule,
   peerPassesAt,
+  takeoverMaxMs,
   type Witness,
   type WitnessFacts,
+  witnessTimes,
 } from "./witness.ts";
-export { FENCING_FIRST_MS, takeoverMaxMs, witnessTimes } from "./witness-times.ts";

@@ -13,15 +13,13 @@ import {
   whoHas,
 } from "../../../resource-agents/index.ts";
 import { questionsOfStart } from "../../core/model/index.ts";
+import type { WriteLog } from "../event-log.ts";
 import { canonicalIp } from "../hints/index.ts";
 import { START_MAX_MS } from "../ip-batch.ts";
-import type { WriteLog } from "../log/index.ts";
-import type { Place } from "./address-place.ts";
-import { ExpectedAddresses } from "./expected-addresses.ts";
+import { type Place, placeKey } from "./address-place.ts";
+import { NIC_NAME } from "./address-table.ts";
 import { IpQuestions } from "./ip-questions.ts";
-import { RecentSilences } from "./recent-silences.ts";
-import { NIC_NAME } from "./shown-addresses.ts";
-import { type PeerPorts, ThirdMachines } from "./third-machines.ts";
+import { ExpectedAddresses } from "./stray-addresses.ts";
 
 /** A question with a short answer, for lines whose own answer is not needed. */
 const SHOW_LOOPBACK = "address show dev lo";
@@ -260,5 +258,104 @@ async function isConfirmed(
     if (found?.mac === mac && found.isReachable) return true;
     if (isLast) return false;
     await waitMs(POLL_MS);
+  }
+}
+
+/**
+ * Time for which the silence of an address is still evidence, in milliseconds. It must last while
+ * the takeover that it triggers starts many addresses in a row.
+ */
+export const SILENCE_FRESH_MS = 500;
+const SILENCES_MAX = 512;
+
+interface Silence {
+  readonly endedAt: number;
+  readonly waitedMs: number;
+}
+
+/**
+ * Addresses that did not answer a moment ago, when this node checked whether the peer still holds
+ * them. The start that follows need not wait for the same silence again; for many addresses in a
+ * row, that wait would be most of the outage. Each silence is used once.
+ */
+export class RecentSilences {
+  readonly #now: () => number;
+  readonly #silences = new Map<string, Silence>();
+
+  /** `now` is a monotonic clock in milliseconds. */
+  constructor(now: () => number = () => performance.now()) {
+    this.#now = now;
+  }
+
+  /** Notes for how long no answer came; null: one came. */
+  note(place: Place, waitedMs: number | null): void {
+    const key = placeKey(place);
+    this.#silences.delete(key);
+    if (waitedMs === null) return;
+    const [oldest] = this.#silences.keys();
+    if (this.#silences.size >= SILENCES_MAX && oldest !== undefined) this.#silences.delete(oldest);
+    this.#silences.set(key, { endedAt: this.#now(), waitedMs });
+  }
+
+  /** True when no answer came for at least `waitMs` a moment ago. The entry is used up. */
+  take(place: Place, waitMs: number): boolean {
+    const key = placeKey(place);
+    const silence = this.#silences.get(key);
+    this.#silences.delete(key);
+    if (silence === undefined || silence.waitedMs < waitMs) return false;
+    return this.#now() - silence.endedAt <= SILENCE_FRESH_MS;
+  }
+}
+
+/** Facts about the other node. */
+interface PeerPorts {
+  /** Its hardware addresses; empty until it has reported them. */
+  readonly peerMacs: () => readonly string[];
+  /** True while it is a member of the same ring. */
+  readonly isPeerHere: () => boolean;
+}
+
+interface Answered {
+  readonly owner: string;
+  readonly others: readonly string[];
+  /** True if the owner did not answer the last question. */
+  readonly isMissed: boolean;
+}
+
+/**
+ * Machines outside the cluster that answered for an address along with the other node, while that
+ * node was a member. After the node is lost, their answers say nothing about it.
+ */
+export class ThirdMachines {
+  readonly #peer: PeerPorts;
+  readonly #seen = new Map<string, Answered>();
+
+  constructor(peer: PeerPorts) {
+    this.#peer = peer;
+  }
+
+  /** Notes the hardware addresses of all hosts that answered one question. */
+  note(place: Place, macs: readonly string[]): void {
+    // After the loss of the peer, the question will be whether it still answers.
+    if (!this.#peer.isPeerHere()) return;
+    const key = placeKey(place);
+    const known = this.#peer.peerMacs();
+    const owner = macs.find((mac) => known.includes(mac));
+    const others = macs.filter((mac) => !known.includes(mac));
+    const before = this.#seen.get(key);
+    this.#seen.delete(key);
+    if (owner !== undefined && others.length > 0) {
+      this.#seen.set(key, { owner, others, isMissed: false });
+    } else if (owner === undefined && before?.isMissed === false) {
+      // The peer may have been lost during this question.
+      this.#seen.set(key, { ...before, isMissed: true });
+    }
+  }
+
+  /** The other node's hardware address, if it answered along with this machine; otherwise null. */
+  ownerBeside(place: Place, mac: string): string | null {
+    const seen = this.#seen.get(placeKey(place));
+    const isKnown = seen?.others.includes(mac) === true;
+    return isKnown && this.#peer.peerMacs().includes(seen.owner) ? seen.owner : null;
   }
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { ExpectedAddresses } from "./expected-addresses.ts";
+import { ExpectedAddresses } from "./stray-addresses.ts";
 
 const nic = "eth0";
 

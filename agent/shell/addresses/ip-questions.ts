@@ -1,6 +1,6 @@
 import { LateAnswerError } from "../../../resource-agents/contract.ts";
+import type { WriteLog } from "../event-log.ts";
 import { type BatchOutputLine, IpBatch, START_MAX_MS } from "../ip-batch.ts";
-import type { WriteLog } from "../log/index.ts";
 
 /** Longest time for one answer; after it the child is replaced, and the next one is asked. */
 const ANSWER_MAX_MS = 2000;

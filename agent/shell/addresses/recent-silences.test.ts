@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { RecentSilences, SILENCE_FRESH_MS } from "./recent-silences.ts";
+import { RecentSilences, SILENCE_FRESH_MS } from "./ask-link.ts";
 
 const PLACE = { ip: "192.0.2.1", nic: "eth0" };
 

@@ -11,7 +11,7 @@ import { BlockList } from "node:net";
 import { asList, asObject, messageOf, parseJson } from "../../../base/index.ts";
 import type { KernelAddress } from "../../../resource-agents/contract.ts";
 import { runCommand } from "../../../resource-agents/index.ts";
-import type { WriteLog } from "../log/index.ts";
+import type { WriteLog } from "../event-log.ts";
 
 /** Time after an operation until the routes are read: a takeover does not wait for that fork. */
 const LOOK_AFTER_MS = 200;

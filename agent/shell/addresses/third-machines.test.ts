@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { ThirdMachines } from "./third-machines.ts";
+import { ThirdMachines } from "./ask-link.ts";
 
 const PLACE = { ip: "192.0.2.10", nic: "eth0" };
 const [PEER, THIRD, FOURTH] = ["02:00:00:00:00:02", "02:00:00:00:00:99", "02:00:00:00:00:98"];

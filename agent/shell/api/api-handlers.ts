@@ -1,5 +1,4 @@
 /** One handler for each call of the API: decode, ask, encode. */
-
 import {
   status as GRPC,
   Metadata,
@@ -10,17 +9,19 @@ import {
 } from "@grpc/grpc-js";
 import { asList, OCF_STATUS } from "../../../base/index.ts";
 import type { MessageCodec } from "../../../proto/message-source.ts";
-import { CHANGING_GROUP } from "../../../proto/socket-owners.ts";
+import { CHANGING_GROUP } from "../../../proto/sockets.ts";
 import {
   type ApiReply,
   type Asked,
   type Change,
   type Cib,
   eventNumber,
+  isForResourceAgents,
   type OperationRequest,
   type Primitive,
   type Problem,
   parseDrillOrder,
+  parseReportPart,
   renderProblem,
 } from "../../core/model/index.ts";
 import {
@@ -39,15 +40,13 @@ import {
   PROBLEMS_METADATA,
   PROTOCOL_METADATA,
 } from "../../wire/index.ts";
-import { renderLocalTime } from "../clock/index.ts";
-import { hideSecrets } from "../log/index.ts";
+import { renderLocalTime } from "../clock.ts";
+import { hideSecrets } from "../event-log.ts";
 import { metadataName, VALIDATE_TIMEOUT_MS } from "./agent-catalogue.ts";
-import type { ApiServerParts } from "./api-parts.ts";
+import type { ApiServerParts, Refusals } from "./api-parts.ts";
 import type { CallTally } from "./call-tally.ts";
 import { checkResourceChanges } from "./check-resource.ts";
 import { checkWithResourceAgents } from "./check-with-agents.ts";
-import { isReading } from "./reading-calls.ts";
-import type { Refusals } from "./refusals.ts";
 import type { StatusWatch } from "./status-watch.ts";
 
 const CHANGES_MAX = 1000;
@@ -391,4 +390,44 @@ function unexpected(reply: ApiReply): Answer {
 
 function textOf(value: unknown): string {
   return typeof value === "string" ? value : "";
+}
+
+// The calls that a client on the socket for readers may make. All others are refused there, and
+// logged.
+
+/** Access that a call needs; a function where that depends on the request. */
+type Access = "read" | "change" | ((request: ApiMessage) => "read" | "change");
+
+/** Each call by its name in the API. One that is missing here counts as a change. */
+export const ACCESS_BY_CALL: Readonly<Record<string, Access>> = {
+  GetVersion: "read",
+  GetStatus: "read",
+  WatchStatus: "read",
+  GetCib: "read",
+  Apply: ({ isDryRun, changes }) =>
+    isDryRun === true && asList(changes).every(asksNoResourceAgent) ? "read" : "change",
+  RunCommand: "change",
+  // World-readable files only. A report holds logs and state, and is for root.
+  ReadFiles: ({ names }) =>
+    asList(names).some((name) => parseReportPart(String(name)) !== null) ? "change" : "read",
+  // Runs the agents' own checks of what is configured, as the cluster does every half minute.
+  InspectNow: "read",
+  Drill: "change",
+  StepAside: "change",
+  Fence: "change",
+  ListAgents: "read",
+  DescribeAgent: "read",
+  ListEvents: "read",
+  TestAlerts: "change",
+};
+
+/** A dry run of any other change makes agents run, as root, whatever its parameters name. */
+function asksNoResourceAgent(message: unknown): boolean {
+  const change = decodeChange(message);
+  return change !== null && !isForResourceAgents(change);
+}
+
+export function isReading(call: string, request: ApiMessage): boolean {
+  const access = Object.hasOwn(ACCESS_BY_CALL, call) ? ACCESS_BY_CALL[call] : undefined;
+  return (typeof access === "function" ? access(request) : access) === "read";
 }

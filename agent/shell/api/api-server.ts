@@ -10,12 +10,15 @@ import { dirname } from "node:path";
 import { Server, ServerCredentials, type UntypedServiceImplementation } from "@grpc/grpc-js";
 import { messageOf } from "../../../base/index.ts";
 import { type ApiDefinition, loadApiDefinition } from "../../../proto/api-definition.ts";
-import { probeSocket } from "../../../proto/probe-socket.ts";
-import { CHANGING_GROUP, READING_GROUP, readingSocket } from "../../../proto/socket-owners.ts";
+import {
+  CHANGING_GROUP,
+  probeSocket,
+  READING_GROUP,
+  readingSocket,
+} from "../../../proto/sockets.ts";
 import { apiHandlers } from "./api-handlers.ts";
-import type { ApiServerParts } from "./api-parts.ts";
+import { type ApiServerParts, Refusals } from "./api-parts.ts";
 import { CallTally } from "./call-tally.ts";
-import { Refusals } from "./refusals.ts";
 import { StatusWatch } from "./status-watch.ts";
 
 const SOCKET_MODE = 0o660;

@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { loadApiDefinition } from "../../../proto/api-definition.ts";
 import { type Change, DOCTOR_FILE, reportPartName } from "../../core/model/index.ts";
 import { encodeChange } from "../../wire/index.ts";
-import { ACCESS_BY_CALL, isReading } from "./reading-calls.ts";
+import { ACCESS_BY_CALL, isReading } from "./api-handlers.ts";
 
 const DISABLE: Change = {
   kind: "setResourceMeta",

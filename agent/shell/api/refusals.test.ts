@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { LogEvent } from "../log/index.ts";
-import { Refusals } from "./refusals.ts";
+import type { LogEvent } from "../event-log.ts";
+import { Refusals } from "./api-parts.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -21,7 +21,6 @@ import {
   type Wanted,
 } from "../../core/deployment/index.ts";
 import type { AgentLink } from "./agent-link.ts";
-import { withOpen } from "./held-folders.ts";
 import {
   askMembers,
   askPages,
@@ -31,7 +30,7 @@ import {
   openServer,
   resolveNames,
 } from "./local-server.ts";
-import { digestFile, listContents, type RevisionStore } from "./revision-store.ts";
+import { digestFile, listContents, type RevisionStore, withOpen } from "./revision-store.ts";
 import { findFiles, scanFiles } from "./scan-files.ts";
 import { type Staged, testStaged } from "./staged-test.ts";
 

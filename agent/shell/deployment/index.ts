@@ -1,4 +1,4 @@
-export { restoreRevisions, saveRevisions } from "./revision-backup.ts";
+export { restoreRevisions, saveRevisions } from "./put-files.ts";
 export { RevisionStore } from "./revision-store.ts";
 export { serveDeployments } from "./serve-deployments.ts";
 export { stageAndTest } from "./staged-test.ts";

@@ -32,7 +32,7 @@ import {
   type PageAnswer,
 } from "../../core/deployment/index.ts";
 import { renderResourceAgentName } from "../../core/model/index.ts";
-import { withinMs } from "../clock/index.ts";
+import { withinMs } from "../clock.ts";
 import { questionContext, reasonLine } from "../executor/index.ts";
 import { BackendSample, probePage } from "../service-probes/index.ts";
 import { Stopped } from "./stopped.ts";

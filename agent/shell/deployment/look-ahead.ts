@@ -13,7 +13,7 @@ import {
   type Unseen,
 } from "../../core/deployment/index.ts";
 import { ask, type Host, type Plan, type PlannedHost } from "./deploy-host.ts";
-import { chooseBackends, findDown, listUntried, planProbes, probe } from "./probe-hosts.ts";
+import { chooseBackends, findDown, listUntried, planProbes, probe } from "./leader-steps.ts";
 import { readText } from "./read-changes.ts";
 import { realOf } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";

@@ -27,9 +27,9 @@ import {
   type Survey,
   serverOf,
 } from "./deploy-host.ts";
-import { listDrafts, noteRefused } from "./keep-drafts.ts";
+import { listDrafts, noteRefused } from "./host-steps.ts";
+import { planProbes, probeFormer, runTrials } from "./leader-steps.ts";
 import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
-import { planProbes, probeFormer, runTrials } from "./probe-hosts.ts";
 import { checkFiles } from "./put-files.ts";
 import { type Files, isRestartDue, readText, showChange } from "./read-changes.ts";
 import { realOf } from "./scan-files.ts";

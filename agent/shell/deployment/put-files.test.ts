@@ -10,8 +10,7 @@ import {
   sortEntries,
   withoutEdits,
 } from "../../core/deployment/index.ts";
-import { putFiles } from "./put-files.ts";
-import { restoreRevisions, saveRevisions } from "./revision-backup.ts";
+import { putFiles, restoreRevisions, saveRevisions } from "./put-files.ts";
 import { RevisionStore } from "./revision-store.ts";
 import { scanFiles } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";

@@ -1,7 +1,10 @@
 /** Makes the files of this host those of a revision. */
+
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
+import { readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { codeOf, groupBy } from "../../../base/index.ts";
 import { findPackages } from "../../../resource-agents/find-packages.ts";
 import {
@@ -11,9 +14,18 @@ import {
   findForbidden,
   isExcluded,
   listChanges,
+  type Revision,
 } from "../../core/deployment/index.ts";
-import { ITSELF, inFolder, locateIn, withOpen } from "./held-folders.ts";
-import { digestFile, flush, listContents, type RevisionStore } from "./revision-store.ts";
+import {
+  digestFile,
+  flush,
+  ITSELF,
+  inFolder,
+  listContents,
+  locateIn,
+  type RevisionStore,
+  withOpen,
+} from "./revision-store.ts";
 import { hasLabels, readAccounts, runForAll, scanFiles } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";
 
@@ -168,4 +180,49 @@ function keepCopies(store: RevisionStore, lost: readonly FileEntry[], putting: P
 function temporaryOf(path: string): string {
   const name = createHash("sha256").update(path).digest("hex").slice(0, 16);
   return join(dirname(path), `${TEMPORARY}${name}`);
+}
+
+// The revisions in force, as a part of `lbctl config backup`.
+
+interface Saved {
+  readonly resource: string;
+  readonly revision: Revision;
+  readonly scope: FileScope;
+  /** Its list of files and their contents, each as base64 of gzip. */
+  readonly objects: readonly string[];
+}
+
+/** The revision in force of each resource, as JSON. */
+export function saveRevisions(store: RevisionStore): string {
+  const saved = store.listResources().flatMap((resource): readonly Saved[] => {
+    const { inForce, revisions, scope } = store.readList(resource);
+    const revision = revisions.find(({ number }) => number === inForce);
+    if (revision === undefined || scope === undefined) return [];
+    const digests = new Set([revision.files, ...listContents(store.readFiles(revision.files))]);
+    const pack = (digest: string) =>
+      gzipSync(readFileSync(store.pathOf(digest))).toString("base64");
+    return [{ resource, revision, scope, objects: [...digests].map(pack) }];
+  });
+  return JSON.stringify(saved);
+}
+
+/** Puts the files of saved revisions in place, and says so in a line for each. */
+export function restoreRevisions(store: RevisionStore, text: string): string {
+  const saved: readonly Saved[] = JSON.parse(text);
+  const lines = saved.map(({ resource, revision, scope, objects }) => {
+    for (const one of objects) store.addBytes(gunzipSync(Buffer.from(one, "base64")));
+    store.settle();
+    const { number } = revision;
+    const keptFolder = store.keptFolder(resource, number);
+    const files = store.readFiles(revision.files);
+    const isKept = putFiles(store, { scope, files, gone: [], known: [], keptFolder });
+    const others = store.readList(resource).revisions.filter((one) => one.number !== number);
+    const revisions = [...others, revision].sort((a, b) => a.number - b.number);
+    store.writeList(resource, { inForce: number, revisions, scope });
+    // A deployment that a lost agent left open must not be taken back over these files.
+    store.writeOpen(null);
+    const kept = isKept ? `; those that it replaced are kept in ${keptFolder}` : "";
+    return `The files of ${resource} are those of revision ${number}${kept}\n`;
+  });
+  return lines.join("");
 }

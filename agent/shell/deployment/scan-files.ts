@@ -13,8 +13,7 @@ import {
   REVISION_FILES_MAX,
   sortEntries,
 } from "../../core/deployment/index.ts";
-import { inFolder, locateIn } from "./held-folders.ts";
-import { digestFile } from "./revision-store.ts";
+import { digestFile, inFolder, locateIn } from "./revision-store.ts";
 import { Stopped } from "./stopped.ts";
 
 /** Links that are followed from one name, as in the kernel. */

@@ -16,11 +16,20 @@ import {
   listSteps,
   stepDeployment,
 } from "../../core/deployment/index.ts";
-import { withinMs } from "../clock/index.ts";
+import { withinMs } from "../clock.ts";
 import { AgentLink } from "./agent-link.ts";
 import { ask, fetchObjects, type Host, type PeerCall, type Plan, serverOf } from "./deploy-host.ts";
-import { commit, load, prepare, put, type StepContext, undo, until } from "./host-steps.ts";
-import { noteRefused, serveDraft } from "./keep-drafts.ts";
+import {
+  commit,
+  load,
+  noteRefused,
+  prepare,
+  put,
+  type StepContext,
+  serveDraft,
+  undo,
+  until,
+} from "./host-steps.ts";
 import { Leader } from "./leader-steps.ts";
 import { listOwnChanges, makePlan } from "./make-plan.ts";
 import { Stopped, toStop } from "./stopped.ts";

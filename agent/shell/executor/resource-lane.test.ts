@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
-import { untilNextMs } from "./resource-lane.ts";
+import { untilNextMs } from "./executor.ts";
 
 const SERVER = { ...EXAMPLE_ORDER, intervalMs: 1000 };
 const ADDRESS = { ...SERVER, agent: { standard: "ocf", provider: "heartbeat", type: "IPaddr2" } };

@@ -19,7 +19,7 @@ import {
 import { waitMs } from "../../../resource-agents/index.ts";
 import type { ActionEnd } from "../../core/execution/index.ts";
 import type { OperationRequest, ResourceId } from "../../core/model/index.ts";
-import type { WriteLog } from "../log/index.ts";
+import type { WriteLog } from "../event-log.ts";
 
 /** After the abort an agent has this long to end, its children included; then it is left behind. */
 const ABANDON_AFTER_MS = 1500;

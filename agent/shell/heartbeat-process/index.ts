@@ -1,7 +1,8 @@
-export { markWatchdog, stopLeftWatchdog } from "./left-watchdog.ts";
 export {
   type Heartbeat,
   heartbeatCommand,
   type LeaseTrouble,
+  markWatchdog,
   startHeartbeat,
+  stopLeftWatchdog,
 } from "./start-heartbeat.ts";

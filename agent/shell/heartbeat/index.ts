@@ -1,10 +1,13 @@
 export { ArpNotices } from "./hold-notices.ts";
-export { hostMonotonicMs, timeOfDay } from "./host-clock.ts";
-export { openKernelAddresses, placeOf } from "./kernel-addresses.ts";
+export { openKernelAddresses, PeerNeighbours, placeOf } from "./kernel-addresses.ts";
 export { LeaseBatch } from "./lease-batch.ts";
-export { openOutput } from "./line-pipe.ts";
-export { PacketTally } from "./packet-tally.ts";
-export { PeerNeighbours } from "./peer-neighbours.ts";
-export { REALTIME_COMMAND, requestRealtime, type Scheduling } from "./realtime.ts";
-export { type LinkAddresses, openUdpLinks, type UdpLinks } from "./udp-links.ts";
+export {
+  hostMonotonicMs,
+  openOutput,
+  REALTIME_COMMAND,
+  requestRealtime,
+  type Scheduling,
+  timeOfDay,
+} from "./own-process.ts";
+export { type LinkAddresses, openUdpLinks, PacketTally, type UdpLinks } from "./udp-links.ts";
 export { stopWatchdog, WatchdogFeeder } from "./watchdog-feeder.ts";

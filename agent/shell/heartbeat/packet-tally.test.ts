@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { PacketTally } from "./packet-tally.ts";
+import { PacketTally } from "./udp-links.ts";
 
 const NEWER = { cause: "wrongVersion", versions: { oldest: 2, newest: 3 } } as const;
 const PEER = "192.0.2.2";

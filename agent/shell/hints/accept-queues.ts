@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import { readListenRows, socketsOf } from "../../../resource-agents/host-checks/index.ts";
-import { untilBeatMs } from "../clock/index.ts";
+import { untilBeatMs } from "../clock.ts";
 import { childrenOf } from "../host-lists.ts";
 
 /** Interval of the polls of the queues, in step with the agent's other timers. */

@@ -1,2 +1,1 @@
-export { Hints } from "./hints.ts";
-export { type AddedAddress, canonicalIp, type ShownAddress } from "./kernel-monitor.ts";
+export { type AddedAddress, canonicalIp, Hints, type ShownAddress } from "./hints.ts";

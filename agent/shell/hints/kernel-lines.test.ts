@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { canonicalIp, parseKernelLine } from "./kernel-monitor.ts";
+import { canonicalIp, parseKernelLine } from "./hints.ts";
 
 const ADDRESS = "3: v0    inet 10.9.9.5/32 scope global dynamic v0\\       valid_lft 9sec";
 const rows = [

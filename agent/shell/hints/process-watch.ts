@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { codeOf } from "../../../base/index.ts";
 import { Helper } from "../../../resource-agents/helper-process.ts";
 import { listFolder, readText } from "../../../resource-agents/host-checks/read-files.ts";
-import { untilBeatMs } from "../clock/index.ts";
+import { untilBeatMs } from "../clock.ts";
 
 /** Poll interval while any process lacks a confirmed waiter. */
 const POLL_MS = 40;

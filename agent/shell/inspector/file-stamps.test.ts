@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { FileStamps } from "./file-stamps.ts";
+import { FileStamps } from "./inspect-resource.ts";
 
 let folder: string;
 

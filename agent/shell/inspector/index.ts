@@ -1,3 +1,2 @@
-export { FileStamps } from "./file-stamps.ts";
+export { FileStamps, openFileReader } from "./inspect-resource.ts";
 export { type Inspector, type InspectorPorts, openInspector } from "./inspector.ts";
-export { openFileReader } from "./shown-files.ts";

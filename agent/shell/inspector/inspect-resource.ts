@@ -1,14 +1,26 @@
+import { createHash } from "node:crypto";
+import { readFile, stat } from "node:fs/promises";
 import {
+  codeOf,
   compareText,
+  messageOf,
   type Obstacle,
   OCF_STATUS,
   secretValues,
   withoutSecrets,
 } from "../../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import type { ComparedFact, ResourceInspection } from "../../core/model/index.ts";
+import {
+  type ComparedFact,
+  DOCTOR_FILE,
+  parseEventsFile,
+  parseReportPart,
+  type ResourceInspection,
+  type ShownFile,
+} from "../../core/model/index.ts";
+import type { FileReader } from "../../ports/index.ts";
 import { reasonLine } from "../executor/index.ts";
-import type { FileDigests } from "./file-digests.ts";
+import type { ReadReportPart } from "../report-parts.ts";
 import type { UnreadFiles } from "./unread-files.ts";
 
 /**
@@ -120,4 +132,111 @@ async function listFacts(
   }
   const key = ({ kind, name }: ComparedFact): string => `${kind} ${name}`;
   return facts.sort((a, b) => compareText(key(a), key(b)));
+}
+
+const DIGESTED_MAX_BYTES = 8 * 1024 * 1024;
+const REMEMBERED_MAX = 5000;
+const DIGEST_CHARACTERS = 32;
+
+interface Remembered {
+  /** Changes whenever the file does. */
+  readonly stamp: string;
+  readonly digest: string;
+}
+
+/** Digests of files; an unchanged file is not read again. */
+export class FileDigests {
+  readonly #known = new Map<string, Remembered>();
+
+  /** A digest of the file's content, or the reason why there is none, which is compared as well. */
+  async of(path: string): Promise<string> {
+    try {
+      const { mtimeMs, ctimeMs, size, ino } = await stat(path);
+      const stamp = `${mtimeMs} ${ctimeMs} ${size} ${ino}`;
+      const known = this.#known.get(path);
+      if (known?.stamp === stamp) return known.digest;
+      if (size > DIGESTED_MAX_BYTES) return `${size} bytes, too large to be read`;
+      const hash = createHash("sha256").update(await readFile(path));
+      const digest = `sha256:${hash.digest("hex").slice(0, DIGEST_CHARACTERS)}`;
+      if (this.#known.size >= REMEMBERED_MAX) this.#known.clear();
+      this.#known.set(path, { stamp, digest });
+      return digest;
+    } catch (error) {
+      this.#known.delete(path);
+      const code = codeOf(error);
+      return code === "ENOENT" ? "" : `cannot be read: ${code || messageOf(error)}`;
+    }
+  }
+}
+
+/** Detects changes of files, without ever waiting for a disk. */
+export class FileStamps {
+  #last = "";
+  #isLooking = false;
+
+  /**
+   * A stamp that changes soon after one of the files or the list does. Each call starts a check,
+   * and returns the result of the previous one.
+   */
+  of(paths: readonly string[]): string {
+    if (!this.#isLooking) {
+      this.#isLooking = true;
+      void this.#look(paths).finally(() => {
+        this.#isLooking = false;
+      });
+    }
+    return this.#last;
+  }
+
+  async #look(paths: readonly string[]): Promise<void> {
+    const stamps: string[] = [];
+    for (const path of paths) {
+      const found = await stat(path).catch(() => null); // A missing file may come back.
+      stamps.push(found === null ? "none" : `${found.ctimeMs} ${found.ino}`);
+    }
+    this.#last = stamps.join();
+  }
+}
+
+const SHOWN_MAX_BYTES = 64 * 1024;
+const READABLE_BY_ALL = 0o004;
+
+/**
+ * Reads text files for people; only world-readable files are shown. `readReport` reads the parts of
+ * reports and what `lbctl doctor` finds, `tellEvents` the events of this node, which are asked for
+ * like files.
+ */
+export function openFileReader(
+  onRead: (askId: number, files: readonly ShownFile[]) => void,
+  readReport: ReadReportPart,
+  tellEvents: (name: string, after: number) => Promise<ShownFile>,
+): FileReader {
+  const read = (name: string): Promise<ShownFile> => {
+    const part = parseReportPart(name);
+    if (part !== null || name === DOCTOR_FILE) return readReport(name, part);
+    const after = parseEventsFile(name);
+    return after === null ? readShown(name) : tellEvents(name, after);
+  };
+  return {
+    read: (askId, names) => {
+      void Promise.all(names.map(read)).then((files) => onRead(askId, files));
+    },
+  };
+}
+
+/** Never rejects. */
+async function readShown(name: string): Promise<ShownFile> {
+  const without = (problem: string): ShownFile => ({ name, text: "", problem });
+  try {
+    const { size, mode } = await stat(name);
+    if ((mode & READABLE_BY_ALL) === 0) {
+      return without("it is not world-readable, so it is not shown");
+    }
+    if (size > SHOWN_MAX_BYTES)
+      return without(`${size} bytes, at most ${SHOWN_MAX_BYTES} are shown`);
+    const text = await readFile(name, "utf8");
+    return text.includes("\0") ? without("not a text file") : { name, text, problem: "" };
+  } catch (error) {
+    return without(codeOf(error) === "ENOENT" ? "is not there" : String(error));
+  }
 }

@@ -18,9 +18,8 @@ import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent
 import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
 import type { Inspection, OperationRequest, ResourceInspection } from "../../core/model/index.ts";
 import { questionContext } from "../executor/index.ts";
-import { FileDigests } from "./file-digests.ts";
 import { type Inspector, openInspector } from "./index.ts";
-import { inspectResource } from "./inspect-resource.ts";
+import { FileDigests, inspectResource } from "./inspect-resource.ts";
 import { UnreadFiles } from "./unread-files.ts";
 
 const AGENT: ResourceAgent = {

@@ -20,12 +20,10 @@ import {
   type ResourceInspection,
   renderResourceAgentName,
 } from "../../core/model/index.ts";
-import { untilAborted, untilBeatMs, withTimeLimit } from "../clock/index.ts";
+import { untilAborted, untilBeatMs, withTimeLimit } from "../clock.ts";
 import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
-import { FileDigests } from "./file-digests.ts";
-import { type HostLook, type HostPlan, openHostLooks } from "./inspect-host.ts";
-import { inspectResource, type Look } from "./inspect-resource.ts";
-import { readHostFacts } from "./read-host-facts.ts";
+import { type HostLook, type HostPlan, openHostLooks, readHostFacts } from "./inspect-host.ts";
+import { FileDigests, inspectResource, type Look } from "./inspect-resource.ts";
 import { UnreadFiles } from "./unread-files.ts";
 
 /** Time between two inspections. The core calls a result that is four times as old unknown. */

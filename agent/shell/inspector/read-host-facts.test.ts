@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { networkInterfaces } from "node:os";
 import { suite, test } from "mocha";
-import { readHostFacts } from "./read-host-facts.ts";
+import { readHostFacts } from "./inspect-host.ts";
 
 const NOTHING = { disks: [], addresses: [], nics: [] };
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import type { ShownFile } from "../../core/model/index.ts";
-import { openFileReader } from "./shown-files.ts";
+import { openFileReader } from "./inspect-resource.ts";
 
 const UNREAD = () => Promise.reject(new Error("not asked for"));
 

@@ -7,7 +7,7 @@ import type { LoadedServer, ServedListener } from "../../../resource-agents/cont
 import { checkDates, readCertificates } from "../../../resource-agents/host-checks/index.ts";
 import { readServedCertificate } from "../../../resource-agents/web-checks/index.ts";
 import type { ComparedFact, ResourceInspection } from "../../core/model/index.ts";
-import { renderLocalTime } from "../clock/index.ts";
+import { renderLocalTime } from "../clock.ts";
 
 /** The kernel counts the age of a process in coarse steps. */
 const AGE_ERROR_MS = 50;

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { parseDefaultRoute, probeGateway, probeLargePackets } from "./probe-gateway.ts";
+import { parseDefaultRoute, probeGateway, probeLargePackets } from "./send-probes.ts";
 
 const ROUTE = { ip: "192.0.2.1", nic: "eth0" };
 const REPLY = "echo 'Unicast reply from 192.0.2.1 [02:00:00:00:00:0A]'; echo 'Sent 1 probes'";

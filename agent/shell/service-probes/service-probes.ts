@@ -27,7 +27,7 @@ import {
   stepProber,
 } from "../../core/service-watch/index.ts";
 import type { ServiceProbes } from "../../ports/index.ts";
-import { untilAborted, untilBeatMs } from "../clock/index.ts";
+import { untilAborted, untilBeatMs } from "../clock.ts";
 import { type ActionPorts, questionContext } from "../executor/index.ts";
 import { ClientRecords } from "./client-records.ts";
 import {
@@ -36,8 +36,7 @@ import {
   readKernelCounts,
   WatchTable,
 } from "./kernel-counts.ts";
-import { readDefaultRoute } from "./probe-gateway.ts";
-import { makeSender, type Sender, type SenderPorts } from "./send-probes.ts";
+import { makeSender, readDefaultRoute, type Sender, type SenderPorts } from "./send-probes.ts";
 
 /** The servers' files are read again after this long, and at each suspicion. */
 const FILES_MS = 30_000;

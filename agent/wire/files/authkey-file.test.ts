@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { encodeAuthkeys, parseAuthkeys } from "./authkey-file.ts";
+import { encodeAuthkeys, parseAuthkeys } from "./join-token.ts";
 
 const OLD = "0f".repeat(32);
 const NEW = "a1".repeat(32);

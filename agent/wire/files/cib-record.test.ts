@@ -2,9 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { FULL_CIB } from "../../../test/configuration/full-cib.ts";
 import { NO_NOTES, splitNewer } from "../../core/model/index.ts";
-import { openCib, sealCib } from "./cib-record.ts";
-import { openRecord } from "./sealed-record.ts";
-import { CIB_KIND } from "./set-aside-copy.ts";
+import { CIB_KIND, openCib, openRecord, sealCib } from "./disk-records.ts";
 
 suite("the configuration on disk", () => {
   const text = sealCib(FULL_CIB, NO_NOTES);

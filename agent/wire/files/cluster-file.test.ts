@@ -4,9 +4,13 @@ import fc from "fast-check";
 import { suite, test } from "mocha";
 import { addressFamily, canonicalAddress, isMulticast } from "../../../base/index.ts";
 import type { ClusterConfig } from "../../core/model/index.ts";
-import { encodeClusterFile, multicastGroupOf, parseClusterFile } from "./cluster-file.ts";
+import {
+  encodeClusterFile,
+  findLocalNode,
+  multicastGroupOf,
+  parseClusterFile,
+} from "./cluster-file.ts";
 import { encodeJoinToken, parseJoinToken } from "./join-token.ts";
-import { findLocalNode } from "./local-node.ts";
 
 const DOCUMENT = {
   name: "webcluster",

@@ -12,9 +12,8 @@ import {
   PACKET_BYTES_MAX,
   PACKET_SENT_BYTES_MAX,
 } from "../index.ts";
-import { decodeMessage, FRAGMENT_BYTES_MAX } from "./message-packet.ts";
 import type { SealSettings } from "./seal.ts";
-import { decodeToken } from "./token-packet.ts";
+import { decodeMessage, decodeToken, FRAGMENT_BYTES_MAX } from "./token-packet.ts";
 
 const SECRET = { authkeyHex: "ab".repeat(32), otherAuthkeyHex: null, clusterName: "web" };
 type Secret = Omit<SealSettings, "packetKind">;

@@ -1,7 +1,7 @@
 import { createCipheriv, createDecipheriv, createHash, hkdfSync } from "node:crypto";
 import { assert } from "../../../base/index.ts";
 import type { ProtocolVersions } from "../../core/model/index.ts";
-import type { Authkeys } from "../files/authkey-file.ts";
+import type { Authkeys } from "../files/join-token.ts";
 import { asBuffer } from "./byte-fields.ts";
 
 // A packet: header of 32 bytes in clear (and vouched for by the seal), sealed body, tag of 16.

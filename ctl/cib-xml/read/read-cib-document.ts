@@ -4,10 +4,14 @@ import type { Problem, SchedulerInput } from "../../../agent/core/model/index.ts
 import { parseBoolean } from "../../../base/index.ts";
 import { parseXml } from "../xml-document.ts";
 import { readConfiguration } from "./read-configuration.ts";
-import { readPresenceRules } from "./read-presence.ts";
-import { readSecondsAsMs, readTimeText } from "./read-scalars.ts";
-import { readStatus } from "./read-status.ts";
-import { beginReading, type CibElement, type Note } from "./reading.ts";
+import { readPresenceRules, readStatus } from "./read-status.ts";
+import {
+  beginReading,
+  type CibElement,
+  type Note,
+  readSecondsAsMs,
+  readTimeText,
+} from "./reading.ts";
 
 /** Facts that the document alone does not give. */
 export interface CibReadOptions {

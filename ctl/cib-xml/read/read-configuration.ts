@@ -21,7 +21,6 @@ import {
 } from "./old-names.ts";
 import { readConstraint } from "./read-constraints.ts";
 import { readResources } from "./read-resources.ts";
-import { readWholeNumber } from "./read-scalars.ts";
 import {
   byName,
   META_DEFINITIONS,
@@ -32,7 +31,7 @@ import {
   readValues,
   type ValueReading,
 } from "./read-values.ts";
-import { type CibElement, withoutEmpty } from "./reading.ts";
+import { type CibElement, readWholeNumber, withoutEmpty } from "./reading.ts";
 
 export interface ConfiguredNode {
   readonly id: string;

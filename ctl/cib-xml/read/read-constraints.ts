@@ -14,14 +14,13 @@ import {
   readAction,
   readOptions,
   readRole,
+  readRule,
   readScore,
   readSets,
   readStrength,
   readTruth,
-} from "./constraint-attributes.ts";
-import { readRule } from "./read-rules.ts";
-import { readScoreText } from "./read-scalars.ts";
-import type { CibElement } from "./reading.ts";
+} from "./read-values.ts";
+import { type CibElement, readScoreText } from "./reading.ts";
 
 const COLOCATION = { attributes: ["id", ...attributeNames("colocation")] };
 const COLOCATION_OF_SETS = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { readIntervalText, readScoreText, readSecondsAsMs, readTimeText } from "./read-scalars.ts";
+import { readIntervalText, readScoreText, readSecondsAsMs, readTimeText } from "./reading.ts";
 
 const SCORES: readonly (readonly [string, number | null])[] = [
   ["0", 0],

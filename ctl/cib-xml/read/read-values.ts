@@ -1,24 +1,41 @@
-/** Reads sets of names and values: properties, parameters, meta attributes, node attributes. */
-
+/** Reads sets of values, their rules, and the attributes that rules share with constraints. */
 import {
+  attributeNames,
   META_ATTRIBUTES,
   normalValue,
   OPERATION_DEFAULTS,
   PROPERTIES,
+  parseOptions,
   renderDuration,
   type ValueDefinition,
 } from "../../../agent/core/configuration/index.ts";
 import {
+  COMPARISONS,
+  type Condition,
+  type ConstraintRole,
+  DATE_OPERATIONS,
+  type DateSpec,
   INFINITY_SCORE,
+  type Members,
   type NameValues,
+  type ObjectOf,
+  ORDER_ACTIONS,
+  ORDER_STRENGTHS,
+  type OrderAction,
+  type OrderConstraint,
+  type ResourceSet,
+  type Rule,
   renderScore,
+  SET_ORDERINGS,
+  VALUE_SOURCES,
+  VALUE_TYPES,
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
-import { shownValue } from "../../../base/index.ts";
+import { parseBoolean, shownValue } from "../../../base/index.ts";
 import { type Renamings, renameValue } from "./old-names.ts";
-import { readRule } from "./read-rules.ts";
-import { readIntervalText, readScoreText } from "./read-scalars.ts";
-import type { CibElement } from "./reading.ts";
+import { type CibElement, readIntervalText, readScoreText } from "./reading.ts";
+
+// Reads sets of names and values: properties, parameters, meta attributes, node attributes.
 
 /** The plain values of one owner, and the sets that must stay separate because of rules. */
 export interface Values {
@@ -184,4 +201,242 @@ export function byName(
   definitions: readonly ValueDefinition[],
 ): ReadonlyMap<string, ValueDefinition> {
   return new Map(definitions.map((definition) => [definition.name, definition]));
+}
+
+const COMBINATIONS = ["and", "or"] as const;
+
+const CONDITIONS = ["rule", "expression", "date_expression", "rsc_expression", "op_expression"];
+const RULE = {
+  attributes: ["id", "boolean-op", "score", "score-attribute", "role"],
+  children: CONDITIONS,
+};
+const EXPRESSION = {
+  attributes: ["id", "attribute", "operation", "value", "type", "value-source"],
+};
+const DATE_EXPRESSION = {
+  attributes: ["id", "operation", "start", "end"],
+  children: ["duration", "date_spec"],
+};
+const RESOURCE_EXPRESSION = { attributes: ["id", "class", "provider", "type"] };
+const OPERATION_EXPRESSION = { attributes: ["id", "name", "interval"] };
+
+/**
+ * Reads a rule and its conditions, following references. Returns null, with a note, for a broken or
+ * circular reference. `outerIds` are the ids of the enclosing rules. The score and role of a rule
+ * are read with its location constraint.
+ */
+export function readRule(
+  given: CibElement,
+  outerIds: readonly (string | null)[] = [],
+): Rule | null {
+  const reference = given.attribute("id-ref");
+  if (reference !== null && outerIds.includes(reference)) {
+    given.drop(`refers to "${reference}", which contains it`);
+    return null;
+  }
+  const ids = [...outerIds, reference ?? given.attribute("id")];
+  const element = given.resolve();
+  if (element === null) return null;
+  element.noteUnread(RULE);
+  const combine = readWord(element, "boolean-op", COMBINATIONS);
+  return {
+    kind: "rule",
+    id: element.id,
+    combine: combine ?? "and",
+    conditions: element.children.flatMap((child) =>
+      child.name === "rule" ? (readRule(child, ids) ?? []) : readCondition(child),
+    ),
+  };
+}
+
+function readCondition(given: CibElement): readonly Condition[] {
+  if (!CONDITIONS.includes(given.name)) return [];
+  const element = given.resolve();
+  if (element === null) return [];
+  switch (element.name) {
+    case "expression":
+      return [readExpression(element)];
+    case "date_expression":
+      return [readDateExpression(element)];
+    case "rsc_expression":
+      element.noteUnread(RESOURCE_EXPRESSION);
+      return [{ kind: "resource", ...readAgentName(element) }];
+    default:
+      return [readOperationExpression(element)];
+  }
+}
+
+function readAgentName(element: CibElement) {
+  const [standard, provider] = [element.attribute("class"), element.attribute("provider")];
+  return { standard, provider, type: element.attribute("type") };
+}
+
+function readExpression(element: CibElement): Condition {
+  element.noteUnread(EXPRESSION);
+  const operation = element.attribute("operation")?.toLowerCase();
+  const known = COMPARISONS.find((each) => each === operation);
+  if (known === undefined) {
+    element.change(`operation "${operation ?? ""}" is not valid: taken as eq`);
+  }
+  return {
+    kind: "attribute",
+    attribute: element.attribute("attribute") ?? "",
+    operation: known ?? "eq",
+    value: element.attribute("value"),
+    type: readWord(element, "type", VALUE_TYPES),
+    valueSource: readWord(element, "value-source", VALUE_SOURCES) ?? "literal",
+  };
+}
+
+function readDateExpression(element: CibElement): Condition {
+  element.noteUnread(DATE_EXPRESSION);
+  const operation = element.attribute("operation")?.toLowerCase() ?? "in_range";
+  const known = DATE_OPERATIONS.find((each) => each === operation);
+  if (known === undefined) {
+    element.change(`operation "${operation}" is not valid: taken as in_range`);
+  }
+  return {
+    kind: "date",
+    operation: known ?? "in_range",
+    start: element.attribute("start"),
+    end: element.attribute("end"),
+    duration: readFields(element.child("duration")),
+    spec: readFields(element.child("date_spec")),
+  };
+}
+
+function readOperationExpression(element: CibElement): Condition {
+  element.noteUnread(OPERATION_EXPRESSION);
+  const interval = element.attribute("interval");
+  const intervalMs = interval === null ? null : readIntervalText(interval);
+  if (interval !== null && intervalMs === null) {
+    element.change(`interval="${interval}" is not valid: taken as 0`);
+  }
+  return {
+    kind: "operation",
+    name: element.attribute("name") ?? "",
+    intervalMs: interval === null ? null : (intervalMs ?? 0),
+  };
+}
+
+function readFields(given: CibElement | null): DateSpec | null {
+  const element = given?.resolve() ?? null;
+  if (element === null) return null;
+  const { id: _, ...fields } = element.attributes;
+  return fields;
+}
+
+// Attributes that the kinds of constraints have in common: scores, roles, actions, sets.
+
+const ROLES: ReadonlyMap<string, ConstraintRole> = new Map([
+  ["started", "Started"],
+  ["stopped", "Stopped"],
+  ["promoted", "Promoted"],
+  ["unpromoted", "Unpromoted"],
+  ["master", "Promoted"],
+  ["slave", "Unpromoted"],
+]);
+
+const RESOURCE_SET = {
+  attributes: ["id", "id-ref", ...attributeNames("set")],
+  children: ["resource_ref"],
+};
+
+/** A score; 0, with a note, when the text is not a score; null when the attribute is missing. */
+export function readScore(element: CibElement, name: string): number | null {
+  const text = element.attribute(name);
+  if (text === null) return null;
+  const score = readScoreText(text);
+  if (score === null) element.change(`${name}="${text}" is not a score: taken as 0`);
+  return score ?? 0;
+}
+
+/** The parsed value of an attribute; null if it is missing or invalid. `mistake` ends its note. */
+function readAttribute<Value>(
+  element: CibElement,
+  name: string,
+  parse: (text: string) => Value | null | undefined,
+  mistake: string,
+): Value | null {
+  const text = element.attribute(name);
+  if (text === null) return null;
+  const value = parse(text) ?? null;
+  if (value === null) element.drop(`${name}="${text}" ${mistake}`);
+  return value;
+}
+
+/** A role in the model's terms; null when it is missing or, with a note, invalid. */
+export function readRole(element: CibElement, name: string): ConstraintRole | null {
+  const role = readAttribute(
+    element,
+    name,
+    (text) => ROLES.get(text.toLowerCase()),
+    "is not a role",
+  );
+  const text = element.attribute(name);
+  if (role !== null && role !== text) element.change(`${name}="${text}" is named ${role}`);
+  return role;
+}
+
+/** An action of an order; null when it is missing or, with a note, invalid. */
+export function readAction(element: CibElement, name: string): OrderAction | null {
+  const parse = (text: string) => ORDER_ACTIONS.find((each) => each === text);
+  return readAttribute(element, name, parse, "is not an action");
+}
+
+/** The kind of an order; an invalid one is taken as Mandatory, with a note. */
+export function readStrength(element: CibElement, text: string): OrderConstraint["strength"] {
+  const strength = ORDER_STRENGTHS.find((each) => each.toLowerCase() === text.toLowerCase());
+  if (strength !== undefined) return strength;
+  element.change(`kind="${text}" is not valid: taken as Mandatory`);
+  return "Mandatory";
+}
+
+/** True or false; null when it is missing or, with a note, neither. */
+export function readTruth(element: CibElement, name: string): boolean | null {
+  return readAttribute(element, name, parseBoolean, "is neither true nor false");
+}
+
+/** One of these words, ignoring case; null when it is missing or, with a note, invalid. */
+function readWord<Word extends string>(
+  element: CibElement,
+  name: string,
+  words: readonly Word[],
+): Word | null {
+  const parse = (text: string) => words.find((each) => each === text.toLowerCase());
+  return readAttribute(element, name, parse, `is not one of ${words.join(", ")}`);
+}
+
+/** The options of a constraint. Invalid ones are left out, with a note. */
+export function readOptions<All extends Members>(element: CibElement, options: All): ObjectOf<All> {
+  return parseOptions(
+    options,
+    (name) => element.attribute(name),
+    ({ name, text, expected }) => element.drop(`${name}="${text}" is not ${expected}`),
+  );
+}
+
+/** The resource sets below a constraint, references followed; empty ones are left out. */
+export function readSets(constraint: CibElement): readonly ResourceSet[] {
+  return constraint.resolved("resource_set").flatMap((element): readonly ResourceSet[] => {
+    element.noteUnread(RESOURCE_SET);
+    const resources = element.all("resource_ref").map(({ id }) => id);
+    if (resources.length === 0) return element.drop("is a set without resources");
+    const sequential = readTruth(element, "sequential");
+    const kind = element.attribute("kind");
+    return [
+      {
+        id: element.id,
+        resources,
+        isSequential: sequential ?? true,
+        ...(sequential === null ? { saysSequential: false } : {}),
+        needsAll: readTruth(element, "require-all") ?? true,
+        action: readAction(element, "action"),
+        role: readRole(element, "role"),
+        score: readScore(element, "score"),
+        ordering: readWord(element, "ordering", SET_ORDERINGS),
+        strength: kind === null ? null : readStrength(element, kind),
+      },
+    ];
+  });
 }

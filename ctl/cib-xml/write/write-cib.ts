@@ -1,25 +1,35 @@
 /** Writes a configuration as a CIB document of Pacemaker. */
-
-import { attributesOf } from "../../../agent/core/configuration/index.ts";
+import {
+  attributesOf,
+  listResources,
+  renderDuration,
+  rulesOf,
+  setsOf,
+} from "../../../agent/core/configuration/index.ts";
 import {
   type Alert,
   type AlertRecipient,
   type Cib,
   type CibNode,
+  type Condition,
+  type Constraint,
   type FencingLevel,
+  type LocationRules,
+  listPrimitives,
   type NameValues,
   type OperationDefinition,
   type Primitive,
+  type Problem,
   type Resource,
+  type ResourceSet,
   type ResourceTemplate,
+  type Rule,
   renderScore,
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
+import { canonicalJson } from "../../../base/index.ts";
 import { CHECK_LEVEL, OPERATION_ATTRIBUTES } from "../operation-attributes.ts";
-import { renderXml, type XmlText, type XmlTree, xml, xmlUnlessEmpty } from "../xml-text.ts";
-import { type IdPool, idPool } from "./id-pool.ts";
-import { checkWritable, writeConstraint } from "./write-constraints.ts";
-import { valueWriter, writeInterval } from "./write-values.ts";
+import { renderXml, type XmlText, type XmlTree, xml, xmlUnlessEmpty } from "../xml-document.ts";
 
 /** The schema that documents are written for: that of Pacemaker 2.1.5. */
 const SCHEMA = "pacemaker-3.9";
@@ -204,4 +214,243 @@ function writeOperation(ids: IdPool, operation: OperationDefinition): XmlTree {
     ...write("meta_attributes", meta, optionSets),
     ...write("instance_attributes", values),
   ]);
+}
+
+/** A problem for each part of the constraints that Pacemaker's schema cannot express. */
+export function checkWritable(constraints: readonly Constraint[]): readonly Problem[] {
+  return constraints.flatMap((constraint) => {
+    if (constraint.kind !== "colocationSets" || constraint.nodeAttribute === undefined) return [];
+    const path = `constraint ${constraint.id}`;
+    const expected = "Pacemaker has no node attribute for colocations of sets";
+    return [{ code: "not-in-xml", path, found: constraint.nodeAttribute, expected }];
+  });
+}
+
+const TAGS = {
+  location: "rsc_location",
+  colocation: "rsc_colocation",
+  colocationSets: "rsc_colocation",
+  order: "rsc_order",
+  orderSets: "rsc_order",
+} as const;
+
+function writeConstraint(ids: IdPool, constraint: Constraint): XmlTree {
+  const id = ids.keep(constraint.id);
+  if (constraint.kind === "locationRules") return writeLocationRules(ids, id, constraint);
+  const isPlain = "isSymmetrical" in constraint && constraint.isSymmetrical;
+  const attributes = {
+    id,
+    ...attributesOf(constraint.kind, constraint),
+    ...(isPlain ? { symmetrical: null } : {}),
+  };
+  const sets = setsOf(constraint)?.map((set) => writeResourceSet(ids, set));
+  return xml(TAGS[constraint.kind], attributes, sets);
+}
+
+function writeLocationRules(ids: IdPool, id: string, constraint: LocationRules): XmlTree {
+  const { target, nodes, role } = constraint;
+  const which =
+    target.kind === "resource"
+      ? { rsc: target.resource }
+      : target.kind === "pattern"
+        ? { "rsc-pattern": `${target.isInverted ? "!" : ""}${target.pattern}` }
+        : {};
+  const where = nodes.kind === "node" ? { node: nodes.node, score: renderScore(nodes.score) } : {};
+  // With resource sets, the role is written on each set instead of on the constraint.
+  const noRole = target.kind === "sets" ? { role: null } : {};
+  const own = { id, ...which, ...attributesOf(constraint.kind, constraint), ...noRole, ...where };
+  const sets = (setsOf(constraint) ?? []).map((set) =>
+    writeResourceSet(ids, { ...set, role: set.role ?? role ?? null }),
+  );
+  const rules = rulesOf(constraint).map(({ rule, score, role }) => {
+    const scored =
+      typeof score === "number"
+        ? { score: renderScore(score) }
+        : { "score-attribute": score.attribute };
+    return writeRule(ids, rule, { ...scored, role });
+  });
+  return xml("rsc_location", own, [...sets, ...rules]);
+}
+
+function writeResourceSet(ids: IdPool, set: ResourceSet): XmlTree {
+  const sequential = set.isSequential && set.saysSequential === false ? null : set.isSequential;
+  const own = {
+    ...attributesOf("set", set),
+    sequential,
+    "require-all": set.needsAll ? null : false,
+  };
+  const references = set.resources.map((id) => xml("resource_ref", { id }));
+  return xml("resource_set", { id: ids.keep(set.id), ...own }, references);
+}
+
+// Writes sets of names and values, and the rules in them.
+
+/** One kind of values of one owner: the plain ones, and the sets with a score or a rule. */
+type Written = readonly [values: NameValues | undefined, sets?: readonly ValueSet[] | undefined];
+
+/**
+ * A writer for the values of one owner, with whom the ids of plain sets begin. It puts the sets of
+ * an element name in their order of precedence, with the plain values at their rank among them.
+ */
+function valueWriter(ids: IdPool, owner: string, plainId?: string) {
+  return (name: string, ...[values = {}, sets = []]: Written): readonly XmlTree[] => {
+    const before = sets.filter(({ score }) => score > 0);
+    const after = sets.filter(({ score }) => score <= 0);
+    const plain: XmlTree[] = [];
+    if (Object.keys(values).length > 0) {
+      const id = plainId ?? ids.take(owner, name);
+      plain.push(xml(name, { id }, writePairs(ids, id, values)));
+    }
+    return [
+      ...before.map((set) => writeSet(ids, name, set)),
+      ...plain,
+      ...after.map((set) => writeSet(ids, name, set)),
+    ];
+  };
+}
+
+/**
+ * A rule with its conditions, or a reference if the same rule was written before. `more` are the
+ * attributes that only location rules have.
+ */
+function writeRule(ids: IdPool, rule: Rule, more: XmlTree["attributes"] = {}): XmlTree {
+  const { id, combine, conditions } = rule;
+  if (ids.isThere(id, { rule, more })) return xml("rule", { "id-ref": id });
+  const own = ids.keep(id);
+  const children = conditions.map((condition) => writeCondition(ids, own, condition));
+  return xml("rule", { id: own, "boolean-op": combine, ...more }, children);
+}
+
+/** An interval as Pacemaker writes it: whole seconds if possible, else milliseconds. */
+export function writeInterval(milliseconds: number): string {
+  return milliseconds === 0 ? "0" : renderDuration(milliseconds);
+}
+
+function writeSet(ids: IdPool, name: string, set: ValueSet): XmlTree {
+  if (ids.isThere(set.id, { name, set })) return xml(name, { "id-ref": set.id });
+  const id = ids.keep(set.id);
+  return xml(name, { id, score: set.score === 0 ? null : renderScore(set.score) }, [
+    ...(set.rule === null ? [] : [writeRule(ids, set.rule)]),
+    ...writePairs(ids, id, set.values),
+  ]);
+}
+
+function writePairs(ids: IdPool, setId: string, values: NameValues): readonly XmlTree[] {
+  return Object.entries(values).map(([name, value]) =>
+    xml("nvpair", { id: ids.take(setId, name), name, value }),
+  );
+}
+
+function writeCondition(ids: IdPool, owner: string, condition: Condition): XmlTree {
+  switch (condition.kind) {
+    case "rule":
+      return writeRule(ids, condition);
+    case "attribute":
+      return xml("expression", {
+        id: ids.take(owner, "expression"),
+        attribute: condition.attribute,
+        operation: condition.operation,
+        value: condition.value,
+        type: condition.type,
+        "value-source": condition.valueSource === "literal" ? null : condition.valueSource,
+      });
+    case "date": {
+      const id = ids.take(owner, "date_expression");
+      const { operation, start, end, duration, spec } = condition;
+      const fields = Object.entries({ duration, date_spec: spec }).flatMap(([name, values]) =>
+        values === null ? [] : [xml(name, { id: ids.take(id, name), ...values })],
+      );
+      return xml("date_expression", { id, operation, start, end }, fields);
+    }
+    case "resource":
+      return xml("rsc_expression", {
+        id: ids.take(owner, "rsc_expression"),
+        class: condition.standard,
+        provider: condition.provider,
+        type: condition.type,
+      });
+    case "operation":
+      return xml("op_expression", {
+        id: ids.take(owner, "op_expression"),
+        name: condition.name,
+        interval: condition.intervalMs === null ? null : writeInterval(condition.intervalMs),
+      });
+  }
+}
+
+// Generates ids for elements that have none in the model: unique, and stable between exports.
+
+/** Hands out the ids of one document. */
+interface IdPool {
+  /** An id made from the parts, joined by hyphens; a number is appended if it is taken. */
+  take(...parts: readonly string[]): string;
+  /** The id itself on its first use, a new one after that. */
+  keep(id: string): string;
+  /** True when an element with this id and content was written before and can be referred to. */
+  isThere(id: string, content: unknown): boolean;
+}
+
+/** A pool that knows the ids that the configuration already uses. */
+export function idPool(cib: Cib): IdPool {
+  const reserved = new Set(idsOf(cib));
+  const taken = new Set<string>();
+  const contents = new Map<string, string>();
+  const free = (id: string): string => {
+    let candidate = id;
+    for (let suffix = 1; taken.has(candidate) || reserved.has(candidate); suffix++) {
+      candidate = `${id}-${suffix}`;
+    }
+    taken.add(candidate);
+    return candidate;
+  };
+  return {
+    take: (...parts) => free(validId(parts.join("-"))),
+    keep: (id) => {
+      if (id === "" || taken.has(id)) return free(validId(id === "" ? "id" : id));
+      taken.add(id);
+      return id;
+    },
+    isThere: (id, content) => {
+      const text = canonicalJson(content);
+      const known = contents.get(id);
+      if (known === undefined) contents.set(id, text);
+      return known === text;
+    },
+  };
+}
+
+// XML ids begin with a letter or underscore and hold no colon, space or the like.
+function validId(text: string): string {
+  const id = text.replace(/[^A-Za-z0-9._-]/g, "-");
+  return /^[A-Za-z_]/.test(id) ? id : `_${id}`;
+}
+
+/** All ids that the configuration itself uses. */
+function idsOf(cib: Cib): readonly string[] {
+  const bodies = [...listPrimitives(cib), ...(cib.templates ?? [])];
+  const operations = bodies.flatMap((body) => body.operations);
+  const valueSets = [
+    cib.propertySets,
+    cib.resourceDefaultSets,
+    cib.operationDefaultSets,
+    ...cib.nodes.flatMap((node) => [node.attributeSets, node.utilizationSets]),
+    ...listResources(cib).map((resource) => resource.metaSets),
+    ...bodies.flatMap((body) => [body.metaSets, body.parameterSets, body.utilizationSets]),
+    ...operations.map((operation) => operation.optionSets),
+  ].flatMap((sets) => sets ?? []);
+  return [
+    ...listResources(cib),
+    ...(cib.templates ?? []),
+    ...operations,
+    ...cib.constraints.flatMap((each) => [each, ...(setsOf(each) ?? [])]),
+    ...cib.constraints.flatMap(rulesOf).flatMap(({ rule }) => rulesIn(rule)),
+    ...(cib.tags ?? []),
+    ...(cib.fencingLevels ?? []),
+    ...(cib.alerts ?? []).flatMap((alert) => [alert, ...alert.recipients]),
+    ...valueSets.flatMap((set) => [set, ...rulesIn(set.rule)]),
+  ].map(({ id }) => id);
+}
+
+function rulesIn(condition: Condition | null): readonly Rule[] {
+  return condition?.kind === "rule" ? [condition, ...condition.conditions.flatMap(rulesIn)] : [];
 }

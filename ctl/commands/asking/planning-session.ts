@@ -2,7 +2,6 @@
  * The session for commands that change something. Before a change, the user is told what it stops
  * or moves. With `--plan` only that is shown, and nothing changes.
  */
-
 import { findResource, unknownResource } from "../../../agent/core/configuration/index.ts";
 import {
   type Command as ClusterCommand,
@@ -14,16 +13,16 @@ import {
 } from "../../../agent/core/model/index.ts";
 import { hideSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
-import { CtlError, EXIT, failed, refusedBy } from "../../ctl-error.ts";
+import type { Note } from "../../cib-xml/index.ts";
+import { CtlError, EXIT, failed, refusedBy, unreachable } from "../../ctl-error.ts";
 import { type Audience, forecastingAgent } from "../../forecast/index.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
 import type { PlannedEffects } from "../../what-if/index.ts";
 import { Call, type Options } from "../call.ts";
-import { confirmingAgent } from "../configuration/confirming-agent.ts";
-import { fileAgent } from "../configuration/file-agent.ts";
-import { rollPlan } from "../resources/rolling-restart.ts";
-import { readLiveInput } from "./read-facts.ts";
+import { confirmingAgent, fileAgent } from "../configuration/file-agent.ts";
+import { rollPlan } from "../resources/failure-commands.ts";
+import { QUESTION_LIMITS, type ReadDocument, readCibFile } from "./read-text-file.ts";
 
 /** The call of one command with these options: with `--plan` the first change ends it. */
 export function planningCall(session: Session, options: Options): Call {
@@ -112,7 +111,7 @@ async function showPlan(
   if (call.isJson()) {
     call.terminal.data(renderJson(hideSecrets({ notes, ...effects })));
   } else {
-    const { renderPlan } = await import("../../render/transition/render-transition-plan.ts");
+    const { renderPlan } = await import("../../render/transition/render-transition.ts");
     call.terminal.out(renderPlan(effects));
     // Only warnings and removals: notes about additions belong to a change that was really made.
     const shown = notes.filter(
@@ -121,4 +120,43 @@ async function showPlan(
     call.printNotes(shown.map((note) => note.replace(/^Removing /, "Would remove ")));
   }
   throw new CtlError(EXIT.done);
+}
+
+// Input of `simulate`, `explain` and `verify`: the cluster, or a CIB file (needs no agent).
+
+export interface Facts {
+  readonly input: SchedulerInput;
+  /** Null: the live cluster. */
+  readonly file: string | null;
+  /** Items in the file that were not understood. */
+  readonly notes: readonly Note[];
+  /** The whole document; null: the live cluster. */
+  readonly document: ReadDocument | null;
+  /** The live cluster's status; null for a file. */
+  readonly status: ClusterStatus | null;
+}
+
+/** The facts of a file, or of the live cluster when there is none. */
+export async function readFacts(
+  session: Session,
+  file: string | undefined,
+  limits = QUESTION_LIMITS,
+): Promise<Facts> {
+  if (file !== undefined) {
+    const document = await readCibFile(file, limits);
+    return { input: document.input, file, notes: document.notes, document, status: null };
+  }
+  return session.withAgent(async (agent) => {
+    const [input, status] = await Promise.all([readLiveInput(agent), agent.getStatus()]);
+    return { input, file: null, notes: [], document: null, status };
+  });
+}
+
+/** The input from which the agent of this host would schedule now; throws for an older agent. */
+export async function readLiveInput(agent: AgentClient): Promise<SchedulerInput> {
+  const { input } = await agent.apply([], { isDryRun: true });
+  if (input === null) {
+    throw unreachable("lb-agent on this host is an older release and cannot answer this");
+  }
+  return input;
 }

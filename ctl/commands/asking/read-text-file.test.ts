@@ -8,8 +8,7 @@ import { test } from "mocha";
 import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
 import { bundleLbctl } from "../../../test/ctl/lbctl-bundle.ts";
 import { NO_CLUSTER } from "../../../test/ctl/own-paths.ts";
-import { checkCounts } from "./count-contents.ts";
-import { readCibText, readTextFile } from "./read-text-file.ts";
+import { checkCounts, readCibText, readTextFile } from "./read-text-file.ts";
 
 test("what is no file is refused at once, what has no size is read", () => {
   assert.throws(() => readTextFile("/dev/zero"), /\/dev\/zero is a device: must be a file$/);

@@ -1,8 +1,12 @@
 import { closeSync, constants, openSync, readSync, statSync } from "node:fs";
+import {
+  CONSTRAINTS_MAX,
+  checkCount,
+  PRIMITIVES_MAX,
+} from "../../../agent/core/configuration/index.ts";
 import type { Problem } from "../../../agent/core/model/index.ts";
 import type { CibDocument } from "../../cib-xml/index.ts";
 import { type CtlError, refused, refusedBy, systemCode } from "../../ctl-error.ts";
-import { CLUSTER_LIMITS, checkCounts } from "./count-contents.ts";
 
 /** Longest file that is read, in bytes. */
 const FILE_BYTES_MAX = 64 * 1024 * 1024;
@@ -158,4 +162,51 @@ export async function parseCibText(
 export function refusedIn(file: string, problems: readonly Problem[]): CtlError {
   const name = nameOf(file);
   return refusedBy(problems.map((problem) => ({ ...problem, path: `${name}: ${problem.path}` })));
+}
+
+// Counts what a file would bring into a cluster, before anything costly is done with it.
+
+/** Limits for the contents of a file; without `elements`, the XML reader's default applies. */
+export interface FileLimits {
+  readonly resources: number;
+  readonly constraints: number;
+  readonly elements?: number;
+}
+
+/** For a file that is to be the configuration of a cluster. */
+export const CLUSTER_LIMITS: FileLimits = {
+  resources: PRIMITIVES_MAX,
+  constraints: CONSTRAINTS_MAX,
+};
+
+/** For a file that is only analysed, and may come from a larger Pacemaker cluster. */
+export const QUESTION_LIMITS: FileLimits = {
+  resources: 10_000,
+  constraints: 25_000,
+  elements: 200_000,
+};
+
+// Comments, even unterminated ones, are matched first so that their contents do not count.
+const IN_XML =
+  /<!--(?:[\s\S]*?-->|[\s\S]*)|<(primitive|rsc_location|rsc_colocation|rsc_order)[\s/>]/g;
+
+// Quotes inside a string are escaped, so only members of objects match.
+const IN_JSON =
+  /"kind"\s*:\s*"(primitive|location|locationRules|colocation|colocationSets|order|orderSets)"/g;
+
+/**
+ * A problem for each limit that a CIB file or a JSON export exceeds. It only scans the text, so
+ * even a huge file is counted in milliseconds.
+ */
+export function checkCounts(text: string, limits = CLUSTER_LIMITS): readonly Problem[] {
+  const counts = { resources: 0, constraints: 0 };
+  const pattern = /^\s*[{[]/.test(text) ? IN_JSON : IN_XML;
+  for (const [, kind] of text.matchAll(pattern)) {
+    if (kind === "primitive") counts.resources++;
+    else if (kind !== undefined) counts.constraints++;
+  }
+  return [
+    ...checkCount("resources", counts.resources, limits.resources),
+    ...checkCount("constraints", counts.constraints, limits.constraints),
+  ];
 }

@@ -1,17 +1,30 @@
-/** `lbctl simulate`: the outcome of a hypothetical event. */
-
+/** `lbctl simulate`, `explain` and `verify`: questions to the scheduler. */
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
-import { listPrimitives, withoutNumber } from "../../../agent/core/model/index.ts";
+import {
+  type ClusterStatus,
+  listPrimitives,
+  renderFinding,
+  withoutNumber,
+} from "../../../agent/core/model/index.ts";
 import { parseBoolean, visibleLine } from "../../../base/index.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import { hideParameterSecrets } from "../../parameter-secrets.ts";
-import { optionalWord, parseChoice } from "../../parse/parse-values.ts";
-import { renderJson } from "../../shown-facts.ts";
-import { expectNodes } from "../../unknown-name.ts";
-import type { Fault, NodeSupposition } from "../../what-if/index.ts";
+import { oneWord, optionalWord, parseChoice } from "../../parse/parse-values.ts";
+import { counted } from "../../render/render-agents.ts";
+import { pageOf } from "../../render/shown-line.ts";
+import { findingsOf } from "../../render/status/status-sections.ts";
+import { renderWallTime } from "../../render/wall-time.ts";
+import { inLines, renderJson } from "../../shown-facts.ts";
+import { expectNodes, unknownResource } from "../../unknown-name.ts";
+import type { Explanation, Fault, NodeSupposition } from "../../what-if/index.ts";
+import { type PlacedFinding, warningOf } from "../../what-if/verify/verify-input.ts";
 import type { Call } from "../call.ts";
-import type { CommandSpec } from "../command-kit.ts";
-import { type Facts, readFacts } from "./read-facts.ts";
+import { type CommandSpec, FORMAT } from "../command-kit.ts";
+import { explainPast } from "../timeline-commands.ts";
+import { type Facts, readFacts } from "./planning-session.ts";
+import { CLUSTER_LIMITS } from "./read-text-file.ts";
+
+// `lbctl simulate`: the outcome of a hypothetical event.
 
 const USAGE = "simulate [FILE] [--node-down NODE] [--fail RSC_OP_INTERVAL@NODE=RC] [--steps] ...";
 const FORMATS = ["text", "json", "dot"] as const;
@@ -177,4 +190,133 @@ async function readTime(call: Call, { input }: Facts): Promise<number | null> {
     durationMs === null ? readTimeText(text) : asTime((input.wallNowMs ?? input.now) + durationMs);
   if (atMs !== null) return atMs;
   throw refused(`'${text}' is not a valid time: give ISO 8601, seconds since 1970, or +1h`);
+}
+
+// `lbctl explain`: the reasons for a resource's placement, and the ways to change it.
+
+export const EXPLAIN_COMMAND: CommandSpec = {
+  name: "explain RESOURCE",
+  summary: "explain why a resource is where it is, why not elsewhere, and what would change that",
+  options: [
+    ["--last-failover", "explain the last outage instead: its cause and its duration"],
+    ["--at <time>", "explain the last outage before this time: 1h, 10:41 or '2026-12-23 10:41'"],
+    ["--node <node>", "explain only this node"],
+    ["--file <file>", "use this CIB file instead of the live cluster"],
+    FORMAT,
+  ],
+  run: explain,
+};
+
+async function explain(call: Call, words: readonly string[]): Promise<void> {
+  if (call.has("lastFailover") || call.has("at")) {
+    if (words.length > 0) throw refused(`'${words[0]}': --last-failover and --at take no resource`);
+    return explainPast(call);
+  }
+  const id = oneWord(words, "explain RESOURCE [--node NODE] [--file FILE]");
+  const facts = await readFacts(call, call.text("file"));
+  const node = call.text("node");
+  if (node !== undefined) expectNodes(facts.input.nodes, node);
+  const { explainCluster, explainFacts } = await import("../../what-if/index.ts");
+  const found = explainFacts(facts.input, id, facts.status?.readiness);
+  if (found === null) throw refused(unknownResource(id, facts.input.cib));
+  const explanation = node === undefined ? found.explanation : onlyNode(found.explanation, node);
+  const cluster = explainCluster(facts.input, facts.status);
+  const { renderExplanation } = await import("../../render/transition/render-explanation.ts");
+  call.show({ ...explanation, cluster, recheckAtWallMs: found.recheckAtWallMs }, () =>
+    pageOf(
+      renderExplanation({
+        explanation: inLines(explanation),
+        cluster: inLines(cluster),
+        recheckAt: renderRecheck(found.recheckAtWallMs, facts),
+      }),
+    ),
+  );
+}
+
+function onlyNode(explanation: Explanation, node: string): Explanation {
+  return {
+    ...explanation,
+    places: explanation.places.filter((place) => place.node === node),
+    promotion: explanation.promotion?.node === node ? explanation.promotion : null,
+    parts: explanation.parts.map((part) => onlyNode(part, node)),
+  };
+}
+
+function renderRecheck(atWallMs: number | null, { input }: Facts): string | null {
+  // A change that is already due comes with the next plan.
+  if (atWallMs === null || atWallMs <= (input.wallNowMs ?? input.now)) return null;
+  return renderWallTime(atWallMs);
+}
+
+// `lbctl verify`: errors and risks in a configuration.
+
+export const VERIFY_COMMAND: CommandSpec = {
+  name: "verify [FILE]",
+  summary: "find errors and risks in the configuration, or in a CIB file",
+  options: [
+    ["-V, --verbose", "accepted for crm_verify compatibility; the output is always complete"],
+    FORMAT,
+  ],
+  run: verify,
+};
+
+async function verify(call: Call, words: readonly string[]): Promise<void> {
+  const facts = await readFacts(call, optionalWord(words, "verify [FILE]"), CLUSTER_LIMITS);
+  const findings = await findAll(facts);
+  const errors = findings.filter(({ severity }) => severity === "blocks").length;
+  const warnings = findings.length - errors;
+  call.show({ file: facts.file, errors, warnings, findings: findings.map(printedFinding) }, () =>
+    pageOf(renderFindings(findings, errors, warnings)),
+  );
+  // Scripts check the exit code. It is 2 for errors, as if the change itself had been refused.
+  if (errors > 0) throw new CtlError(EXIT.refused);
+  if (warnings > 0) throw new CtlError(EXIT.failed);
+}
+
+/** All findings. A file is read as an import would; each item left out becomes a warning. */
+async function findAll({ input, document, status }: Facts): Promise<readonly PlacedFinding[]> {
+  const { verifyInput } = await import("../../what-if/index.ts");
+  if (document === null) {
+    const found = verifyInput(input);
+    return status === null ? found : [...found, ...findRunning(status, found)];
+  }
+  const { OWN_PROPERTIES, planImport } = await import("../../cib-xml/index.ts");
+  const { cib, lines, problems } = planImport(document, { nodes: null, map: new Map() });
+  const own = ["comments", ...OWN_PROPERTIES.map((name) => `property ${name}`)];
+  const leftOut = lines.flatMap(({ kind, subject, text }): readonly PlacedFinding[] => {
+    // Properties in which a CIB file describes its own cluster mean nothing in another one.
+    if ((kind !== "dropped" && kind !== "outOfScope") || own.includes(subject)) return [];
+    const code = kind === "dropped" ? "not-understood" : "out-of-scope";
+    return [warningOf(code, { path: subject, expected: text })];
+  });
+  return [...verifyInput({ ...input, cib }, problems), ...leftOut];
+}
+
+/** Findings about the running cluster, except those already found in the configuration. */
+function findRunning(
+  status: ClusterStatus,
+  found: readonly PlacedFinding[],
+): readonly PlacedFinding[] {
+  const codes = new Set(found.map(({ code }) => code));
+  return findingsOf(status)
+    .filter(({ code }) => !codes.has(code))
+    .map((one) => warningOf(one.code, { path: "cluster", expected: renderFinding(one) }));
+}
+
+/** A finding as the JSON of this command has it. */
+export function printedFinding({ severity, code, path, found, expected }: PlacedFinding) {
+  return { severity: severity === "blocks" ? "error" : "warning", code, path, found, expected };
+}
+
+function renderFindings(
+  findings: readonly PlacedFinding[],
+  errors: number,
+  warnings: number,
+): string {
+  if (findings.length === 0) return "Nothing is wrong with the configuration";
+  const lines = findings.map((finding) => {
+    const word = finding.severity === "blocks" ? "Error" : "Warning";
+    return `${word}: ${visibleLine(finding.text)}`;
+  });
+  return [...lines, `${counted(errors, "error")}, ${counted(warnings, "warning")}`].join("\n");
 }

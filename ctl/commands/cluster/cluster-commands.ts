@@ -1,7 +1,7 @@
 /** `lbctl cluster …`: sets up, starts, stops and removes the cluster on this host. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { probeSocket } from "../../../proto/probe-socket.ts";
+import { probeSocket } from "../../../proto/sockets.ts";
 import { findAgent, noAgent } from "../../agent-client/find-agent.ts";
 import { AgentEndedError, CtlError, failed, orError, unreachable } from "../../ctl-error.ts";
 import { announceCommand } from "../../forecast/index.ts";
@@ -36,12 +36,12 @@ import {
 import { showPart } from "../status-commands.ts";
 import { waitUntilStable } from "../wait-until-stable.ts";
 import { AUTHKEY_COMMAND } from "./authkey-commands.ts";
+import { updateConfig } from "./device-commands.ts";
 import { setup } from "./found-cluster.ts";
 import { importCluster } from "./import-cluster.ts";
 import { join, printToken } from "./join-cluster.ts";
 import { onNodes, onPeer, readConfigText } from "./on-nodes.ts";
 import { CLUSTER_REPORT_COMMAND } from "./report-commands.ts";
-import { updateConfig } from "./update-config.ts";
 
 const STOP_LIMIT_MS = 600_000;
 const PEER_WAIT_MS = 1500;

@@ -7,7 +7,7 @@ import type { Session } from "../../session.ts";
 import { readCopies, removeCopy, type SetAsideCopy } from "../../set-aside-copies.ts";
 import type { Call } from "../call.ts";
 import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
-import { compareConfigurations } from "../configuration/compare-configurations.ts";
+import { compareConfigurations } from "../configuration/history-commands.ts";
 
 const NONE = "No conflicts on this host";
 const KEPT =

@@ -8,7 +8,7 @@ import {
   listPrimitives,
 } from "../../../agent/core/model/index.ts";
 import { type ClusterTexts, encodeClusterFile, parseJoinToken } from "../../../agent/wire/index.ts";
-import { probeSocket } from "../../../proto/probe-socket.ts";
+import { probeSocket } from "../../../proto/sockets.ts";
 import { refused, refusedBy, unreachable } from "../../ctl-error.ts";
 import {
   clusterFilePaths,
@@ -21,7 +21,7 @@ import { resolveNodes } from "../../host/resolve-nodes.ts";
 import { makeClusterConfig, parseSetup, type SetupOptions } from "../../parse/parse-setup.ts";
 import { parseYesNo } from "../../parse/parse-values.ts";
 import { PROGRAM } from "../../program-name.ts";
-import { renderCoverage, renderTiming } from "../../render/status/render-coverage.ts";
+import { renderCoverage, renderTiming } from "../../render/status/status-sections.ts";
 import type { Session } from "../../session.ts";
 import type { Call } from "../call.ts";
 import { findInForce } from "../configuration/kept-configurations.ts";

@@ -1,10 +1,16 @@
 /** `cluster import`: creates a cluster from the files of another cluster manager. */
-
 import { hostname } from "node:os";
-import type { Cib, ClusterConfig, NodeName, Problem } from "../../../agent/core/model/index.ts";
+import type {
+  Cib,
+  ClusterConfig,
+  ClusterStatus,
+  NodeName,
+  Problem,
+} from "../../../agent/core/model/index.ts";
 import { encodeClusterFile } from "../../../agent/wire/index.ts";
 import { visibleLine } from "../../../base/index.ts";
-import { probeSocket } from "../../../proto/probe-socket.ts";
+import { probeSocket } from "../../../proto/sockets.ts";
+import type { AgentClient } from "../../agent-client/connect.ts";
 import type { FilePart, OldFiles, PlannedNode, ResourcePlan } from "../../cluster-import/index.ts";
 import { commandLine } from "../../command-line.ts";
 import { CtlError, orError, refused, refusedBy } from "../../ctl-error.ts";
@@ -18,14 +24,14 @@ import {
 } from "../../host/cluster-texts.ts";
 import { NoAddressError, resolveNodes } from "../../host/resolve-nodes.ts";
 import { hideParameterSecrets } from "../../parameter-secrets.ts";
-import { parseNodeAddresses, parseNodeMap } from "../../parse/parse-node-words.ts";
-import { renderImportCounts, renderImportLines } from "../../render/configuration/render-import.ts";
+import { parseNodeAddresses, parseNodeMap } from "../../parse/parse-values.ts";
+import { renderImportCounts, renderImportLines } from "../../render/configuration/render-config.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
+import { readLiveInput } from "../asking/planning-session.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
 import type { Call } from "../call.ts";
 import { renderNextSteps, writeTexts } from "./found-cluster.ts";
-import { findStops } from "./guard-import.ts";
 
 const USAGE =
   "usage: lbctl cluster import FILE... [--dry-run] [--force] [--to FOLDER] " +
@@ -314,4 +320,57 @@ function settingsOf(config: ClusterConfig): ReadonlyMap<string, string> {
     ["quorum.wait_for_all", quorum.waitsForAll ? "1" : "0"],
     ["quorum.quorum_timeout_ms", String(quorum.aloneAfterMs ?? "not set")],
   ]);
+}
+
+// Refuses an import from keepalived that would stop what serves.
+
+/** Agents whose stop no client notices. */
+const BESIDE = /^(?:ocf:lb:(?:track|notify)$|stonith:)/;
+const ANSWER_MAX_MS = 1000;
+
+/** All that the running cluster would stop, and that it could take from keepalived too early. */
+async function findStops(agent: AgentClient, cib: Cib): Promise<readonly Problem[]> {
+  const [{ planEffects }, status, present, { input }] = await Promise.all([
+    import("../../what-if/index.ts"),
+    agent.getStatus(),
+    readLiveInput(agent),
+    agent.apply([{ kind: "replaceConfiguration", cib }], { isDryRun: true, isForced: true }),
+  ]);
+  const stopped = planEffects(present, input ?? present).effects.flatMap(({ what, resource }) => {
+    const running = status.resources.find(({ id }) => id === resource);
+    const isStopped = what === "stop" || what === "restart";
+    return isStopped && resource !== null && !BESIDE.test(running?.agent ?? "") ? [resource] : [];
+  });
+  const expected = "would be stopped, because the import replaces all resources; --force allows it";
+  return [
+    ...[...new Set(stopped)].map((found) => problem("resource", found, expected)),
+    ...(await findEarlyMoves(status, cib)),
+  ];
+}
+
+/** While keepalived has an address, the other node must neither get it nor have it. */
+async function findEarlyMoves(status: ClusterStatus, cib: Cib): Promise<readonly Problem[]> {
+  const peer = status.nodes.find(({ name, isOnline }) => isOnline && name !== status.localNode);
+  if (peer === undefined) return [];
+  const [{ listAddresses, preferredNode }, { ipCommandTable }] = await Promise.all([
+    import("../../cluster-import/index.ts"),
+    import("../../local-agents/index.ts"),
+  ]);
+  const link = ipCommandTable({ log: () => {}, signal: new AbortController().signal });
+  const found = listAddresses(cib).map(async ({ id, ip, whole, wantedNic, nic }) => {
+    if (status.resources.some((one) => one.id === id && one.nodes.length > 0)) return [];
+    if (nic !== null) {
+      const fix = `run "lbctl cluster stop" there until keepalived has ended`;
+      const isMoved = preferredNode(cib, whole) === peer.name;
+      return isMoved ? [problem("address", ip, `would move to ${peer.name}; ${fix}`)] : [];
+    }
+    const owner = wantedNic === undefined ? null : await link.whoHas(ip, wantedNic, ANSWER_MAX_MS);
+    const expected = "serves on another host, which cannot be checked from here; import there";
+    return owner === null ? [] : [problem("address", ip, expected)];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+function problem(path: string, found: string, expected: string): Problem {
+  return { code: "bad-old-config", path, found, expected };
 }

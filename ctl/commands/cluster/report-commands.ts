@@ -20,7 +20,7 @@ import type { Period } from "../../report/collect-host.ts";
 import type { Session } from "../../session.ts";
 import { type Call, isRoot } from "../call.ts";
 import type { CommandSpec } from "../command-kit.ts";
-import { hasRealDay, parseMoment } from "../history/parse-moment.ts";
+import { hasRealDay, parseMoment } from "../timeline-commands.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const TIME =
@@ -164,7 +164,7 @@ async function addLocal(session: Session, local: string, work: Work): Promise<vo
   const { folder, period, isHere } = work;
   if (!isHere && (await fetchAndUnpack(session, local, work)) === "") return;
   const { collectHost } = await import("../../report/collect-host.ts");
-  const { runForReport } = await import("../../report/run-for-report.ts");
+  const { runForReport } = await import("../../report/collect-host.ts");
   const whole = { ...period, untilMs: period.untilMs === 0 ? Date.now() : period.untilMs };
   const problems = await collectHost(session, join(folder, FOLDER, local), whole, runForReport);
   for (const problem of problems) session.terminal.err(`Warning: ${local}: ${problem}`);
@@ -189,7 +189,7 @@ async function fetchAndUnpack(
   { folder, period }: Work,
 ): Promise<string> {
   const path = join(folder, `${node}.tar.gz`);
-  const { fetchReport } = await import("../../report/fetch-report.ts");
+  const { fetchReport } = await import("../../report/collect-host.ts");
   const why = await orError(
     session.withAgent((agent) => fetchReport(agent, node, { ...period, path })),
   );

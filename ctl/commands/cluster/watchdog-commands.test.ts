@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setup, suite, teardown, test } from "mocha";
 import { CLUSTER_TEXT, ClusterFolder } from "../../../test/ctl/cluster-folder.ts";
-import { renderWatchdogs } from "../../render/status/render-fencing.ts";
+import { renderWatchdogs } from "../../render/status/status-sections.ts";
 
 suite("lbctl stonith watchdog", () => {
   let folder: ClusterFolder;

@@ -1,17 +1,18 @@
-/**
- * `-f FILE`: commands that change a CIB file in place of the cluster. The agent of this host checks
- * and completes each change, as it would in the cluster.
- */
-
+/** Stand-ins for the agent: one that changes a file, and one that asks first. */
 import { statSync } from "node:fs";
+import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import type { Cib, ClusterStatus } from "../../../agent/core/model/index.ts";
 import { visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
+import { renderWallTime } from "../../render/wall-time.ts";
 import type { Terminal } from "../../session.ts";
 import { readCibFile, refusedIn } from "../asking/read-text-file.ts";
 import type { Call } from "../call.ts";
+
+// `-f FILE`: commands that change a CIB file in place of the cluster. The agent of this host checks
+// and completes each change, as it would in the cluster.
 
 /** Families of commands that are about the configuration. */
 const FAMILIES = /^(?:resource|constraint|property|tag|stonith|alert|node|config)\b/;
@@ -84,4 +85,31 @@ async function writeCib(file: string, cib: Cib): Promise<void> {
   const written = write(cib);
   if (written.kind === "refused") throw refusedBy(written.problems);
   replaceFile(file, written.text, statSync(file).mode & 0o777);
+}
+
+// `--confirm-within`: the cluster undoes a change unless it is confirmed in time.
+
+const LEAST_MS = 10_000;
+const MOST_MS = 86_400_000;
+
+/** Wraps the agent so that each change is undone after the time in `text`, unless confirmed. */
+export function confirmingAgent(agent: AgentClient, text: string): AgentClient {
+  const withinMs = parseDuration(text);
+  if (withinMs === null || withinMs < LEAST_MS || withinMs > MOST_MS) {
+    throw refused(`--confirm-within '${text}': expected a time from 10s to 24h, such as 5m`);
+  }
+  return {
+    ...agent,
+    apply: (changes, how = {}) => {
+      if (changes.length === 0 || how.isDryRun === true) return agent.apply(changes, how);
+      const until = renderWallTime(Date.now() + withinMs);
+      return agent.apply([{ kind: "awaitConfirmation", withinMs, until }, ...changes], how);
+    },
+    runCommand: () => {
+      throw refused(
+        "--confirm-within: this command does not change the configuration, so there is " +
+          "nothing to undo",
+      );
+    },
+  };
 }

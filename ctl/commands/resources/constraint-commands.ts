@@ -5,11 +5,12 @@ import type { Constraint } from "../../../agent/core/model/index.ts";
 import { badUsage, refuseAll, refused } from "../../ctl-error.ts";
 import {
   parseColocation,
+  parseColocationSets,
   parseLocation,
   parseOrder,
+  parseOrderSets,
   parseRuleAdd,
 } from "../../parse/parse-constraint.ts";
-import { parseColocationSets, parseOrderSets } from "../../parse/parse-constraint-set.ts";
 import { someWords } from "../../parse/parse-values.ts";
 import {
   listReferences,

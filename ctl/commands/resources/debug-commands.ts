@@ -12,11 +12,10 @@ import {
 import { OCF_STATUS, visibleLine } from "../../../base/index.ts";
 import { failed, refused } from "../../ctl-error.ts";
 import type { HandOperation, HandResult } from "../../local-agents/index.ts";
-import { resourcesOf } from "../../named-resources.ts";
 import { oneWord } from "../../parse/parse-values.ts";
-import { renderExitStatus } from "../../render/transition/render-transition-action.ts";
+import { renderExitStatus } from "../../render/transition/render-transition.ts";
 import { renderReadable } from "../../render/wall-time.ts";
-import { unknownResource } from "../../unknown-name.ts";
+import { resourcesOf, unknownResource } from "../../unknown-name.ts";
 import type { Call } from "../call.ts";
 import type { CommandSpec } from "../command-kit.ts";
 

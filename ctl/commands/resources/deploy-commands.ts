@@ -12,7 +12,6 @@ import {
 import { visibleLine } from "../../../base/index.ts";
 import { badUsage, CtlError, failed, refused, unreachable } from "../../ctl-error.ts";
 import { onSignals } from "../../host/own-process.ts";
-import { expectResources } from "../../named-resources.ts";
 import {
   isInputStop,
   renderCause,
@@ -26,6 +25,7 @@ import {
   renderWorse,
 } from "../../render/render-deployment.ts";
 import { whoAsks } from "../../session.ts";
+import { expectResources } from "../../unknown-name.ts";
 import { type Call, isRoot } from "../call.ts";
 import { type CommandSpec, FORMAT, PLAN_FORMAT } from "../command-kit.ts";
 import { DRAIN, parseDrain } from "../step-aside.ts";

@@ -3,9 +3,9 @@
 import type { ResourceId } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";
-import { expandTags, nodesOf } from "../../named-resources.ts";
-import { askKeepers } from "../ask-keepers.ts";
+import { expandTags, nodesOf } from "../../unknown-name.ts";
 import type { Call } from "../call.ts";
+import { askKeepers } from "../step-aside.ts";
 
 /** The place of a resource, in the sentence that pcs prints at the end of a `--wait`. */
 export async function placeOf(agent: AgentClient, id: ResourceId) {

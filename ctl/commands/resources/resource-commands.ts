@@ -4,7 +4,6 @@ import { listResources } from "../../../agent/core/configuration/index.ts";
 import { listPrimitives, withoutNumber } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed, refuseAll, refused } from "../../ctl-error.ts";
-import { expectResources, primitivesNamed } from "../../named-resources.ts";
 import {
   type CreateOptions,
   parseClone,
@@ -17,11 +16,11 @@ import {
   parseUnclone,
   parseUpdate,
 } from "../../parse/parse-resource.ts";
-import { renderResourcesConfig } from "../../render/configuration/render-resource-config.ts";
+import { renderResourcesConfig } from "../../render/configuration/render-config.ts";
 import { renderResourceList } from "../../render/render-resources.ts";
 import { inLines } from "../../shown-facts.ts";
-import { unknownResource } from "../../unknown-name.ts";
-import { readLiveInput } from "../asking/read-facts.ts";
+import { expectResources, primitivesNamed, unknownResource } from "../../unknown-name.ts";
+import { readLiveInput } from "../asking/planning-session.ts";
 import type { Call } from "../call.ts";
 import {
   type CommandSpec,
@@ -32,18 +31,19 @@ import {
   SHOW_SECRETS,
   WAIT,
 } from "../command-kit.ts";
-import { RESOURCE_AGENT_COMMANDS } from "./agent-commands.ts";
-import { CHECK_COMMAND } from "./check-commands.ts";
+import { CHECK_COMMAND, RESOURCE_AGENT_COMMANDS } from "./agent-commands.ts";
 import { DEBUG_COMMANDS } from "./debug-commands.ts";
-import { defaultsCommand } from "./defaults-commands.ts";
-import { deleteResources } from "./delete-resources.ts";
 import { DEPLOY_COMMANDS } from "./deploy-commands.ts";
 import { expectPlaces, placeOf } from "./expect-places.ts";
 import { FAILURE_COMMANDS } from "./failure-commands.ts";
-import { enableResources, manageResources, unmanageResources } from "./manage-resources.ts";
-import { PLACEMENT_COMMANDS } from "./placement-commands.ts";
-import { RELOCATE_COMMAND } from "./relocate-commands.ts";
-import { UTILIZATION_COMMAND } from "./utilization-commands.ts";
+import {
+  deleteResources,
+  enableResources,
+  manageResources,
+  unmanageResources,
+} from "./manage-resources.ts";
+import { PLACEMENT_COMMANDS, RELOCATE_COMMAND } from "./placement-commands.ts";
+import { defaultsCommand, UTILIZATION_COMMAND } from "./value-commands.ts";
 
 const ACTIVE = ["--hide-inactive", "show only active resources"] as const;
 const DISABLING = [
@@ -320,7 +320,7 @@ async function refuseSideEffects(
       (call.options["strict"] !== false || HARMFUL.includes(what)),
   );
   if (others.length === 0) return;
-  const { renderEffect } = await import("../../render/transition/render-transition-plan.ts");
+  const { renderEffect } = await import("../../render/transition/render-transition.ts");
   const lines = others.map((effect) => `it also ${renderEffect(effect)}`);
   throw failed("not disabled, because that would affect other resources", ...lines);
 }

@@ -9,14 +9,13 @@ import {
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { compareText } from "../../../base/index.ts";
-import { type XmlTree, xml, xmlUnlessEmpty } from "../../cib-xml/xml-text.ts";
+import { type XmlTree, xml, xmlUnlessEmpty } from "../../cib-xml/xml-document.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
-import { isFailedOn } from "../../render/render-resource.ts";
+import { isFailedOn } from "../../render/render-resources.ts";
 import { isShown } from "../../render/status/status-sections.ts";
 import { renderWallTime } from "../../render/wall-time.ts";
 import { renderUtcTime } from "../tool.ts";
-import { shownFencings } from "./mon-text.ts";
-import { listBans, type MonView, type Section } from "./mon-view.ts";
+import { listBans, type MonView, type Section, shownFencings } from "./mon-view.ts";
 
 /** The exit code shown for an operation that has no exit status: OCF's generic error. */
 const NO_STATUS = 1;

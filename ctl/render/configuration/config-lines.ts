@@ -1,6 +1,14 @@
-import { type NameValues, renderScore, type ValueSet } from "../../../agent/core/model/index.ts";
-import { titled } from "../listing.ts";
-import { renderRuleLines } from "./render-rule.ts";
+import {
+  type Condition,
+  isExpired,
+  type LocationRule,
+  type NameValues,
+  type Rule,
+  renderScore,
+  type ValueSet,
+} from "../../../agent/core/model/index.ts";
+import { renderCondition, renderFields } from "../../parse/parse-rule.ts";
+import { titled } from "../render-agents.ts";
 
 /** A title and the values under it, by name; nothing when there are none. */
 export function renderValues(title: string, values: NameValues): readonly string[] {
@@ -42,4 +50,50 @@ export function indent(lines: readonly string[]): readonly string[] {
 /** ` (id:…)` when ids are wanted, otherwise "". */
 export function idMark(id: string, withIds: boolean): string {
   return withIds ? ` (id:${id})` : "";
+}
+
+// Rules as pcs lists them.
+
+/** The rule as lines of a listing, with its score when it has one. */
+export function renderRuleLines(
+  rule: Rule,
+  withIds: boolean,
+  words: readonly string[] = [],
+): readonly string[] {
+  const combine = rule.conditions.length > 1 ? [`boolean-op=${rule.combine}`] : [];
+  const own = ["Rule:", ...combine, ...words];
+  return [
+    `${own.join(" ")}${withIds && rule.id !== "" ? ` (id:${rule.id})` : ""}`,
+    ...rule.conditions.flatMap((condition) =>
+      renderConditionLines(condition, withIds).map((line) => `  ${line}`),
+    ),
+  ];
+}
+
+/** A rule of a location constraint as lines of a listing. */
+export function renderLocationRule(
+  { rule, score, role }: LocationRule,
+  withIds: boolean,
+): readonly string[] {
+  const scored =
+    typeof score === "number"
+      ? `score=${renderScore(score)}`
+      : `score-attribute=${score.attribute}`;
+  const words = [...(role === null ? [] : [`role=${role}`]), scored];
+  const [head = "", ...rest] = renderRuleLines(rule, withIds, words);
+  return [isExpired(rule, Date.now()) ? head.replace("Rule:", "Rule (expired):") : head, ...rest];
+}
+
+// The calendar and the duration have lines of their own, as in pcs.
+function renderConditionLines(condition: Condition, withIds: boolean): readonly string[] {
+  if (condition.kind === "rule") return renderRuleLines(condition, withIds);
+  if (condition.kind === "date" && condition.operation === "date_spec") {
+    return ["Expression:", `  Date Spec: ${renderFields(condition.spec ?? {}).join(" ")}`];
+  }
+  if (condition.kind !== "date" || condition.duration === null) {
+    return [`Expression: ${renderCondition(condition)}`];
+  }
+  const words = renderCondition({ ...condition, duration: null });
+  const to = condition.end === null ? " to duration" : "";
+  return [`Expression: ${words}${to}`, `  Duration: ${renderFields(condition.duration).join(" ")}`];
 }

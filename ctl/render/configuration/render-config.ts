@@ -1,22 +1,37 @@
 /** The configuration as `pcs config` and its parts print it. */
-
-import { readScore, renderLevelTarget } from "../../../agent/core/configuration/index.ts";
 import {
+  readScore,
+  renderDuration,
+  renderLevelTarget,
+} from "../../../agent/core/configuration/index.ts";
+import {
+  type Alert,
+  type AlertRecipient,
   type Cib,
   type ClusterStatus,
   type DefaultsOwner,
   type FencingLevel,
   INFINITY_SCORE,
+  listPrimitives,
   type NameValues,
+  type OperationDefinition,
+  type Primitive,
   primitivesOf,
   type Resource,
+  type ResourceTemplate,
   type Tag,
 } from "../../../agent/core/model/index.ts";
-import { groupBy } from "../../../base/index.ts";
-import { indent, renderPairsOf, renderSets, renderValues, sortedPairs } from "./config-lines.ts";
-import { renderAlerts } from "./render-alerts.ts";
+import { groupBy, visibleLine } from "../../../base/index.ts";
+import type { ImportLine } from "../../cib-xml/index.ts";
+import {
+  indent,
+  listPairs,
+  renderPairsOf,
+  renderSets,
+  renderValues,
+  sortedPairs,
+} from "./config-lines.ts";
 import { renderConstraints } from "./render-constraints.ts";
-import { renderResourcesConfig, renderTemplates } from "./render-resource-config.ts";
 
 /** Facts outside of the configuration that pcs prints with the properties. */
 export type ClusterFacts = Pick<ClusterStatus, "clusterName" | "release" | "watchdogs">;
@@ -175,4 +190,136 @@ function renderNodeParts(cib: Cib): readonly string[] {
     ...(hasAttributes ? ["", ...renderNodeAttributes(cib)] : []),
     ...(hasCapacities ? ["", ...renderNodeUtilization(cib.nodes)] : []),
   ];
+}
+
+/** Alerts with their recipients, as `pcs alert config`. */
+export function renderAlerts(alerts: readonly Alert[]): readonly string[] {
+  if (alerts.length === 0) return ["Alerts:", " No alerts defined"];
+  return ["Alerts:", ...alerts.flatMap(renderAlert)];
+}
+
+function renderAlert(alert: Alert): readonly string[] {
+  const { id, path, select, attributes = [], recipients } = alert;
+  const names = attributes.length === 0 ? "" : ` (${attributes.join(", ")})`;
+  return [
+    ` Alert: ${id} (path=${path})`,
+    ...renderSettings(alert, "  "),
+    ...(select === undefined ? [] : [`  Only for: ${select.join(", ")}${names}`]),
+    ...(recipients.length === 0 ? [] : ["  Recipients:"]),
+    ...recipients.flatMap((recipient) => [
+      `   Recipient: ${recipient.id} (value=${recipient.value})`,
+      ...renderSettings(recipient, "    "),
+    ]),
+  ];
+}
+
+function renderSettings(
+  { description, options, meta }: Alert | AlertRecipient,
+  margin: string,
+): readonly string[] {
+  return [
+    ...(description === undefined ? [] : [`${margin}Description: ${description}`]),
+    ...renderPairs(`${margin}Options:`, options),
+    ...renderPairs(`${margin}Meta options:`, meta),
+  ];
+}
+
+function renderPairs(title: string, values: NameValues): readonly string[] {
+  const pairs = sortedPairs(values).map(([name, value]) => {
+    return value.includes(" ") ? `${name}="${value}"` : `${name}=${value}`;
+  });
+  return pairs.length === 0 ? [] : [`${title} ${pairs.join(" ")}`];
+}
+
+// Resources and templates as `pcs resource config` prints them.
+
+export function renderResourcesConfig(resources: readonly Resource[]): readonly string[] {
+  return resources.flatMap(renderResource);
+}
+
+function renderTemplates(templates: readonly ResourceTemplate[]): readonly string[] {
+  return templates.flatMap((template) => renderRunnable("Template", template));
+}
+
+/** The node capacity that each resource needs. */
+export function renderResourceUtilization(cib: Cib): readonly string[] {
+  const lines = listPrimitives(cib).flatMap(({ id, utilization }) =>
+    renderPairsOf(id, utilization),
+  );
+  return ["Resource Utilization:", ...lines];
+}
+
+function renderResource(resource: Resource): readonly string[] {
+  if (resource.kind === "primitive") return renderRunnable("Resource", resource);
+  const { id, kind, meta, metaSets, parameters } = resource;
+  const inner = resource.kind === "group" ? resource.members : [resource.child];
+  return [
+    `${kind === "group" ? "Group" : "Clone"}: ${id}`,
+    ...renderDescription(resource),
+    ...indent(renderValues(`Attributes: ${id}-instance_attributes`, parameters ?? {})),
+    ...indent(renderValues(`Meta Attributes: ${id}-meta_attributes`, meta)),
+    ...indent(renderSets("Meta Attributes", metaSets, true)),
+    ...inner.flatMap((each) => indent(renderResource(each))),
+  ];
+}
+
+function renderRunnable(noun: string, runnable: Primitive | ResourceTemplate): readonly string[] {
+  const { id, agent, parameters, parameterSets, meta, metaSets, operations } = runnable;
+  const { utilization, utilizationSets } = runnable;
+  const provider = agent.provider === null ? "" : ` provider=${agent.provider}`;
+  const { template } = { template: undefined, ...runnable };
+  const from = template === undefined ? "" : ` template=${template}`;
+  return [
+    `${noun}: ${id} (class=${agent.standard}${provider} type=${agent.type}${from})`,
+    ...renderDescription(runnable),
+    ...indent(renderValues(`Attributes: ${id}-instance_attributes`, parameters)),
+    ...indent(renderSets("Attributes", parameterSets, true)),
+    ...indent(renderValues(`Meta Attributes: ${id}-meta_attributes`, meta)),
+    ...indent(renderSets("Meta Attributes", metaSets, true)),
+    ...indent(renderValues(`Utilization: ${id}-utilization`, utilization ?? {})),
+    ...indent(renderSets("Utilization", utilizationSets, true)),
+    ...(operations.length === 0 ? [] : ["  Operations:"]),
+    ...operations.flatMap(renderOperationConfig),
+  ];
+}
+
+function renderDescription({ description }: Resource | ResourceTemplate): readonly string[] {
+  return description === undefined ? [] : [`  Description: ${description}`];
+}
+
+function renderOperationConfig(operation: OperationDefinition): readonly string[] {
+  const { id, name, intervalMs, timeoutMs, options, optionSets, parameters } = operation;
+  const inner = [
+    `interval=${renderDuration(intervalMs)}`,
+    ...(timeoutMs === null ? [] : [`timeout=${renderDuration(timeoutMs)}`]),
+    ...listPairs(options),
+    ...renderSets("Meta Attributes", optionSets, true),
+    ...renderValues(`Attributes: ${id}-instance_attributes`, parameters ?? {}),
+  ];
+  return [`    ${name}: ${id}`, ...inner.map((line) => `      ${line}`)];
+}
+
+/** Words for the kinds of lines; the widest word sets the width of the column. */
+const WORDS: Readonly<Record<ImportLine["kind"], string>> = {
+  carried: "carried",
+  changed: "changed",
+  dropped: "dropped",
+  outOfScope: "out of scope",
+};
+
+const WORD_WIDTH = WORDS.outOfScope.length;
+
+/** One line for each item: its kind, its name, and a remark if it has one. */
+export function renderImportLines(lines: readonly ImportLine[]): readonly string[] {
+  return lines.map((line) => `${WORDS[line.kind].padEnd(WORD_WIDTH)}  ${renderImportLine(line)}`);
+}
+
+export function renderImportLine({ subject, text }: ImportLine): string {
+  return visibleLine(text === "" ? subject : `${subject}: ${text}`);
+}
+
+export function renderImportCounts(lines: readonly ImportLine[]): string {
+  return Object.entries(WORDS)
+    .map(([kind, word]) => `${lines.filter((line) => line.kind === kind).length} ${word}`)
+    .join(", ");
 }

@@ -14,9 +14,8 @@ import {
   renderScore,
 } from "../../../agent/core/model/index.ts";
 import { groupBy } from "../../../base/index.ts";
-import { titled } from "../listing.ts";
-import { idMark, indent } from "./config-lines.ts";
-import { renderLocationRule } from "./render-rule.ts";
+import { titled } from "../render-agents.ts";
+import { idMark, indent, renderLocationRule } from "./config-lines.ts";
 
 export function renderConstraints(
   constraints: readonly Constraint[],

@@ -1,7 +1,7 @@
 /** `lbctl mon`, in the form of `crm_mon`. */
 
 import { type ClusterStatus, isAboutClients } from "../../../agent/core/model/index.ts";
-import { counted, joinSections, titled } from "../listing.ts";
+import { counted, joinSections, titled } from "../render-agents.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
 import { amissSection } from "./render-readiness.ts";
 import {

@@ -8,7 +8,7 @@ import {
   renderFinding,
 } from "../../../agent/core/model/index.ts";
 import { groupBy } from "../../../base/index.ts";
-import { counted } from "../listing.ts";
+import { counted } from "../render-agents.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";
 
 const SECOND_MS = 1000;

@@ -11,10 +11,9 @@ import {
   type NicFacts,
   renderBytes,
 } from "../../../agent/core/model/index.ts";
-import { bullet, counted, joinSections, titled } from "../listing.ts";
+import { bullet, counted, joinSections, titled } from "../render-agents.ts";
 import { renderResourceList } from "../render-resources.ts";
 import type { ShownLine, Tone } from "../shown-line.ts";
-import { renderCoverage, renderTiming } from "./render-coverage.ts";
 import { readinessSection } from "./render-readiness.ts";
 import { renderVerdict } from "./render-verdict.ts";
 import {
@@ -25,6 +24,8 @@ import {
   nodeAttributes,
   nodeList,
   pendingActions,
+  renderCoverage,
+  renderTiming,
   resourceSection,
 } from "./status-sections.ts";
 

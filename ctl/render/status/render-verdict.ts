@@ -13,7 +13,7 @@ import {
 import { visibleLine } from "../../../base/index.ts";
 import { listWords } from "../../list-words.ts";
 import { renderDay, renderLasted, renderTime } from "../history/render-timeline.ts";
-import { counted } from "../listing.ts";
+import { counted } from "../render-agents.ts";
 import { fitText, type ShownLine, type Tone } from "../shown-line.ts";
 import { findingsOf, startedAtMs } from "./status-sections.ts";
 

@@ -3,16 +3,24 @@ import { isProbe } from "../../../agent/core/history/index.ts";
 import { listFindings } from "../../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
+  type Coverage,
   type FailcountStatus,
   type FailureStatus,
+  type FencingRecord,
   type Finding,
   INFINITY_SCORE,
+  INSTANT_MS,
+  isInstant,
   type NodeStatus,
   type OperationStatus,
+  SEVERAL_FAILURES,
+  TOKENS_PER_TIMEOUT,
+  type WatchdogsStatus,
+  WITHOUT_END_MS,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { OCF_STATUS } from "../../../base/index.ts";
-import { bullet, counted, inParentheses, titled } from "../listing.ts";
+import { bullet, counted, inParentheses, titled } from "../render-agents.ts";
 import { isActive, renderResourceList } from "../render-resources.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";
 
@@ -281,4 +289,74 @@ export function startedAtMs(
  */
 export function findingsOf(status: ClusterStatus): readonly Finding[] {
   return status.findings.length > 0 ? status.findings : listFindings(status);
+}
+
+// The kinds of failure, how the current settings cope with each, and the timing behind that.
+
+/** One line for each failure: whether it is covered, by what, and the worst case. */
+export function renderCoverage(coverage: readonly Coverage[]): readonly string[] {
+  const width = Math.max(...coverage.map(({ failure }) => failure.length));
+  return coverage.map((one) => {
+    const { failure, isCovered, by } = one;
+    const mark = isCovered ? "covered" : "NOT COVERED";
+    const worst = [renderOwners(one), renderOutage(one)].filter((text) => text !== "");
+    return `${failure.padEnd(width)}  ${mark}: ${[by, ...worst].join("; ")}`;
+  });
+}
+
+function renderOwners({ twoOwnersMs }: Coverage): string {
+  if (twoOwnersMs === 0) return "";
+  return twoOwnersMs === WITHOUT_END_MS
+    ? "two owners until it heals"
+    : `two owners for at most ${twoOwnersMs} ms`;
+}
+
+function renderOutage({ failure, outageMs, waitsForDevice, isCovered }: Coverage): string {
+  if (failure === SEVERAL_FAILURES) return "no bound for the outage";
+  if (outageMs === WITHOUT_END_MS) {
+    return isCovered ? "no service until both are back" : "no service until an operator steps in";
+  }
+  if (outageMs === 0 && !waitsForDevice) return "";
+  const device = waitsForDevice ? ", the time of the device" : "";
+  return `outage at most ${outageMs} ms${device} and the start of the resources`;
+}
+
+/** One sentence for the timing of a cluster. */
+export function renderTiming(timing: { profile: string; tokenTimeoutMs: number }): string {
+  const { tokenTimeoutMs } = timing;
+  if (isInstant(timing)) {
+    return (
+      `a token every ${INSTANT_MS.token} ms; a node is lost after ${tokenTimeoutMs} ms without ` +
+      "one, or after about 30 ms if its addresses are silent too"
+    );
+  }
+  const { calm, restless } = TOKENS_PER_TIMEOUT;
+  return (
+    `a token every ${tokenTimeoutMs / calm} ms, ${tokenTimeoutMs / restless} ms while ` +
+    `something is wrong; a node is lost after ${tokenTimeoutMs} ms without one`
+  );
+}
+
+// Fencings and watchdogs, as `lbctl stonith` shows them.
+
+/** One fencing as a line of `pcs stonith history`. */
+export function renderFencing(record: FencingRecord): string {
+  const { target, method, isOk, by, client, endedAtWallMs, reason } = record;
+  const how = isOk ? "successful" : `failed (${reason})`;
+  const at = `${isOk ? "completed" : "last-failed"}='${renderWallTime(endedAtWallMs)}'`;
+  return `${method} of ${target} ${how}: by=${by.join(",")}, client=${client}, ${at}`;
+}
+
+/** One line for each host, and one on when a lost node is taken over. */
+export function renderWatchdogs({ waitMs, nodes }: WatchdogsStatus): string {
+  const lines = nodes.map(({ node, timeoutMs, problem }) => {
+    const works = `resets the host ${timeoutMs / 1000} s after it was last fed`;
+    const parts = [...(timeoutMs > 0 ? [works] : []), ...(problem === "" ? [] : [problem])];
+    return `  * ${node}: ${parts.length === 0 ? "not fed" : parts.join("; ")}`;
+  });
+  const takeover =
+    waitMs === WITHOUT_END_MS
+      ? "A lost node is not taken over until an operator confirms that it is off"
+      : `A lost node is taken over after ${waitMs / 1000} s`;
+  return ["Watchdogs:", ...lines, takeover].join("\n");
 }

@@ -1,6 +1,11 @@
-/** `lbctl explain` as sentences. */
-
-import { splitWarning } from "../../../agent/core/model/index.ts";
+/** The answers of `lbctl explain`, and what a simulation has seen happen. */
+import {
+  type ClusterStatus,
+  type FailureStatus,
+  type OperationStatus,
+  splitWarning,
+  withoutNumber,
+} from "../../../agent/core/model/index.ts";
 import type {
   ExplainedCluster,
   ExplainedPlace,
@@ -8,7 +13,10 @@ import type {
   Explanation,
   Remedy,
 } from "../../what-if/index.ts";
-import { bullet, joinSections, titled } from "../listing.ts";
+import { bullet, joinSections, titled } from "../render-agents.ts";
+import { renderReadable } from "../wall-time.ts";
+
+// `lbctl explain` as sentences.
 
 /** Parts of the answer: the resource, the cluster, and the time at which it changes by itself. */
 export interface ExplanationView {
@@ -69,4 +77,78 @@ function renderRemedies(remedies: readonly Remedy[]): readonly string[] {
  */
 function sentence(clause: string): string {
   return clause.endsWith(".") || splitWarning(clause) !== null ? clause : `${clause}.`;
+}
+
+// Operations that ended between two readings of the status, for `--wait`.
+
+const VERBS: Readonly<Record<string, string>> = {
+  start: "started",
+  stop: "stopped",
+  promote: "promoted",
+  demote: "demoted",
+  migrate_from: "migrated",
+  reload: "reloaded",
+  "reload-agent": "reloaded",
+};
+
+/** Operations in the order in which they ended, and failures in that period; one line each. */
+export function tellHappened(
+  before: ClusterStatus,
+  after: ClusterStatus,
+): { readonly done: readonly string[]; readonly failures: readonly string[] } {
+  const isNew = isNewSince(before);
+  const ended = after.operations
+    .filter((each) => isNew(each) && each.intervalMs === 0 && each.outcome === "ok")
+    .filter(({ operation }) => VERBS[operation] !== undefined)
+    .toSorted((a, b) => a.atWallMs - b.atWallMs || a.callId - b.callId)
+    .map(({ operation, resource, node, ranForMs }) => {
+      const time = ranForMs === 0 ? "" : ` (${renderReadable(ranForMs)})`;
+      return `${VERBS[operation]} ${resource} on ${node}${time}`;
+    });
+  const done = [...listForgotten(before, after), ...ended];
+  const known = new Set(before.failures.map(keyOf));
+  const failures = after.failures
+    .filter((each) => !known.has(keyOf(each)))
+    .map((failure) => {
+      const { resource, operation, node, outcome, reason } = failure;
+      const because = reason === "" ? "" : `: ${reason}`;
+      return `${operation} of ${resource} on ${node} failed: ${outcome}${because}`;
+    });
+  return { done, failures };
+}
+
+/**
+ * Stops of deleted resources, whose history was deleted with them. Their times are unknown, but any
+ * resource that took their place was started later.
+ */
+function listForgotten(before: ClusterStatus, after: ClusterStatus): readonly string[] {
+  const known = new Set(after.resources.map(({ id }) => withoutNumber(id)));
+  const left = new Set(
+    after.operations.map(({ resource, node }) => `${withoutNumber(resource)} ${node}`),
+  );
+  // On an offline node it is unknown whether anything was stopped.
+  const here = new Set(after.nodes.filter(({ isOnline }) => isOnline).map(({ name }) => name));
+  const lines = before.resources.flatMap(({ id, nodes }) =>
+    nodes
+      .filter((node) => here.has(node))
+      .filter((node) => !known.has(withoutNumber(id)) && !left.has(`${withoutNumber(id)} ${node}`))
+      .map((node) => `stopped ${id} on ${node}`),
+  );
+  return [...new Set(lines)];
+}
+
+/** Includes the time, because a recurring operation keeps its call id when it begins to fail. */
+function keyOf({ node, resource, operation, intervalMs, callId, atWallMs }: FailureStatus): string {
+  return [node, resource, operation, intervalMs, callId, atWallMs].join(" ");
+}
+
+type Numbered = Pick<OperationStatus, "node" | "callId">;
+
+/** Call ids grow on each node, so an operation with a higher id than before is new. */
+function isNewSince({ operations, failures }: ClusterStatus): (found: Numbered) => boolean {
+  const last = new Map<string, number>();
+  for (const { node, callId } of [...operations, ...failures]) {
+    last.set(node, Math.max(last.get(node) ?? 0, callId));
+  }
+  return ({ node, callId }) => callId > (last.get(node) ?? 0);
 }

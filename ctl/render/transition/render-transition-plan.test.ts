@@ -10,7 +10,7 @@ import {
   nodeStatus,
 } from "../../../test/what-if/example.ts";
 import { planEffects, putInStandby, supposeCommand } from "../../what-if/index.ts";
-import { renderPlan } from "./render-transition-plan.ts";
+import { renderPlan } from "./render-transition.ts";
 
 const STOPPED = { ...CLONE_ALONE, address: ["stop 0"], server: ["stop 0"] };
 const HISTORY = nodeStatus("ip1", EVERYTHING) + nodeStatus("ip2", STOPPED);

@@ -1,31 +1,39 @@
 /** Constraints and other causes in sentences, with what a person can do about each. */
-
 import {
+  findGroupOf,
+  findResource,
+  findWhole,
   listPings,
+  listResources,
   listRuleAttributes,
   PING_ATTRIBUTE,
+  readBoolean,
   rulesOf,
 } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type Constraint,
+  type Decision,
   INFINITY_SCORE,
   isOwnConstraint,
   type LocationRule,
+  type NameValues,
   type NodeHistory,
   type NodeName,
   type PlaceCause,
+  primitivesOf,
   type ResourceId,
+  type ResourceState,
   renderScore,
   type SchedulerInput,
   tellOwnConstraint,
+  withContents,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import { renderSimply } from "../../parse/rule-text.ts";
+import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
+import { renderSimply } from "../../parse/parse-rule.ts";
+import { describeDecisions } from "../describe-simulation.ts";
 import { isSwitchedOn } from "../picture.ts";
-import { remediesOfFailures } from "./explain-failures.ts";
-import { remediesOfHold } from "./explain-held.ts";
-import { leaderOf, moveLeader } from "./explain-leader.ts";
 import { type CausePlace, type Remedy, remedy } from "./explanation.ts";
 
 const MOVE_PREFIX = "cli-prefer-";
@@ -320,4 +328,215 @@ function findAttribute({ cib, histories }: SchedulerInput, node: NodeName, name:
   if (transient !== undefined) return { value: transient, isPermanent: false };
   const value = cib.nodes.find((one) => one.name === node)?.attributes[name];
   return value === undefined ? null : { value, isPermanent: true };
+}
+
+// Remedies that let a resource be tried again where it has failed.
+
+/** The resource and the node whose failures are meant; null: all nodes. */
+export interface FailurePlace extends Pick<CausePlace, "input" | "readiness" | "resource"> {
+  readonly node: NodeName | null;
+}
+
+/**
+ * A cleanup for each resource whose failures count on the node: this one, or members of its group.
+ * A cleanup helps only once the cause is gone. If the nodes have checked their readiness since the
+ * failure, their findings say whether it is.
+ */
+export function remediesOfFailures(place: FailurePlace, name = "it"): readonly Remedy[] {
+  const { input, resource, node } = place;
+  const own = withoutNumber(resource);
+  const whole = findWhole(input.cib, own);
+  const related = whole === null ? [own] : primitivesOf(whole).map(({ id }) => id);
+  const ids = new Set(
+    input.histories
+      .filter((history) => node === null || history.node === node)
+      .flatMap(({ failcounts }) => failcounts)
+      .filter(({ count }) => count > 0)
+      .map((failcount) => withoutNumber(failcount.resource)),
+  );
+  const meant = ids.has(own) ? [own] : related.filter((id) => ids.has(id));
+  return (meant.length === 0 ? [own] : meant).flatMap((id) => remediesOne(place, id, name));
+}
+
+function remediesOne(place: FailurePlace, id: ResourceId, name: string): readonly Remedy[] {
+  const { readiness, node } = place;
+  const where = node === null ? "" : ` on ${node}`;
+  const cleanup: Remedy = {
+    command: `lbctl resource cleanup ${id}${node === null ? "" : ` node=${node}`}`,
+    effect: `tries ${name} again${where}, once the cause is fixed`,
+  };
+  const found = readiness
+    ?.filter((one) => one.node === node)
+    .flatMap(({ findings }) => findings)
+    .filter(({ resource, severity }) => resource === id && severity === "blocks");
+  if (found === undefined || found.length === 0) return [cleanup];
+  if (found.some(({ fix }) => fix === cleanup.command)) {
+    return [{ ...cleanup, effect: `forgets its failures${where}, so that ${name} is tried again` }];
+  }
+  const check = `lbctl resource check ${id}`;
+  if (found.some(({ fix, lookAt }) => (fix || lookAt) === check)) {
+    return [{ command: check, effect: "checks whether the cause is fixed" }];
+  }
+  // A finding that the resource is forbidden there only repeats the failure, so it is left out.
+  return found
+    .filter(({ code }) => code !== "forbidden")
+    .map(({ text, fix, lookAt }) => ({ command: fix || lookAt, effect: `still wrong: ${text}` }));
+}
+
+// Remedies for a disabled, unmanaged or blocked resource, each aimed at the setting's owner.
+
+/** A resource that may be held, and where it is active. */
+export type HeldResource = Pick<
+  ResourceState,
+  "resource" | "activeOn" | "isDisabled" | "isManaged" | "isBlocked"
+>;
+
+/** The commands that would free it. Their effects call it `name`. */
+export function remediesOfHold(
+  facts: Pick<CausePlace, "input" | "readiness">,
+  held: HeldResource,
+  name = "it",
+): readonly Remedy[] {
+  const { input } = facts;
+  const { resource } = held;
+  return [
+    ...(held.isDisabled ? enable(input.cib, resource, name) : []),
+    ...(held.isManaged ? [] : manage(input, held, name)),
+    ...(held.isBlocked ? remediesOfFailures({ ...facts, resource, node: null }, name) : []),
+    ...ofCluster(input),
+  ];
+}
+
+function enable(cib: Cib, resource: ResourceId, name: string): readonly Remedy[] {
+  const disables = ({ "target-role": role = "Started" }: NameValues): boolean =>
+    !/^(?:started|promoted|master)$/i.test(role);
+  return ownersOf(cib, resource)
+    .filter(({ meta }) => disables(meta))
+    .map(({ id }) => ({
+      command:
+        id === null ? "lbctl resource defaults update target-role=" : `lbctl resource enable ${id}`,
+      effect: `lets the cluster start ${name}`,
+    }));
+}
+
+function manage(input: SchedulerInput, held: HeldResource, name: string): readonly Remedy[] {
+  const { cib } = input;
+  const remedies: Remedy[] = [];
+  if (readBoolean(cib.properties, "maintenance-mode", false)) {
+    const effect = "ends the maintenance of the whole cluster";
+    remedies.push({ command: "lbctl property set maintenance-mode=false", effect });
+  }
+  for (const node of held.activeOn) {
+    if (!isSwitchedOn(input, node, "maintenance")) continue;
+    const effect = `lets the cluster manage ${node} again`;
+    remedies.push({ command: `lbctl node unmaintenance ${node}`, effect });
+  }
+  const effect = `lets the cluster start, stop and monitor ${name} again`;
+  for (const { id, meta } of ownersOf(cib, held.resource)) {
+    const owner = id === null ? "lbctl resource defaults update" : `lbctl resource meta ${id}`;
+    if (meta["is-managed"] !== undefined && !readBoolean(meta, "is-managed", false)) {
+      const command = id === null ? `${owner} is-managed=` : `lbctl resource manage ${id}`;
+      remedies.push({ command, effect });
+    }
+    if (readBoolean(meta, "maintenance", false)) {
+      remedies.push({ command: `${owner} maintenance=`, effect });
+    }
+  }
+  return remedies;
+}
+
+function ofCluster({ cib }: SchedulerInput): readonly Remedy[] {
+  if (!readBoolean(cib.properties, "stop-all-resources", false)) return [];
+  return [remedy("lbctl property set stop-all-resources=false", "lets resources run again")];
+}
+
+/** Owners of the meta attributes of a primitive, innermost first; id null: the defaults. */
+function ownersOf(cib: Cib, resource: ResourceId): { id: ResourceId | null; meta: NameValues }[] {
+  const own = withoutNumber(resource);
+  const tree = listResources(cib)
+    .filter((each) => withContents(each).some(({ id }) => id === own))
+    .toReversed();
+  const owners = tree.map(({ id, meta, metaSets = [] }) => ({
+    id,
+    // Every set counts, because only the scheduler can evaluate its rule. The suggested command
+    // clears the name.
+    meta: { ...Object.assign({}, ...metaSets.map(({ values }) => values)), ...meta },
+  }));
+  return [...owners, { id: null, meta: cib.resourceDefaults }];
+}
+
+// Remedies that bring the leader of a resource to a node: the resource comes along by itself.
+
+/**
+ * The leader of a resource: the target of the colocation, or else the first member of its group.
+ */
+function leaderOf(
+  { input, resource }: Pick<CausePlace, "input" | "resource">,
+  constraint: Constraint | null,
+): ResourceId | null {
+  const own = withoutNumber(resource);
+  if (constraint?.kind === "colocation") {
+    const other = findResource(input.cib, constraint.withResource);
+    return other === null ? null : (primitivesOf(other)[0]?.id ?? null);
+  }
+  if (constraint !== null) return null;
+  const [leader] = findGroupOf(input.cib, own)?.members ?? [];
+  return leader === undefined || leader.id === own ? null : leader.id;
+}
+
+/** The command that moves a resource; none for a clone, which runs on every suitable node. */
+export function moveTo(
+  input: SchedulerInput,
+  resource: ResourceId,
+  node: NodeName,
+): readonly Remedy[] {
+  const whole = findWhole(input.cib, withoutNumber(resource));
+  if (whole === null || whole.kind === "clone") return [];
+  const command = `lbctl resource move ${whole.id} ${node}`;
+  return [{ command, effect: `moves ${whole.kind === "group" ? "the group" : "it"} there` }];
+}
+
+/** The command that moves `leader`, and `follower` with it. */
+function moveLeader(
+  { input, node }: CausePlace,
+  leader: ResourceId,
+  follower: ResourceId,
+): readonly Remedy[] {
+  const whole = findWhole(input.cib, leader)?.id ?? leader;
+  const isWithin = findWhole(input.cib, withoutNumber(follower))?.id === whole;
+  const effect = isWithin
+    ? "moves the group there"
+    : `moves ${whole} there, and ${follower} with it`;
+  return moveTo(input, leader, node).map(({ command }) => ({ command, effect }));
+}
+
+// Reasons that keep resources as they are, in clauses: shown when a wait ends without a change.
+
+/** The reasons that keep one resource as it is, and those that keep all of them. */
+export interface Keepers {
+  /** Reasons that keep a resource where it is, or stopped; "" when there are none. */
+  readonly of: (id: ResourceId) => string;
+  /** Reasons that keep every resource, such as a property of the cluster; empty: none. */
+  readonly ofAll: string;
+}
+
+/** Runs the scheduler and collects the reasons of held and blocked decisions. */
+export function findKeepers(input: SchedulerInput): Keepers {
+  const decisions = describeDecisions(input, scheduleTransition(input)).flatMap((decision) =>
+    decision.resource === null ? [] : [{ id: decision.resource, clauses: clausesOf(decision) }],
+  );
+  const [first, ...rest] = decisions;
+  const isShared = (clause: string): boolean =>
+    rest.every(({ clauses }) => clauses.includes(clause));
+  return {
+    of: (id) => {
+      const own = decisions.filter((one) => one.id === id || withoutNumber(one.id) === id);
+      return [...new Set(own.flatMap(({ clauses }) => clauses))].join("; ");
+    },
+    ofAll: (first?.clauses ?? []).filter(isShared).join("; "),
+  };
+}
+
+function clausesOf({ why = [], isHeld, isBlocked }: Decision): readonly string[] {
+  return isHeld === true || isBlocked ? why : [];
 }

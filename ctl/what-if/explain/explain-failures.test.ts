@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import type { ClusterStatus, Finding } from "../../../agent/core/model/index.ts";
 import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
 import { dummy, smallInput } from "../../../test/scheduler/small-input.ts";
-import { remediesOfFailures } from "./explain-failures.ts";
+import { remediesOfFailures } from "./explain-cause.ts";
 
 const CLEANUP = "lbctl resource cleanup web node=alpha";
 

@@ -1,9 +1,9 @@
 /** Explains why a resource is where it is, why not elsewhere, and what would change that. */
-
-import { findResource } from "../../../agent/core/configuration/index.ts";
+import { findResource, findWhole, listResources } from "../../../agent/core/configuration/index.ts";
 import {
   type Decision,
   type NodeName,
+  type OrderConstraint,
   type PlaceCause,
   type PlaceExplanation,
   type Primitive,
@@ -19,12 +19,24 @@ import {
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
 import { listWords } from "../../list-words.ts";
 import { moveTimeTo } from "../change-input.ts";
-import { arrangeRemedies, explainCauses, joinCauses, remediesOf } from "./explain-cause.ts";
-import { explainCompanions, explainOrders } from "./explain-company.ts";
-import { remediesOfHold } from "./explain-held.ts";
-import { moveTo } from "./explain-leader.ts";
-import { explainPromotion } from "./explain-promoted.ts";
-import type { CausePlace, ExplainedPlace, Explanation } from "./explanation.ts";
+import { primitiveIdsOf } from "../picture.ts";
+import {
+  arrangeRemedies,
+  explainCause,
+  explainCauses,
+  joinCauses,
+  moveTo,
+  remediesOf,
+  remediesOfHold,
+} from "./explain-cause.ts";
+import type {
+  CausePlace,
+  ExplainedPlace,
+  ExplainedPromotion,
+  Explanation,
+  Remedy,
+  Weighed,
+} from "./explanation.ts";
 
 export interface ExplainedFacts extends Pick<CausePlace, "readiness"> {
   readonly input: SchedulerInput;
@@ -347,4 +359,150 @@ function findChange(facts: ExplainedFacts, explanation: Explanation): number | n
     at = transition.recheckAt;
   }
   return null;
+}
+
+// Preferences of a resource's companions, the resources that follow it: they count for it too.
+
+/** Another resource that runs beside this one, and the constraint or group that demands it. */
+interface Companion {
+  readonly id: ResourceId;
+  readonly by: string;
+}
+
+/** Causes of companions for and against a node, and remedies that would change them. */
+type Company = Pick<Weighed, "speaksFor" | "speaksAgainst" | "remedies">;
+
+/** The companions' causes for and against a node. */
+function explainCompanions(
+  facts: Pick<CausePlace, "input" | "readiness"> & { readonly transition: Transition },
+  resource: ResourceId,
+  node: NodeName,
+): Company {
+  const { input, transition, readiness } = facts;
+  const found = listCompanions(input, withoutNumber(resource)).flatMap((companion) => {
+    const other = transition.explanations?.find((each) => each.baseId === companion.id);
+    return other === undefined ? [] : [{ companion, other }];
+  });
+  const say = (list: "speaksFor" | "speaksAgainst"): readonly PlaceCause[] =>
+    found.flatMap(({ companion, other }) =>
+      ownCauses(other, node, list).map((cause) => {
+        const { text } = explainCause(cause, { input, resource: companion.id, node });
+        const words = `for ${companion.id}, which runs beside it, ${text}`;
+        return { kind: "company" as const, id: companion.by, text: words };
+      }),
+    );
+  const remedies = found.flatMap(({ companion, other }) =>
+    ownCauses(other, node, "speaksAgainst").flatMap((cause) =>
+      remediesOf(cause, { input, readiness, resource: companion.id, node }),
+    ),
+  );
+  return { speaksFor: say("speaksFor"), speaksAgainst: say("speaksAgainst"), remedies };
+}
+
+/**
+ * A companion's constraints and failures on a node. The state of the node is reported elsewhere.
+ */
+function ownCauses(
+  { places }: ResourceExplanation,
+  node: NodeName,
+  list: "speaksFor" | "speaksAgainst",
+): readonly PlaceCause[] {
+  const place = places.find((each) => each.node === node);
+  return (place?.[list] ?? []).filter(({ kind }) => kind === "constraint" || kind === "failure");
+}
+
+/**
+ * Resources that are colocated with this one by a positive score, and later members of its group.
+ */
+function listCompanions({ cib }: SchedulerInput, own: ResourceId): readonly Companion[] {
+  const inside = listResources(cib).filter((each) =>
+    primitivesOf(each).some(({ id }) => id === own),
+  );
+  const ids = [own, ...inside.map(({ id }) => id)];
+  const colocated = cib.constraints.flatMap((constraint): readonly Companion[] => {
+    if (constraint.kind !== "colocation" || constraint.score <= 0) return [];
+    if (constraint.influence === false || !ids.includes(constraint.withResource)) return [];
+    const dependent = findResource(cib, constraint.resource);
+    const members = dependent === null ? [] : primitivesOf(dependent);
+    return members.map(({ id }) => ({ id, by: constraint.id }));
+  });
+  const mates = inside
+    .filter((each) => each.kind === "group")
+    .flatMap((group) => primitivesOf(group).map(({ id }) => ({ id, by: group.id })));
+  const later = mates.slice(mates.findIndex(({ id }) => id === own) + 1);
+  return [...colocated, ...later].filter(({ id }) => id !== own);
+}
+
+/**
+ * One clause for each mandatory order whose first resource is stopped; none once `resource` runs.
+ */
+function explainOrders(
+  { input, transition }: { readonly input: SchedulerInput; readonly transition: Transition },
+  resource: ResourceId,
+): readonly string[] {
+  const own = withoutNumber(resource);
+  const isActive = (id: ResourceId): boolean =>
+    transition.states.some(
+      (state) => withoutNumber(state.resource) === id && state.activeOn.length > 0,
+    );
+  if (isActive(own)) return [];
+  const { cib } = input;
+  const isOfOwn = (id: ResourceId): boolean => primitiveIdsOf(cib, id).includes(own);
+  return cib.constraints
+    .filter((each): each is OrderConstraint => each.kind === "order")
+    .filter(({ strength, thenAction }) => strength === "Mandatory" && thenAction === "start")
+    .filter((order) => order.firstAction === "start" && isOfOwn(order.then))
+    .flatMap(({ id, first }) => {
+      const missing = primitiveIdsOf(cib, first).filter((member) => !isActive(member));
+      if (missing.length === 0) return [];
+      return [
+        `it starts after ${first} (constraint ${id}), of which ${missing.join(", ")} is stopped`,
+      ];
+    });
+}
+
+// Reasons why an instance of a promotable clone is promoted on its node, or another one is.
+
+/** Null for a resource that is not promotable, or that will be stopped. */
+function explainPromotion(
+  input: SchedulerInput,
+  { resource, promotion, isManaged }: ResourceExplanation,
+): ExplainedPromotion | null {
+  if (promotion === undefined) return null;
+  const { node, isPromoted, score } = promotion;
+  const at = { input, resource, node };
+  const speaksFor = explainCauses(promotion.speaksFor, at);
+  const speaksAgainst = explainCauses(promotion.speaksAgainst, at);
+  const obstacles = promotion.speaksAgainst
+    .filter(({ kind }) => kind === "constraint")
+    .flatMap((cause) => remediesOf(cause, at));
+  const isFree = isManaged && obstacles.length === 0;
+  return {
+    node,
+    isPromoted,
+    score,
+    sentence: promotionSentenceOf(isPromoted, speaksFor, speaksAgainst),
+    speaksFor,
+    speaksAgainst,
+    remedies: isPromoted ? [] : [...obstacles, ...(isFree ? promote(input, resource, node) : [])],
+  };
+}
+
+function promotionSentenceOf(
+  isPromoted: boolean,
+  speaksFor: readonly PlaceCause[],
+  speaksAgainst: readonly PlaceCause[],
+): string {
+  const pro = joinCauses(speaksFor);
+  if (isPromoted) return pro === "" ? "no other instance has a better score" : pro;
+  const contra = joinCauses(speaksAgainst);
+  const liked = pro === "" ? "" : `; in favour: ${pro}`;
+  return `${contra === "" ? "another instance is preferred" : contra}${liked}`;
+}
+
+function promote(input: SchedulerInput, resource: ResourceId, node: string): readonly Remedy[] {
+  const clone = findWhole(input.cib, withoutNumber(resource));
+  if (clone === null) return [];
+  const command = `lbctl resource move ${clone.id} ${node} --promoted`;
+  return [{ command, effect: `promotes it on ${node}` }];
 }

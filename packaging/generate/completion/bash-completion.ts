@@ -1,6 +1,10 @@
 /** The completion of lbctl for bash: a table of the commands, and a function that searches it. */
-import { type CompletedCommand, type CompletedValue, listValues } from "./completed-words.ts";
-import { shellQuoted } from "./shell-quoted.ts";
+import {
+  type CompletedCommand,
+  type CompletedValue,
+  listValues,
+  shellQuoted,
+} from "./completed-words.ts";
 
 /** The script. It does not need bash-completion, and calls lbctl only for ids. */
 export function renderBashCompletion(commands: readonly CompletedCommand[]): string {

@@ -142,3 +142,8 @@ function describeValue(option: string, value: TreeOption["value"]): CompletedVal
     takesFiles: value?.kind === "files",
   };
 }
+
+/** A text as one word of a POSIX shell. */
+export function shellQuoted(text: string): string {
+  return `'${text.replaceAll("'", "'\\''")}'`;
+}

@@ -1,6 +1,10 @@
 /** The completion of lbctl for zsh, with a line about each command and option. */
-import { type CompletedCommand, type CompletedValue, listValues } from "./completed-words.ts";
-import { shellQuoted } from "./shell-quoted.ts";
+import {
+  type CompletedCommand,
+  type CompletedValue,
+  listValues,
+  shellQuoted,
+} from "./completed-words.ts";
 
 /** The script, as a function that zsh loads from its path of functions. */
 export function renderZshCompletion(commands: readonly CompletedCommand[]): string {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { isForAnyNode, nameOnDevice, plugOf, readNodeMap } from "./node-names.ts";
+import { isForAnyNode, nameOnDevice, plugOf, readNodeMap } from "./call-device.ts";
 
 test("fence devices: names of nodes on a device", () => {
   const map = readNodeMap("ip1:4; ip2=5,6 broken");

@@ -1,5 +1,16 @@
-import { readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
-import { readText } from "../../host-checks/index.ts";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+} from "node:fs";
+import { dirname, resolve } from "node:path";
+import { messageOf } from "../../../base/index.ts";
+import type { ResourceAgentContext } from "../../contract.ts";
+import { readLink, readText, statOf } from "../../host-checks/index.ts";
 
 /** A live process of a server. `startTicks` distinguishes it from a later one with the same id. */
 export interface ServerProcess {
@@ -140,4 +151,89 @@ export function readState(folder: string): string {
  */
 export function isStopped({ pid }: Pick<ServerProcess, "pid">): boolean {
   return readState(`/proc/${pid}`) === "T";
+}
+
+const REMEMBERED_MAX = 64;
+
+/** The parent process of each server, as it was found last. */
+const parents = new Map<string, ServerProcess>();
+
+export interface ParentSearch {
+  /** Distinguishes this server from the others of its kind. */
+  readonly key: string;
+  readonly binary: string;
+  readonly isOwn: (process: RunningProcess) => boolean;
+  /** Looks through all processes of the host. */
+  readonly search: () => ServerProcesses;
+}
+
+/**
+ * Finds the live parent process or, if there is none, its leftovers. A parent that is the same as
+ * last time is found in microseconds, and `others` is then empty; otherwise all processes of the
+ * host are searched. The PID file is not used: it may be deleted, foreign, or elsewhere after a
+ * change of the configuration.
+ */
+export function findKnownParent({ key, binary, isOwn, search }: ParentSearch): ServerProcesses {
+  const known = parents.get(key);
+  if (known !== undefined) {
+    const same = readProcess(known.pid, binary);
+    if (same !== null && same.startTicks === known.startTicks) {
+      // A parent that re-executes itself has an empty command line for a moment.
+      if (isOwn(same) || same.args.every((word) => word === ""))
+        return { parent: same, others: [] };
+    }
+  }
+  const found = search();
+  // A parent that was killed stays remembered: its workers are identified by its group.
+  if (found.parent !== null) {
+    if (parents.size >= REMEMBERED_MAX) parents.clear();
+    parents.set(key, found.parent);
+  }
+  return found;
+}
+
+/** The id of the parent that was found last, alive or not; null when none was found. */
+export function lastParentId(key: string): number | null {
+  return parents.get(key)?.pid ?? null;
+}
+
+// The files of a running server: its PID file, and the folders that a boot empties.
+
+/** Reads the process id in a PID file; null when there is none. */
+export function readPidFile(path: string): number | null {
+  const text = readText(path).trim();
+  return /^[1-9][0-9]{0,8}$/.test(text) ? Number(text) : null;
+}
+
+/**
+ * Removes the PID file before a start, when the server is known not to run. It would mislead
+ * people, and httpd takes any live process in it for itself and refuses to start. An empty one,
+ * which `nginx -t` leaves, has an SELinux label that the confined server may not write to.
+ */
+export function removeForeignPidFile({ log }: ResourceAgentContext, path: string): void {
+  if (statOf(path)?.isFile() !== true) return;
+  if (readPidFile(path) !== null)
+    log(`pid file "${path}": names no process of this server, removed`);
+  rmSync(path, { force: true });
+}
+
+/** Removes a PID file that names a dead process. One that names a live process is left alone. */
+export function removeStalePidFile(path: string): void {
+  const pid = readPidFile(path);
+  if (pid !== null && !isLiveId(pid)) rmSync(path, { force: true });
+}
+
+/**
+ * Makes a folder; true when it was missing. A failure is only logged. For a link, such as RHEL's
+ * /etc/httpd/run, the target is made, because it is gone after a boot.
+ */
+export function makeFolder({ log }: ResourceAgentContext, path: string): boolean {
+  try {
+    const target = existsSync(path) ? null : readLink(path);
+    const folder = target === null ? path : resolve(dirname(path), target);
+    return mkdirSync(folder, { recursive: true, mode: 0o755 }) !== undefined;
+  } catch (error) {
+    log(`folder "${path}": ${messageOf(error)}`);
+    return false;
+  }
 }

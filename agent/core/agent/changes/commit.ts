@@ -1,26 +1,59 @@
 /**
- * One change of the configuration at a time: validated, on this disk, on the peer's disk, then in
- * force and acknowledged.
- *
- *   queued ──▶ writing here ──▶ (peer is a member) writing there ──▶ in force, acknowledged
- *                 └─refused by the disk: nothing is changed      └─peer lost: saved on one disk
+ * A new version of the configuration: the DC commits it, its peer adopts it, and a person confirms
+ * it.
  */
-
-import type { Instant } from "../../../../base/index.ts";
-import { checkSize, readBoolean } from "../../configuration/index.ts";
-import { type Cib, renderCibVersion } from "../../model/index.ts";
+import { type Instant, shownCommands } from "../../../../base/index.ts";
+import {
+  applyChanges,
+  type ChangeContext,
+  type ChangeResult,
+  checkSize,
+  hasSameContent,
+  nextVersion,
+  readBoolean,
+} from "../../configuration/index.ts";
+import { CLUSTER, renderSeconds } from "../../journal/index.ts";
+import {
+  type ApiReply,
+  type ApiRequest,
+  type Change,
+  type Cib,
+  type CibNotes,
+  compareCibVersion,
+  type Deadline,
+  NO_NOTES,
+  renderCibVersion,
+  type Unconfirmed,
+  type UnsharedChange,
+} from "../../model/index.ts";
+import type { PeerMessage } from "../../replication/index.ts";
 import { warnOfUnusedEntries } from "../queries/inspected.ts";
-import { cibForPeer } from "../queries/older-peer.ts";
-import { hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
+import {
+  cibForPeer,
+  cibFromPeer,
+  countVotes,
+  hasPeer,
+  isDcHere,
+  isMeetingOver,
+  isMeetingStranger,
+  refuseForPeer,
+} from "../queries/ring-members.ts";
+import { CONFIRM, namesOf } from "../queries/unconfirmed.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { withoutPeer } from "../state/asker.ts";
-import type { ChangesPart, Commit } from "../state/changes-part.ts";
+import { type ChangesPart, type Commit, endOfWait } from "../state/changes-part.ts";
+import { SYNC_COMMIT_ID } from "../state/ring-part.ts";
 import { answer, answerEach } from "../updates/answer.ts";
 import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
-import { applyCommit, delayTakingBack, takeBack, withNotes } from "./confirmation.ts";
-import { keepOverridden, withUnshared } from "./unshared-changes.ts";
+import { AGAIN_REQUEST_ID, giveWay, keepOverridden, withUnshared } from "./unshared-changes.ts";
+
+// One change of the configuration at a time: validated, on this disk, on the peer's disk, then in
+// force and acknowledged.
+//
+//   queued ──▶ writing here ──▶ (peer is a member) writing there ──▶ in force, acknowledged
+//                 └─refused by the disk: nothing is changed      └─peer lost: saved on one disk
 
 /** Most changes that may wait for their turn. */
 export const COMMITS_MAX = 64;
@@ -177,4 +210,259 @@ export function changesAfterRing({
     adopting: adopting && { ...adopting, commitId: null },
     reload: reload && { ...reload, asker: withoutPeer(reload.asker) },
   };
+}
+
+// Writes a configuration that this node did not change itself: the DC's, or its own once more.
+
+/** The DC's configuration has arrived: it is written first, then adopted and acknowledged. */
+export function acceptCib(
+  state: AgentState,
+  given: PeerMessage & { readonly kind: "cib" },
+  now: Instant,
+): AgentStep {
+  const message = { ...given, cib: cibFromPeer(state, given.cib) };
+  // Versions of two clusters that were set up separately cannot be compared.
+  const isFirstOfStranger = given.commitId === SYNC_COMMIT_ID && isMeetingStranger(state);
+  const isOlder =
+    !isFirstOfStranger && compareCibVersion(message.cib.version, state.cib.version) < 0;
+  if (state.dc !== state.identity.peer.name || isOlder) {
+    const { commitId } = message;
+    const { name } = state.identity.local;
+    const problem = `refused by ${name}: not from its DC, or older than its own`;
+    return send(state, { kind: "cibStored", commitId, problem }, now);
+  }
+  const { id: writeId, taken } = takeId(state);
+  const { commitId, cib, notes = NO_NOTES } = message;
+  const { setAside, again, effects } = giveWay(state, cib);
+  const adopting = { writeId, commitId, cib, cibNotes: notes };
+  return inTurn({ ...taken, adopting, setAside, unshared: [] }, [
+    // Sent before the writes, because this agent or this ring may end during them. The DC queues
+    // the requests until the meeting is over.
+    ...again.map((change) => (next: AgentState) => askAgain(next, change, now)),
+    (next) => perform(next, ...effects, { kind: "writeCib", writeId, cib, notes }),
+  ]);
+}
+
+/** The DC's configuration is on this disk, or could not be written. */
+export function finishAdopting(state: AgentState, problem: string | null, now: Instant): AgentStep {
+  if (state.adopting === null) return withoutEffects(state);
+  const { commitId, cib, cibNotes } = state.adopting;
+  const adopted = {
+    ...withNotes(state, cibNotes, now),
+    adopting: null,
+    cib,
+    diskProblem: problem,
+    isCibUnwritten: problem !== null,
+  };
+  const version = renderCibVersion(cib.version);
+  const line =
+    problem === null
+      ? log("info", "cibAdopted", { version })
+      : log("error", "cibWriteFailed", { version, problem });
+  const stored = (next: AgentState): AgentStep =>
+    commitId === null
+      ? withoutEffects(next)
+      : send(next, { kind: "cibStored", commitId, problem }, now);
+  return inTurn(adopted, [(next) => perform(next, line), stored]);
+}
+
+/**
+ * Asks the DC to make a lost change again. No client gets the answer, but a refused change is still
+ * reported.
+ */
+function askAgain(state: AgentState, change: UnsharedChange, now: Instant): AgentStep {
+  const { changes, by, command, at } = change;
+  // An older peer cannot store alerts, so they were kept here and are not lost.
+  if (refuseForPeer(state, changes) !== null) return withoutEffects(state);
+  const request: ApiRequest = {
+    kind: "apply",
+    changes: changes.map(waitAgain),
+    isDryRun: false,
+    by,
+    atWallMs: now + state.wallAheadMs,
+    asked: { command, at },
+  };
+  return send(state, { kind: "forward", requestId: AGAIN_REQUEST_ID, request }, now);
+}
+
+/**
+ * Writes the configuration again once a full disk has space. Otherwise the warning would stay until
+ * the next change.
+ */
+export function writeAgain(state: AgentState): AgentStep {
+  const { isCibUnwritten, adopting, openCommit, cib, cibNotes, inspections } = state;
+  const hasRoom = inspections.here?.inspection.host?.stateFolder === "";
+  if (!isCibUnwritten || !hasRoom || adopting !== null || openCommit !== null)
+    return withoutEffects(state);
+  const { id: writeId, taken } = takeId(state);
+  const again = { writeId, commitId: null, cib, cibNotes };
+  const writing = { ...taken, adopting: again };
+  return perform(writing, { kind: "writeCib", writeId, cib, notes: cibNotes });
+}
+
+// Changes that are taken back unless somebody confirms them in time.
+//
+//   made with `awaitConfirmation` ──▶ waits ──`confirmChanges`──▶ stays
+//                                       └─time is over──▶ taken back by the DC
+//
+// Both disks keep the configuration as it would be without the unconfirmed changes. Every other
+// change is applied to that copy too, so that it survives when they are taken back.
+
+/** Most commands that are named; the newest are kept. */
+const COMMANDS_MAX = 16;
+
+/** Time before a failed attempt to take changes back is repeated. */
+const RETRY_MS = 10_000;
+
+/** The configuration after a commit, with its notes; or why there is none. */
+export type CommitResult =
+  | (ChangeResult & { readonly kind: "refused" })
+  | { readonly kind: "failed"; readonly text: string }
+  | (ChangeResult & { readonly kind: "changed"; readonly cibNotes: CibNotes });
+
+/** Applies the changes of a commit, and finds out what waits for a confirmation after them. */
+export function applyCommit(state: AgentState, commit: Commit, now: Instant): CommitResult {
+  const { by, atWallMs, changes, takesBack } = commit;
+  const { cib } = state;
+  const stamp = { by, atWallMs };
+  const command = commit.asked?.command ?? "";
+  if (takesBack !== undefined) {
+    const former = nextVersion(takesBack.without, cib, stamp);
+    return { kind: "changed", cib: former, notes: [], cibNotes: { command, unconfirmed: null } };
+  }
+  const context = { stamp, nodes: state.identity.config.nodes.map(({ name }) => name) };
+  const result = applyChanges(cib, changes, context);
+  if (result.kind === "refused") return result;
+  const { unconfirmed } = state.cibNotes;
+  if (changes.some(({ kind }) => kind === "confirmChanges")) {
+    if (unconfirmed === null)
+      return { kind: "failed", text: "no change is waiting for confirmation" };
+    // The new version distinguishes this configuration from that of a node that missed the
+    // confirmation.
+    const next = result.cib === cib ? nextVersion(cib, cib, stamp) : result.cib;
+    const notes = unconfirmed.commands.map((one) => `Confirmed: ${shownCommands(one)}`);
+    return { kind: "changed", cib: next, notes, cibNotes: { command, unconfirmed: null } };
+  }
+  if (result.cib === cib) return { ...result, cibNotes: state.cibNotes };
+  const awaiting = changes.find((change) => change.kind === "awaitConfirmation");
+  const waiting =
+    awaiting === undefined
+      ? keepChange(unconfirmed, changes, context)
+      : {
+          unconfirmed: beginWait(state, awaiting, command, now),
+          notes: [`Taken back at ${awaiting.until} unless confirmed; to keep it: ${CONFIRM}`],
+        };
+  // Nothing is left to take back if somebody has undone the changes by hand.
+  const isOver =
+    waiting.unconfirmed === null || hasSameContent(waiting.unconfirmed.without, result.cib);
+  return {
+    ...result,
+    notes: [...result.notes, ...(isOver ? [] : waiting.notes)],
+    cibNotes: { command, unconfirmed: isOver ? null : waiting.unconfirmed },
+  };
+}
+
+/** Begins the wait. Earlier unconfirmed changes share the new deadline. */
+function beginWait(
+  state: AgentState,
+  awaiting: Change & { kind: "awaitConfirmation" },
+  command: string,
+  now: Instant,
+): Unconfirmed {
+  const { withinMs, until } = awaiting;
+  const { unconfirmed } = state.cibNotes;
+  return {
+    without: unconfirmed?.without ?? withoutLineage(state.cib),
+    commands: [...(unconfirmed?.commands ?? []), command].slice(-COMMANDS_MAX),
+    withinMs,
+    untilWallMs: now + state.wallAheadMs + withinMs,
+    until,
+  };
+}
+
+/**
+ * For a change that is made again after a split: its time starts again, because the original
+ * deadline has passed.
+ */
+export function waitAgain(change: Change): Change {
+  if (change.kind !== "awaitConfirmation") return change;
+  // The text follows the word "at".
+  const until = `the latest ${renderSeconds(change.withinMs)} after the nodes met again`;
+  return { ...change, until };
+}
+
+/** Applies a change that needs no confirmation to the fallback copy as well. */
+function keepChange(
+  unconfirmed: Unconfirmed | null,
+  changes: readonly Change[],
+  context: ChangeContext,
+): { readonly unconfirmed: Unconfirmed | null; readonly notes: readonly string[] } {
+  if (unconfirmed === null) return { unconfirmed, notes: [] };
+  const kept = applyChanges(unconfirmed.without, changes, context);
+  if (kept.kind === "changed") {
+    return { unconfirmed: { ...unconfirmed, without: withoutLineage(kept.cib) }, notes: [] };
+  }
+  const warning =
+    "Warning: this depends on a change that is not confirmed yet, and is taken back with it at " +
+    `${unconfirmed.until}; to keep both: ${CONFIRM}`;
+  return { unconfirmed, notes: [warning] };
+}
+
+/** The fallback copy gets its lineage later, from the configuration that it replaces. */
+function withoutLineage(cib: Cib): Cib {
+  return { ...cib, lineage: [] };
+}
+
+/** Stores the notes, with the time at which this node takes unconfirmed changes back. */
+export function withNotes(state: AgentState, cibNotes: CibNotes, now: Instant): AgentState {
+  const former = state.cibNotes.unconfirmed?.untilWallMs;
+  const isSame = former !== undefined && former === cibNotes.unconfirmed?.untilWallMs;
+  const takeBackAt = isSame ? state.takeBackAt : endOfWait(cibNotes, now, state.wallAheadMs);
+  return { ...state, cibNotes, takeBackAt };
+}
+
+/** After a failed write, the next attempt to take changes back waits a while. */
+function delayTakingBack(state: AgentState, now: Instant): AgentState {
+  const { takeBackAt } = state;
+  return takeBackAt === null
+    ? state
+    : { ...state, takeBackAt: Math.max(takeBackAt, now + RETRY_MS) };
+}
+
+/** The time at which this node takes changes back; null while it must not. */
+export function takingBackDeadline(state: AgentState, now: Instant): Deadline {
+  const isFree = state.openCommit === null && state.adopting === null;
+  const isTurn = isFree && isDcHere(state) && isMeetingOver(state);
+  // A node that waits for its peer may not know yet that the changes were confirmed.
+  return state.takeBackAt !== null && isTurn && countVotes(state, now).isQuorate
+    ? state.takeBackAt
+    : null;
+}
+
+/** The commit that takes back unconfirmed changes once their time is up. */
+function takeBack(state: AgentState, now: Instant): Commit | undefined {
+  const dueAt = takingBackDeadline(state, now);
+  const takesBack = state.cibNotes.unconfirmed;
+  if (takesBack === null || dueAt === null || now < dueAt) return undefined;
+  const command = `takes back unconfirmed changes: ${namesOf(takesBack)}`;
+  return {
+    asker: { from: "gone", requestId: 0 },
+    changes: [],
+    by: CLUSTER,
+    // This time is the same on both sides of a split.
+    atWallMs: takesBack.untilWallMs,
+    asked: { command, at: takesBack.until },
+    takesBack,
+  };
+}
+
+/** The refusal of changes that the peer could not take back; null: it can, or is not there. */
+export function refuseUnconfirmed(state: AgentState, changes: readonly Change[]): ApiReply | null {
+  const { peerHello } = state.meeting;
+  const isAsked = changes.some(({ kind }) => /^(await|confirm)/.test(kind));
+  if (!isAsked || !hasPeer(state) || peerHello === null || peerHello.takesBack === true)
+    return null;
+  const { name } = state.identity.peer;
+  const text = `${name} runs an older release, which cannot take changes back; update it first`;
+  return { kind: "failed", text };
 }

@@ -7,7 +7,7 @@ import type { Hello } from "../../replication/index.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import type { Commit } from "../state/changes-part.ts";
-import { applyCommit, refuseUnconfirmed, waitAgain, withNotes } from "./confirmation.ts";
+import { applyCommit, refuseUnconfirmed, waitAgain, withNotes } from "./commit.ts";
 
 const AWAIT: Change = { kind: "awaitConfirmation", withinMs: 60_000, until: "10:41" };
 const prioritize = (id: string): Change => ({

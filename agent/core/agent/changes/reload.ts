@@ -26,8 +26,7 @@ import {
 import { planOperationOn } from "../../scheduler/index.ts";
 import { beginOperation } from "../operations/local-operations.ts";
 import { isActive, isPromoted, listActive } from "../queries/active.ts";
-import { expandResource } from "../queries/clone-instances.ts";
-import { viewOf } from "../queries/effective-values.ts";
+import { expandResource, viewOf } from "../queries/effective-values.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";

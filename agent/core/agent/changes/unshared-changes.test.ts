@@ -7,7 +7,7 @@ import type { Change, Cib, UnsharedChange } from "../../model/index.ts";
 import { renderFinding } from "../../model/index.ts";
 import { notePeerSynced } from "../ring/meet.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { explainSetAside } from "../status/describe-set-aside.ts";
+import { explainSetAside } from "../status/describe-configuration.ts";
 import { giveWay, settleLosses, UNSHARED_MAX, withUnshared } from "./unshared-changes.ts";
 
 const BY = "root via lbctl on ip1";

@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { openChannel } from "../../messaging/index.ts";
 import type { AgentEffect, AgentEvent } from "../../model/index.ts";
-import { settleForwarded } from "../changes/forwarded-requests.ts";
+import { settleForwarded } from "../changes/plan-changes.ts";
 import { acceptRequest, serve } from "../dispatch/requests.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { agentDeadline, stepAgent } from "../step-agent.ts";

@@ -32,8 +32,13 @@ import { planOperationOn } from "../../scheduler/index.ts";
 import { acceptReport, finishOperation, isExpected } from "../operations/local-operations.ts";
 import { isServing } from "../queries/active.ts";
 import { placementsOf } from "../queries/ask-scheduler.ts";
-import { cloneOf, findPrimitive } from "../queries/clone-instances.ts";
-import { migrationThreshold, nodeAttributes, viewOf } from "../queries/effective-values.ts";
+import {
+  cloneOf,
+  findPrimitive,
+  migrationThreshold,
+  nodeAttributes,
+  viewOf,
+} from "../queries/effective-values.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { DeepQuestions, HeldReport } from "../state/checks-part.ts";

@@ -5,7 +5,7 @@ import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { type AgentEffect, type Cib, emptyCib, type NameValues } from "../../model/index.ts";
 import { toAnswer } from "../../service-watch/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { explainSlow } from "../status/describe-slow.ts";
+import { explainSlow } from "../status/describe-service.ts";
 import { stepAgent } from "../step-agent.ts";
 import { acceptPeerWaiting, acceptWaiting } from "./slow-servers.ts";
 

@@ -1,33 +1,108 @@
-/** Gives each event to the parts that it concerns. */
-
+/** Gives each event and message to the parts that it concerns. */
 import type { Instant } from "../../../../base/index.ts";
-import type { AgentEvent } from "../../model/index.ts";
-import { noteConnections } from "../aside/watch-drain.ts";
-import { finishAdopting, writeAgain } from "../changes/adopt-cib.ts";
-import { noteWrittenHere } from "../changes/commit.ts";
+import { decidePresence } from "../../arbitration/index.ts";
+import {
+  type Action,
+  type AgentEvent,
+  type HeartbeatReport,
+  isSameRing,
+  type RingReason,
+  renderRing,
+} from "../../model/index.ts";
+import type { PeerMessage } from "../../replication/index.ts";
+import { acceptAsides, noteConnections } from "../aside/settle-asides.ts";
+import {
+  acceptCib,
+  changesAfterRing,
+  finishAdopting,
+  finishCommitAlone,
+  noteWrittenHere,
+  noteWrittenThere,
+  writeAgain,
+} from "../changes/commit.ts";
+import { acceptForwardReply, failForwarded } from "../changes/plan-changes.ts";
 import { listSetAside } from "../changes/unshared-changes.ts";
-import { answerChecks } from "../checks/check-now.ts";
-import { acceptDeepLook, acceptOperation } from "../checks/deep-checks.ts";
-import { endFileChange } from "../checks/file-change.ts";
-import { acceptInspection, closeQuestion, noteClockSet } from "../checks/inspect.ts";
-import { acceptWaiting } from "../checks/slow-servers.ts";
-import { endTrial } from "../checks/try-monitor.ts";
-import { acceptAnswers, noteLinkChange, noteOperation } from "../checks/watch-service.ts";
-import { acceptFenceEnd } from "../fencing/fence-peer.ts";
+import {
+  acceptDeepAnswer,
+  acceptDeepLook,
+  acceptDeepQuestion,
+  acceptOperation,
+} from "../checks/deep-checks.ts";
+import {
+  acceptInspection,
+  acceptPeerInspection,
+  answerChecks,
+  checksAfterRing,
+  closeQuestion,
+  endFileChange,
+  endTrial,
+  noteClockSet,
+} from "../checks/inspect.ts";
+import { acceptPeerWaiting, acceptWaiting } from "../checks/slow-servers.ts";
+import {
+  acceptAnswers,
+  acceptServiceNews,
+  noteLinkChange,
+  noteOperation,
+} from "../checks/watch-service.ts";
+import { acceptFenceEnd, acceptFencings, fencingAfterRing } from "../fencing/fence-peer.ts";
+import { acceptPeerWatchdog, acceptWatchdog, resetThisHost } from "../fencing/reset-host.ts";
+import { acceptAttributes, acceptHistory, forget, forgetGone } from "../operations/histories.ts";
+import { noteActionEnd, operationsAfterRing } from "../operations/local-operations.ts";
 import { retryFailed } from "../operations/retry-failed.ts";
-import { acceptPacket } from "../ring/channel-packets.ts";
-import { noteAddress, noteNic } from "../ring/down-nics.ts";
-import { acceptAddress } from "../ring/stray-address.ts";
+import { acceptLetGo, beginStopping, giveUpResources } from "../operations/stopping.ts";
+import { planAfterRing } from "../plan/settle-plan.ts";
+import {
+  isActive,
+  isFenceDevice,
+  listActiveExclusive,
+  listOpenHandovers,
+} from "../queries/active.ts";
+import { isRingOfTwo } from "../queries/ring-members.ts";
+import {
+  acceptAddress,
+  acceptPeerPause,
+  noteAddress,
+  noteNic,
+  notePause,
+} from "../ring/host-signs.ts";
+import {
+  acceptHello,
+  acceptPacket,
+  noteMadeThere,
+  notePeerDropped,
+  notePeerSynced,
+  noteRefused,
+  noteView,
+  ringAfterRing,
+} from "../ring/meet.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { type RingChange, SYNC_COMMIT_ID } from "../state/ring-part.ts";
 import { repeatAnnouncements } from "../takeover/announce-again.ts";
-import { reprobeAfterFailure } from "../takeover/give-way.ts";
-import { acceptProbe } from "../takeover/peer-lost.ts";
-import { acceptWitness } from "../takeover/witness-events.ts";
-import { dropEvent, inTurn, withoutEffects, withWallAhead } from "../updates/effects.ts";
+import { acceptOwners, reprobeAfterFailure } from "../takeover/give-way.ts";
+import {
+  acceptProbe,
+  notePeerHeard,
+  notePeerSuspected,
+  notePeerVoice,
+  takeoverAfterRing,
+} from "../takeover/peer-lost.ts";
+import { acceptPeerWitness, acceptWitness } from "../takeover/witness-events.ts";
+import { noteAsideOrder } from "../updates/aside-updates.ts";
+import { notePeerLosses } from "../updates/changes-updates.ts";
+import {
+  dropEvent,
+  inTurn,
+  log,
+  perform,
+  withoutEffects,
+  withWallAhead,
+} from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
-import { acceptHeartbeat } from "./heartbeat-events.ts";
-import { acceptMessage } from "./messages.ts";
-import { acceptRequest } from "./requests.ts";
+import { forgetPeerFacts, send } from "../updates/ring-updates.ts";
+import { acceptRequest, isCarriedOutHere, runTask, serve } from "./requests.ts";
+
+// Gives each event to the parts that it concerns.
 
 const CLOCK_JUMP_MS = 1000;
 
@@ -112,4 +187,211 @@ function acceptWritten(
   if (state.adopting?.writeId === written.writeId)
     return finishAdopting(state, written.problem, now);
   return dropEvent(state);
+}
+
+// Reports of the heartbeat process: rings, suspicion, links, leases.
+
+/** One report of the heartbeat process. Lease answers go to the executor and never come here. */
+export function acceptHeartbeat(
+  state: AgentState,
+  report: HeartbeatReport,
+  now: Instant,
+): AgentStep {
+  switch (report.kind) {
+    case "ringChanged":
+      return changeRing(state, report, now);
+    case "peerSuspected":
+      return withoutEffects(notePeerSuspected(state, now, report.isSudden));
+    case "peerHeard":
+      return withoutEffects(notePeerHeard(state));
+    case "peerVoice":
+      return withoutEffects(notePeerVoice(state, report.voice, now));
+    case "ready":
+    case "peerFacts":
+    case "linkChanged":
+    case "counters":
+      return withoutEffects(noteView(state, report));
+    case "packetsRefused":
+      return noteRefused(state, report);
+    case "leaseLost": {
+      const { ip, reason, wasRemoved } = report;
+      return inTurn(state, [
+        (next) => perform(next, log("warning", "leaseLost", { ip, reason })),
+        (next) => (wasRemoved === true ? withoutEffects(next) : acceptLetGo(next, ip, now)),
+      ]);
+    }
+    case "ownersChanged":
+      return acceptOwners(state, report, now);
+    case "paused": {
+      const { gapMs, isAgent: isAgentAlone, beganAt = "" } = report;
+      return notePause(state, { gapMs, beganAt, isAgentAlone }, now);
+    }
+    case "watchdog":
+      return acceptWatchdog(state, report.facts);
+    case "warning":
+      return perform(state, log("warning", "heartbeatWarning", { text: report.text }));
+    case "ping":
+    case "leaseHeld":
+    case "leaseReleased":
+    case "linksOpened": // Of interest to whoever starts the agent.
+    case "relayed": // The transport opens it.
+    case "fatal": // The composition root ends the process.
+      return withoutEffects(state);
+  }
+}
+
+// Dispatches the peer's messages of this ring, in the order in which they were sent.
+
+function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): AgentStep {
+  switch (message.kind) {
+    case "hello":
+      return acceptHello(state, message, now);
+    case "madeApart":
+      return withoutEffects(noteMadeThere(state, message.made, now));
+    case "cib":
+      return acceptCib(state, message, now);
+    case "cibStored":
+      return message.commitId === SYNC_COMMIT_ID
+        ? notePeerSynced(state, message.problem)
+        : noteWrittenThere(state, { ...message, now });
+    case "action":
+      return acceptAction(state, message, now);
+    case "actions":
+      return acceptActions(state, message, now);
+    case "actionDone":
+      return noteActionEnd(state, message);
+    case "history":
+      return acceptHistory(state, message, now);
+    case "attributes":
+      return acceptAttributes(state, message.attributes);
+    case "inspection":
+      return acceptPeerInspection(state, message, now);
+    case "askDeep":
+      return acceptDeepQuestion(state, message, now);
+    case "deepAnswer":
+      return acceptDeepAnswer(state, message, now);
+    case "connectionsWait":
+      return acceptPeerWaiting(state, message, now);
+    case "serviceNews":
+      return acceptServiceNews(state, message, now);
+    case "asideOrder":
+      return withoutEffects(noteAsideOrder(state, message.order, now));
+    case "asides":
+      return acceptAsides(state, message.asides, now);
+    case "connectionsLeft":
+      return noteConnections(state, message.count, now);
+    case "dropped":
+      return notePeerDropped(state);
+    case "forward":
+      return serve(
+        state,
+        { asker: { from: "peer", requestId: message.requestId }, ...message },
+        now,
+      );
+    case "forwardReply":
+      return acceptForwardReply(state, message);
+    case "fencings":
+      return withoutEffects(acceptFencings(state, message.records));
+    case "lostChanges":
+      return withoutEffects(notePeerLosses(state, message.lost));
+    case "watchdog":
+      return withoutEffects(acceptPeerWatchdog(state, message, now));
+    case "witness":
+      return withoutEffects(acceptPeerWitness(state, message.isAnswered));
+    case "resetHost":
+      return resetThisHost(state, message.client);
+    case "stoodStill":
+      return acceptPeerPause(state, message, now);
+    case "stopNode":
+      return beginStopping(state, null, now);
+    case "forget":
+      return forget(state, message, now);
+    default: // A newer release may say what this one does not understand.
+      return dropEvent(state);
+  }
+}
+
+/** All begin in one step, so that each start finds its predecessors still under way. */
+function acceptActions(
+  state: AgentState,
+  { transitionId, actions }: PeerMessage & { readonly kind: "actions" },
+  now: Instant,
+): AgentStep {
+  const accept = (action: Action) => (next: AgentState) =>
+    acceptAction(next, { kind: "action", transitionId, action }, now);
+  return inTurn(state, actions.map(accept));
+}
+
+function acceptAction(
+  state: AgentState,
+  message: PeerMessage & { readonly kind: "action" },
+  now: Instant,
+): AgentStep {
+  const { transitionId, action } = message;
+  const isFromDc = state.dc === state.identity.peer.name;
+  const mayRun = isCarriedOutHere(state, action) && isFromDc && !state.isDropping;
+  if (mayRun) return runTask(state, action, { transitionId, from: "peer", now });
+  const refused = { kind: "actionDone", transitionId, actionId: action.id, isOk: false } as const;
+  return send(state, refused, now);
+}
+
+function changeRing(state: AgentState, change: RingChange, now: Instant): AgentStep {
+  const { ring, reason, members, silentForMs } = change;
+  if (state.ring !== null && isSameRing(state.ring.ring, ring)) return dropEvent(state);
+  const isAlone = !isRingOfTwo(change);
+  const entered = { ring: renderRing(ring), members: members.join(" "), reason };
+  const fields = {
+    ...entered,
+    ...(silentForMs === undefined ? {} : { silentForMs }),
+    ...(isAlone && reason !== "started" ? nameLost(state) : {}),
+  };
+  return inTurn(leaveRing(state, change, now), [
+    (next) =>
+      perform(next, log("info", "ringChanged", fields), { kind: "writeRingSeq", seq: ring.seq }),
+    (next) => (isAlone ? goOnAlone(next, reason, now) : withoutEffects(next)),
+  ]);
+}
+
+/** The peer and what was active there, from which an outage can be told later. */
+function nameLost({ identity, peerHistory, cib }: AgentState): Readonly<Record<string, string>> {
+  const active = peerHistory.resources
+    .filter((entry) => isActive(entry) && !isFenceDevice(cib, entry))
+    .map(({ resource }) => resource);
+  const peer = identity.peer.name;
+  return active.length === 0 ? { peer } : { peer, peerHad: active.join(" ") };
+}
+
+/** Ends what waited for the peer, and gives up what the peer may have taken over. */
+function goOnAlone(state: AgentState, reason: RingReason, now: Instant): AgentStep {
+  const isGone = reason !== "started" && decidePresence(state.arbitration) === "offline";
+  // A node that has said goodbye runs only what it leaves running on purpose.
+  const mustDrop = reason === "evicted" && state.stopping?.hasLeft !== true;
+  const exclusive = listActiveExclusive(state).filter((id) => !state.kept.ids.includes(id));
+  // Only the peer knows how far a handover got, so that address is dropped and asked for.
+  const open = listOpenHandovers(state.localHistory).filter((id) => exclusive.includes(id));
+  const dropped = mustDrop ? exclusive : open;
+  return inTurn(isGone ? forgetPeerFacts(forgetGone(state)) : state, [
+    failForwarded,
+    (next) => finishCommitAlone(next, now),
+    // An evicted node was away for a token timeout or longer. It drops first and asks later.
+    (next) =>
+      mustDrop || open.length > 0 ? giveUpResources(next, dropped, now) : withoutEffects(next),
+  ]);
+}
+
+/**
+ * The state in a new ring. Each part decides from the old state what it keeps, so the order below
+ * does not matter. A drill outlasts rings, because some drills cause them.
+ */
+export function leaveRing(state: AgentState, change: RingChange, now: Instant): AgentState {
+  return {
+    ...state,
+    ...ringAfterRing(state, change, now),
+    ...takeoverAfterRing(state, change, now),
+    ...fencingAfterRing(state, change, now),
+    ...planAfterRing(state, change, now),
+    ...operationsAfterRing(state),
+    ...changesAfterRing(state),
+    ...checksAfterRing(state),
+  };
 }

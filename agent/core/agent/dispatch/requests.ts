@@ -1,26 +1,47 @@
-/** Requests of clients: answered here, done here, or passed on to the DC. */
-
+/** Gives each request of a person or of the peer to its part. */
 import type { Instant } from "../../../../base/index.ts";
-import type { ApiRequest, Command } from "../../model/index.ts";
+import { decidePresence } from "../../arbitration/index.ts";
+import { clearFailures, forgetOperation } from "../../history/index.ts";
+import { CLUSTER } from "../../journal/index.ts";
+import type { Action, AgentEffect, ApiRequest, Command, NameValues } from "../../model/index.ts";
 import { acceptAsideOrder } from "../aside/settle-asides.ts";
-import { enqueueCommit } from "../changes/commit.ts";
-import { refuseUnconfirmed } from "../changes/confirmation.ts";
-import { forward, isOfNode } from "../changes/forwarded-requests.ts";
-import { planChanges } from "../changes/plan-changes.ts";
-import { beginCheck } from "../checks/check-now.ts";
-import { refuseClusterFile } from "../checks/file-change.ts";
-import { askForFiles } from "../checks/inspect.ts";
-import { beginTrial } from "../checks/try-monitor.ts";
-import { acceptDrillOrder } from "../drill/drill-orders.ts";
-import { acceptFencingRequest } from "../fencing/fence-peer.ts";
-import { refuseForPeer } from "../queries/older-peer.ts";
-import { hasPeer, isDcHere } from "../queries/ring-members.ts";
+import { enqueueCommit, refuseUnconfirmed } from "../changes/commit.ts";
+import { forward, isOfNode, planChanges } from "../changes/plan-changes.ts";
+import { beginReload } from "../changes/reload.ts";
+import {
+  askForFiles,
+  beginCheck,
+  beginFileChange,
+  beginTrial,
+  refuseClusterFile,
+} from "../checks/inspect.ts";
+import { acceptDrillOrder } from "../drill/settle-drill.ts";
+import { acceptFencingRequest, fenceForPlan } from "../fencing/fence-peer.ts";
+import { resetThisHost } from "../fencing/reset-host.ts";
+import { endLockOf, forgetOn } from "../operations/histories.ts";
+import {
+  beginOperation,
+  cancelRecurring,
+  changeHistory,
+  endAction,
+  forgetHere,
+  noteActionEnd,
+  setAttributes,
+  shareAttributes,
+} from "../operations/local-operations.ts";
+import { beginStopping } from "../operations/stopping.ts";
+import { hasPeer, isDcHere, refuseForPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
+import type { Purpose } from "../state/operations-part.ts";
 import { describeStatus } from "../status/describe-status.ts";
+import { unblockQuorum } from "../takeover/peer-lost.ts";
 import { answer } from "../updates/answer.ts";
-import { inTurn } from "../updates/effects.ts";
-import { logCommand, runCommand } from "./commands.ts";
+import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { planAgain } from "../updates/plan-updates.ts";
+import { send } from "../updates/ring-updates.ts";
+
+// Requests of clients: answered here, done here, or passed on to the DC.
 
 /** Commands that concern the node on which they are given. */
 const LOCAL_COMMANDS: readonly Command["kind"][] = [
@@ -118,4 +139,174 @@ function isForPeer(state: AgentState, request: ApiRequest): boolean {
   const { command } = request;
   const isOwn = command.kind === "setTransientAttributes" || command.kind === "useClusterFile";
   return isOwn && command.node === state.identity.peer.name;
+}
+
+// Runs the commands of operators on the node that is responsible for them.
+
+function runCommand(state: AgentState, asker: Asker, command: Command, now: Instant): AgentStep {
+  const done =
+    (notes: readonly string[]) =>
+    (next: AgentState): AgentStep =>
+      answer(next, asker, { kind: "done", notes }, now);
+  switch (command.kind) {
+    case "cleanup":
+    case "refresh":
+      return forgetOn(state, { asker, what: command.kind, ...command }, now);
+    case "failcountReset":
+      return forgetOn(state, { ...command, asker, what: "failures" }, now);
+    case "restartResource":
+      return forgetOn(state, { node: null, ...command, asker, what: "restart" }, now);
+    case "reloadResource":
+      return beginReload(state, asker, command, now);
+    case "setTransientAttributes":
+      return setTransient(state, { asker, ...command }, now);
+    case "useClusterFile":
+      return beginFileChange(state, asker, command);
+    case "unblockQuorum":
+      return inTurn(unblockQuorum(state), [planAgain, done([])]);
+    case "stopNode":
+      return inTurn(state, [
+        (next) =>
+          command.isWholeCluster ? send(next, { kind: "stopNode" }, now) : withoutEffects(next),
+        (next) => beginStopping(next, asker, now),
+      ]);
+  }
+}
+
+/**
+ * Logs a command. Resource agents set attributes all the time, so only an operator's are logged.
+ */
+function logCommand(
+  state: AgentState,
+  request: ApiRequest & { readonly kind: "command" | "fencing" },
+): AgentStep {
+  const { by, asked } = request;
+  const what = request.kind === "fencing" ? `fence ${request.what}` : request.command.kind;
+  const { command = "", terminal = "" } = asked ?? {};
+  if (what === "setTransientAttributes" && terminal === "") return withoutEffects(state);
+  if ("command" in request && "isTrial" in request.command && request.command.isTrial)
+    return withoutEffects(state);
+  return perform(state, log("info", "commandGiven", { what, by, command, terminal }));
+}
+
+function setTransient(
+  state: AgentState,
+  request: { readonly asker: Asker; readonly node: string; readonly values: NameValues },
+  now: Instant,
+): AgentStep {
+  const { local } = state.identity;
+  if (request.node !== local.name) {
+    const text = `attributes of ${request.node}: set them on that node; this is ${local.name}`;
+    return answer(state, request.asker, { kind: "failed", text }, now);
+  }
+  const done = (next: AgentState): AgentStep =>
+    answer(next, request.asker, { kind: "done", notes: [] }, now);
+  // Resource agents repeat the same values: only a change needs a new plan.
+  const { attributes } = state.localHistory;
+  const isKnown = Object.entries(request.values).every(
+    ([name, value]) => (attributes[name] ?? "") === value,
+  );
+  if (isKnown) return done(state);
+  return inTurn(setAttributes(state, request.values), [
+    (next) => perform(next, ...tellAttributes(state, request.values)),
+    (next) => shareAttributes(next, now),
+    done,
+  ]);
+}
+
+/**
+ * Events of attributes of this node that are about to change. Resource agents set them all the
+ * time: only those that an alert asks for are kept.
+ */
+function tellAttributes(state: AgentState, values: NameValues): readonly AgentEffect[] {
+  const asking = (state.cib.alerts ?? []).filter(({ select }) => select?.includes("attributes"));
+  const { attributes } = state.localHistory;
+  return Object.entries(values)
+    .filter(([name, value]) => (attributes[name] ?? "") !== value)
+    .filter(([name]) => asking.some((alert) => alert.attributes?.includes(name) ?? true))
+    .map(([name, value]) => log("info", "attributeChanged", { name, value }));
+}
+
+// Gives each action of a transition to the part, or the node, that carries it out.
+
+export interface TaskContext {
+  readonly transitionId: number;
+  readonly from: "here" | "peer";
+  readonly now: Instant;
+}
+
+/**
+ * True for an action of this node. A node is always fenced by the other one, even if it is the DC,
+ * and unfences itself.
+ */
+export function isCarriedOutHere({ identity }: AgentState, { node, task }: Action): boolean {
+  const isHere = node === identity.local.name;
+  return task.kind === "fence" && task.method !== "on" ? !isHere : isHere;
+}
+
+/** Begins an action on this node; what is not an operation is done at once. */
+export function runTask(state: AgentState, action: Action, context: TaskContext): AgentStep {
+  const { task } = action;
+  const { transitionId, from, now } = context;
+  const purpose: Purpose = { kind: "action", transitionId, actionId: action.id, from };
+  const done =
+    (isOk: boolean) =>
+    (next: AgentState): AgentStep =>
+      endAction(next, purpose, { isOk, now });
+  switch (task.kind) {
+    case "operation":
+      return beginOperation(state, task.order, purpose, now);
+    case "cancel": {
+      const matches = (order: { operation: string; intervalMs: number }): boolean =>
+        order.operation === task.operation && order.intervalMs === task.intervalMs;
+      return inTurn(state, [
+        (next) => cancelRecurring(next, task.resource, matches, now),
+        (next) => forgetRecord(next, task, now),
+        done(true),
+      ]);
+    }
+    case "clearFailcount": {
+      return inTurn(state, [
+        (next) => changeHistory(next, task.resource, clearFailures, now),
+        done(true),
+      ]);
+    }
+    case "deleteHistory":
+      return inTurn(state, [(next) => forgetHere(next, task.resource, now), done(true)]);
+    case "fence":
+      return fenceForPlan(state, { task, node: action.node }, purpose, now);
+    case "shutdown": // The node that leaves decides by itself when it has nothing left.
+    case "point":
+      return done(true)(state);
+  }
+}
+
+function forgetRecord(
+  state: AgentState,
+  task: { readonly resource: string; readonly operation: string; readonly intervalMs: number },
+  now: Instant,
+): AgentStep {
+  const change = (history: AgentState["localHistory"]) =>
+    forgetOperation(history, task.resource, task);
+  return changeHistory(state, task.resource, change, now);
+}
+
+/** Begins an action of this DC's walk, on the node that has to carry it out. */
+export function beginAction(state: AgentState, action: Action, now: Instant): AgentStep {
+  const transitionId = state.walk?.transitionId ?? 0;
+  if (action.task.kind === "deleteHistory" && action.task.isByDc === true) {
+    const ended = endLockOf(state, { node: action.node, resource: action.task.resource });
+    return noteActionEnd(ended, { transitionId, actionId: action.id, isOk: true });
+  }
+  if (isCarriedOutHere(state, action)) {
+    return runTask(state, action, { transitionId, from: "here", now });
+  }
+  // Without the peer nothing can fence this node, so the action waits. If the peer may take over
+  // meanwhile, this host resets itself by its watchdog.
+  if (!hasPeer(state)) {
+    const isOwn = action.node === state.identity.local.name;
+    const isHeld = decidePresence(state.arbitration) === "held";
+    return isOwn && isHeld ? resetThisHost(state, CLUSTER) : withoutEffects(state);
+  }
+  return send(state, { kind: "action", transitionId, action }, now);
 }

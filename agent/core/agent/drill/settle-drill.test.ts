@@ -9,8 +9,7 @@ import {
 } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import type { StruckDrill, WatchedDrill } from "../state/drill-part.ts";
-import { acceptDrillOrder } from "./drill-orders.ts";
-import { settleDrill } from "./settle-drill.ts";
+import { acceptDrillOrder, settleDrill } from "./settle-drill.ts";
 
 const NOW = 5_000_000;
 const COMMON = { id: "d", scenario: "switchover", endsAt: NOW + 1000, had: ["web"] } as const;

@@ -1,23 +1,32 @@
-/**
- * Undoes a drill, whether or not a client still waits for it. A node stays in standby only while
- * its peer is a member, so it still takes over if the peer fails meanwhile.
- */
+/** The orders of a drill, and their end. */
 import type { Instant } from "../../../../base/index.ts";
-import type { NodeHistory, ResourceId } from "../../model/index.ts";
-import { forget } from "../operations/forget-history.ts";
+import {
+  DRILL_LEASE_MS,
+  type DrillOrder,
+  type DrillProgress,
+  type DrillScenario,
+  type NodeHistory,
+  type ResourceId,
+} from "../../model/index.ts";
+import { forget } from "../operations/histories.ts";
 import { setAttributes, shareAttributes } from "../operations/local-operations.ts";
 import { hasSucceeded, isActive, listActive, newestRecordOf } from "../queries/active.ts";
 import { isWorkUnderWay } from "../queries/inspected.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { Asker } from "../state/asker.ts";
 import type { StruckDrill, WatchedDrill } from "../state/drill-part.ts";
 import { describeStatus } from "../status/describe-status.ts";
+import { answer } from "../updates/answer.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 
+// Undoes a drill, whether or not a client still waits for it. A node stays in standby only while
+// its peer is a member, so it still takes over if the peer fails meanwhile.
+
 /** Longest wait for a node that can have its resources back: a host that crashed has to boot. */
-export const RETURN_MAX_MS = 600_000;
+const RETURN_MAX_MS = 600_000;
 /** Time for this node to stop everything: what the other one has begun to start stays there. */
-export const AWAY_MAX_MS = 30_000;
+const AWAY_MAX_MS = 30_000;
 
 export function settleDrill(state: AgentState, now: Instant): AgentStep {
   const { drill } = state;
@@ -40,12 +49,12 @@ export function settleDrill(state: AgentState, now: Instant): AgentStep {
 }
 
 /** Puts this node into standby, or takes it out again, until its agent restarts. */
-export function goInto(state: AgentState, standby: "on" | "", now: Instant): AgentStep {
+function goInto(state: AgentState, standby: "on" | "", now: Instant): AgentStep {
   return shareAttributes(setAttributes(state, { standby }), now);
 }
 
 /** Undoes what was done to this node. */
-export function endStruck(state: AgentState, drill: StruckDrill, now: Instant): AgentStep {
+function endStruck(state: AgentState, drill: StruckDrill, now: Instant): AgentStep {
   const over = { ...state, drill: null };
   if (drill.scenario === "switchover") return goInto(over, "", now);
   if (drill.scenario !== "server-killed") return withoutEffects(over);
@@ -94,7 +103,7 @@ function settleReturning(state: AgentState, drill: WatchedDrill, now: Instant): 
 }
 
 /** Reason why the other node would not start at once what runs here; "": it would. */
-export function whyNotThere(state: AgentState, now: Instant): string {
+function whyNotThere(state: AgentState, now: Instant): string {
   const { name } = state.identity.peer;
   if (!hasPeer(state) || !isMeetingOver(state)) return `${name} is away`;
   const found = describeStatus(state, now).readiness.find(({ node }) => node === name);
@@ -125,4 +134,104 @@ function finish(state: AgentState, { id, scenario, staysFor, result }: WatchedDr
   const stays = staysFor === "" ? {} : { staysFor };
   const ended = log("info", "drillEnded", { drill: id, scenario, ...stays, ...result });
   return perform({ ...state, drill: null }, ended);
+}
+
+// Orders of `lbctl drill`: see `state/drill-part.ts`.
+
+/** Time for a killed server to be back. */
+const KILLED_MAX_MS = 60_000;
+/** On top of the time in which both nodes notice a cut: long enough to see what they do then. */
+const CUT_EXTRA_MS = 5000;
+
+export function acceptDrillOrder(
+  state: AgentState,
+  asker: Asker,
+  order: DrillOrder,
+  now: Instant,
+): AgentStep {
+  const tell = (progress: DrillProgress) => (next: AgentState) =>
+    answer(next, asker, { kind: "done", notes: [progress] }, now);
+  const { drill } = state;
+  if (order.kind === "begin" || order.kind === "strike") {
+    const problem = whyNot(state, order, now);
+    if (problem !== "") return answer(state, asker, { kind: "failed", text: problem }, now);
+    const begin = order.kind === "begin" ? beginWatching(order, now) : strike(order.scenario, now);
+    return inTurn(state, [(next) => begin(next, order.id), tell("open")]);
+  }
+  if (drill?.id !== order.id) return tell("over")(state);
+  if (order.kind === "forget") {
+    return drill.phase === "struck"
+      ? inTurn(state, [(next) => endStruck(next, drill, now), tell("over")])
+      : tell("over")(state);
+  }
+  if (drill.phase !== "open") return tell("returning")(state);
+  if (order.kind === "goOn") {
+    return tell("open")({ ...state, drill: { ...drill, endsAt: now + DRILL_LEASE_MS } });
+  }
+  const ended = { ...drill, phase: "returning", endsAt: now + RETURN_MAX_MS } as const;
+  return tell("returning")({ ...state, drill: { ...ended, result: order.result } });
+}
+
+/** Reason why a drill cannot begin here; "": it can. */
+function whyNot(
+  state: AgentState,
+  order: DrillOrder & { readonly kind: "begin" | "strike" },
+  now: Instant,
+): string {
+  const { drill, identity, localHistory, cib } = state;
+  const { local, peer } = identity;
+  if (drill !== null) return `a drill is already under way: ${drill.scenario}`;
+  if (!hasPeer(state)) return `${peer.name} is away: there is nothing to test`;
+  const active = listActive(localHistory, cib, now).map(({ resource }) => resource);
+  if (order.kind === "begin" && active.length > 0) {
+    return `${local.name} runs ${active.join(", ")}: a drill is measured from the passive node`;
+  }
+  if (order.kind === "begin") return "";
+  if (active.length === 0) return `${local.name} runs nothing`;
+  if (order.scenario === "agent-killed" && !identity.isSupervised) {
+    return `nothing would start lb-agent on ${local.name} again: it does not run under systemd`;
+  }
+  return whyNotThere(state, now);
+}
+
+type Begin = (state: AgentState, id: string) => AgentStep;
+
+function beginWatching(
+  { scenario, by, promisedMs }: DrillOrder & { readonly kind: "begin" },
+  now: Instant,
+): Begin {
+  const endsAt = now + DRILL_LEASE_MS;
+  const rest = { had: [], phase: "open", staysFor: "", result: {} } as const;
+  return (state, id) => {
+    const node = state.identity.peer.name;
+    const begun = log("info", "drillBegun", { drill: id, scenario, node, by, promisedMs });
+    return perform({ ...state, drill: { id, scenario, endsAt, ...rest } }, begun);
+  };
+}
+
+function strike(scenario: DrillScenario, now: Instant): Begin {
+  return (state, id) => {
+    const { cib, localHistory, identity } = state;
+    // Servers may run on both nodes; only what runs here alone is given away.
+    const running = localHistory.resources.filter(isActive);
+    const had = scenario === "server-killed" ? running : listActive(localHistory, cib, now);
+    const ids = had.map(({ resource }) => resource);
+    const cutMs = 2 * identity.config.tokenTimeoutMs + CUT_EXTRA_MS;
+    const blindMs = scenario === "heartbeat-cut" ? cutMs : KILLED_MAX_MS;
+    const endsAt = now + (scenario === "switchover" ? AWAY_MAX_MS : blindMs);
+    const struck = {
+      ...state,
+      drill: { id, scenario, endsAt, had: ids, phase: "struck" } as const,
+    };
+    const blow = (what: "servers" | "agent" | "host") =>
+      perform(struck, { kind: "strike", what, resources: ids });
+    const blows: Readonly<Record<DrillScenario, () => AgentStep>> = {
+      switchover: () => goInto(struck, "on", now),
+      "server-killed": () => blow("servers"),
+      "agent-killed": () => blow("agent"),
+      "heartbeat-cut": () => perform(struck, { kind: "muteTokens", forMs: cutMs }),
+      "host-crash": () => blow("host"),
+    };
+    return blows[scenario]();
+  };
 }

@@ -2,7 +2,6 @@
  * Fencing of the peer within the agent: who requests it, who gets the result, and what it frees.
  * `core/fencing` chooses the devices and their order.
  */
-
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, headStartMs } from "../../arbitration/index.ts";
 import { readDurationMs, readInteger } from "../../configuration/index.ts";
@@ -14,6 +13,7 @@ import {
   type FencingFacts,
   type FencingLevel,
   type FencingStep,
+  mergeRecords,
   noteFenceEnd,
   stepFencing,
 } from "../../fencing/index.ts";
@@ -25,13 +25,17 @@ import type {
   FenceOutcome,
   FencingRecord,
 } from "../../model/index.ts";
-import { endAction } from "../operations/end-action.ts";
-import { setAttributes, shareAttributes } from "../operations/local-operations.ts";
-import { forgetGone } from "../operations/peer-history.ts";
+import { forgetGone } from "../operations/histories.ts";
+import { endAction, setAttributes, shareAttributes } from "../operations/local-operations.ts";
 import { isServing } from "../queries/active.ts";
-import { findFencingDue, hasWitnessDecided } from "../queries/fencing-due.ts";
-import { hasPeer, isRingOfTwo } from "../queries/ring-members.ts";
-import { leastWaitMs, resetWaitMs, usesWatchdog } from "../queries/self-fencing.ts";
+import {
+  findFencingDue,
+  hasWitnessDecided,
+  leastWaitMs,
+  resetWaitMs,
+  usesWatchdog,
+} from "../queries/fencing-due.ts";
+import { hasPeer, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
 import { isLying, usableLevels } from "../queries/usable-devices.ts";
 import type { AgentState, AgentStep, Part } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
@@ -314,4 +318,25 @@ function forgetRecords(state: AgentState, asker: Asker, now: Instant): AgentStep
     (next) => send(next, { kind: "fencings", records: [] }, now),
     (next) => answer(next, asker, { kind: "done", notes: [] }, now),
   ]);
+}
+
+// Shares the records of fencings between the nodes. A fenced node has lost its own records, and
+// needs to know why it was reset.
+
+/** Sends the records to the peer when it joins, and whenever they change. */
+export function shareFencings(state: AgentState, now: Instant): AgentStep {
+  const { ring, fencingsTold } = state;
+  const { records } = state.fencing;
+  const isKnown = fencingsTold?.ring === ring && fencingsTold.records === records;
+  const isDue = records.length > 0 && !isKnown && hasPeer(state) && isMeetingOver(state);
+  if (!isDue) return withoutEffects(state);
+  const told = { ...state, fencingsTold: { ring, records } };
+  return send(told, { kind: "fencings", records }, now);
+}
+
+/** Takes in the peer's records. An empty list means that an operator has cleared the history. */
+export function acceptFencings(state: AgentState, there: readonly FencingRecord[]): AgentState {
+  const records = there.length === 0 ? [] : mergeRecords(state.fencing.records, there);
+  const fencingsTold = { ring: state.ring, records };
+  return { ...state, fencing: { ...state.fencing, records }, fencingsTold };
 }

@@ -9,8 +9,7 @@ import {
   type OperationRecord,
   type OperationRequest,
 } from "../../model/index.ts";
-import { acceptHeartbeat } from "../dispatch/heartbeat-events.ts";
-import { leaveRing } from "../dispatch/new-ring.ts";
+import { acceptHeartbeat, leaveRing } from "../dispatch/agent-events.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { acceptReport, beginOperation, operationsAfterRing } from "./local-operations.ts";
 

@@ -1,5 +1,4 @@
 /** Operations on this node: orders to its executor, and their results in its own history. */
-
 import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import {
@@ -13,25 +12,29 @@ import {
   type AgentEffect,
   endsRecurring,
   isAddressAgent,
+  listPrimitives,
   type NodeHistory,
   type OperationRecord,
   type OperationReport,
   type OperationRequest,
   type ResourceId,
+  withoutNumber,
 } from "../../model/index.ts";
 import { packFailcounts, packResource } from "../../replication/index.ts";
-import { digestOrder, digestRestart } from "../../scheduler/index.ts";
-import { hasSucceeded, newestRecord } from "../queries/active.ts";
-import { propertiesOf } from "../queries/effective-values.ts";
+import { digestOrder, digestRestart, planOperationOn } from "../../scheduler/index.ts";
+import { hasSucceeded, newestRecord, newestRecordOf } from "../queries/active.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { instanceIds, propertiesOf, viewOf } from "../queries/effective-values.ts";
 import { hangsHere } from "../queries/hanging-copies.ts";
 import { hasPeer } from "../queries/ring-members.ts";
-import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { AgentState, AgentStep, Part } from "../state/agent-state.ts";
 import { withoutPeer } from "../state/asker.ts";
 import type { OpenOrder, OperationsPart, Purpose } from "../state/operations-part.ts";
+import { noteTurnEnd } from "../updates/changes-updates.ts";
 import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
-import { planAgain, withPlanDue } from "../updates/plan-updates.ts";
+import { noteInWalk, planAgain, withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
-import { endAction } from "./end-action.ts";
+import { noteOwnFound } from "../updates/takeover-updates.ts";
 
 /**
  * A start within this time after the resource's stop is the second half of a move or of a restart.
@@ -396,4 +399,105 @@ export function setAttributes(
 
 export function shareAttributes(state: AgentState, now: Instant): AgentStep {
   return send(state, { kind: "attributes", attributes: state.localHistory.attributes }, now);
+}
+
+// The end of an action: the walk goes on, or the DC on the other node hears of it.
+
+/** An action ended: the walk goes on when the DC is here, otherwise the DC hears of it. */
+export function endAction(
+  state: AgentState,
+  purpose: Purpose,
+  end: { readonly isOk: boolean; readonly reason?: string; readonly now: Instant },
+): AgentStep {
+  if (purpose.kind !== "action") return planAgain(state);
+  const { transitionId, actionId, from } = purpose;
+  if (from === "peer") {
+    const { isOk, reason = "" } = end;
+    return send(state, { kind: "actionDone", transitionId, actionId, isOk, reason }, end.now);
+  }
+  return noteActionEnd(state, { transitionId, actionId, ...end });
+}
+
+/**
+ * Notes the end of an action in the walk, or in the reload that it belongs to; one of a former
+ * transition makes the DC plan again.
+ */
+export function noteActionEnd(
+  state: AgentState,
+  end: {
+    readonly transitionId: number;
+    readonly actionId: number;
+    readonly isOk: boolean;
+    readonly reason?: string;
+  },
+): AgentStep {
+  if (state.reload?.transitionId === end.transitionId)
+    return withoutEffects(noteTurnEnd(state, end));
+  return withoutEffects(noteInWalk(state, end));
+}
+
+// The survey: probes at the agent's start that find the resources already active on this node.
+
+/** Longest wait for these probes. */
+const SURVEY_MAX_MS = 5000;
+
+/** Begins or ends the survey. It comes before the hello to the peer. */
+export function settleSurvey(state: AgentState, now: Instant): AgentStep {
+  if (state.survey === "done") return withoutEffects(state);
+  if (state.survey === "running") return endSurvey(state, now);
+  // It waits for the heartbeat process, which renews the lease of any address that is found.
+  if (state.ring === null) return withoutEffects(state);
+  const unmanaged = listUnmanaged(state, now);
+  const orders = planProbes(state, now).map((order) =>
+    unmanaged.has(withoutNumber(order.resource)) ? order : { ...order, removesDouble: true },
+  );
+  const surveyEndsAt = now + SURVEY_MAX_MS;
+  return inTurn({ ...state, survey: "running", surveyEndsAt }, [
+    (next) => beginProbes(next, orders, now),
+    (next) => endSurvey(next, now),
+  ]);
+}
+
+/**
+ * Probes the resources of which this node knows nothing since its survey, as after a refresh or a
+ * cleanup. Until a probe has ended, its resource counts as active.
+ */
+export function probeUnknown(state: AgentState, now: Instant): AgentStep {
+  if (state.survey !== "done") return withoutEffects(state);
+  const isUnknown = ({ resource }: OperationRequest): boolean =>
+    newestRecordOf(state.localHistory, resource) === null;
+  return beginProbes(state, planProbes(state, now).filter(isUnknown), now);
+}
+
+function planProbes(state: AgentState, now: Instant): readonly OperationRequest[] {
+  const view = viewOf(state, now);
+  return listPrimitives(state.cib).flatMap((primitive) => {
+    const order = planOperationOn(view, primitive.id, "probe");
+    if (order === null) return [];
+    return instanceIds(state.cib, primitive).map((resource) => ({ ...order, resource }));
+  });
+}
+
+function beginProbes(
+  state: AgentState,
+  orders: readonly OperationRequest[],
+  now: Instant,
+): AgentStep {
+  const begin =
+    (order: OperationRequest): Part =>
+    (next) =>
+      beginOperation(next, order, { kind: "survey" }, now);
+  return inTurn(state, orders.map(begin));
+}
+
+/**
+ * Ends the survey when all probes have ended, or when its time is over: a probe that hangs must not
+ * hold up a standby.
+ */
+function endSurvey(state: AgentState, now: Instant): AgentStep {
+  const isUnderWay = [...state.orders.values()].some(({ purpose }) => purpose.kind === "survey");
+  const hasTime = state.surveyEndsAt !== null && now < state.surveyEndsAt;
+  if (isUnderWay && hasTime) return withoutEffects(state);
+  const found: AgentState = { ...noteOwnFound(state, now), survey: "done", surveyEndsAt: null };
+  return planAgain(found);
 }

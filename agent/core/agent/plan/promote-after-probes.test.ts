@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Action } from "../../model/index.ts";
-import { promoteAfterProbes } from "./promote-after-probes.ts";
+import { promoteAfterProbes } from "./settle-plan.ts";
 
 function action(id: number, operation: string, after: readonly number[] = [], resource = "db") {
   const order = {

@@ -1,23 +1,50 @@
-/** The DC plans and walks transitions. */
-
+/** The DC's plan: when it is made again, and which starts are held back or passed by. */
 import { earliest, type Instant } from "../../../../base/index.ts";
 import { isAboutToDecide } from "../../arbitration/index.ts";
-import type { Action, Decision, ResourceState, Transition } from "../../model/index.ts";
+import { findWhole } from "../../configuration/index.ts";
+import {
+  type Action,
+  type Decision,
+  INFINITY_SCORE,
+  isAddressAgent,
+  type ResourceId,
+  type ResourceState,
+  type Transition,
+  withContents,
+  withoutNumber,
+} from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import {
   abortWalk,
+  actionsUnderWay,
   beginWalk,
   isWalkOver,
   markBegun,
+  markEnded,
   readyActions,
+  type Walk,
 } from "../../transition/index.ts";
-import { isServing } from "../queries/active.ts";
+import { isServing, listActiveIds } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
+import { decideClaim, findWhetherTakesOver } from "../queries/claim.ts";
 import { listHeldBack, withDrain } from "../queries/drain.ts";
-import { isAutoRecovering } from "../queries/effective-values.ts";
-import { isStartDoubtful } from "../queries/fencing-due.ts";
-import { isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
-import { avoidedUntil, ENDS } from "../queries/unsteady-peer.ts";
+import {
+  cloneOf,
+  findPrimitive,
+  isAutoRecovering,
+  isForEveryNode,
+} from "../queries/effective-values.ts";
+import { isStartDoubtful, listEvidence, mustFencePeer } from "../queries/fencing-due.ts";
+import { isWell } from "../queries/hanging-copies.ts";
+import {
+  avoidedUntil,
+  ENDS,
+  hasPeer,
+  isDcHere,
+  isMeetingOver,
+  isRingOfTwo,
+} from "../queries/ring-members.ts";
+import { listWatchedIds } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { PlanPart } from "../state/plan-part.ts";
 import type { RingChange } from "../state/ring-part.ts";
@@ -26,10 +53,8 @@ import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { askAgain, endProspect } from "../updates/takeover-updates.ts";
 import { addressesAtOnce, startsBehind, startsForPeer } from "./addresses-at-once.ts";
-import { addressesStay } from "./addresses-stay.ts";
-import { listLateStarts } from "./late-starts.ts";
-import { isProbeOf, promoteAfterProbes } from "./promote-after-probes.ts";
-import { passSlowStarts, slowStartDeadline } from "./slow-starts.ts";
+
+// The DC plans and walks transitions.
 
 /** Most plans in one period before a pause: a plan without effect must not loop. */
 const PLANS_IN_SPAN_MAX = 32;
@@ -178,4 +203,231 @@ export function wordsOfDecisions(
     .filter((decision) => !unsaid.includes(decision.what) && !isLookedAt(decision))
     .map(({ what, resource, from }) => `${what} ${resource ?? from ?? ""}`.trim())
     .join(", ");
+}
+
+// An address that is ordered after a cloned server is restarted with a copy that has failed. That
+// does nothing for either, and takes longer than the start of the server. So the address stays.
+
+/** The plan without such restarts. Their actions become points, so that the order holds. */
+function addressesStay(state: AgentState, plan: Transition): Transition {
+  const { decisions, actions } = plan;
+  const recovered = decisions.filter(({ what }) => what === "recover");
+  const isCopy = ({ resource }: Decision) =>
+    isForEveryNode(state.cib, withoutNumber(resource ?? ""));
+  if (recovered.length === 0 || !recovered.every(isCopy)) return plan;
+  const staying = new Set(
+    decisions
+      .filter(({ what, from }) => what === "restart" && recovered.some((one) => one.from === from))
+      .flatMap(({ resource }) => resource ?? [])
+      .filter((resource) => isSameAddress(state, actions, resource)),
+  );
+  if (staying.size === 0) return plan;
+  return {
+    ...plan,
+    decisions: decisions.filter(({ resource }) => resource === null || !staying.has(resource)),
+    actions: actions.map((action): Action => {
+      const { task } = action;
+      if (task.kind !== "operation" || !staying.has(task.order.resource)) return action;
+      const { resource, operation } = task.order;
+      // Its monitor goes on. If that has to change, the next plan says so.
+      return { ...action, task: { kind: "point", name: `${resource} ${operation}` } };
+    }),
+  };
+}
+
+/** True for an address that would be started as it runs now, and that nobody asked to restart. */
+function isSameAddress(state: AgentState, actions: readonly Action[], id: ResourceId): boolean {
+  return actions.some(({ node, task }) => {
+    if (task.kind !== "operation" || task.order.resource !== id) return false;
+    const { operation, agent, digest } = task.order;
+    if (operation !== "start" || !isAddressAgent(agent)) return false;
+    const history = node === state.localHistory.node ? state.localHistory : state.peerHistory;
+    const records = history.resources.find(({ resource }) => resource === id)?.records ?? [];
+    const last = records
+      .filter(({ intervalMs }) => intervalMs === 0)
+      .toSorted((a, b) => a.callId - b.callId)
+      .at(-1);
+    return last?.digest === digest;
+  });
+}
+
+/**
+ * Lets promotions wait for the probes of the same resource on all nodes. The scheduler, as that of
+ * Pacemaker, orders only starts after probes: a copy that already runs would be promoted before a
+ * probe has shown whether another one is promoted.
+ */
+export function promoteAfterProbes(actions: readonly Action[]): readonly Action[] {
+  return actions.map((action) => {
+    const { task } = action;
+    if (task.kind !== "operation" || task.order.operation !== "promote") return action;
+    const resource = withoutNumber(task.order.resource);
+    const missing = actions
+      .filter((other) => isProbeOf(other, resource) && !action.after.includes(other.id))
+      .filter((other) => !waitsFor(actions, other, action.id))
+      .map(({ id }) => id);
+    if (missing.length === 0) return action;
+    return { ...action, after: [...action.after, ...missing].sort((a, b) => a - b) };
+  });
+}
+
+/** True for an action that finds out whether a resource is active on a node. */
+function isProbeOf({ task }: Action, resource: string): boolean {
+  if (task.kind !== "operation" || task.order.operation !== "monitor") return false;
+  return task.order.intervalMs === 0 && withoutNumber(task.order.resource) === resource;
+}
+
+/** True when an action can begin only after that one, directly or not. */
+function waitsFor(actions: readonly Action[], action: Action, id: number): boolean {
+  const byId = new Map(actions.map((each) => [each.id, each]));
+  const seen = new Set<number>();
+  const open = [...action.after];
+  for (let next = open.pop(); next !== undefined; next = open.pop()) {
+    if (next === id) return true;
+    if (seen.has(next)) continue;
+    seen.add(next);
+    open.push(...(byId.get(next)?.after ?? []));
+  }
+  return false;
+}
+
+// Silence shows where an address is not, and only at that time. While the nodes do not hear each
+// other, the peer may start what this node leaves stopped, as after a standby. So an address that
+// is wanted here later is probed again first: the few questions of its start may all get lost.
+
+/** A plan within this time after the peer was found gone is the takeover itself. */
+const TAKEOVER_MS = 1000;
+
+/** Lists the addresses that `next` brings to this node without recent evidence. */
+function listLateStarts(state: AgentState, next: Transition, now: Instant): readonly ResourceId[] {
+  if (hasPeer(state) || hasFirmEvidence(state)) return [];
+  if (state.arbitration.peerVoice !== "silent") return [];
+  const isGone = state.arbitration.peer === "gone";
+  const { name } = state.identity.local;
+  const active = new Set(listActiveIds(state.localHistory));
+  const coming = [...listWatchedIds(state)].filter((id) => {
+    const isComing = next.placements[id] === name && state.plan?.placements[id] !== name;
+    return isComing && !active.has(id) && (isGone || state.ownAtLoss.started.includes(id));
+  });
+  return coming.length > 0 && isGone && isTakeover(state, now) ? [] : coming;
+}
+
+/**
+ * True right after the peer was found gone, unless this node became fit for the service during the
+ * silence: then it has claimed nothing yet, and a peer that only hears has had no time to let go.
+ */
+function isTakeover(state: AgentState, now: Instant): boolean {
+  const { freedAt, reason } = state.arbitration;
+  if (now - freedAt >= TAKEOVER_MS) return false;
+  if (reason === "peerUnwell" || decideClaim(state, now)) return true;
+  // Asking again is of use only if it ends in a claim.
+  return listEvidence(state, now).length === 0 || !findWhetherTakesOver(state, now);
+}
+
+/** True when the peer is off, or cannot start anything without this node's knowledge. */
+function hasFirmEvidence(state: AgentState): boolean {
+  const { offSince, reason } = state.arbitration;
+  const isOff = offSince !== null || (reason === "started" && state.wasUnblocked);
+  return isOff || mustFencePeer(state) || state.witness?.keepsRecords === true;
+}
+
+// If a cloned server starts slowly on one node, the resources that wait for it go to the node whose
+// copy works. Otherwise the address would be down for the whole start.
+
+/** Most servers start within a second, and a move of the address takes a fraction of one. */
+const PATIENCE_MS = 1000;
+/** Least patience with a copy that has failed. Clients are waiting, and the other copy works. */
+const RECOVERY_MIN_MS = 200;
+
+/** Stops waiting for starts that take long, where another copy works: a new plan follows. */
+function passSlowStarts(state: AgentState, now: Instant): AgentState {
+  const { walk } = state;
+  if (walk === null) return state;
+  const slow = listStarts(state, walk).filter((start) => now >= slowAt(state, start));
+  return slow.reduce(passOne, state);
+}
+
+/** Time at which a start under way takes too long; null: none can. */
+function slowStartDeadline(state: AgentState, now: Instant): Instant | null {
+  if (state.walk === null) return null;
+  const deadlines = listStarts(state, state.walk).map((start) => slowAt(state, start));
+  return earliest(deadlines.filter((at) => at > now));
+}
+
+interface Start {
+  readonly action: Action;
+  readonly resource: ResourceId;
+  readonly beganAt: Instant;
+}
+
+/** Starts under way of copies that have to run on every node. */
+function listStarts({ cib }: AgentState, walk: Walk): readonly Start[] {
+  // Most clusters have no clone, and need no search of their configuration at each step.
+  if (!cib.resources.some(({ kind }) => kind === "clone")) return [];
+  return actionsUnderWay(walk).flatMap((action): readonly Start[] => {
+    const { task, id } = action;
+    if (task.kind !== "operation" || task.order.operation !== "start") return [];
+    const { resource } = task.order;
+    const beganAt = walk.begun.get(id);
+    return beganAt === undefined || !isForEveryNode(cib, resource)
+      ? []
+      : [{ action, resource, beganAt }];
+  });
+}
+
+/** After a failure, a start is slow when it takes twice as long as that of the other copy did. */
+function slowAt(state: AgentState, { action, resource, beganAt }: Start): Instant {
+  const { localHistory, peerHistory } = state;
+  const isHere = action.node === localHistory.node;
+  const [own, other] = isHere ? [localHistory, peerHistory] : [peerHistory, localHistory];
+  const records = other.resources.find((entry) => entry.resource === resource)?.records;
+  const usualMs = records?.find(({ operation }) => operation === "start")?.ranForMs;
+  const hasFailed = own.failcounts.some((one) => one.resource === resource);
+  const isRecovery = hasFailed && isAutoRecovering(state, beganAt);
+  if (!isRecovery || usualMs === undefined) return beganAt + PATIENCE_MS;
+  return beganAt + Math.min(PATIENCE_MS, Math.max(RECOVERY_MIN_MS, 2 * usualMs));
+}
+
+function passOne(state: AgentState, { action, resource, beganAt }: Start): AgentState {
+  const { walk, identity, localHistory, peerHistory } = state;
+  const isHere = action.node === identity.local.name;
+  const other = isHere ? peerHistory : localHistory;
+  if (
+    walk === null ||
+    !isWell(other, resource) ||
+    !isWaitedFor(state, walk, { action, resource, beganAt })
+  )
+    return state;
+  const slow = { transitionId: walk.transitionId, actionId: action.id, resource, isHere };
+  return {
+    ...state,
+    walk: markEnded(walk, action.id, false),
+    slowStarts: [...state.slowStarts, slow],
+  };
+}
+
+/** True when a resource that is colocated with the clone waits for this start. */
+function isWaitedFor(state: AgentState, walk: Walk, start: Start): boolean {
+  const { cib, localHistory, peerHistory } = state;
+  const {
+    resource,
+    action: { id, node },
+  } = start;
+  const clone = cloneOf(cib, findPrimitive(cib, resource)?.id ?? "")?.clone;
+  if (clone === undefined) return false;
+  const copies = [clone, ...withContents(clone.child)].map((one) => one.id);
+  const tied = cib.constraints.flatMap((one) =>
+    one.kind === "colocation" && one.score >= INFINITY_SCORE && copies.includes(one.withResource)
+      ? [one.resource]
+      : [],
+  );
+  const isTied = (other: ResourceId): boolean =>
+    [other, findWhole(cib, other)?.id].some((one) => tied.includes(one ?? ""));
+  // An address that has stayed beside the copy has no start in the plan, but its clients wait.
+  const active = listActiveIds(node === localHistory.node ? localHistory : peerHistory);
+  if (isAutoRecovering(state, start.beganAt) && active.some(isTied)) return true;
+  return walk.actions.some((action) => {
+    if (action.node !== node || walk.begun.has(action.id)) return false;
+    if (action.task.kind !== "operation" || action.task.order.operation !== "start") return false;
+    return isTied(action.task.order.resource) && waitsFor(walk.actions, action, id);
+  });
 }

@@ -9,7 +9,7 @@ import {
 } from "../../model/index.ts";
 import type { ActiveResource } from "../../replication/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { cloneOf, findPrimitive, isAnonymousInstance, isForEveryNode } from "./clone-instances.ts";
+import { cloneOf, findPrimitive, isAnonymousInstance, isForEveryNode } from "./effective-values.ts";
 
 /** Statuses of a monitor that has found the resource promoted, in whatever condition. */
 const PROMOTED: ReadonlySet<number> = new Set([

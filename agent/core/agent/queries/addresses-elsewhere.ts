@@ -16,8 +16,7 @@ import {
 import { listPrimitivesFor, type Viewpoint } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, isActive, listActiveIds, newestRecord } from "./active.ts";
-import { cloneOf } from "./clone-instances.ts";
-import { metaOf, viewOf } from "./effective-values.ts";
+import { cloneOf, metaOf, viewOf } from "./effective-values.ts";
 import { listPathResources, traitsIn } from "./network-paths.ts";
 import { hasPeer } from "./ring-members.ts";
 

@@ -16,10 +16,9 @@ import { describePresent, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { withoutDoubted } from "./addresses-elsewhere.ts";
 import { withAvoided } from "./avoided-hosts.ts";
-import { lacksDevice } from "./fencing-due.ts";
+import { lacksDevice, usesWatchdog } from "./fencing-due.ts";
 import { withoutHandoversBehindStops } from "./hanging-copies.ts";
 import { countVotes, hasPeer, isDcHere } from "./ring-members.ts";
-import { usesWatchdog } from "./self-fencing.ts";
 
 export function schedulerInput(state: AgentState, now: Instant): SchedulerInput {
   const { local, peer } = state.identity;

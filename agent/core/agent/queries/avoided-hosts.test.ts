@@ -5,7 +5,7 @@ import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { type Cib, emptyCib, type NodeHistory } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import type { SlowServer } from "../state/checks-part.ts";
-import { explainSlowStarts } from "../status/describe-slow.ts";
+import { explainSlowStarts } from "../status/describe-service.ts";
 import { withAvoided } from "./avoided-hosts.ts";
 
 const NOW = 5_000_000;

@@ -14,11 +14,11 @@ import {
   type ResourceId,
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { isInForce } from "./asides.ts";
-import { cloneOf, findPrimitive } from "./clone-instances.ts";
+import { isInForce } from "./drain.ts";
+import { cloneOf, findPrimitive } from "./effective-values.ts";
 import { listCrashing, listHanging, withoutHandover } from "./hanging-copies.ts";
 import { listPathTroubles } from "./network-paths.ts";
-import { avoidedUntil } from "./unsteady-peer.ts";
+import { avoidedUntil } from "./ring-members.ts";
 import { listWatchedIds } from "./watched-service.ts";
 
 /** One reason to keep a resource off a node. */

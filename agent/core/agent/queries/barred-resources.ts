@@ -14,8 +14,7 @@ import { planOperationOn, scheduleTransition } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { isActive } from "./active.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
-import { findPrimitive } from "./clone-instances.ts";
-import { metaOf, migrationThreshold, viewOf } from "./effective-values.ts";
+import { findPrimitive, metaOf, migrationThreshold, viewOf } from "./effective-values.ts";
 import { hasPeer } from "./ring-members.ts";
 
 /** Statuses after which the scheduler bans a node, or both, whatever the count of failures. */

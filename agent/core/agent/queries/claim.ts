@@ -9,7 +9,7 @@ import { listPrimitives, type Transition, withoutNumber } from "../../model/inde
 import { assignPlacements, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
-import { type CloneFacts, cloneOf } from "./clone-instances.ts";
+import { type CloneFacts, cloneOf } from "./effective-values.ts";
 import { countVotes, hasOtherFiles } from "./ring-members.ts";
 
 function asIfAlone(state: AgentState): AgentState {

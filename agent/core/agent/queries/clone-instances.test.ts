@@ -7,7 +7,7 @@ import {
   instanceIds,
   isAnonymousInstance,
   isForEveryNode,
-} from "./clone-instances.ts";
+} from "./effective-values.ts";
 
 function primitive(id: string): Primitive {
   const agent = { standard: "ocf", provider: "heartbeat", type: "Dummy" };

@@ -1,18 +1,20 @@
-/**
- * A drain is a handover whose last step waits: the source keeps the address, silent, and the target
- * passes on what belongs to the source's connections. The DC holds back the stops, and lets them go
- * as soon as another plan is due. So no recovery waits for a drain.
- */
+/** Hosts that step aside, and drains. */
 import {
   type Action,
+  type Aside,
   DRAIN_META,
   isBuiltInAddressAgent,
+  type NodeName,
   type OperationRequest,
 } from "../../model/index.ts";
 import type { Walk } from "../../transition/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import type { AsidePart } from "../state/aside-part.ts";
 import { newestRecordOf } from "./active.ts";
-import { isInForce } from "./asides.ts";
+
+// A drain is a handover whose last step waits: the source keeps the address, silent, and the target
+// passes on what belongs to the source's connections. The DC holds back the stops, and lets them go
+// as soon as another plan is due. So no recovery waits for a drain.
 
 const MIGRATIONS = ["migrate_to", "migrate_from"];
 /** The rules in the kernel outlast the drain by this time. */
@@ -66,4 +68,26 @@ function wantedDrainMs({ asides }: AgentState): number {
 
 function ordersOf(actions: readonly Action[]): readonly OperationRequest[] {
   return actions.flatMap(({ task }) => (task.kind === "operation" ? [task.order] : []));
+}
+
+// Which host has stepped aside.
+
+/** The order with this id; null: this node has not heard of it, or it ended a while ago. */
+export function findAside({ asides }: AsidePart, id: string): Aside | null {
+  return asides.find(({ order }) => order.id === id) ?? null;
+}
+
+/** The order that keeps the addresses away from a node; null: there is none. */
+export function asideOf({ asides }: AsidePart, node: NodeName): Aside | null {
+  return asides.find((one) => one.order.node === node && isInForce(one)) ?? null;
+}
+
+/** True while an order counts in the plans. All of those are about the same node. */
+export function isInForce({ phase }: Aside): boolean {
+  return phase === "leaving" || phase === "draining" || phase === "aside";
+}
+
+/** True for an order that is only remembered. */
+export function hasEnded({ phase }: Aside): boolean {
+  return phase === "refused" || phase === "over";
 }

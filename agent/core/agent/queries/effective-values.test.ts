@@ -4,14 +4,19 @@ import { onNode, setOf } from "../../../../test/agent/example-set.ts";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { Cib, Clone, Condition, NameValues, Primitive } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
-import { settleSurvey } from "../operations/survey.ts";
+import { settleSurvey } from "../operations/local-operations.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 import { addressesElsewhere } from "./addresses-elsewhere.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
-import { cloneOf, instanceIds, isForEveryNode, runsEverywhere } from "./clone-instances.ts";
 import { listDeadNics } from "./dead-nics.ts";
-import { migrationThreshold } from "./effective-values.ts";
+import {
+  cloneOf,
+  instanceIds,
+  isForEveryNode,
+  migrationThreshold,
+  runsEverywhere,
+} from "./effective-values.ts";
 import { inspectedResources } from "./inspected.ts";
 import { listUnfenceable } from "./usable-devices.ts";
 

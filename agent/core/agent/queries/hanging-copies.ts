@@ -17,8 +17,7 @@ import {
 import type { AgentState } from "../state/agent-state.ts";
 import type { SlowServer } from "../state/checks-part.ts";
 import { hasSucceeded, newestRecordOf } from "./active.ts";
-import { isForEveryNode } from "./clone-instances.ts";
-import { isAutoRecovering } from "./effective-values.ts";
+import { isAutoRecovering, isForEveryNode } from "./effective-values.ts";
 import { hasPeer } from "./ring-members.ts";
 
 /** A copy that fails this soon after its recovery is not worth another try with clients waiting. */

@@ -11,7 +11,7 @@ import {
   describeNewer,
   hasSameNewer,
   refuseForPeer,
-} from "./older-peer.ts";
+} from "./ring-members.ts";
 
 const ALERT: Alert = { id: "a", path: "/bin/tell", options: {}, meta: {}, recipients: [] };
 const CIB = { ...EXAMPLE_START.cib, alerts: [ALERT] };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { type Constraint, emptyCib, type Primitive, type Resource } from "../../model/index.ts";
-import { runsEverywhere } from "./clone-instances.ts";
+import { runsEverywhere } from "./effective-values.ts";
 
 const WEB: Primitive = {
   kind: "primitive",

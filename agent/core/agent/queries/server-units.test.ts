@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { NameValues } from "../../model/index.ts";
 import { initialAgent } from "../state/agent-state.ts";
-import { withServerUnits } from "./server-units.ts";
+import { withServerUnits } from "./servers.ts";
 
 suite("a new server in an upgraded cluster", () => {
   const rows: readonly [string, NameValues, NameValues, string | undefined][] = [

@@ -13,7 +13,7 @@ import { listPrimitivesFor, scheduleTransition } from "../../scheduler/index.ts"
 import type { AgentState } from "../state/agent-state.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
 import { nodeAttributes, viewOf } from "./effective-values.ts";
-import { isStonithEnabled, usesWatchdog } from "./self-fencing.ts";
+import { isStonithEnabled, usesWatchdog } from "./fencing-due.ts";
 
 /** One such node. `noDevice`: no device covers it; `noAnswer`: those that do are not working. */
 export interface Unfenceable {

@@ -1,32 +1,51 @@
 /**
- * The two members of a new ring agree on DC, configuration and ownership.
- *
- *   ring of two ──own survey and drop done──▶ hello sent ──peer's hello──▶ DC known
- *   DC known ──DC: peer stored the CIB, peer dropped what is kept here──▶ over: the DC may plan
+ * A ring of two: its channel, the meeting of its nodes, and the reports of the heartbeat process.
  */
-
-import type { Instant } from "../../../../base/index.ts";
+import { assert, canonicalJson, type Instant } from "../../../../base/index.ts";
 import { listAncestors, stampOf } from "../../configuration/index.ts";
-import { openChannel } from "../../messaging/index.ts";
-import { type AgentEffect, type ChangeApart, renderCibVersion } from "../../model/index.ts";
+import { openChannel, receivePacket, stepTime } from "../../messaging/index.ts";
+import {
+  type AgentEffect,
+  type ChangeApart,
+  compareCibVersion,
+  type HeartbeatReport,
+  type MessagePacket,
+  renderCibVersion,
+  type TokenFacts,
+} from "../../model/index.ts";
 import {
   decideOwnership,
   electDc,
   type Hello,
+  type PeerMessage,
   packHistory,
   type Side,
 } from "../../replication/index.ts";
-import { giveUpResources } from "../operations/drop-resources.ts";
-import { greetHistory } from "../operations/peer-history.ts";
+import { greetHistory } from "../operations/histories.ts";
+import { giveUpResources } from "../operations/stopping.ts";
 import { listActive, listActiveIds } from "../queries/active.ts";
-import { cibForPeer, describeNewer, hasSameNewer } from "../queries/older-peer.ts";
-import { hasPeer, isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
+import { decideClaim } from "../queries/claim.ts";
+import {
+  cibForPeer,
+  describeNewer,
+  hasPeer,
+  hasSameNewer,
+  isDcHere,
+  isMeetingOver,
+  isRingOfTwo,
+} from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { newMeeting, type RingChange, type RingPart, SYNC_COMMIT_ID } from "../state/ring-part.ts";
+import { describeVersions, findPeerVersions } from "../status/describe-configuration.ts";
 import { forgetUnshared, notePeerLosses } from "../updates/changes-updates.ts";
-import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { planAgain, withPlanDue } from "../updates/plan-updates.ts";
-import { send } from "../updates/ring-updates.ts";
+import { packetsOf, send } from "../updates/ring-updates.ts";
+
+// The two members of a new ring agree on DC, configuration and ownership.
+//
+//   ring of two ──own survey and drop done──▶ hello sent ──peer's hello──▶ DC known
+//   DC known ──DC: peer stored the CIB, peer dropped what is kept here──▶ over: the DC may plan
 
 /** A meeting that takes longer, and longer than three token timeouts, is worth a warning. */
 const MEETING_MIN_MS = 5000;
@@ -190,4 +209,107 @@ export function ringAfterRing(
     heartbeat: { ...state.heartbeat, refused: [] },
     wereBothSeen: true,
   };
+}
+
+// The channel to the peer of this ring: packets in, and repetitions out.
+
+/** Sends again what the peer has not acknowledged in time. */
+export function settleChannel(state: AgentState, now: Instant): AgentStep {
+  if (state.channel === null) return withoutEffects(state);
+  const stepped = stepTime(state.channel, now);
+  if (stepped.state === state.channel) return withoutEffects(state);
+  return { state: { ...state, channel: stepped.state }, effects: packetsOf(stepped.effects) };
+}
+
+/** One packet of the message channel; packets of another ring are dropped by the channel. */
+export function acceptPacket(
+  state: AgentState,
+  packet: MessagePacket,
+  now: Instant,
+  acceptMessage: (state: AgentState, message: PeerMessage, now: Instant) => AgentStep,
+): AgentStep {
+  if (state.channel === null) return dropEvent(state);
+  const received = receivePacket(state.channel, packet, now);
+  const texts = received.effects.flatMap((effect) =>
+    effect.kind === "deliverText" ? [effect.text] : [],
+  );
+  const broken = received.effects.find((effect) => effect.kind === "broken");
+  assert(
+    broken === undefined,
+    `message channel of ring ${state.ring?.ring.seq}: ${broken?.reason}`,
+  );
+  const ring = state.ring;
+  const parts = texts.map((text) => (next: AgentState): AgentStep => {
+    // A message may end the ring for this node: the rest of the packet is then ignored.
+    return next.ring === ring ? acceptMessage(next, parseMessage(text), now) : withoutEffects(next);
+  });
+  const taken = inTurn({ ...state, channel: received.state }, parts);
+  const effects = [...packetsOf(received.effects), ...taken.effects];
+  return { state: taken.state, effects };
+}
+
+/** The text is authentic, in a protocol that both speak: it was sealed by the peer's agent. */
+function parseMessage(text: string): PeerMessage {
+  const message: PeerMessage = JSON.parse(text);
+  return message;
+}
+
+// The exchange with the heartbeat process: what it reports, and what its tokens are to say.
+
+export function noteView(
+  state: AgentState,
+  report: HeartbeatReport & { readonly kind: "ready" | "peerFacts" | "linkChanged" | "counters" },
+): AgentState {
+  const { heartbeat } = state;
+  switch (report.kind) {
+    case "ready": {
+      const { scheduling, incarnation } = report;
+      return { ...state, heartbeat: { ...heartbeat, scheduling, incarnation } };
+    }
+    case "peerFacts":
+      return { ...state, peerFacts: report.facts };
+    case "linkChanged": {
+      const linksUp = state.identity.local.addresses.map((_address, link) =>
+        link === report.link ? report.isUp : (heartbeat.linksUp[link] ?? false),
+      );
+      return { ...state, heartbeat: { ...heartbeat, linksUp } };
+    }
+    case "counters":
+      return { ...state, heartbeat: { ...heartbeat, counters: report.counters } };
+  }
+}
+
+/** Notes refused packets. A peer whose protocol this release does not speak is logged once. */
+export function noteRefused(
+  state: AgentState,
+  { refused, ours }: HeartbeatReport & { readonly kind: "packetsRefused" },
+): AgentStep {
+  const before = findPeerVersions(state.identity, state.heartbeat.refused);
+  const noted = { ...state, heartbeat: { ...state.heartbeat, refused, speaks: ours } };
+  const theirs = findPeerVersions(state.identity, refused);
+  const isKnown = canonicalJson(before) === canonicalJson(theirs);
+  if (theirs === null || isKnown) return withoutEffects(noted);
+  const text = describeVersions(state.identity, { theirs, ours });
+  return perform(noted, log("warning", "versionRefused", { text }));
+}
+
+/** Tells the peer, through the tokens, what this node is and holds. */
+export function settleFacts(state: AgentState, now: Instant): AgentStep {
+  // Only the `leave` effect announces a leave: such a token lets the peer take over at once.
+  const facts: TokenFacts = {
+    state: "member",
+    configHash: state.identity.configHash,
+    cibVersion: state.cib.version,
+    holds: [],
+    release: state.identity.release,
+  };
+  const claims = decideClaim(state, now);
+  if (isAdvertised(facts, state.advertised) && claims === state.claims)
+    return withoutEffects(state);
+  return perform({ ...state, advertised: facts, claims }, { kind: "advertise", facts, claims });
+}
+
+function isAdvertised(a: TokenFacts, b: TokenFacts | null): boolean {
+  if (b === null) return false;
+  return a.state === b.state && compareCibVersion(a.cibVersion, b.cibVersion) === 0;
 }

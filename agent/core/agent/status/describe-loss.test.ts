@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { initialAgent } from "../state/agent-state.ts";
-import { explainLoss } from "./describe-loss.ts";
+import { explainLoss } from "./describe-peer.ts";
 
 const STATE = initialAgent(EXAMPLE_START, 0, 0);
 

@@ -7,7 +7,7 @@ import { listActiveIds, sortLeft } from "../queries/active.ts";
 import { nodeAttributes } from "../queries/effective-values.ts";
 import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { explainLoss } from "./describe-loss.ts";
+import { explainLoss } from "./describe-peer.ts";
 
 /** A start that takes longer counts as over, so that whoever waits for it sees what holds it up. */
 const START_MAX_MS = 30_000;

@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import type { RefusedPackets } from "../../model/index.ts";
 import { initialAgent } from "../state/agent-state.ts";
-import { explainRefused } from "./describe-refused.ts";
+import { explainRefused } from "./describe-configuration.ts";
 
 const [PEER, STRANGER] = ["192.0.2.2", "192.0.2.66"];
 const FORGED = { cause: "wrongVersion", versions: { oldest: 9, newest: 9 } } as const;

@@ -37,22 +37,36 @@ import {
 import { scheduleTransition } from "../../scheduler/index.ts";
 import { actionsUnderWay } from "../../transition/index.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
-import { cloneOf, instanceIds } from "../queries/clone-instances.ts";
-import { migrationThreshold, nodeAttributes, propertiesOf } from "../queries/effective-values.ts";
+import {
+  cloneOf,
+  instanceIds,
+  migrationThreshold,
+  nodeAttributes,
+  propertiesOf,
+} from "../queries/effective-values.ts";
+import { isStonithEnabled, usesWatchdog } from "../queries/fencing-due.ts";
 import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
-import { isStonithEnabled, usesWatchdog } from "../queries/self-fencing.ts";
 import { hasSpareLevels, listUnfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { networkCoverage } from "./describe-evidence.ts";
-import { findHostTroubles } from "./describe-hosts.ts";
-import { describeDrift, describeReadiness } from "./describe-readiness.ts";
-import { describeWatchdogs, watchdogCoverage } from "./describe-self-fencing.ts";
-import { describeClients, isNetworkWatched, listWatched } from "./describe-service.ts";
-import { explainSlow, explainSlowStarts, listSlow } from "./describe-slow.ts";
-import { explainUnmonitored } from "./describe-unmonitored.ts";
+import { explainUnmonitored } from "./describe-configuration.ts";
+import { describeDrift, describeReadiness, findHostTroubles } from "./describe-hosts.ts";
+import { networkCoverage } from "./describe-peer.ts";
+import {
+  describeWatchdogs,
+  describeWitness,
+  watchdogCoverage,
+  witnessCoverage,
+} from "./describe-protection.ts";
+import {
+  describeClients,
+  explainSlow,
+  explainSlowStarts,
+  isNetworkWatched,
+  listSlow,
+  listWatched,
+} from "./describe-service.ts";
 import { findTroubles } from "./describe-warnings.ts";
-import { describeWitness, witnessCoverage } from "./describe-witness.ts";
-import { explainStop } from "./explain-stop.ts";
+import { explainStop } from "./find-forbidden.ts";
 
 /**
  * Everything that `lbctl status` shows. Makes a new plan, so that the reasons are those of the

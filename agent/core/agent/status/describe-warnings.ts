@@ -18,22 +18,39 @@ import {
 import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
-import { isPeerUnseen, mustFencePeer } from "../queries/fencing-due.ts";
-import { countVotes, hasOtherFiles, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
-import { usesWatchdog, wantsWatchdog } from "../queries/self-fencing.ts";
+import {
+  isPeerUnseen,
+  mustFencePeer,
+  usesWatchdog,
+  wantsWatchdog,
+} from "../queries/fencing-due.ts";
+import {
+  countVotes,
+  explainUnsteadyPeer,
+  hasOtherFiles,
+  hasPeer,
+  isMeetingOver,
+} from "../queries/ring-members.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";
-import { explainUnsteadyPeer } from "../queries/unsteady-peer.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { explainPaths } from "./describe-evidence.ts";
-import { explainFailedFencing, explainUnfenceable, lacksFenceDevice } from "./describe-fencing.ts";
-import { explainLoss } from "./describe-loss.ts";
-import { explainNotes } from "./describe-notes.ts";
-import { explainPauses } from "./describe-pauses.ts";
-import { explainRefused, isPeerRefused } from "./describe-refused.ts";
-import { explainResetHold, explainWatchdogs } from "./describe-self-fencing.ts";
+import {
+  explainNotes,
+  explainRefused,
+  explainSetAside,
+  isPeerRefused,
+} from "./describe-configuration.ts";
+import { explainLoss, explainPaths, explainPauses } from "./describe-peer.ts";
+import {
+  explainFailedFencing,
+  explainResetHold,
+  explainUnfenceable,
+  explainWatchdogs,
+  explainWitness,
+  explainWitnessHold,
+  explainWitnessSpace,
+  lacksFenceDevice,
+} from "./describe-protection.ts";
 import { explainService } from "./describe-service.ts";
-import { explainSetAside } from "./describe-set-aside.ts";
-import { explainWitness, explainWitnessHold, explainWitnessSpace } from "./describe-witness.ts";
 
 /** Finds the troubles that only the agent's own state shows; empty when all is well. */
 export function findTroubles(state: AgentState, now: Instant): readonly Finding[] {

@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
 import { initialWitness, witnessTimes } from "../../witness/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { explainWitnessSpace, findWitnessTrouble } from "./describe-witness.ts";
+import { explainWitnessSpace, findWitnessTrouble } from "./describe-protection.ts";
 
 const NOW = 100_000;
 

@@ -1,9 +1,11 @@
-/** Finds what the configuration or a failure keeps off a node that would have to take over. */
+/** Why a resource does not run. */
 import type { Instant } from "../../../../base/index.ts";
+import { listPings, listRuleAttributes, rulesOf } from "../../configuration/index.ts";
 import {
   type Cib,
   emptyHistory,
   type Finding,
+  inSentences,
   isOwnConstraint,
   makeFinding,
   type NodeName,
@@ -15,10 +17,11 @@ import {
 } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import { schedulerInput, withWatchdog } from "../queries/ask-scheduler.ts";
-import { cloneOf } from "../queries/clone-instances.ts";
+import { cloneOf } from "../queries/effective-values.ts";
 import { countVotes } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { explainCause, explainStop } from "./explain-stop.ts";
+
+// Finds what the configuration or a failure keeps off a node that would have to take over.
 
 type Findings = readonly Finding[];
 type Remedy = Partial<Pick<Finding, "fix" | "lookAt">>;
@@ -161,4 +164,45 @@ function remedyOfFailure(state: AgentState, resource: string, node: string): Rem
   if (!isLookedAt) return { lookAt: `lbctl resource check ${resource}` };
   const isStillThere = own.findings.some(({ severity }) => severity === "blocks");
   return isStillThere ? null : { fix: `lbctl resource cleanup ${resource} node=${node}` };
+}
+
+// The main cause for which a resource is stopped; `lbctl explain` has all the others.
+
+/** Words that follow "is stopped:"; "": the plan gives no cause. */
+export function explainStop(input: SchedulerInput, plan: Transition, id: ResourceId): string {
+  const decision = plan.decisions.find(({ resource }) => resource === id);
+  const [first = ""] = decision?.why ?? [];
+  const held = input.nodes.find(({ presence }) => presence === "held");
+  if (decision?.what === "start" && !decision.isBlocked) {
+    if (held === undefined) return `it is about to start on ${decision.to}`;
+    return `it waits on ${decision.to} until ${held.name} is heard`;
+  }
+  const { places = [] } = plan.explanations?.find(({ resource }) => resource === id) ?? {};
+  const hasNoNode = decision?.what === "leave" && decision.isHeld !== true;
+  const [one, other] = places.flatMap(({ node, speaksAgainst: [cause] }) =>
+    cause === undefined ? [] : [{ node, ...cause, ...explainCause(input, node, cause) }],
+  );
+  if (!hasNoNode || one === undefined || other === undefined) return first;
+  if (one.pinged !== "" && one.pinged === other.pinged)
+    return `neither host can ping ${one.pinged}`;
+  if (one.text === other.text) return one.text;
+  const named = ({ kind, node, text, pinged }: typeof one, not: string): string =>
+    kind === "node" || pinged !== "" ? text : `${not} on ${node}, because ${text}`;
+  return inSentences(named(one, "not"), named(other, "Not"));
+}
+
+/** A cause against a node. A rule on the attribute of a ping is told by the hosts in `pinged`. */
+function explainCause(
+  { cib, histories }: SchedulerInput,
+  node: NodeName,
+  cause: PlaceCause,
+): { readonly text: string; readonly pinged: string } {
+  const rules = cib.constraints.flatMap(rulesOf).filter(({ rule }) => rule.id === cause.id);
+  const names = rules.flatMap(listRuleAttributes);
+  const values = histories.find((history) => history.node === node)?.attributes;
+  const ping = listPings(cib).find(
+    ({ attribute }) => names.includes(attribute) && values?.[attribute] === "0",
+  );
+  if (ping === undefined) return { text: cause.text, pinged: "" };
+  return { text: `${node} cannot ping ${ping.hosts}`, pinged: ping.hosts };
 }

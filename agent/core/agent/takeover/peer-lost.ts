@@ -40,7 +40,7 @@ import {
   noteSuspected,
   noteTogether,
 } from "../../witness/index.ts";
-import { forgetGone, withPeerHistory } from "../operations/peer-history.ts";
+import { forgetGone, withPeerHistory } from "../operations/histories.ts";
 import {
   hasSucceeded,
   isActive,
@@ -56,7 +56,9 @@ import {
   hasArbiter,
   isFencingBacked,
   listEvidence,
+  mayPeerStillRun,
   mustFencePeer,
+  usesWatchdog,
   weighAnswers,
   witnessInForce,
 } from "../queries/fencing-due.ts";
@@ -69,7 +71,6 @@ import {
   isMeetingOver,
   isRingOfTwo,
 } from "../queries/ring-members.ts";
-import { mayPeerStillRun, usesWatchdog } from "../queries/self-fencing.ts";
 import { isLinkFlapping } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";

@@ -8,31 +8,29 @@ import {
   type Problem,
   renderProblem,
 } from "../../model/index.ts";
-import {
-  addRecipient,
-  createAlert,
-  deleteAlerts,
-  deleteRecipients,
-  updateAlert,
-  updateRecipient,
-} from "../alerts/change-alerts.ts";
 import { checkCib } from "../check/check-cib.ts";
-import { hasSameContent, nextVersion } from "../cib-stamp.ts";
-import { parseCib } from "../parse-cib.ts";
+import { hasSameContent, nextVersion, parseCib } from "../parse-cib.ts";
 import { readBoolean } from "../value-types.ts";
-import { cloneResource, uncloneResource } from "./change-clones.ts";
-import { addColocationSets, addOrderSets } from "./change-constraint-sets.ts";
 import {
   addColocation,
+  addColocationSets,
   addLocation,
+  addLocationRule,
   addOrder,
+  addOrderSets,
+  addRule,
   deleteConstraints,
   removeFromOrders,
 } from "./change-constraints.ts";
-import { createDefaultSet, deleteDefaultSets, updateDefaultSet } from "./change-default-sets.ts";
-import { addFencingLevel, removeFencingLevels } from "./change-fencing.ts";
-import { groupResources, ungroupResources } from "./change-groups.ts";
-import { addLocationRule, addRule } from "./change-location-rules.ts";
+import {
+  cloneResource,
+  createTag,
+  deleteTags,
+  groupResources,
+  uncloneResource,
+  ungroupResources,
+  updateTag,
+} from "./change-groups.ts";
 import { banResource, clearResource, moveResource } from "./change-placement.ts";
 import {
   addOperation,
@@ -42,14 +40,24 @@ import {
   setResourceMeta,
   updateResource,
 } from "./change-resources.ts";
-import { createTag, deleteTags, updateTag } from "./change-tags.ts";
 import {
+  addFencingLevel,
+  addRecipient,
+  createAlert,
+  createDefaultSet,
+  deleteAlerts,
+  deleteDefaultSets,
+  deleteRecipients,
+  removeFencingLevels,
   setNodeAttributes,
   setNodeUtilization,
   setOperationDefaults,
   setProperties,
   setResourceDefaults,
   setResourceUtilization,
+  updateAlert,
+  updateDefaultSet,
+  updateRecipient,
 } from "./change-values.ts";
 import { type Edit, edited, refuse } from "./edit.ts";
 

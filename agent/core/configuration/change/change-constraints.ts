@@ -1,19 +1,30 @@
+/** Changes of constraints, with their sets and rules. */
 import {
   type ChangeOf,
   type Cib,
   CONSTRAINT_OPTIONS,
   type ColocationConstraint,
+  type ColocationSets,
   type Constraint,
+  INFINITY_SCORE,
   type LocationConstraint,
+  type LocationRule,
+  type LocationRuleInput,
   type LocationRules,
   type OrderConstraint,
+  type OrderSets,
   type Problem,
+  type ResourceSet,
+  type ResourceSetInput,
+  type Rule,
   renderScore,
+  SET_ORDERINGS,
 } from "../../model/index.ts";
-import { freeId } from "../listed-ids.ts";
-import { optionWords } from "../named-members.ts";
-import { quote } from "../near-names.ts";
+import { freeId, type IdMaker, idMaker } from "../listed-ids.ts";
+import { optionWords } from "../named-values.ts";
+import { quote, renderNearNames } from "../near-names.ts";
 import { findResource } from "../resource-tree.ts";
+import { readText } from "../value-types.ts";
 import {
   checkGivenId,
   checkOutsideClones,
@@ -196,7 +207,7 @@ export function removeFromOrders(cib: Cib, change: ChangeOf<"removeFromOrders">)
 }
 
 /** Adds a constraint, unless the check of the whole CIB would report its problems a second time. */
-export function addUnlessRefused(
+function addUnlessRefused(
   cib: Cib,
   problems: readonly Problem[],
   constraint: Constraint,
@@ -211,7 +222,7 @@ export function addUnlessRefused(
   return { cib: next, notes, problems };
 }
 
-export function missingConstraint(cib: Cib, id: string): Problem {
+function missingConstraint(cib: Cib, id: string): Problem {
   const sought = { code: "no-such-constraint", noun: "constraint" };
   const problem = missingId(sought, id, cib.constraints);
   if (findResource(cib, id) === null) return problem;
@@ -255,4 +266,145 @@ function withoutRules(constraint: Constraint, ids: readonly string[]): Constrain
 function duplicate(path: string, existing: string): Problem {
   const expected = `already exists as ${existing}; delete that one first`;
   return { code: "duplicate-constraint", path, found: "", expected };
+}
+
+const SET_OPTIONS = ["sequential", "require-all", "action", "role", "score", "ordering", "kind"];
+
+/** Places sets of resources: each relative to the one after it. */
+export function addColocationSets(cib: Cib, change: ChangeOf<"addColocationSets">): Edit {
+  const path = "colocation of sets";
+  const id = change.id ?? freeId(cib, wantedId("colocation", change.sets));
+  const problems = [...checkGivenId(cib, path, change.id)];
+  const read = wordReader(path, problems);
+  const score = read.score(change.score);
+  const options = read.options(CONSTRAINT_OPTIONS.colocationSets, change);
+  const sets = readSets(cib, change.sets, { path, id, problems });
+  const constraint: ColocationSets = { kind: "colocationSets", id, score, ...options, sets };
+  return addUnlessRefused(cib, problems, constraint, []);
+}
+
+/** Orders sets of resources: each waits for the one before it. */
+export function addOrderSets(cib: Cib, change: ChangeOf<"addOrderSets">): Edit {
+  const path = "order of sets";
+  const id = change.id ?? freeId(cib, wantedId("order", change.sets));
+  const problems = [...checkGivenId(cib, path, change.id)];
+  const strength = wordReader(path, problems).strength(change.strength);
+  const sets = readSets(cib, change.sets, { path, id, problems });
+  const { isSymmetrical } = change;
+  const constraint: OrderSets = { kind: "orderSets", id, strength, isSymmetrical, sets };
+  return addUnlessRefused(cib, problems, constraint, []);
+}
+
+// The id as pcs makes it: from the first and last letter of each resource.
+function wantedId(kind: string, sets: readonly ResourceSetInput[]): string {
+  const letters = sets
+    .flatMap(({ resources }) => resources)
+    .map((id) => `${id.slice(0, 1)}${id.slice(-1)}`);
+  return `${kind}_set_${letters.join("")}`;
+}
+
+function readSets(
+  cib: Cib,
+  inputs: readonly ResourceSetInput[],
+  { path, id, problems }: { path: string; id: string; problems: Problem[] },
+): readonly ResourceSet[] {
+  const named = inputs.flatMap(({ resources }) => resources);
+  const expected = "needs at least two resources";
+  if (named.length < 2) problems.push({ code: "no-members", path, found: "", expected });
+  problems.push(...checkOutsideClones(cib, named));
+  const make = idMaker(cib);
+  return inputs.map((input) => ({ id: make(`${id}_set`), ...readSet(input, path, problems) }));
+}
+
+function readSet({ resources, options }: ResourceSetInput, path: string, problems: Problem[]) {
+  const at = `${path} set ${quote(resources.join(" "))}`;
+  for (const name of Object.keys(options).filter((each) => !SET_OPTIONS.includes(each))) {
+    const expected = `is not a set option; known: ${renderNearNames(name, SET_OPTIONS)}`;
+    problems.push({ code: "unknown-name", path: `${at} ${quote(name)}`, found: "", expected });
+  }
+  const read = wordReader(at, problems);
+  const option = <Value>(name: string, parse: (text: string) => Value): Value | null => {
+    const text = readText(options, name);
+    return text === null ? null : parse(text);
+  };
+  const flag = (name: string) => option(name, (text) => read.flag(name, text));
+  const sequential = flag("sequential");
+  return {
+    resources,
+    isSequential: sequential ?? true,
+    // The option was not given: an order between two such sets then binds all of one with all of
+    // the other.
+    ...(sequential === null ? { saysSequential: false } : {}),
+    needsAll: flag("require-all") ?? true,
+    action: option("action", read.action),
+    role: option("role", read.role),
+    score: option("score", read.score),
+    ordering: option("ordering", (text) => read.choice("ordering", text, SET_ORDERINGS)),
+    strength: option("kind", read.strength),
+  };
+}
+
+/** Gives a score to the nodes that fulfil a rule. */
+export function addLocationRule(cib: Cib, change: ChangeOf<"addLocationRule">): Edit {
+  const { resource, isPattern } = change;
+  const path = `location of ${quote(resource)}`;
+  const id = change.id ?? freeId(cib, `location-${resource}`);
+  const problems = [...checkGivenId(cib, path, change.id)];
+  if (!isPattern) problems.push(...checkOutsideClones(cib, [resource]));
+  const rule = readRuleInput(cib, change.rule, { path, base: `${id}-rule`, problems });
+  const constraint: LocationRules = {
+    kind: "locationRules",
+    id,
+    target: isPattern
+      ? { kind: "pattern", pattern: resource, isInverted: false }
+      : { kind: "resource", resource },
+    nodes: { kind: "rules", rules: [rule] },
+    ...wordReader(path, problems).options(CONSTRAINT_OPTIONS.locationRules, change),
+  };
+  const isAsked = !isPattern && isPromotableRole(rule.role);
+  return addUnlessRefused(cib, problems, constraint, warnOfPromotion(cib, resource, isAsked));
+}
+
+export function addRule(cib: Cib, change: ChangeOf<"addRule">): Edit {
+  const path = `constraint ${quote(change.constraint)}`;
+  const found = cib.constraints.find(({ id }) => id === change.constraint);
+  if (found === undefined) return refuse(cib, missingConstraint(cib, change.constraint));
+  if (found.kind !== "locationRules" || found.nodes.kind !== "rules") {
+    const expected = "has no rules; create a location constraint with a rule";
+    return refuse(cib, { code: "bad-rule", path, found: "", expected });
+  }
+  const base = freeId(cib, `${found.id}-rule`);
+  const problems: Problem[] = [];
+  const rule = readRuleInput(cib, change.rule, { path, base, problems });
+  if (problems.length > 0) return refuse(cib, ...problems);
+  const nodes = { kind: "rules", rules: [...found.nodes.rules, rule] } as const;
+  const constraints = cib.constraints.map((each) => (each === found ? { ...found, nodes } : each));
+  return edited({ ...cib, constraints });
+}
+
+/** The rule with every missing id generated from `base`. */
+export function withRuleIds(rule: Rule, base: string, make: IdMaker): Rule {
+  const id = rule.id === "" ? make(base) : rule.id;
+  const conditions = rule.conditions.map((condition) =>
+    condition.kind === "rule" ? withRuleIds(condition, `${id}-rule`, make) : condition,
+  );
+  return { ...rule, id, conditions };
+}
+
+function readRuleInput(
+  cib: Cib,
+  input: LocationRuleInput,
+  { path, base, problems }: { path: string; base: string; problems: Problem[] },
+): LocationRule {
+  if (input.rule.id !== "") problems.push(...checkGivenId(cib, path, input.rule.id));
+  const read = wordReader(path, problems);
+  const plain = input.score === null ? INFINITY_SCORE : read.score(input.score);
+  const role = input.role === null ? null : read.role(input.role);
+  const { scoreAttribute: attribute } = input;
+  if (input.score !== null && attribute !== null) {
+    const expected = "either score or score-attribute may be given, not both";
+    problems.push({ code: "bad-score", path, found: "", expected });
+  }
+  const rule = withRuleIds(input.rule, base, idMaker(cib));
+  return { rule, score: attribute === null ? plain : { attribute }, role };
 }

@@ -1,12 +1,16 @@
+/** Changes of what holds resources together: groups, clones and tags. */
 import type {
   ChangeOf,
   Cib,
   Clone,
+  CloneInput,
   Group,
   Primitive,
   Problem,
   ResourceId,
+  Tag,
 } from "../../model/index.ts";
+import { freeId, listIds } from "../listed-ids.ts";
 import { quote } from "../near-names.ts";
 import {
   findCloneOf,
@@ -19,8 +23,21 @@ import {
   mapGroup,
   withoutResources,
 } from "../resource-tree.ts";
-import { type Edit, edited, missingResource, namedTwice, refuse } from "./edit.ts";
-import { forgetIds } from "./forget-mentions.ts";
+import { TABLES } from "../value-tables.ts";
+import { assign } from "./change-values.ts";
+import { checkGivenId } from "./constraint-words.ts";
+import {
+  checkIdsExist,
+  type Edit,
+  edited,
+  missingId,
+  missingResource,
+  namedTwice,
+  refuse,
+  removeConstraints,
+  withList,
+} from "./edit.ts";
+import { forgetIds, forgetInTags, needsPromotion, renameMentions } from "./forget-mentions.ts";
 
 /** Position in a group; both null: at the end. */
 export interface Place {
@@ -201,4 +218,138 @@ function placeIndex(group: Group, { before, after }: Place): number {
 function notMember(group: ResourceId, id: ResourceId): Problem {
   const expected = `is not in group ${quote(group)}`;
   return { code: "not-in-group", path: `resource ${quote(id)}`, found: "", expected };
+}
+
+/** Runs a resource or group as a clone. Constraints that name it then name the clone. */
+export function cloneResource(cib: Cib, change: ChangeOf<"cloneResource">): Edit {
+  const { id } = change;
+  const resource = findResource(cib, id);
+  if (resource === null) return refuse(cib, missingResource(cib, id));
+  const problem = checkCanClone(cib, id);
+  if (problem !== null || resource.kind === "clone") {
+    return refuse(cib, problem ?? notClonable(id, "is already a clone"));
+  }
+  const made = makeClone(cib, resource, change.clone);
+  // With two things under one id, every constraint that names one would report the problem again.
+  if (made.isTaken) return refuse(cib, ...made.problems);
+  const resources = cib.resources.map((each) => (each === resource ? made.clone : each));
+  const renamed = renameMentions(cib, id, made.clone.id);
+  return { ...renamed, cib: { ...renamed.cib, resources }, problems: made.problems };
+}
+
+/** A clone of a resource, with the problems of the user's input. */
+export function makeClone(cib: Cib, child: Primitive | Group, input: CloneInput) {
+  const id = input.id ?? freeId(cib, `${child.id}-clone`);
+  const path = `resource ${quote(id)}`;
+  const bearer =
+    id === child.id
+      ? "the resource that it holds"
+      : listIds(cib).find((used) => used.id === id)?.bearer;
+  const expected = `id is already used by ${bearer}; choose another id for the clone`;
+  const meta = assign(`${path} meta`, TABLES.meta, {}, input.meta);
+  return {
+    clone: { kind: "clone", id, meta: meta.values, child } satisfies Clone,
+    isTaken: bearer !== undefined,
+    problems: [
+      ...(bearer === undefined ? [] : [{ code: "already-exists", path, found: "", expected }]),
+      ...meta.problems,
+    ],
+  };
+}
+
+/**
+ * Replaces a clone by the resource in it. Constraints that name the clone then name that resource.
+ * Constraints that ask for a promotion are removed, because only clones can be promoted.
+ */
+export function uncloneResource(cib: Cib, change: ChangeOf<"uncloneResource">): Edit {
+  const resource = findResource(cib, change.id);
+  if (resource === null) return refuse(cib, missingResource(cib, change.id));
+  const clone = resource.kind === "clone" ? resource : findCloneOf(cib, change.id);
+  if (clone === null) {
+    const path = `resource ${quote(change.id)}`;
+    return refuse(cib, { code: "not-a-clone", path, found: "", expected: "is not in a clone" });
+  }
+  const { id, child } = clone;
+  const unbound = removeConstraints(cib, (constraint) => needsPromotion(constraint, id));
+  const renamed = renameMentions(unbound.cib, id, child.id);
+  const resources = renamed.cib.resources.map((each) => (each.id === id ? child : each));
+  const tagged = forgetInTags({ ...renamed.cib, resources });
+  return edited(tagged.cib, [...unbound.notes, ...renamed.notes, ...tagged.notes]);
+}
+
+function checkCanClone(cib: Cib, id: string): Problem | null {
+  const clone = findCloneOf(cib, id);
+  if (clone !== null) return notClonable(id, `is already in clone ${quote(clone.id)}`);
+  const group = findGroupOf(cib, id);
+  if (group === null) return null;
+  return notClonable(id, `is in group ${quote(group.id)}; clone the group, or take it out first`);
+}
+
+function notClonable(id: string, expected: string): Problem {
+  return { code: "cannot-clone", path: `resource ${quote(id)}`, found: "", expected };
+}
+
+const TAG = { code: "no-such-tag", noun: "tag" };
+
+/** Makes a tag; its members are checked with the whole configuration. */
+export function createTag(cib: Cib, change: ChangeOf<"createTag">): Edit {
+  const { id, members } = change;
+  const taken = checkGivenId(cib, `tag ${quote(id)}`, id);
+  if (taken.length > 0) return refuse(cib, ...taken);
+  return edited({ ...cib, tags: [...(cib.tags ?? []), { id, members }] });
+}
+
+/** Adds members to a tag, at a place if one is given, and removes others. */
+export function updateTag(cib: Cib, change: ChangeOf<"updateTag">): Edit {
+  const { id, add, remove, before, after } = change;
+  const { tags = [] } = cib;
+  const tag = tags.find((each) => each.id === id);
+  if (tag === undefined) return refuse(cib, missingId(TAG, id, tags));
+  const problems = checkUpdate(tag, change);
+  if (problems.length > 0) return refuse(cib, ...problems);
+  const left = tag.members.filter((member) => !remove.includes(member) && !add.includes(member));
+  const anchor = left.indexOf(before ?? after ?? "");
+  const place = anchor < 0 ? left.length : anchor + (before === null ? 1 : 0);
+  const members = left.toSpliced(place, 0, ...add);
+  if (members.length === 0) {
+    const expected = `would be empty; remove it with "lbctl tag remove ${id}"`;
+    return refuse(cib, { code: "no-members", path: `tag ${quote(id)}`, found: "", expected });
+  }
+  return edited({ ...cib, tags: tags.map((each) => (each === tag ? { id, members } : each)) });
+}
+
+/** Removes tags and the constraints that name them. */
+export function deleteTags(cib: Cib, { ids }: ChangeOf<"deleteTags">): Edit {
+  const { tags = [] } = cib;
+  const problems = checkIdsExist(TAG, ids, tags);
+  if (problems.length > 0) return refuse(cib, ...problems);
+  const left = tags.filter(({ id }) => !ids.includes(id));
+  return forgetIds(withList(cib, "tags", left), ids);
+}
+
+function checkUpdate(
+  { id, members }: Tag,
+  { add, remove, before, after }: ChangeOf<"updateTag">,
+): readonly Problem[] {
+  const path = `tag ${quote(id)}`;
+  const problem = (code: string, expected: string) => ({ code, path, found: "", expected });
+  const anchor = before ?? after;
+  const isPlaced = anchor !== null;
+  return [
+    ...remove
+      .filter((member) => !members.includes(member))
+      .map((member) => problem("no-such-resource", `does not contain ${quote(member)}`)),
+    ...add
+      .filter((member) => !isPlaced && members.includes(member))
+      .map((member) => problem("already-exists", `already contains ${quote(member)}`)),
+    ...add
+      .filter((member) => remove.includes(member))
+      .map((member) => problem("named-twice", `cannot add and remove ${quote(member)} at once`)),
+    ...(before !== null && after !== null
+      ? [problem("bad-place", "either before or after may be given, not both")]
+      : []),
+    ...(isPlaced && (!members.includes(anchor) || [...add, ...remove].includes(anchor))
+      ? [problem("bad-place", `${quote(anchor)} is not another member of the tag`)]
+      : []),
+  ];
 }

@@ -31,8 +31,13 @@ import {
 } from "../resource-tree.ts";
 import { isCloneAttribute, TABLES } from "../value-tables.ts";
 import { renderDuration } from "../value-types.ts";
-import { makeClone } from "./change-clones.ts";
-import { checkGroupName, checkPlace, dropEmptyGroups, putIntoGroup } from "./change-groups.ts";
+import {
+  checkGroupName,
+  checkPlace,
+  dropEmptyGroups,
+  makeClone,
+  putIntoGroup,
+} from "./change-groups.ts";
 import { assign } from "./change-values.ts";
 import { type Edit, edited, missingResource, refuse } from "./edit.ts";
 import { forgetIds } from "./forget-mentions.ts";

@@ -15,7 +15,7 @@ import {
   type ResourceId,
 } from "../../model/index.ts";
 import { listIds } from "../listed-ids.ts";
-import { parseOptions, textsOf, type WrongOption } from "../named-members.ts";
+import { parseOptions, textsOf, type WrongOption } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { findCloneOf, findResource, isPromotable } from "../resource-tree.ts";
 import { parseScore, renderValueType } from "../value-types.ts";

@@ -1,24 +1,33 @@
-import { canonicalJson, groupBy } from "../../../../base/index.ts";
+/** Checks a configuration as a whole, with its fencing levels and alerts. */
+import { canonicalJson, groupBy, hasHiddenPart, shownValue } from "../../../../base/index.ts";
 import {
+  ALERT_AGENTS,
+  type Alert,
+  type AlertRecipient,
   type Cib,
   type CibNode,
+  type FencingLevel,
   listPrimitives,
   type NameValues,
   type NodeName,
   type Problem,
 } from "../../model/index.ts";
-import { checkAlert } from "../alerts/check-alert.ts";
-import { missingNode } from "../change/edit.ts";
+import { missingNode, missingResource, namedTwice } from "../change/edit.ts";
 import { operationId } from "../define-operation.ts";
 import { listIds, type UsedId } from "../listed-ids.ts";
-import { checkAttributeValues, checkUtilization, checkValues } from "../named-values.ts";
-import { quote } from "../near-names.ts";
+import {
+  checkAttributeName,
+  checkAttributeValues,
+  checkFreeValues,
+  checkUtilization,
+  checkValues,
+} from "../named-values.ts";
+import { quote, renderNearNames } from "../near-names.ts";
+import { findResource } from "../resource-tree.ts";
 import { TABLES } from "../value-tables.ts";
 import { checkConstraints } from "./check-constraints.ts";
-import { checkFencingLevels, checkTags } from "./check-fencing.ts";
 import { checkResources } from "./check-resources.ts";
-import { checkValueSets } from "./check-rules.ts";
-import { checkScore } from "./check-scores.ts";
+import { checkCount, checkPattern, checkScore, checkValueSets } from "./check-rules.ts";
 
 /** Longest id, in characters. */
 export const ID_LENGTH_MAX = 300;
@@ -150,4 +159,212 @@ export function checkSize(cib: unknown): readonly Problem[] {
   const found = `${length} characters of JSON`;
   const expected = `at most ${CIB_SIZE_MAX} in all; leave something out`;
   return [{ code: "too-large", path: "configuration", found, expected }];
+}
+
+export const FENCING_LEVELS_MAX = 100;
+
+/** Highest index of a fencing level; they are tried from 1 upwards. */
+export const FENCING_INDEX_MAX = 9;
+
+export const TAGS_MAX = 200;
+
+/** Problems of tags: without members, named twice in one, and members that do not exist. */
+function checkTags(cib: Cib): readonly Problem[] {
+  const { tags = [] } = cib;
+  const names = new Set(tags.map(({ id }) => id));
+  const known = new Set(listIds(cib).map(({ id }) => id));
+  const problems = tags.flatMap(({ id, members }): readonly Problem[] => {
+    const path = `tag ${quote(id)}`;
+    if (members.length === 0) {
+      return [{ code: "no-members", path, found: "", expected: "is empty; delete it" }];
+    }
+    return members.flatMap((member, index) => {
+      if (members.indexOf(member) < index) return [namedTwice(path, member)];
+      if (names.has(member)) {
+        const expected = "is a tag; a tag cannot hold tags";
+        return [{ code: "not-a-resource", path, found: quote(member), expected }];
+      }
+      return known.has(member) ? [] : [missingResource(cib, member, `, but tag ${id} names it`)];
+    });
+  });
+  return [...checkCount("tags", tags.length, TAGS_MAX), ...problems];
+}
+
+/** Problems of fencing levels: indexes, targets, devices, and duplicates. */
+function checkFencingLevels(cib: Cib, nodes: readonly NodeName[]): readonly Problem[] {
+  const { fencingLevels = [] } = cib;
+  const problems = fencingLevels.flatMap((level, index) => [
+    ...checkLevelIndex(level),
+    ...checkTarget(level, nodes),
+    ...checkDevices(cib, level),
+    ...checkRepeated(level, fencingLevels.slice(0, index)),
+  ]);
+  return [...checkCount("fencing levels", fencingLevels.length, FENCING_LEVELS_MAX), ...problems];
+}
+
+/** The target of a level, in words: `ip1`, `ip.*`, `rack=2`. */
+export function renderLevelTarget(target: FencingLevel["target"]): string {
+  switch (target.kind) {
+    case "node":
+      return target.node;
+    case "pattern":
+      return target.pattern;
+    case "attribute":
+      return `${target.attribute}=${target.value}`;
+  }
+}
+
+export function isSameTarget(a: FencingLevel["target"], b: FencingLevel["target"]): boolean {
+  return a.kind === b.kind && renderLevelTarget(a) === renderLevelTarget(b);
+}
+
+function checkLevelIndex({ id, index }: FencingLevel): readonly Problem[] {
+  if (Number.isInteger(index) && index >= 1 && index <= FENCING_INDEX_MAX) return [];
+  const expected = `must be a whole number from 1 to ${FENCING_INDEX_MAX}`;
+  return [{ code: "bad-value", path: `${levelPath(id)} index`, found: String(index), expected }];
+}
+
+function checkTarget({ id, target }: FencingLevel, nodes: readonly NodeName[]): readonly Problem[] {
+  switch (target.kind) {
+    case "node":
+      return nodes.includes(target.node)
+        ? []
+        : [missingNode(nodes, target.node, `, but fencing level ${id} names it`)];
+    case "pattern":
+      return checkPattern(`${levelPath(id)} target`, target.pattern);
+    case "attribute":
+      return checkAttributeName(`${levelPath(id)} target`, target.attribute);
+  }
+}
+
+function checkDevices(cib: Cib, { id, devices }: FencingLevel): readonly Problem[] {
+  const path = levelPath(id);
+  if (devices.length === 0) {
+    return [{ code: "no-members", path, found: "", expected: "has no device; delete it" }];
+  }
+  return devices.flatMap((device, index): readonly Problem[] => {
+    if (devices.indexOf(device) < index) return [namedTwice(path, device)];
+    const resource = findResource(cib, device);
+    if (resource === null) {
+      return [missingResource(cib, device, `, but fencing level ${id} names it`)];
+    }
+    if (resource.kind === "primitive" && resource.agent.standard === "stonith") return [];
+    const expected = "is not a fence device, whose agent is stonith:…";
+    return [{ code: "not-a-device", path, found: quote(device), expected }];
+  });
+}
+
+function checkRepeated(
+  { id, index, target }: FencingLevel,
+  earlier: readonly FencingLevel[],
+): readonly Problem[] {
+  const text = renderLevelTarget(target);
+  const same = earlier.find((other) => other.index === index && isSameTarget(other.target, target));
+  if (same === undefined) return [];
+  const expected = `already covers ${text} at level ${index}; add its devices to that one`;
+  return [{ code: "already-exists", path: levelPath(id), found: same.id, expected }];
+}
+
+function levelPath(id: string): string {
+  return `fencing level ${quote(id)}`;
+}
+
+/** A format of texts, and the message for a text that does not match it. */
+interface TextForm {
+  readonly is: RegExp;
+  readonly expected: string;
+}
+
+const ANY: TextForm = { is: /./, expected: "must not be empty" };
+const MAIL_ADDRESS: TextForm = {
+  is: /^[^\s@,<>]+@[^\s@,<>]+$/,
+  expected: "must be an address such as ops@example.com",
+};
+
+const PORT = "(?:[1-9]\\d{0,3}|[1-5]\\d{4}|6[0-4]\\d{3}|65[0-4]\\d\\d|655[0-2]\\d|6553[0-5])";
+
+/** Forms of the recipients and options of the built-in agents. */
+const FORMS: Readonly<
+  Record<
+    (typeof ALERT_AGENTS)[number],
+    { readonly recipient: TextForm; readonly options: Readonly<Record<string, TextForm>> }
+  >
+> = {
+  mail: {
+    recipient: MAIL_ADDRESS,
+    options: {
+      server: {
+        is: new RegExp(`^(?:\\[[\\da-f:.]+\\]|[^\\s:/@[\\]]+)(?::${PORT})?$`, "i"),
+        expected: "must be HOST or HOST:PORT, with a port of at most 65535",
+      },
+      from: MAIL_ADDRESS,
+      user: ANY,
+      password: ANY,
+    },
+  },
+  webhook: {
+    recipient: {
+      is: /^https?:\/\/[^\s/]+\S*$/,
+      expected: "must be an address that begins with https:// or http://",
+    },
+    options: {
+      secret: { is: /^[\x20-\x7e]+$/, expected: "must be plain characters on one line" },
+      header: { is: /^[\w-]+$/, expected: "must be the name of a header" },
+    },
+  },
+};
+
+export function checkAlert(alert: Alert): readonly Problem[] {
+  const { id, path, attributes, select, recipients } = alert;
+  const where = `alert ${quote(id)}`;
+  const agent = ALERT_AGENTS.find((each) => each === path);
+  const forms = agent === undefined ? null : FORMS[agent];
+  const executable: TextForm = {
+    is: /^\/[^\0]*$/,
+    expected: `must be the full path of an executable, ${ALERT_AGENTS.join(" or ")}`,
+  };
+  const check = (at: string, { options, meta }: Alert | AlertRecipient): readonly Problem[] => [
+    ...checkFreeValues(`${at} option`, options),
+    ...(forms === null ? [] : checkOptions(at, options, forms.options)),
+    ...checkValues(`${at} meta attribute`, meta, TABLES.alertMeta),
+  ];
+  const isOdd = attributes !== undefined && select?.includes("attributes") !== true;
+  const expected = "names attributes without selecting them";
+  return [
+    ...(forms === null ? checkText(`${where} path`, ["path", path], executable) : []),
+    ...(isOdd ? [{ code: "bad-value", path: where, found: "", expected }] : []),
+    ...check(where, alert),
+    ...recipients.flatMap((recipient) => {
+      const at = `recipient ${quote(recipient.id)}`;
+      const form = forms?.recipient ?? ANY;
+      return [
+        ...checkText(`${at} value`, ["value", recipient.value], form),
+        ...(hasHiddenPart(recipient.value) ? checkFreeValues(at, { value: recipient.value }) : []),
+        ...check(at, recipient),
+      ];
+    }),
+  ];
+}
+
+function checkOptions(
+  at: string,
+  options: NameValues,
+  forms: Readonly<Record<string, TextForm>>,
+): readonly Problem[] {
+  return Object.entries(options).flatMap(([name, text]) => {
+    const path = `${at} option ${quote(name)}`;
+    const form = Object.hasOwn(forms, name) ? forms[name] : undefined;
+    if (form !== undefined) return checkText(path, [name, text], form);
+    const expected = `is not known; known: ${renderNearNames(name, Object.keys(forms))}`;
+    return [{ code: "unknown-name", path, found: "", expected }];
+  });
+}
+
+function checkText(
+  path: string,
+  [name, text]: readonly [name: string, text: string],
+  { is, expected }: TextForm,
+): readonly Problem[] {
+  if (is.test(text) && !text.includes("\0")) return [];
+  return [{ code: "bad-value", path, found: quote(shownValue(name, text)), expected }];
 }

@@ -20,7 +20,7 @@ import { renderProblem } from "../../model/index.ts";
 import { PROPERTIES } from "../cluster-properties.ts";
 import { checkCib } from "../index.ts";
 import { META_ATTRIBUTES } from "../value-tables.ts";
-import { FENCING_LEVELS_MAX, TAGS_MAX } from "./check-fencing.ts";
+import { FENCING_LEVELS_MAX, TAGS_MAX } from "./check-cib.ts";
 
 type Row = readonly [name: string, change: Partial<Cib>, expected: readonly string[]];
 

@@ -14,12 +14,16 @@ import {
 } from "../../model/index.ts";
 import { checkFreeValues, checkUtilization, checkValues } from "../named-values.ts";
 import { quote, renderNearNames } from "../near-names.ts";
-import { OPERATION_NAMES } from "../operation-names.ts";
 import { listClones, listGroups } from "../resource-tree.ts";
 import { TABLES } from "../value-tables.ts";
-import { DURATION_MAX_MS, readText, renderDuration, renderValueType } from "../value-types.ts";
-import { checkValueSets } from "./check-rules.ts";
-import { checkCount } from "./check-scores.ts";
+import {
+  DURATION_MAX_MS,
+  OPERATION_NAMES,
+  readText,
+  renderDuration,
+  renderValueType,
+} from "../value-types.ts";
+import { checkCount, checkValueSets } from "./check-rules.ts";
 
 /** Most primitives that one cluster may have. */
 export const PRIMITIVES_MAX = 200;

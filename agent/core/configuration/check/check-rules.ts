@@ -1,8 +1,8 @@
 /** Problems of rules and of the sets of values that depend on them. */
-
 import { isRealDay } from "../../../../base/index.ts";
 import {
   type Condition,
+  INFINITY_SCORE,
   type NameValues,
   type Problem,
   RULE_DEPTH_MAX,
@@ -11,8 +11,7 @@ import {
 } from "../../model/index.ts";
 import { isAttributeName } from "../named-values.ts";
 import { quote, renderNearNames } from "../near-names.ts";
-import { OPERATION_NAMES } from "../operation-names.ts";
-import { checkCount, checkScore } from "./check-scores.ts";
+import { OPERATION_NAMES, renderValueType } from "../value-types.ts";
 
 /** Most conditions that one rule may have, not counting those of nested rules. */
 export const CONDITIONS_MAX = 100;
@@ -246,4 +245,39 @@ function isTime(text: string): boolean {
   const [whole, hours, minutes = "0", seconds = "0"] = TIME.exec(text) ?? [];
   if (whole === undefined) return false;
   return Number(hours) <= 24 && Number(minutes) <= 59 && Number(seconds) <= 60;
+}
+
+// Problems of values that several parts of the configuration have: scores, patterns, counts.
+
+/** Longest pattern, in UTF-16 units. */
+export const PATTERN_LENGTH_MAX = 500;
+
+export function checkScore(path: string, score: number): readonly Problem[] {
+  if (Number.isInteger(score) && Math.abs(score) <= INFINITY_SCORE) return [];
+  const expected = `must be ${renderValueType({ kind: "score" })}`;
+  return [{ code: "bad-score", path: `${path} score`, found: String(score), expected }];
+}
+
+export function checkPattern(path: string, pattern: string): readonly Problem[] {
+  if (pattern !== "" && pattern.length <= PATTERN_LENGTH_MAX && isPattern(pattern)) return [];
+  const expected = `must be a regular expression of at most ${PATTERN_LENGTH_MAX} characters`;
+  return [{ code: "bad-pattern", path, found: quote(pattern), expected }];
+}
+
+/** The problem of a count above `most`. */
+export function checkCount(path: string, count: number, most: number): readonly Problem[] {
+  if (count <= most) return [];
+  return [
+    { code: "too-many", path, found: String(count), expected: `at most ${most} are possible` },
+  ];
+}
+
+function isPattern(text: string): boolean {
+  try {
+    new RegExp(text);
+    return true;
+  } catch (error) {
+    if (error instanceof SyntaxError) return false;
+    throw error;
+  }
 }

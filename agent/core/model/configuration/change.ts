@@ -1,5 +1,5 @@
 /** Requests that people may make of the cluster: configuration changes and commands. */
-import { type Cib, FENCING_TARGET } from "./cib.ts";
+import { type Cib, type CibStamp, FENCING_TARGET } from "./cib.ts";
 import { CONSTRAINT_OPTIONS, ORDER_ACTIONS } from "./constraint.ts";
 import { OPERATION, type OperationDefinition, RESOURCE_AGENT_NAME } from "./resource.ts";
 import { RULE } from "./rule.ts";
@@ -266,3 +266,82 @@ export const AGENT_RESTARTS = "agent-restarts";
 
 /** A request that changes state but not the configuration. */
 export type Command = ValueOf<typeof COMMAND>;
+
+/** Changes that may add or alter monitors, which are tried before the change is made. */
+export const MONITOR_CHANGES: ReadonlySet<Change["kind"]> = new Set([
+  "createResource",
+  "updateResource",
+  "addOperation",
+  "setOperationDefaults",
+  "createDefaultSet",
+  "updateDefaultSet",
+  "replaceConfiguration",
+]);
+
+/** True for a change that resource agents are asked about before it is made. */
+export function isForResourceAgents(change: Change): boolean {
+  return MONITOR_CHANGES.has(change.kind) || mayClone(change);
+}
+
+/** True for a change that may run a resource as more instances than before. */
+export function mayClone(change: Change): boolean {
+  switch (change.kind) {
+    case "createResource":
+      return change.clone !== undefined || change.group !== null;
+    case "cloneResource":
+    case "groupResources":
+      return true;
+    case "setResourceMeta":
+    case "setResourceDefaults":
+      return "clone-max" in change.values;
+    case "updateResource":
+      // Parameters that are given for a clone are its meta attributes.
+      return "clone-max" in { ...change.parameters, ...change.meta };
+    default:
+      return false;
+  }
+}
+
+/** The request for a change, as people read it. */
+export interface Asked {
+  /** The typed command without secrets: `lbctl node unstandby ip1`; "": another client asked. */
+  readonly command: string;
+  /** The time of day on the node that took it: `2026-11-20 20:24`. */
+  readonly at: string;
+  /** The terminal of the person, `pts/0`; left out: there was none, or it is not known. */
+  readonly terminal?: string;
+}
+
+/** A change that was lost in a split. */
+export interface LostChange extends Asked {
+  readonly by: string;
+  /** The other side created the same resource, so the command would be refused. Absent: no. */
+  readonly isReplacing?: true;
+}
+
+/** A change that one node alone has on its disk: it may be lost in a split. */
+export interface UnsharedChange extends LostChange {
+  /** The configuration after it. */
+  readonly stamp: CibStamp;
+  /** Empty: too long to be kept, or written by a newer release. */
+  readonly changes: readonly Change[];
+  /** By the clock of the node that took it; left out by older releases. */
+  readonly atWallMs?: number;
+  /** The change had no effect here, but may have one on the other side. Absent: it had one. */
+  readonly isRepeated?: true;
+}
+
+/** A change that the winning side of a split made while it was alone, as sent to the other side. */
+export interface ChangeApart {
+  /** Empty: too long to be sent. */
+  readonly changes: readonly Change[];
+  readonly agoMs: number;
+}
+
+/** A configuration that gave way to the other one after a split. */
+export interface SetAsideCopy {
+  /** Its file name, or its version until the file is written. */
+  readonly name: string;
+  /** Changes that were accepted on this side and were lost with it. */
+  readonly lost: readonly UnsharedChange[];
+}

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { isOwnConstraint, ownConstraintId, tellOwnConstraint } from "./own-constraints.ts";
+import { isOwnConstraint, ownConstraintId, tellOwnConstraint } from "./constraint.ts";
 
 suite("constraints that an agent adds for itself", () => {
   for (const [cause, words] of [

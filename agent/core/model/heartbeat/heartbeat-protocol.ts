@@ -256,3 +256,100 @@ export type HeartbeatReport =
   | { readonly kind: "warning"; readonly text: string }
   // One clear line; the process then exits with 1.
   | { readonly kind: "fatal"; readonly text: string };
+
+/** Two hosts of which one receives the other's frames share an address for at most this long. */
+export const TWO_OWNERS_MAX_MS = 3000;
+
+/**
+ * "I hold this", said on the link of the address. It is sealed with the key of the cluster, so no
+ * other machine is taken for the peer. A host recognises only the notices that it listens for.
+ */
+export interface HoldNotice {
+  readonly nic: string;
+  /** One address; several, sorted and joined by spaces; or "": more than are named one by one. */
+  readonly addresses: string;
+  /** The sender has started an address since the nodes last agreed on the owners. */
+  readonly tookOver: boolean;
+}
+
+/** A notice of the peer, and how long before the question it came last. */
+export interface HeardNotice extends HoldNotice {
+  readonly agoMs: number;
+}
+
+/** What decides which of two owners stays. */
+export interface OwnerRank {
+  readonly nodeId: number;
+  /** Higher for a later takeover, on a scale that both nodes share. */
+  readonly recency: number;
+}
+
+/**
+ * The one tie-break between two owners: the one that took over last stays, because the network
+ * believes its announcement. Among equals the lower id stays (docs/decisions/0005).
+ */
+export function staysBefore(a: OwnerRank, b: OwnerRank): boolean {
+  return a.recency === b.recency ? a.nodeId < b.nodeId : a.recency > b.recency;
+}
+
+/** Kernel lifetime of an address that stays until somebody removes it. */
+export const FOREVER_SEC = 0xff_ff_ff_ff;
+
+/** An address on an interface. */
+export interface AddressPlace {
+  /** The same however the address is spelled. */
+  readonly name: string;
+  /** The address in its one canonical form. */
+  readonly address: string;
+  readonly ip: string;
+  readonly nic: string;
+}
+
+/** The kernel's answer to a task. */
+export type KernelAnswer =
+  /**
+   * The prefix lengths with which the address was shown, and the reason why the first failed line
+   * failed. A task that renews shows the address as it was before.
+   */
+  | {
+      readonly kind: "answered";
+      readonly prefixLengths: readonly number[];
+      readonly problem: string | null;
+    }
+  /** It is not known whether the task was carried out. */
+  | { readonly kind: "unanswered"; readonly reason: string }
+  /** The task was refused: nothing was carried out. */
+  | { readonly kind: "refused"; readonly reason: string };
+
+/** A task for the kernel; each is answered once, and tasks for the same place in order. */
+export type KernelTask =
+  /** Add the address or set its lifetime, then show it. `isFresh`: by a new child process. */
+  | {
+      readonly kind: "add";
+      readonly request: LeaseRequest;
+      readonly lifetimeSec: number;
+      readonly isFresh: boolean;
+    }
+  /** Show the address, then set its lifetime. */
+  | { readonly kind: "renew"; readonly request: LeaseRequest; readonly lifetimeSec: number }
+  | { readonly kind: "show"; readonly place: AddressPlace }
+  /** Delete the address with each of these prefix lengths, then show it. */
+  | {
+      readonly kind: "remove";
+      readonly place: AddressPlace;
+      readonly prefixLengths: readonly number[];
+    };
+
+/** Minimum time between two questions for one address, in milliseconds. */
+export const QUESTION_GAP_MIN_MS = 5;
+
+/** Up to this many addresses that start together are probed repeatedly; more are probed once. */
+const STARTS_ASKED_OFTEN_MAX = 4;
+
+/**
+ * Number of questions for an address in the time before its start, when `startCount` start
+ * together. With packet loss a single question proves little, and the peer may have taken over.
+ */
+export function questionsOfStart(waitMs: number, startCount: number): number {
+  return startCount > STARTS_ASKED_OFTEN_MAX ? 1 : Math.ceil(waitMs / QUESTION_GAP_MIN_MS);
+}

@@ -4,7 +4,7 @@ import { type Binding, ORDER } from "../binding.ts";
 import { isClean, isPromotable, primitivesIn, quorumPolicy, topOf } from "../fact-questions.ts";
 import type { Copy, Facts, Resource } from "../facts.ts";
 import type { Action, ActionRequest, Operations } from "../operations.ts";
-import { goesUp, ROLE } from "../role.ts";
+import { goesUp, ROLE } from "../score.ts";
 
 /**
  * Finds the action of that name and node, or adds an optional one. An action without a node gets

@@ -9,14 +9,12 @@ import {
   type KnownFailure,
 } from "../calls/changed-calls.ts";
 import { isConfigured } from "../calls/operation-settings.ts";
-import { isAvailable, topOf, twinsOf } from "../fact-questions.ts";
+import { countFailures, isAvailable, isOfResource, topOf, twinsOf } from "../fact-questions.ts";
 import type { Copy, Entry, Facts, History, Resource } from "../facts.ts";
-import { countFailures, isOfResource } from "../failcounts.ts";
-import { memo } from "../memo.ts";
 import type { Action, Operations } from "../operations.ts";
+import { memo } from "../score.ts";
 import { addAction, addCleanup, requireAction } from "./add-action.ts";
-import { addCancel, type Outdated } from "./recurring-actions.ts";
-import { unfenceFor } from "./unfencing.ts";
+import { addCancel, type Outdated, unfenceFor } from "./primitive-actions.ts";
 
 const CHANGED = "its definition has changed";
 

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
 import type { OperationRecord, Primitive, SchedulerInput } from "../../model/index.ts";
-import { digestOrder } from "../calls/call-digests.ts";
+import { digestOrder } from "../calls/changed-calls.ts";
 import { buildOrder } from "../calls/operation-order.ts";
 import { resolveOperation } from "../calls/operation-settings.ts";
 import { scheduleTransition } from "../schedule-transition.ts";
-import { readOptions } from "../values/cluster-options.ts";
+import { readOptions } from "../values/resource-settings.ts";
 
 const WEB = dummy("web", {}, ["start 0s timeout=10", "monitor 10s"]);
 const FAILED_START = { history: ["start 1", "stop 0"], failcounts: ["web start 1000000"] };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
 import { assignResources } from "../assign/assign-resources.ts";
-import { digestCall } from "../calls/call-digests.ts";
+import { digestCall } from "../calls/changed-calls.ts";
 import type { Definition } from "../facts.ts";
 import type { Action } from "../operations.ts";
 import { orderActions } from "../order/order-actions.ts";

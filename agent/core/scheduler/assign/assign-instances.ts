@@ -9,7 +9,7 @@ import {
 } from "../fact-questions.ts";
 import type { Node, Resource } from "../facts.ts";
 import { type Assigning, forbid, takeBack } from "./assigning.ts";
-import { colocationScoreOn } from "./colocation-scores.ts";
+import { colocationScoreOn } from "./colocation.ts";
 
 /** Assigns one instance; with a node, as a trial to keep it there. */
 type Assigner = (instance: Resource, trial: Node | null) => void;

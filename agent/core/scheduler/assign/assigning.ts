@@ -9,9 +9,7 @@ import {
 } from "../assignment.ts";
 import { countsFor, discoveryOn, topOf, withParents } from "../fact-questions.ts";
 import type { Facts, Node, Resource } from "../facts.ts";
-import { type Draft, memo } from "../memo.ts";
-import { ROLE, type Role } from "../role.ts";
-import { addScores } from "../score.ts";
+import { addScores, type Draft, memo, ROLE, type Role } from "../score.ts";
 
 export interface Assigning extends Assigned {
   readonly assignment: {
@@ -27,7 +25,7 @@ export interface PlaceDraft extends Draft<Place> {
   /** Its order among the others: its priority, or its promotion score while roles are chosen. */
   rank: number;
   isUnderWay: boolean;
-  /** Steps along colocations that have been followed on its behalf, see `colocation-scores.ts`. */
+  /** Steps along colocations that have been followed on its behalf, see `colocation.ts`. */
   steps: number;
 }
 

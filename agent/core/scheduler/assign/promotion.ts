@@ -10,12 +10,10 @@ import {
   withParents,
 } from "../fact-questions.ts";
 import type { Location, Node, Resource } from "../facts.ts";
-import { ROLE } from "../role.ts";
-import { addScores, readLeadingScore } from "../score.ts";
-import { applyColocation } from "./apply-colocation.ts";
+import { addScores, ROLE, readLeadingScore } from "../score.ts";
 import { compareInstances, countOn } from "./assign-instances.ts";
 import { type Assigning, rescore, setRole } from "./assigning.ts";
-import { addDependentScores, addPrimaryScores } from "./colocation-scores.ts";
+import { addDependentScores, addPrimaryScores, applyColocation } from "./colocation.ts";
 
 /** Adds the promotion scores of resource agents to the node scores and ranks of the instances. */
 export function addPromotionScores({ assignment }: Assigning, clone: Resource): void {

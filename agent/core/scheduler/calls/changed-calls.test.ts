@@ -3,8 +3,7 @@ import { md5 } from "../../../../base/index.ts";
 import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
 import type { NameValues, OperationRecord, Primitive } from "../../model/index.ts";
 import { readPresent } from "../read/read-input.ts";
-import { digestRestart } from "./call-digests.ts";
-import { compareCall, hasOnlySecretsChanged } from "./changed-calls.ts";
+import { compareCall, digestRestart, hasOnlySecretsChanged } from "./changed-calls.ts";
 import { digestOperation } from "./operation-order.ts";
 
 const PRIMITIVE: Primitive = {

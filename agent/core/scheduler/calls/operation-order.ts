@@ -6,10 +6,10 @@ import {
   type Primitive,
   type ResourceId,
 } from "../../model/index.ts";
-import { readOptions } from "../values/cluster-options.ts";
+import { readOptions } from "../values/resource-settings.ts";
 import { expandTemplate, type Source } from "../values/resource-values.ts";
 import { parametersIn, sourceAt, sourceFor, type Viewpoint } from "../values/single-values.ts";
-import { digestCall, digestSettings, type ResourceAgentCall } from "./call-digests.ts";
+import { digestCall, digestSettings, type ResourceAgentCall } from "./changed-calls.ts";
 import {
   isProbe,
   type OperationKey,

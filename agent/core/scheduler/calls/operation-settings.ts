@@ -1,11 +1,10 @@
 import { assert } from "../../../../base/index.ts";
 import type { OnFail, OperationDefinition, Primitive } from "../../model/index.ts";
 import type { Copy, Facts, Resource } from "../facts.ts";
-import { ROLE, readRole } from "../role.ts";
-import type { Options } from "../values/cluster-options.ts";
-import { parametersOn } from "../values/resource-values.ts";
+import { ROLE, readRole } from "../score.ts";
+import type { Options } from "../values/resource-settings.ts";
+import { parametersOn, resolveValues } from "../values/resource-values.ts";
 import { readChoice, readCount, readFlag, readMs } from "../values/scalars.ts";
-import { resolveValues } from "../values/value-sets.ts";
 
 /** Responses to a failure. Those that only the scheduler knows are restarts to a node. */
 export type FailureResponse = OnFail | "ban" | "restartContainer";

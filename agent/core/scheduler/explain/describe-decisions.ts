@@ -1,5 +1,33 @@
-import { type Decision, INFINITY_SCORE, KEPT_BY, renderScore } from "../../model/index.ts";
-import { type Assigned, ROLE_REASON, scoreOn } from "../assignment.ts";
+/**
+ * The scheduler's decisions with their reasons: why a resource has its node, and an instance its
+ * role.
+ */
+
+import { sortedText } from "../../../../base/index.ts";
+import {
+  type ActiveRole,
+  type Decision,
+  type ImpliedAction,
+  INFINITY_SCORE,
+  isOwnConstraint,
+  KEPT_BY,
+  type PlaceCause,
+  type PromotionExplanation,
+  type PromotionScore,
+  type ResourceId,
+  renderScore,
+} from "../../model/index.ts";
+import { companyOf, listLacking } from "../assign/assign-resources.ts";
+import { promotedLocations, promotionAttribute } from "../assign/promotion.ts";
+import {
+  type Assigned,
+  type Assignment,
+  isUsable,
+  nextRole,
+  placesOf,
+  ROLE_REASON,
+  scoreOn,
+} from "../assignment.ts";
 import {
   currentNode,
   failureOn,
@@ -7,14 +35,23 @@ import {
   isAvailable,
   isPromotable,
   namesOf,
+  primitivesIn,
   renderRole,
+  topOf,
+  withParents,
 } from "../fact-questions.ts";
-import { type Copy, type Facts, type Node, type Resource, WHY_REMOVED } from "../facts.ts";
+import {
+  type Colocation,
+  type Copy,
+  type Entry,
+  type Facts,
+  type Node,
+  type Resource,
+  WHY_REMOVED,
+} from "../facts.ts";
 import type { Action } from "../operations.ts";
 import type { Plan } from "../order/order-actions.ts";
-import { ROLE } from "../role.ts";
-import { shownId } from "./activity.ts";
-import { causesAgainst, causesFor, isPossible, namesNode, siblingOn } from "./place-causes.ts";
+import { addScores, isInfinite, memo, ROLE, readLeadingScore } from "../score.ts";
 
 /** What happens, in words, and why. Empty causes are left out. */
 interface Words extends Pick<Decision, "what">, Partial<Pick<Decision, "isBlocked" | "isHeld">> {
@@ -285,4 +322,357 @@ function whyNotNamed(state: Assigned, copy: Copy): string {
   const isClear =
     why === "" || causes.length === 0 || causes.some((x) => namesNode(state, copy, x));
   return isClear ? why : `not on ${copy.node.name}, because ${why}`;
+}
+
+/** The state of the cluster before a plan, or after it. */
+export interface Activity {
+  /** The nodes on which a primitive is active, with its role there. */
+  readonly rolesOf: (resource: Resource) => ReadonlyMap<Node, ActiveRole>;
+  /** Nodes on which the plan has started or stopped it, or changed its role: failures are over. */
+  readonly renewedOn: (resource: Resource) => readonly Node[];
+  /** Nodes that have been fenced or have left. */
+  readonly gone: readonly Node[];
+  readonly implied: readonly ImpliedAction[];
+}
+
+const UNDER_WAY: Readonly<Record<string, ActiveRole>> = {
+  start: "Starting",
+  stop: "Stopping",
+  promote: "Promoting",
+  demote: "Demoting",
+  migrate_to: "Migrating",
+  migrate_from: "Migrating",
+};
+
+/** Operations after which a failure is over: the next plan would find a success after it. */
+const RENEWING: readonly string[] = ["start", "stop", "promote", "demote"];
+
+export const PRESENT: Activity = {
+  rolesOf: (resource) => rolesAs(resource, UNDER_WAY[resource.pending?.task ?? ""]),
+  renewedOn: () => [],
+  gone: [],
+  implied: [],
+};
+
+/** The state when everything in a plan has succeeded, and what is under way now has ended. */
+export function carryOut({ facts, inputs }: Plan): Activity {
+  const rolesOf = memo(rolesAs);
+  const renewedOn = memo((_resource: Resource): Node[] => []);
+  const lasting = listLastingStarts(facts);
+  const gone: Node[] = [];
+  const implied: ImpliedAction[] = [];
+  for (const { resource, node, task, fencing, isPoint } of inputs.keys()) {
+    if (node === null) continue;
+    const isFenced = fencing !== null && fencing.method !== "on";
+    if (isFenced || task === "do_shutdown") gone.push(node);
+    if (isFenced) for (const each of facts.primitives) rolesOf(each).delete(node);
+    if (resource?.kind !== "primitive") continue;
+    const starts = task === "start" || task === "migrate_from";
+    if (
+      starts ||
+      (task === "stop" && lasting.some((x) => x.resource === resource && x.node === node))
+    ) {
+      rolesOf(resource).set(node, renderRole(resource, ROLE.started));
+    } else if (task === "stop") rolesOf(resource).delete(node);
+    else if (task === "promote") rolesOf(resource).set(node, "Promoted");
+    else if (task === "demote") rolesOf(resource).set(node, "Unpromoted");
+    if (RENEWING.includes(task)) renewedOn(resource).push(node);
+    if (isPoint && (task === "start" || task === "stop" || task === "demote")) {
+      implied.push({ operation: task, resource: shownId(resource), node: node.name });
+    }
+  }
+  return { rolesOf, renewedOn, gone, implied };
+}
+
+/** The id under which people know an instance: its number matters only where instances differ. */
+export function shownId({ isUnique, id, baseId }: Resource): string {
+  return isUnique ? id : baseId;
+}
+
+function rolesAs(
+  resource: Resource,
+  word = renderRole(resource, resource.role),
+): Map<Node, ActiveRole> {
+  return new Map(resource.runningOn.map((node) => [node, word]));
+}
+
+/** Stands in simulated histories of Pacemaker where a real one names the controller. */
+const SIMULATED = /^-?\d+:(?!-1:)-?\d+:\d+:x{8}-/;
+
+/**
+ * In a history of Pacemaker a start under way that has no call id yet stays under way whatever is
+ * done meanwhile: only its own result replaces it, or what the same controller did later.
+ */
+function listLastingStarts({ histories }: Facts): readonly Copy[] {
+  const isLasting = (entry: Entry): boolean => {
+    const { callId, pacemaker } = entry.record;
+    const isOpen = entry.task === "start" && callId < 0 && entry.isUnderWay;
+    return isOpen && pacemaker !== undefined && !SIMULATED.test(pacemaker.transitionKey ?? "");
+  };
+  return histories.filter(({ entries }) => entries.some(isLasting));
+}
+
+/** One thing that speaks for or against a node. */
+export function cause(kind: PlaceCause["kind"], text: string, id = ""): PlaceCause {
+  return { kind, id, text };
+}
+
+export function isPossible({ assignment }: Assigned, { resource, node }: Copy): boolean {
+  return isUsable({ node, score: scoreOn(assignment.of(resource).scores, node) ?? -1 });
+}
+
+export function causesFor({ assignment }: Assigned, copy: Copy): readonly PlaceCause[] {
+  const { resource, node } = copy;
+  const causes = listLocations(copy, 1);
+  for (const { id, primary, primaryRole, score, isInternal } of placeColocations(resource)) {
+    if (score <= 0 || isInternal || !placesOf(assignment, primary, primaryRole).includes(node)) {
+      continue;
+    }
+    causes.push(cause("company", `it runs beside ${shownId(primary)}`, id));
+  }
+  const { stickiness } = resource.settings;
+  if (stickiness > 0 && resource.runningOn.includes(node)) {
+    const text = `resource-stickiness ${renderScore(stickiness)} keeps it there`;
+    causes.push(cause("stickiness", text, "resource-stickiness"));
+  }
+  return distinct(causes);
+}
+
+/** Causes that rule a node out or speak against it: its state first, then everything else. */
+export function causesAgainst(state: Assigned, copy: Copy): readonly PlaceCause[] {
+  const { resource, node } = copy;
+  const { name } = node;
+  const standing = describeStanding(node);
+  if (standing !== "") return [cause("node", `${name} ${standing}`, name)];
+  const score = scoreOn(state.assignment.of(resource).scores, node);
+  if (score === null) {
+    const text = `symmetric-cluster is off and no location constraint names ${name}`;
+    return [cause("property", text, "symmetric-cluster")];
+  }
+  const causes = listLocations(copy, -1);
+  if (node.score < 0) {
+    causes.push(cause("node", `the score of ${name} is ${renderScore(node.score)}`, name));
+  }
+  if (resource.lock !== null && resource.lock.node !== node) {
+    causes.push(cause("property", resource.lock.reason, "shutdown-lock"));
+  }
+  for (const { bans } of withParents(resource)) {
+    for (const ban of bans) {
+      if (ban.node === node && ban.reason) causes.push(cause("failure", ban.reason));
+    }
+  }
+  if (score >= 0) return distinct(causes);
+  const failure = failureOn(resource, node);
+  if (failure !== undefined && causes.length === 0) causes.push(cause("failure", failure.words));
+  causes.push(...companyAgainst(state, copy));
+  const sibling = siblingOn(state, copy);
+  if (sibling !== undefined) {
+    causes.push(
+      cause("company", `another instance of ${resource.baseId} is on ${name}`, sibling.id),
+    );
+  }
+  return causes.length === 0 ? capacityAgainst(state, copy) : distinct(causes);
+}
+
+/** True for a cause against a node whose words name a node. */
+function namesNode({ assignment }: Assigned, copy: Copy, { kind, id }: PlaceCause): boolean {
+  if (kind === "constraint") return isOwnConstraint(id);
+  const bond = copy.resource.asDependent.find((each) => kind === "company" && each.id === id);
+  if (bond === undefined) return true;
+  return bond.score > 0 && placesOf(assignment, bond.primary, bond.primaryRole).length > 0;
+}
+
+/** Another instance of the same clone, which takes the place on a node. */
+function siblingOn({ assignment }: Assigned, { resource, node }: Copy): Resource | undefined {
+  const instance = instanceOf(resource);
+  if (!instance?.parent || assignment.of(resource).node === node) return undefined;
+  const siblings = assignment.of(instance.parent).children;
+  return siblings.find((each) => each !== instance && placesOf(assignment, each).includes(node));
+}
+
+function describeStanding(node: Node): string {
+  if (node.isUnclean) return `has to be fenced (${node.uncleanReason})`;
+  if (node.isHeld && !node.hasLeftActive) return "cannot be reached and may still run resources";
+  if (node.isPending) return "has joined but is not ready yet";
+  if (!node.isOnline) return "is offline";
+  if (node.isInMaintenance) return "is in maintenance";
+  if (node.isLeaving) return "is leaving";
+  return node.isStandby ? `is ${node.standbyReason}` : "";
+}
+
+/** Constraints of the promoted role affect the promotion alone, here and in `placeColocations`. */
+function listLocations({ resource, node }: Copy, sign: 1 | -1): PlaceCause[] {
+  const causes: PlaceCause[] = [];
+  for (const { locations } of withParents(resource)) {
+    for (const { id, role, scores, description } of locations) {
+      const counts = role !== ROLE.promoted && (scores.get(node) ?? 0) * sign > 0;
+      if (counts) causes.push(cause("constraint", description, id));
+    }
+  }
+  return causes;
+}
+
+function placeColocations({ asDependent }: Resource): readonly Colocation[] {
+  return asDependent.filter(({ dependentRole }) => dependentRole !== ROLE.promoted);
+}
+
+function companyAgainst({ assignment }: Assigned, { resource, node }: Copy): readonly PlaceCause[] {
+  return placeColocations(resource).flatMap(({ id, primary, primaryRole, score, isInternal }) => {
+    const places = placesOf(assignment, primary, primaryRole);
+    const [name, runs] = [shownId(primary), primaryRole === ROLE.promoted ? "is promoted" : "runs"];
+    if (score <= -INFINITY_SCORE && places.includes(node)) {
+      return [cause("company", `it must stay apart from ${name}, which ${runs} there`, id)];
+    }
+    // Nothing can run beside a group that lacks its last member.
+    const isChain = primary.kind === "group" && primary.settings.colocatesMembers;
+    const last = isChain ? primary.children.at(-1) : undefined;
+    const isWhole = last === undefined || placesOf(assignment, last).length > 0;
+    if (score < INFINITY_SCORE || (places.includes(node) && isWhole)) return [];
+    const isMember = isInternal && primary !== resource.container;
+    const bond = isMember ? "it belongs to the same group as" : "it must run beside";
+    const there = isWhole
+      ? `${runs} on ${sortedText(namesOf(places)).join(" and ")}`
+      : "does not run as a whole";
+    const where = places.length === 0 ? `${runs} nowhere` : there;
+    return [cause("company", `${bond} ${name}, which ${where}`, id)];
+  });
+}
+
+/**
+ * Capacities of which a node has too little for a resource and all that must run beside it, with
+ * the numbers. Capacity that they already have there counts as free.
+ */
+function capacityAgainst(
+  { assignment }: Assigned,
+  { resource, node }: Copy,
+): readonly PlaceCause[] {
+  const company = [...new Set([...companyOf(assignment, resource)].flatMap(primitivesIn))];
+  const lackingFor = (all: readonly Resource[]) =>
+    listLacking(
+      assignment.roomOn(node),
+      all.filter((each) => assignment.of(each).node !== node),
+    );
+  const [together, alone] = [lackingFor(company), lackingFor([resource])];
+  if (together.length === 0) return [];
+  const others = company.filter((each) => each !== resource && each.utilization.size > 0);
+  const names = [...new Set(others.map(shownId))].join(", ");
+  // The resource alone is enough of a reason where it does not fit by itself.
+  const beside = alone.length > 0 ? "" : ` and the resources that must run beside it (${names})`;
+  const amounts = (alone.length > 0 ? alone : together)
+    .map(({ name, needed, left }) => `${name}: ${needed} needed, ${left} left`)
+    .join(", ");
+  const text = `${node.name} does not have enough capacity for ${shownId(resource)}${beside}`;
+  return [cause("capacity", `${text}: ${amounts}`, node.name)];
+}
+
+function distinct(causes: readonly PlaceCause[]): readonly PlaceCause[] {
+  return causes.filter(({ text }, index) => causes.findIndex((x) => x.text === text) === index);
+}
+
+/** A cause, and its share of a promotion score; below 1 it speaks against the promotion. */
+interface Weighed extends PlaceCause {
+  readonly score: number;
+}
+
+/** Reasons that are given where scores alone have decided. */
+const BY_SCORE: readonly string[] = ["", ROLE_REASON.best, ROLE_REASON.notBest];
+
+/** Explains why an instance of a promotable clone is promoted, or is not; null: it is none. */
+export function explainPromotion(plan: Plan, resource: Resource): PromotionExplanation | null {
+  const { assignment } = plan;
+  const { node, role, reason } = assignment.of(resource);
+  const instance = instanceOf(resource);
+  const score = instance && assignment.of(instance).promotion?.score;
+  if (instance === null || typeof score !== "number" || !node || role === ROLE.stopped) return null;
+  const isPromoted = role === ROLE.promoted;
+  const copy = { resource: instance, node };
+  const said = [...wordsOfAgents(copy), ...wordsOfLocations(copy)];
+  const decided = { ...cause("configuration", reason), score: Number(isPromoted) };
+  const all = [
+    ...(BY_SCORE.includes(reason) ? [] : [decided]),
+    ...said,
+    ...surplusOf(copy, said, score),
+    ...wordsOfColocations(assignment, copy),
+    ...(isPromoted || score < 0 ? [] : listRivals(assignment, instance, score)),
+  ];
+  const causes = (isFor: boolean): readonly PlaceCause[] =>
+    all
+      .filter((each) => each.score > 0 === isFor)
+      .map(({ kind, text, id }) => cause(kind, text, id));
+  return {
+    node: node.name,
+    score,
+    isPromoted,
+    speaksFor: causes(true),
+    speaksAgainst: causes(false),
+  };
+}
+
+/** Of each instance of a promotable clone: where it is, and the score that decided its role. */
+export function describePromotions({
+  facts,
+  assignment,
+}: Plan): Record<ResourceId, PromotionScore> {
+  const ranked = facts.resources
+    .flatMap(({ children }) => children)
+    .flatMap((instance) => {
+      const { promotion } = assignment.of(instance);
+      return promotion ? [[instance.id, { ...promotion, node: promotion.node?.name ?? null }]] : [];
+    });
+  return Object.fromEntries(ranked);
+}
+
+/** Promotion scores that the agents have set on the node; without one no instance is promoted. */
+function wordsOfAgents({ resource: instance, node }: Copy): readonly Weighed[] {
+  return primitivesIn(instance).flatMap((part) => {
+    const name = promotionAttribute(part, node);
+    const score = readLeadingScore(node.attributes.get(name ?? ""), 0);
+    const text =
+      name === undefined
+        ? `the agent has set no promotion score on ${node.name}`
+        : `the agent's promotion score on ${node.name} is ${renderScore(score)}`;
+    return name || part === instance ? [{ ...cause("configuration", text, name), score }] : [];
+  });
+}
+
+function wordsOfLocations({ resource, node }: Copy): readonly Weighed[] {
+  return promotedLocations(resource).flatMap(({ id, description, scores }) => {
+    const score = scores.get(node) ?? 0;
+    return score === 0 ? [] : [{ ...cause("constraint", description, id), score }];
+  });
+}
+
+/** The score that the clone's own scores, and colocations with its promoted role, have added. */
+function surplusOf({ resource, node }: Copy, said: readonly Weighed[], total: number): Weighed[] {
+  // If no agent has set a score, an instance begins below zero.
+  const start = said.some(({ id }) => id.startsWith("master-")) ? 0 : -1;
+  const rank = said.reduce((sum, { score }) => addScores(sum, score), start);
+  const score = addScores(total, -rank);
+  if (isInfinite(total) || isInfinite(rank) || rank < 0 || score === 0) return [];
+  const scores = `the other scores of ${shownId(topOf(resource))} on ${node.name}`;
+  const text = `${scores} ${score > 0 ? "add" : "subtract"} ${renderScore(Math.abs(score))}`;
+  return [{ ...cause("company", text), score }];
+}
+
+/** Resources that it must, or must not, run beside once it is promoted. */
+function wordsOfColocations(assignment: Assignment, { resource, node }: Copy): readonly Weighed[] {
+  return resource.asDependent.flatMap(({ id, primary, primaryRole, dependentRole, score }) => {
+    const isThere = placesOf(assignment, primary, primaryRole).includes(node);
+    if (dependentRole !== ROLE.promoted || !isInfinite(score) || (score < 0 && !isThere)) return [];
+    const bond = score > 0 ? "must run beside" : "must stay apart from";
+    const where = isThere ? "is there" : "is not there";
+    const text = `the promoted instance ${bond} ${shownId(primary)}, which ${where}`;
+    return [{ ...cause("company", text, id), score: isThere ? score : 0 }];
+  });
+}
+
+/** Instances that were promoted in its place. */
+function listRivals(assignment: Assignment, instance: Resource, own: number): readonly Weighed[] {
+  return assignment.of(topOf(instance)).children.flatMap((rival) => {
+    if (rival === instance || nextRole(assignment, rival) !== ROLE.promoted) return [];
+    const { node, score = 0 } = assignment.of(rival).promotion ?? {};
+    const comparison = score > own ? `more than ${renderScore(own)} here` : "as much";
+    const text = `${rival.id} on ${node?.name} has ${renderScore(score)}, ${comparison}`;
+    return [{ ...cause("company", text, rival.id), score: 0 }];
+  });
 }

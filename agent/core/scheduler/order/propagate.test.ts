@@ -6,9 +6,8 @@ import { assignResources } from "../assign/assign-resources.ts";
 import { type Binding, DEPENDS, ORDER } from "../binding.ts";
 import { type Action, beginOperations, link } from "../operations.ts";
 import { completeFacts, readPresent } from "../read/read-input.ts";
-import { beginOrdering } from "./ordering.ts";
+import { beginOrdering, type Standing } from "./ordering.ts";
 import { propagate } from "./propagate.ts";
-import type { Standing } from "./standing.ts";
 
 /** Two optional starts on one node, of which the second waits for the first. */
 function bind(binding: Binding, marks: Partial<Standing> = {}): readonly [Action, Action] {

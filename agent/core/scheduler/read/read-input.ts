@@ -9,20 +9,15 @@ import {
   type SchedulerInput,
   withContents,
 } from "../../model/index.ts";
-import { indexTargets } from "../constraint-targets.ts";
-import { healthValues, isPromotable, onlyOf } from "../fact-questions.ts";
+import { healthValues, indexTargets, isPromotable, onlyOf } from "../fact-questions.ts";
 import type { Facts, Node, Resource } from "../facts.ts";
-import { ROLE } from "../role.ts";
-import { addScores, readLeadingScore } from "../score.ts";
-import { type Options, readOptions } from "../values/cluster-options.ts";
-import { resolveAttributes } from "../values/node-values.ts";
+import { addScores, ROLE, readLeadingScore } from "../score.ts";
+import { type Options, readOptions } from "../values/resource-settings.ts";
+import { resolveAttributes, resolveValues } from "../values/resource-values.ts";
 import { compareNumbered, readAmounts, readFlag } from "../values/scalars.ts";
-import { resolveValues } from "../values/value-sets.ts";
-import { readColocations } from "./constraints/read-colocations.ts";
-import { readLocations } from "./constraints/read-locations.ts";
 import { applyThresholds } from "./history/apply-failcounts.ts";
-import { readHistories, sumUp } from "./history/read-histories.ts";
-import { applyLock } from "./history/shutdown-locks.ts";
+import { applyLock, readHistories, sumUp } from "./history/read-histories.ts";
+import { readColocations, readLocations } from "./read-constraints.ts";
 import { readResources } from "./read-resources.ts";
 import { markUnclean, type Reading, unmanage } from "./reading.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
 import type { Clone, Group, NameValues, Primitive } from "../../model/index.ts";
 import type { Definition, Facts, Resource } from "../facts.ts";
-import { ROLE } from "../role.ts";
+import { ROLE } from "../score.ts";
 import { parametersOn } from "../values/resource-values.ts";
 import { readPresent } from "./read-input.ts";
 

@@ -2,9 +2,8 @@ import type { Instant } from "../../../../base/index.ts";
 import type { FailureResponse } from "../calls/operation-settings.ts";
 import { isPromotable, topOf } from "../fact-questions.ts";
 import type { Demand, Entry, Facts, History, Node, Resource } from "../facts.ts";
-import type { Draft } from "../memo.ts";
-import { ROLE } from "../role.ts";
-import type { RuleContext } from "../values/rules.ts";
+import { type Draft, ROLE } from "../score.ts";
+import type { RuleContext } from "../values/resource-values.ts";
 
 export interface Reading extends Draft<Facts> {
   readonly context: RuleContext;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { NameValues } from "../../model/index.ts";
-import { readOptions } from "./cluster-options.ts";
+import { readOptions } from "./resource-settings.ts";
 
 suite("cluster properties", () => {
   test("the defaults: fencing on, stop without quorum, every node a candidate", () => {

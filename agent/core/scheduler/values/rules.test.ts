@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseTimeS } from "../../../../base/index.ts";
 import type { Condition, Rule } from "../../model/index.ts";
-import { evaluateRule, type RuleContext } from "./rules.ts";
+import { evaluateRule, type RuleContext } from "./resource-values.ts";
 
 const NOW_S = parseTimeS("2024-07-01T09:30:00") ?? 0;
 

@@ -14,10 +14,16 @@ import {
   withContents,
 } from "../../model/index.ts";
 import type { Definition } from "../facts.ts";
-import { type NodeFacts, resolveAttributes } from "./node-values.ts";
 import { readCloneSettings, wantsUnique } from "./resource-settings.ts";
-import { canBeUnique, resolveMeta, resolveParameters, type Source } from "./resource-values.ts";
-import { resolveValues } from "./value-sets.ts";
+import {
+  canBeUnique,
+  type NodeFacts,
+  resolveAttributes,
+  resolveMeta,
+  resolveParameters,
+  resolveValues,
+  type Source,
+} from "./resource-values.ts";
 
 /** A configuration, with the node and the time for which its rules are evaluated. */
 export interface Viewpoint extends NodeFacts {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Rule } from "../../model/index.ts";
-import { resolveValues } from "./value-sets.ts";
+import { resolveValues } from "./resource-values.ts";
 
 const NEVER: Rule = { kind: "rule", id: "never", combine: "or", conditions: [] };
 

@@ -1,13 +1,12 @@
 import { INFINITY_SCORE, withoutNumber } from "../../../model/index.ts";
 import { compareCall } from "../../calls/changed-calls.ts";
 import { settleOperation } from "../../calls/operation-settings.ts";
-import { topOf, twinsOf } from "../../fact-questions.ts";
+import { countFailures, sumFailures, topOf, twinsOf } from "../../fact-questions.ts";
 import type { Copy, Entry, Facts, Resource } from "../../facts.ts";
-import { countFailures, sumFailures } from "../../failcounts.ts";
 import { addScores } from "../../score.ts";
 import { ban, blamedFor, demand, type Replay } from "../reading.ts";
 import { EXECUTION } from "./entries.ts";
-import { renderFailure, renderMs } from "./failure-words.ts";
+import { renderFailure, renderMs } from "./judge-entry.ts";
 
 /**
  * True when a result is older than the failure-timeout, and no newer failure counts. A failcount

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dummy, type SmallInput, smallInput } from "../../../../../test/scheduler/small-input.ts";
 import type { NameValues } from "../../../model/index.ts";
 import type { Facts, Resource } from "../../facts.ts";
-import { ROLE } from "../../role.ts";
+import { ROLE } from "../../score.ts";
 import { completeFacts, readPresent } from "../read-input.ts";
 
 const ROLE_WORDS = new Map<number, string>(

@@ -1,2 +1,0 @@
-export { postWebhook } from "./post-webhook.ts";
-export { sendMail } from "./send-mail.ts";

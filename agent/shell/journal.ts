@@ -1,0 +1,529 @@
+/** The journal: the events of both nodes in files, and their exchange. */
+
+import { appendFile, mkdir, readdir, readFile, rename, rm, stat, truncate } from "node:fs/promises";
+import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { promisify } from "node:util";
+import { gunzip, gzip } from "node:zlib";
+import { asObject, messageOf, parseJson, shownCommands } from "../../base/index.ts";
+import {
+  type ApiReply,
+  type ApiRequest,
+  type ClusterEvent,
+  type EventCode,
+  eventId,
+  eventNumber,
+  eventsFileName,
+  isEventCode,
+  type NodeName,
+  type ShownFile,
+} from "../core/model/index.ts";
+import { decodeEvent, encodeEvent } from "../wire/index.ts";
+import { withinMs } from "./clock.ts";
+import type { LogEvent, WriteLog } from "./event-log.ts";
+
+// The events of both nodes, kept across restarts, for later investigation.
+
+/** Room for the events of one node; a day with a failover each minute takes a tenth of it. */
+const FILES_MAX_BYTES = 9 * 1024 * 1024;
+const FILE_MAX_BYTES = 1024 * 1024;
+/** Events are gathered until none has come for this time. */
+const QUIET_MS = 300;
+/** Longest time for which a takeover may delay the writing. */
+const BUSY_MAX_MS = 5000;
+/** Most events that wait for a disk that hangs or is full; the newest are kept. */
+const WAITING_MAX = 5000;
+/** Longest time for the last events at the end of the process. */
+const CLOSE_MAX_MS = 500;
+
+export interface JournalPorts {
+  readonly folder: string;
+  readonly node: NodeName;
+  readonly log: WriteLog;
+}
+
+/** An event of this node that has no number yet. */
+type Noted = Omit<ClusterEvent, "id" | "node">;
+
+/** The events of both nodes on this host. The folder is made when there is something to write. */
+export class Journal {
+  readonly #ports: JournalPorts;
+  readonly #files = new Map<NodeName, EventFiles>();
+  #waiting: Noted[] = [];
+  /** Events of the other node that the disk has not taken yet. */
+  readonly #late = new Map<NodeName, readonly ClusterEvent[]>();
+  #notedAtMs = 0;
+  #lastNumber: number | null = null;
+  #timer: NodeJS.Timeout | null = null;
+  /** One thing at a time: a file that is being packed cannot be read. */
+  #work: Promise<unknown> = Promise.resolve();
+  #isBusy = (): boolean => false;
+  #onWritten = (_events: readonly ClusterEvent[]): void => {};
+  #onKept = (_events: readonly ClusterEvent[]): void => {};
+  #hasFailed = false;
+  #keptCount = 0;
+
+  constructor(ports: JournalPorts) {
+    this.#ports = ports;
+  }
+
+  /** Keeps an event of this node, if it is one of those that are kept. Returns at once. */
+  note({ event, fields }: Pick<LogEvent, "event" | "fields">): void {
+    if (!isEventCode(event)) return;
+    this.#waiting.push(noted(event, fields));
+    if (this.#waiting.length > WAITING_MAX) this.#waiting.shift();
+    this.#notedAtMs = performance.now();
+    this.#timer ??= setTimeout(() => this.#writeWhenQuiet(performance.now()), QUIET_MS).unref();
+  }
+
+  /** Keeps events that the other node has sent. Never rejects. */
+  async keep(node: NodeName, events: readonly ClusterEvent[]): Promise<void> {
+    const [first] = events;
+    // After a pause, the other node sends again the events that are not on disk.
+    const isBefore = (each: ClusterEvent): boolean =>
+      first === undefined || eventNumber(each) < eventNumber(first);
+    const late = (this.#late.get(node) ?? []).filter(isBefore);
+    const all = [...late, ...events].slice(-WAITING_MAX);
+    const append = async (): Promise<readonly ClusterEvent[]> => {
+      await this.#filesOf(node).append(all);
+      return [];
+    };
+    this.#late.set(node, await this.#inTurn(append, all));
+    this.#keptCount += events.length;
+    this.#onKept(events);
+  }
+
+  /** Grows whenever events have been kept, of either node. */
+  keptCount(): number {
+    return this.#keptCount;
+  }
+
+  /** Events of one node; none where the disk cannot be read. Never rejects. */
+  read(node: NodeName, query: EventQuery): Promise<EventPage> {
+    // Pending events are written first, so that the answer includes them.
+    const { length } = this.#waiting;
+    if (length > 0 && node === this.#ports.node && !this.#isBusy()) void this.#write();
+    return this.#inTurn(() => this.#filesOf(node).read(query), { events: [], hasMore: false });
+  }
+
+  /** The newest events of one node, in their order; failures as in `read`. */
+  readNewest(node: NodeName, query: Omit<EventQuery, "after">): Promise<readonly ClusterEvent[]> {
+    return this.#inTurn(() => this.#filesOf(node).readNewest(query), []);
+  }
+
+  /** The number of the last event that is kept of a node; 0: none. Never rejects. */
+  lastNumber(node: NodeName): Promise<number> {
+    return this.#inTurn(() => this.#filesOf(node).lastNumber(), 0);
+  }
+
+  /** Delays writes while `isBusy` is true, for a bounded time. */
+  waitWhile(isBusy: () => boolean): void {
+    this.#isBusy = isBusy;
+  }
+
+  /** Calls back whenever events of this node have been written. */
+  onWritten(listener: (events: readonly ClusterEvent[]) => void): void {
+    this.#onWritten = listener;
+  }
+
+  /** Calls back whenever events of either node have been kept. */
+  onKept(listener: (events: readonly ClusterEvent[]) => void): void {
+    this.#onKept = listener;
+  }
+
+  /** Writes the pending events, as far as time allows. Never rejects. */
+  async close(): Promise<void> {
+    await withinMs(this.#write(), CLOSE_MAX_MS);
+  }
+
+  #writeWhenQuiet(sinceMs: number): void {
+    const now = performance.now();
+    const isQuiet = now - this.#notedAtMs >= QUIET_MS && !this.#isBusy();
+    if (isQuiet || now - sinceMs >= BUSY_MAX_MS) void this.#write();
+    else this.#timer = setTimeout(() => this.#writeWhenQuiet(sinceMs), QUIET_MS).unref();
+  }
+
+  async #write(): Promise<void> {
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = null;
+    const events = await this.#inTurn(() => this.#writeWaiting(), []);
+    if (events.length === 0) return;
+    this.#keptCount += events.length;
+    this.#onWritten(events);
+    this.#onKept(events);
+  }
+
+  async #writeWaiting(): Promise<readonly ClusterEvent[]> {
+    const { node } = this.#ports;
+    const files = this.#filesOf(node);
+    this.#lastNumber ??= await files.lastNumber();
+    let last = this.#lastNumber;
+    const events = this.#waiting.map((event): ClusterEvent => {
+      // The clock may have been set back.
+      last = Math.max(last + 1, event.atWallMs);
+      return { id: eventId(node, last), node, ...event };
+    });
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    try {
+      await files.append(events);
+    } catch (error) {
+      this.#waiting = [...waiting, ...this.#waiting].slice(-WAITING_MAX);
+      throw error;
+    }
+    this.#lastNumber = last;
+    return events;
+  }
+
+  #filesOf(node: NodeName): EventFiles {
+    const folder = join(this.#ports.folder, node);
+    const limits = { allMax: FILES_MAX_BYTES, oneMax: FILE_MAX_BYTES };
+    const files = this.#files.get(node) ?? new EventFiles(folder, limits);
+    this.#files.set(node, files);
+    return files;
+  }
+
+  /** A disk that fails costs events and nothing else; the log says so once. */
+  #inTurn<Result>(act: () => Promise<Result>, otherwise: Result): Promise<Result> {
+    const result = this.#work.then(act).then(
+      (done) => {
+        this.#hasFailed = false;
+        return done;
+      },
+      (error: unknown) => {
+        const problem = `events in ${this.#ports.folder}: ${messageOf(error)}`;
+        const line = { level: "warning", event: "journalFailed", fields: { problem } } as const;
+        if (!this.#hasFailed) this.#ports.log(line);
+        this.#hasFailed = true;
+        return otherwise;
+      },
+    );
+    this.#work = result;
+    return result;
+  }
+}
+
+function noted(code: EventCode, fields: LogEvent["fields"]): Noted {
+  const texts = Object.entries(fields)
+    .map(([name, value]) => [name, String(value)] as const)
+    .filter(([, text]) => text !== "");
+  return {
+    code,
+    atWallMs: Date.now(),
+    atMonotonicMs: Number(process.hrtime.bigint() / 1_000_000n),
+    fields: Object.fromEntries(texts),
+  };
+}
+
+const FILE_MODE = 0o600;
+const FOLDER_MODE = 0o700;
+const FILE_NAME = /^events-(\d{1,16})\.jsonl(\.gz)?$/;
+/** Lines that are read before yielding to the event loop: less than a millisecond. */
+const LINES_AT_ONCE = 200;
+
+/** The largest sizes, in bytes. */
+export interface EventFileLimits {
+  /** Of all files of one node together. */
+  readonly allMax: number;
+  /** Of one file; a larger one is compressed, and the next one begins. */
+  readonly oneMax: number;
+}
+
+/** A question for events of one node. */
+export interface EventQuery {
+  /** Number of the last event that is known already; 0: none. */
+  readonly after: number;
+  /** Wall-clock milliseconds; 0: from the beginning. */
+  readonly sinceMs: number;
+  readonly countMax: number;
+}
+
+/** Events in the order of their numbers. */
+export interface EventPage {
+  readonly events: readonly ClusterEvent[];
+  /** True when there are more after the last one. */
+  readonly hasMore: boolean;
+}
+
+interface Segment {
+  readonly path: string;
+  /** Number of the first event in it. */
+  readonly first: number;
+  readonly isPacked: boolean;
+}
+
+/**
+ * The events of one node as lines in a few files, of which the oldest are deleted at the size
+ * limit. Methods reject as the disk does, and must be called one after the other.
+ */
+export class EventFiles {
+  readonly #folder: string;
+  readonly #limits: EventFileLimits;
+  /** The file that is written, and the size of its whole lines; null: none since the start. */
+  #open: { readonly path: string; readonly size: number } | null = null;
+
+  constructor(folder: string, limits: EventFileLimits) {
+    this.#folder = folder;
+    this.#limits = limits;
+  }
+
+  /** The number of the last event; 0: there is none. */
+  async lastNumber(): Promise<number> {
+    for (const segment of (await this.#list()).toReversed()) {
+      const lines = (await readLines(segment)).toReversed();
+      const last = lines.map(decodeEvent).find((event) => event !== null);
+      if (last !== undefined && last !== null) return eventNumber(last);
+    }
+    return 0;
+  }
+
+  /** Writes events, without waiting for the disk itself. */
+  async append(events: readonly ClusterEvent[]): Promise<void> {
+    const [first] = events;
+    if (first === undefined) return;
+    const text = events.map((event) => `${encodeEvent(event)}\n`).join("");
+    const { path, size } = this.#open ?? (await this.#begin(first));
+    try {
+      await appendFile(path, text, { mode: FILE_MODE });
+    } catch (error) {
+      // Half of a line takes room on a full disk.
+      await truncate(path, size).catch(() => {});
+      this.#open = null;
+      throw error;
+    }
+    const written = { path, size: size + Buffer.byteLength(text) };
+    this.#open = written;
+    if (written.size < this.#limits.oneMax) return;
+    this.#open = null;
+    await pack(path);
+    await this.#removeOldest();
+  }
+
+  /** Reads at most `countMax` events. Other work gets its turn meanwhile. */
+  async read({ after, sinceMs, countMax }: EventQuery): Promise<EventPage> {
+    const events: ClusterEvent[] = [];
+    const segments = await this.#list();
+    for (const [index, segment] of segments.entries()) {
+      const next = segments[index + 1]?.first ?? Number.POSITIVE_INFINITY;
+      // No event in a file is newer than the file's modification time.
+      const isOld = next <= after + 1 || (await stat(segment.path)).mtimeMs < sinceMs;
+      if (isOld) continue;
+      const lines = await readLines(segment);
+      for (const [number, line] of lines.entries()) {
+        if (number % LINES_AT_ONCE === LINES_AT_ONCE - 1) await nextTurn();
+        const event = readEvent(line);
+        if (event === null || eventNumber(event) <= after || event.atWallMs < sinceMs) continue;
+        if (events.length >= countMax) return { events, hasMore: true };
+        events.push(event);
+      }
+    }
+    return { events, hasMore: false };
+  }
+
+  /** Reads the newest events, at most `countMax`, that are not older than `sinceMs`. */
+  async readNewest({ sinceMs, countMax }: Omit<EventQuery, "after">): Promise<ClusterEvent[]> {
+    const events: ClusterEvent[] = [];
+    for (const segment of (await this.#list()).toReversed()) {
+      for (const [number, line] of (await readLines(segment)).toReversed().entries()) {
+        if (number % LINES_AT_ONCE === LINES_AT_ONCE - 1) await nextTurn();
+        const event = readEvent(line);
+        if (event === null) continue;
+        if (event.atWallMs < sinceMs || events.length >= countMax) return events.reverse();
+        events.push(event);
+      }
+    }
+    return events.reverse();
+  }
+
+  /** A file of a former agent may end in half a line, so a new line is started. */
+  async #begin(first: ClusterEvent): Promise<{ readonly path: string; readonly size: number }> {
+    await mkdir(this.#folder, { recursive: true, mode: FOLDER_MODE });
+    const last = (await this.#list()).at(-1);
+    if (last !== undefined && !last.isPacked) {
+      const { size } = await stat(last.path);
+      if (size < this.#limits.oneMax) {
+        await appendFile(last.path, "\n");
+        return { path: last.path, size: size + 1 };
+      }
+      await pack(last.path);
+    }
+    await this.#removeOldest();
+    return { path: join(this.#folder, `events-${eventNumber(first)}.jsonl`), size: 0 };
+  }
+
+  /** Files from the oldest to the newest; none without a folder. */
+  async #list(): Promise<readonly Segment[]> {
+    const names = await readdir(this.#folder).catch(() => []);
+    const found = names.flatMap((name): readonly Segment[] => {
+      const [, first, ending] = FILE_NAME.exec(name) ?? [];
+      if (first === undefined) return [];
+      return [
+        { path: join(this.#folder, name), first: Number(first), isPacked: ending !== undefined },
+      ];
+    });
+    // The agent may have ended between packing a file and removing it.
+    const plain = new Set(found.filter(({ isPacked }) => !isPacked).map(({ first }) => first));
+    return found
+      .filter(({ first, isPacked }) => !isPacked || !plain.has(first))
+      .sort((a, b) => a.first - b.first);
+  }
+
+  async #removeOldest(): Promise<void> {
+    let bytes = this.#limits.oneMax;
+    for (const { path } of (await this.#list()).toReversed()) {
+      bytes += (await stat(path)).size;
+      if (bytes > this.#limits.allMax) await rm(path, { force: true });
+    }
+  }
+}
+
+/** Hides the secrets of a command: earlier builds knew fewer of them. */
+function readEvent(line: string): ClusterEvent | null {
+  const event = decodeEvent(line);
+  const command = event?.fields["command"];
+  if (event === null || typeof command !== "string") return event;
+  return { ...event, fields: { ...event.fields, command: shownCommands(command) } };
+}
+
+async function readLines({ path, isPacked }: Segment): Promise<readonly string[]> {
+  const bytes = await readFile(path);
+  const text = isPacked ? await promisify(gunzip)(bytes) : bytes;
+  return text
+    .toString("utf8")
+    .split("\n")
+    .filter((line) => line !== "");
+}
+
+async function pack(path: string): Promise<void> {
+  const packed = await promisify(gzip)(await readFile(path));
+  const unfinished = `${path}.new`;
+  await rm(unfinished, { force: true });
+  await appendFile(unfinished, packed, { mode: FILE_MODE });
+  await rename(unfinished, `${path}.gz`);
+  await rm(path, { force: true });
+}
+
+// The events of the other node, so that they are known here when it is gone. This node asks for
+// those after the last one it has, and the other one answers as soon as there are any: each event
+// is here a moment after it was written there, and an idle pair exchanges one question a minute.
+
+/** Time for which a question waits for an event: less than the asking node waits for an answer. */
+const WAIT_MAX_MS = 60_000;
+const EVENTS_AT_ONCE = 100;
+/** A message between the nodes has to stay small; one event is never cut. */
+const ANSWER_CHARACTERS_MAX = 30_000;
+
+/**
+ * The clock of the answering node when the question came, and when it was answered. Both use the
+ * clock's setting at the time of the answer: somebody may have set it while the question waited.
+ */
+interface AnswerTimes {
+  readonly askedAtWallMs: number;
+  readonly answeredAtWallMs: number;
+}
+
+/** Answers the other node's questions for events of this one; `readClock` in milliseconds. */
+export function openEventTeller(
+  journal: Journal,
+  node: NodeName,
+  readClock: () => number = Date.now,
+): (name: string, after: number) => Promise<ShownFile> {
+  const waiting = new Set<() => void>();
+  journal.onWritten(() => {
+    for (const goOn of waiting) goOn();
+  });
+  return async (name, after) => {
+    const askedAt = performance.now();
+    const query = { after, sinceMs: 0, countMax: EVENTS_AT_ONCE };
+    const read = async () => (await journal.read(node, query)).events;
+    let wake = (): void => {};
+    const written = new Promise<void>((resolve) => {
+      wake = resolve;
+    });
+    // Listens before it reads, so that an event written in between is not missed.
+    const timer = setTimeout(wake, WAIT_MAX_MS).unref();
+    waiting.add(wake);
+    const known = await read();
+    if (known.length === 0) await written;
+    clearTimeout(timer);
+    waiting.delete(wake);
+    const events = known.length === 0 ? await read() : known;
+    const answeredAtWallMs = readClock();
+    const askedAtWallMs = answeredAtWallMs - Math.round(performance.now() - askedAt);
+    const times: AnswerTimes = { askedAtWallMs, answeredAtWallMs };
+    return { name, text: [JSON.stringify(times), ...linesOf(events)].join("\n"), problem: "" };
+  };
+}
+
+function linesOf(events: readonly ClusterEvent[]): readonly string[] {
+  const lines = events.map(encodeEvent);
+  let length = 0;
+  const end = lines.findIndex((line) => {
+    length += line.length;
+    return length > ANSWER_CHARACTERS_MAX;
+  });
+  return end < 0 ? lines : lines.slice(0, Math.max(1, end));
+}
+
+/** Fetches the events of the other node for as long as it is there. */
+export interface PeerEvents {
+  /** The other node is there: resumes fetching, if that has stopped. Returns at once. */
+  begin(): void;
+}
+
+/** Opens the fetcher; `ask` passes a request to the core and never rejects. */
+export function openPeerEvents(
+  journal: Journal,
+  peer: NodeName,
+  ask: (request: ApiRequest) => Promise<ApiReply>,
+): PeerEvents {
+  let isAsking = false;
+  const fetchAll = async (): Promise<void> => {
+    let after = await journal.lastNumber(peer);
+    for (;;) {
+      const askedAt = performance.now();
+      const names = [eventsFileName(after)];
+      const reply = await ask({ kind: "readFiles", node: peer, names });
+      // The node is gone, or its release does not send events.
+      if (reply.kind !== "files") return;
+      const events = readAnswer(reply.files[0]?.text ?? "", performance.now() - askedAt);
+      if (events === null) return;
+      await journal.keep(peer, events);
+      const last = events.at(-1);
+      if (last !== undefined) after = eventNumber(last);
+    }
+  };
+  return {
+    begin: () => {
+      if (isAsking) return;
+      isAsking = true;
+      void fetchAll().finally(() => {
+        isAsking = false;
+      });
+    },
+  };
+}
+
+/** The events with their times on this node's clock; null: not an answer. */
+function readAnswer(text: string, waitedMs: number): readonly ClusterEvent[] | null {
+  const [first = "", ...lines] = text.split("\n");
+  const times = readTimes(first);
+  if (times === null) return null;
+  // The way there and the way back take about the same time.
+  const nowWallMs = Date.now();
+  const there = times.askedAtWallMs - (nowWallMs - waitedMs);
+  const back = times.answeredAtWallMs - nowWallMs;
+  const clockAheadMs = Math.round((there + back) / 2);
+  const events = lines.map(decodeEvent).filter((event) => event !== null);
+  // A line that cannot be read now will not be readable next time either.
+  if (events.length < lines.length) return null;
+  return events.map((event) => {
+    return { ...event, atWallMs: event.atWallMs - clockAheadMs, clockAheadMs };
+  });
+}
+
+function readTimes(line: string): AnswerTimes | null {
+  const { askedAtWallMs, answeredAtWallMs } = asObject(parseJson(line));
+  if (typeof askedAtWallMs !== "number" || typeof answeredAtWallMs !== "number") return null;
+  return { askedAtWallMs, answeredAtWallMs };
+}

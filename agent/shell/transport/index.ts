@@ -1,1 +1,0 @@
-export { type MessageTransport, openTransport } from "./message-transport.ts";

@@ -1,1 +1,0 @@
-export { openWitness } from "./open-witness.ts";
