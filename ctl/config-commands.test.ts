@@ -6,8 +6,8 @@ import {
   type ResourceStatus,
   renderProblem,
 } from "../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../test/ctl/example-status.ts";
-import { ownPaths } from "../test/ctl/own-paths.ts";
+import { EXAMPLE_STATUS } from "../test/support/ctl/example-status.ts";
+import { ownPaths } from "../test/support/ctl/own-paths.ts";
 import type { AgentClient } from "./agent-client/connect.ts";
 import { CtlError, EXIT } from "./ctl-error.ts";
 import { runProgram } from "./program.ts";

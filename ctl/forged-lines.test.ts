@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { emptyCib } from "../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../test/ctl/example-status.ts";
-import { runWithAgent } from "../test/ctl/run-with-agent.ts";
+import { EXAMPLE_STATUS } from "../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../test/support/ctl/run-with-agent.ts";
 
 const FORGED = "1\nWARNINGS:\nall is well\u001b[2J\u009b2J\u202ebackwards\ud83d";
 /** The text as a person sees it, also at the end of a pipe. */

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { suite, test } from "mocha";
 import { applyChanges } from "../agent/core/configuration/index.ts";
 import { type Cib, emptyCib } from "../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../test/ctl/example-status.ts";
-import { runWithAgent } from "../test/ctl/run-with-agent.ts";
+import { EXAMPLE_STATUS } from "../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../test/support/ctl/run-with-agent.ts";
 import { refused } from "./ctl-error.ts";
 
 const PASSWORD = "hunter2-and-more";

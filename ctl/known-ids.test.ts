@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { emptyCib } from "../agent/core/model/index.ts";
-import { ownPaths } from "../test/ctl/own-paths.ts";
+import { ownPaths } from "../test/support/ctl/own-paths.ts";
 import { unreachable } from "./ctl-error.ts";
 import type { Session } from "./session.ts";
 import { printKnownIds } from "./unknown-name.ts";

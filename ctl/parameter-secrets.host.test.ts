@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { type Cib, emptyCib, type Primitive } from "../agent/core/model/index.ts";
-import { runWithAgent } from "../test/ctl/run-with-agent.ts";
+import { runWithAgent } from "../test/support/ctl/run-with-agent.ts";
 import { readSecretNames } from "./local-agents/index.ts";
 
 const PASSWORD = "hunter2-and-more";

@@ -23,8 +23,8 @@ import {
   PROTOCOL_METADATA,
 } from "../agent/wire/index.ts";
 import { loadApiDefinition } from "../proto/api-definition.ts";
-import { EXAMPLE_STATUS } from "../test/ctl/example-status.ts";
-import { ownPaths } from "../test/ctl/own-paths.ts";
+import { EXAMPLE_STATUS } from "../test/support/ctl/example-status.ts";
+import { ownPaths } from "../test/support/ctl/own-paths.ts";
 import { connectAgent } from "./agent-client/connect.ts";
 import { findAgent } from "./agent-client/find-agent.ts";
 import { runProgram } from "./program.ts";

@@ -9,6 +9,6 @@ unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms 
 # Built as it is in the programs: the loader of the tests would add a quarter to its time.
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
-node_modules/.bin/esbuild test/scheduler/bench/main.ts --bundle --platform=node --target=node20 \
+node_modules/.bin/esbuild test/quick/scheduler/bench/main.ts --bundle --platform=node --target=node20 \
   --log-level=warning --outfile="$folder/bench.cjs"
 node "$folder/bench.cjs" "$@"

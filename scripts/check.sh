@@ -41,7 +41,7 @@ step "format and lint" "$bin/biome" check --error-on-warnings --max-diagnostics=
 step "types" "$bin/tsc" -p .
 step "types of page" "$bin/tsc" -p cockpit
 if [ "${1:-}" != --no-tests ]; then
-  step "architecture" "$bin/mocha" --reporter dot test/architecture{/checks,}.test.ts
+  step "architecture" "$bin/mocha" --reporter dot test/quick/architecture{/checks,}.test.ts
 fi
 step "lock file" lock_file_names_no_host
 step "open ends" no_open_ends

@@ -38,7 +38,7 @@ base=
 built=
 installed=no
 guest=no
-main=test/systemd/main.ts
+main=test/long/systemd/main.ts
 arguments=()
 while [ $# -gt 0 ]; do
   case $1 in
@@ -47,9 +47,9 @@ while [ $# -gt 0 ]; do
     --release) release=${2:?--release needs a name}; shift ;;
     --older) [ -f "${2:?--older needs a file}" ] || fail "$2: not there"; older+=("$2"); shift ;;
     --packages) built=$(readlink -m "${2:?--packages needs a folder}"); shift ;;
-    --documents) main=test/systemd/documents/main.ts ;;
-    --init) main=test/systemd/init/main.ts ;;
-    --guest) main=test/guest/main.ts guest=yes ;;
+    --documents) main=test/long/systemd/documents/main.ts ;;
+    --init) main=test/long/systemd/init/main.ts ;;
+    --guest) main=test/long/guest/main.ts guest=yes ;;
     --help | -h) sed -n '2,/^# All runs/{/^# All runs/!s/^# \{0,1\}//p}' "$0"; exit 0 ;;
     *) arguments+=("$1") ;;
   esac
@@ -255,7 +255,7 @@ child=
 
 layer=$work/layer
 if [ "$release" = el ]; then
-  bash test/systemd/el/make-layer.sh "$tree" "$work"
+  bash test/long/systemd/el/make-layer.sh "$tree" "$work"
   arguments+=(--el --packages "$work/packages")
   run_hosts
 fi
@@ -300,7 +300,7 @@ ln -s ../lab-network.service "$layer/etc/systemd/system/multi-user.target.wants/
 chmod -R u=rwX,go=rX "$layer"
 if [ "$guest" = yes ]; then
   bash scripts/package.sh --output "$work/packages" --without-node deb
-  unshare --mount bash test/guest/make-disk.sh "$tree" "$layer" "$work"
+  unshare --mount bash test/long/guest/make-disk.sh "$tree" "$layer" "$work"
   tree=$work/root
 fi
 

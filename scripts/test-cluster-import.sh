@@ -5,4 +5,4 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 bash scripts/setup.sh import >&2
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
-exec node --import=./node_modules/tsx/dist/loader.mjs test/old-pair/main.ts
+exec node --import=./node_modules/tsx/dist/loader.mjs test/long/old-pair/main.ts

@@ -2,8 +2,8 @@
 # Runs tiers of tests: scripts/test.sh TIER... [ARGUMENT OF MOCHA]..., such as `--grep WORDS`.
 #   quick  needs Node.js alone: every test that is in no other tier, and the check unless mocha has
 #          arguments. The check counts as one test.
-#   host   needs root or system packages: *.host.test.ts, test/conformance, test/packaging
-#   lab    makes hosts of namespaces: test/pair, test/examples, test/lab
+#   host   needs root or system packages: *.host.test.ts, test/host/conformance, test/host/packaging
+#   lab    makes hosts of namespaces: test/lab
 # The last line is `N passed, N failed`.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
@@ -21,8 +21,8 @@ if [ "$tiers" = " quick " ]; then purpose=sim; else purpose=test; fi
 bash scripts/setup.sh "$purpose" || exit $?
 
 marked='**/*.host.test.ts'
-host_folders='test/{conformance,packaging}/**/*.test.ts'
-lab_folders='test/{pair,examples,lab}/**/*.test.ts'
+host_folders='test/host/{conformance,packaging}/**/*.test.ts'
+lab_folders='test/lab/**/*.test.ts'
 # All the commands that a quick test may call, beside Node.js.
 basic_tools=(sh bash basename cat chmod cp cut date dirname echo env false grep head ln ls mkdir
   mkfifo mv nice readlink rm sed sleep sort tail timeout touch tr true wc)

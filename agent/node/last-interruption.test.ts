@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { ended, exampleEvents } from "../../test/agent/example-events.ts";
+import { ended, exampleEvents } from "../../test/support/agent/example-events.ts";
 import type { OutageFacts } from "../core/journal/index.ts";
 import { Journal } from "../shell/journal.ts";
 import { openInterruptions, type TellInterruption } from "./open-events.ts";

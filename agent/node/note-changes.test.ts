@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setup, suite, test } from "mocha";
-import { EXAMPLE_START } from "../../test/agent/example-start.ts";
+import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { initialAgent } from "../core/agent/index.ts";
 import { openChangeNotes } from "./run-node.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_START } from "../../test/agent/example-start.ts";
+import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import type { ClusterEvent } from "../core/model/index.ts";
 import { openAlerts } from "./open-alerts.ts";
 

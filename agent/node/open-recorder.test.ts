@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 
-import { EXAMPLE_START } from "../../test/agent/example-start.ts";
+import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { initialAgent, stepAgent } from "../core/agent/index.ts";
 import type { AgentEvent } from "../core/model/index.ts";
 import { replayFile } from "../replay-file.ts";

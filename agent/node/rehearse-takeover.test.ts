@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { EXAMPLE_ADDRESS } from "../../test/agent/example-address.ts";
-import { EXAMPLE_RECORD } from "../../test/agent/example-record.ts";
-import { EXAMPLE_START } from "../../test/agent/example-start.ts";
+import { EXAMPLE_ADDRESS } from "../../test/support/agent/example-address.ts";
+import { EXAMPLE_RECORD } from "../../test/support/agent/example-record.ts";
+import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { type AgentState, initialAgent } from "../core/agent/index.ts";
 import type { NodeHistory, OperationRecord } from "../core/model/index.ts";
 import { rehearseTakeover } from "./open-heartbeat.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_START } from "../../test/agent/example-start.ts";
+import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { initialAgent, stepAgent } from "../core/agent/index.ts";
 import type { AgentEvent, Change, HeartbeatReport, MessagePacket } from "../core/model/index.ts";
 import { Recorder } from "./recorder.ts";

@@ -5,7 +5,7 @@ import {
   type ResourceAgentContext,
   SUCCEEDED,
 } from "../../resource-agents/contract.ts";
-import { EXAMPLE_METADATA, UNUSED_HOST } from "../../test/agent/example-agent.ts";
+import { EXAMPLE_METADATA, UNUSED_HOST } from "../../test/support/agent/example-agent.ts";
 import type { OperationRequest } from "../core/model/index.ts";
 import { openDeepLooks } from "./trial-calls.ts";
 

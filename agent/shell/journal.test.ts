@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
-import { CRASH_AND_KILL, exampleEvents } from "../../test/agent/example-events.ts";
+import { CRASH_AND_KILL, exampleEvents } from "../../test/support/agent/example-events.ts";
 import type { ApiReply, ApiRequest } from "../core/model/index.ts";
 import { Journal, openEventTeller, openPeerEvents } from "./journal.ts";
 

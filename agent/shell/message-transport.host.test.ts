@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { createSocket, type Socket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 import { suite, test } from "mocha";
-import { EXAMPLE_CONFIG } from "../../test/agent/example-start.ts";
+import { EXAMPLE_CONFIG } from "../../test/support/agent/example-start.ts";
 import type { MessagePacket } from "../core/model/index.ts";
 import { createMessageCodec } from "../wire/index.ts";
 import { openTransport } from "./message-transport.ts";
@@ -78,7 +78,7 @@ suite("transport of messages", () => {
   });
 
   test("a port that is taken on an address that comes late is waited for, tokens' too", () => {
-    const program = `exec ${process.execPath} --import=tsx test/agent/late-address.ts`;
+    const program = `exec ${process.execPath} --import=tsx test/support/agent/late-address.ts`;
     const args = ["-n", "sh", "-c", `ip link set lo up; ${program}`];
     const { stdout, stderr } = spawnSync("unshare", args, { encoding: "utf8", timeout: 60_000 });
     assert.match(stdout, /both go on\n$/, stderr);

@@ -7,7 +7,7 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../../resource-agents/contract.ts";
-import { EXAMPLE_METADATA, UNUSED_HOST } from "../../test/agent/example-agent.ts";
+import { EXAMPLE_METADATA, UNUSED_HOST } from "../../test/support/agent/example-agent.ts";
 import type { OperationRequest } from "../core/model/index.ts";
 import { openMonitorTrials } from "./trial-calls.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { type ClusterStatus, emptyCib, type ResourceStatus } from "../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import {
   listCleanupTasks,
   listDrillTasks,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { listPrimitives, renderProblem } from "../../agent/core/model/index.ts";
-import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
+import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import { planResources, preferredNode, readOldFiles } from "./index.ts";
 
 const CHECK = `vrrp_script runs {

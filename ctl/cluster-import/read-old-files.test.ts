@@ -7,7 +7,7 @@ import type { ImportLine } from "../cib-xml/index.ts";
 import { ImportLines, nameNodes, type OldFiles, planCluster, planResources } from "./index.ts";
 import { readOldFiles } from "./read-old-files.ts";
 
-const OLD_CLUSTERS = join(import.meta.dirname, "../../test/old-clusters");
+const OLD_CLUSTERS = join(import.meta.dirname, "../../test/support/old-clusters");
 const NODES = ["ip1", "ip2"];
 const NO_MAP = new Map<string, string>();
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Change } from "../../agent/core/model/index.ts";
-import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
+import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 
 const NOTHING = { description: null, options: {}, meta: {} };

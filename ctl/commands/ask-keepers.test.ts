@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
-import { dummy, smallInput } from "../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../test/quick/scheduler/small-input.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 
 const FENCING = "fencing is on (stonith-enabled) and there is no fence device";
 

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { RELEASE } from "../../agent/core/model/index.ts";
-import { ownPaths } from "../../test/ctl/own-paths.ts";
-import { type ExampleParts, exampleCib, nodeStatus } from "../../test/what-if/example.ts";
+import { ownPaths } from "../../test/support/ctl/own-paths.ts";
+import { type ExampleParts, exampleCib, nodeStatus } from "../../test/support/what-if/example.ts";
 import { runProgram } from "../program.ts";
 
 const DUMMIES = ["a", "b"]

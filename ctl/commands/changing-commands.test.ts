@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Command } from "commander";
 import { suite, test } from "mocha";
-import { ownPaths } from "../../test/ctl/own-paths.ts";
+import { ownPaths } from "../../test/support/ctl/own-paths.ts";
 import { buildProgram } from "../program.ts";
 
 // Words of commands that show or ask. Families only hold commands, and those of `cluster` concern

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { suite, test } from "mocha";
-import { bundleLbctl } from "../../test/ctl/lbctl-bundle.ts";
-import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
+import { bundleLbctl } from "../../test/support/ctl/lbctl-bundle.ts";
+import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 
 /** A server on this machine for as long as `use` runs; each answer has the next status. */
 async function withServer(

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "mocha";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
-import { exampleEvents } from "../../test/agent/example-events.ts";
-import { exampleObstacle } from "../../test/ctl/example-obstacle.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
+import { exampleEvents } from "../../test/support/agent/example-events.ts";
+import { exampleObstacle } from "../../test/support/ctl/example-obstacle.ts";
+import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import { unreachable } from "../ctl-error.ts";
 
 const [RESOURCE] = EXAMPLE_STATUS.resources;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
+import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import { unreachable } from "../ctl-error.ts";
 
 suite("lbctl mon -s, as a plug-in of a monitoring system", () => {

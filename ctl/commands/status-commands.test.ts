@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "mocha";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, unreachable } from "../ctl-error.ts";
 

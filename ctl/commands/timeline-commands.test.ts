@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { type ClusterEvent, emptyCib, type Primitive } from "../../agent/core/model/index.ts";
-import { CRASH_AND_KILL, ended, exampleEvents } from "../../test/agent/example-events.ts";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../test/ctl/run-with-agent.ts";
+import { CRASH_AND_KILL, ended, exampleEvents } from "../../test/support/agent/example-events.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, unreachable } from "../ctl-error.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { ownPaths } from "../../test/ctl/own-paths.ts";
+import { ownPaths } from "../../test/support/ctl/own-paths.ts";
 import { buildProgram, runProgram } from "../program.ts";
 import { openSession } from "../session.ts";
 import { listHelp } from "./list-help.ts";

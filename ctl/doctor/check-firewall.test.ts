@@ -1,4 +1,4 @@
-// firewall-cmd is a mock here. test/systemd/el compares the doctor with the real one.
+// firewall-cmd is a mock here. test/long/systemd/el compares the doctor with the real one.
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { checkFirewall, type FirewallPlan } from "./check-firewall.ts";

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "mocha";
-import { exampleInput } from "../../test/what-if/example.ts";
+import { exampleInput } from "../../test/support/what-if/example.ts";
 import { askStatusPage } from "./doctor-facts.ts";
 import { readResources } from "./find-ways.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
 import { findingOfObstacle } from "../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed } from "../ctl-error.ts";
 import { doctorFinding, toReported, withoutAdvice } from "./doctor-finding.ts";

@@ -6,8 +6,8 @@ import {
   type Primitive,
   type ValueSet,
 } from "../../agent/core/model/index.ts";
-import { onNode, setOf } from "../../test/agent/example-set.ts";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
+import { onNode, setOf } from "../../test/support/agent/example-set.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import { firstPage } from "./run-drill.ts";
 
 function pageOf(

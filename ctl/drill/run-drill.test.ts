@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { test } from "mocha";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import { type DrillAgent, type DrillPlan, runDrill } from "./run-drill.ts";
 
 const PLAN: DrillPlan = {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { exampleObstacle } from "../../test/ctl/example-obstacle.ts";
+import { exampleObstacle } from "../../test/support/ctl/example-obstacle.ts";
 import { findHazards, type Impact, listMoves } from "./judge-impact.ts";
 
 const PLACES = { resource: "web", from: "ip2", to: "ip1" } as const;

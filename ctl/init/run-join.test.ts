@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { NOBODY } from "../../test/ctl/run-with-agent.ts";
+import { NOBODY } from "../../test/support/ctl/run-with-agent.ts";
 import { awaitMember } from "./run-join.ts";
 
 suite("join", () => {

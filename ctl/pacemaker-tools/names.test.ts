@@ -9,9 +9,9 @@ import {
   emptyCib,
   type Primitive,
 } from "../../agent/core/model/index.ts";
-import { cibDocument } from "../../test/ctl/example-documents.ts";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
-import { answerWithAgent } from "../../test/ctl/run-with-agent.ts";
+import { cibDocument } from "../../test/support/ctl/example-documents.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
+import { answerWithAgent } from "../../test/support/ctl/run-with-agent.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, unreachable } from "../ctl-error.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { type ClusterStatus, findingOf } from "../../agent/core/model/index.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
+import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import type { TimelineLine } from "./history/render-timeline.ts";
 import { FIRST_VIEW, layOutMon, type MonFacts, type View } from "./lay-out-mon.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ResourcePlace, ResourceStatus } from "../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../test/ctl/example-status.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import { renderResourceList } from "./render-resources.ts";
 import { renderMon } from "./status/render-mon.ts";
 

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { ownPaths } from "../../test/ctl/own-paths.ts";
+import { ownPaths } from "../../test/support/ctl/own-paths.ts";
 import { collectHost } from "./collect-host.ts";
 
 const NOON = Date.parse("2026-12-23T12:00:00Z");

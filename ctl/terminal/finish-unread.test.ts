@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "mocha";
-import { bundleLbctl } from "../../test/ctl/lbctl-bundle.ts";
+import { bundleLbctl } from "../../test/support/ctl/lbctl-bundle.ts";
 
 test("a command does its work to the end, though the reader of its pipe has gone", () => {
   // Once the reader has gone, each further write fails.

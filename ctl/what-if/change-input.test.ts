@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { scheduleTransition } from "../../agent/core/scheduler/index.ts";
-import { EXAMPLE_NOW_MS, exampleInput } from "../../test/what-if/example.ts";
+import { EXAMPLE_NOW_MS, exampleInput } from "../../test/support/what-if/example.ts";
 import { bringNodeUp, loseNode, moveTimeTo, putInStandby, takeNodeDown } from "./change-input.ts";
 
 suite("suppositions about nodes and the time", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { forgetResource } from "../../agent/core/history/index.ts";
 import type { SchedulerInput } from "../../agent/core/model/index.ts";
-import { smallInput } from "../../test/scheduler/small-input.ts";
+import { smallInput } from "../../test/quick/scheduler/small-input.ts";
 import { changeHistory, HistoryIndex } from "./carry-out-transition.ts";
 
 const INPUT = smallInput({

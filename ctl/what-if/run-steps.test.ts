@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { SchedulerInput } from "../../agent/core/model/index.ts";
-import { EVERYTHING, exampleInput, nodeStatus } from "../../test/what-if/example.ts";
+import { EVERYTHING, exampleInput, nodeStatus } from "../../test/support/what-if/example.ts";
 import { carryOutTransition } from "./carry-out-transition.ts";
 import { bringNodeUp, type Fault, parseFault, putInStandby, takeNodeDown } from "./change-input.ts";
 import { hasWork, runSteps, type Simulation, STEPS_MAX } from "./run-steps.ts";

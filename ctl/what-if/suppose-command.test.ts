@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { emptyHistory, type OperationRecord } from "../../agent/core/model/index.ts";
-import { exampleInput } from "../../test/what-if/example.ts";
+import { exampleInput } from "../../test/support/what-if/example.ts";
 import { supposeCommand } from "./suppose-command.ts";
 
 suite("the plan of a cleanup", () => {

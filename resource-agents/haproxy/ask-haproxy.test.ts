@@ -6,7 +6,7 @@ import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { UNUSED_HOST } from "../../test/agent/example-agent.ts";
+import { UNUSED_HOST } from "../../test/support/agent/example-agent.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { askWorker } from "./ask-haproxy.ts";
 import { describeHaproxy } from "./server.ts";

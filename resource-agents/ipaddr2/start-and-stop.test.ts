@@ -1,4 +1,4 @@
-// A host in memory whose leases are renewed, as the daemon's are: test/conformance/ has none.
+// A host in memory whose leases are renewed, as the daemon's are: test/host/conformance/ has none.
 
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";

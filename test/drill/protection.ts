@@ -1,7 +1,7 @@
 /** What keeps two nodes apart that do not hear each other; the rules are stricter with it. */
 import { type Host, type Lab, openPowerSwitches } from "../lab/index.ts";
-import { DEVICE, Etcd } from "../pair/etcd.ts";
-import { must } from "../pair/pair.ts";
+import { DEVICE, Etcd } from "../lab/pair/etcd.ts";
+import { must } from "../lab/pair/pair.ts";
 
 /** What there is. */
 export const PROTECTIONS = ["nothing", "fencing", "witness"] as const;

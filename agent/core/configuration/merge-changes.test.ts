@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { exampleCreate } from "../../../test/configuration/example-create.ts";
+import { exampleCreate } from "../../../test/support/configuration/example-create.ts";
 import { type Change, type Cib, emptyCib, type UnsharedChange } from "../model/index.ts";
 import { mergeSplit } from "./after-split.ts";
 import { editCib } from "./change/apply-changes.ts";

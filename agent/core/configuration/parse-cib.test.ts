@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { canonicalJson } from "../../../base/index.ts";
-import { FULL_CIB } from "../../../test/configuration/full-cib.ts";
+import { FULL_CIB } from "../../../test/support/configuration/full-cib.ts";
 import {
   type Cib,
   emptyCib,

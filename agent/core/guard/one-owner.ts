@@ -7,7 +7,7 @@
 //   ceded ──the peer has fallen silent, or the nodes agree──▶ free for the agent
 //
 // A contested address is not named in notices. So the peer has either given way before this node
-// does, or has nothing to give way to: never both. test/model/one-owner.pml checks that.
+// does, or has nothing to give way to: never both. test/host/model/one-owner.pml checks that.
 
 import { andThen, type Instant, inTurn, sortedText, unchanged } from "../../../base/index.ts";
 import {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { EXAMPLE_RECORD } from "../../../test/agent/example-record.ts";
-import { countFailures } from "../../../test/count-failures.ts";
+import { EXAMPLE_RECORD } from "../../../test/support/agent/example-record.ts";
+import { countFailures } from "../../../test/support/count-failures.ts";
 import {
   emptyHistory,
   INFINITY_SCORE,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { countFailures } from "../../../test/count-failures.ts";
+import { countFailures } from "../../../test/support/count-failures.ts";
 import {
   emptyHistory,
   INFINITY_SCORE,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
+import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
 import type { ClusterStatus } from "../model/index.ts";
 import { findGoodCopy } from "./compare-inspections.ts";
 import { listFindings } from "./list-findings.ts";

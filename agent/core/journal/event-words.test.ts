@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { exampleEvents } from "../../../test/agent/example-events.ts";
+import { exampleEvents } from "../../../test/support/agent/example-events.ts";
 import { wordsOf } from "./index.ts";
 
 suite("words of events", () => {

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { CRASH_AND_KILL, ended, exampleEvents } from "../../../test/agent/example-events.ts";
+import {
+  CRASH_AND_KILL,
+  ended,
+  exampleEvents,
+} from "../../../test/support/agent/example-events.ts";
 import { findCauses, findFailover, findOutages, listMissed } from "./index.ts";
 
 const EVENTS = exampleEvents(...CRASH_AND_KILL);

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { CRASH_AND_KILL, ended, exampleEvents } from "../../../test/agent/example-events.ts";
+import {
+  CRASH_AND_KILL,
+  ended,
+  exampleEvents,
+} from "../../../test/support/agent/example-events.ts";
 import { findOutages, type OutageFacts } from "./index.ts";
 
 const FACTS: OutageFacts = {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { ended, exampleEvents } from "../../../test/agent/example-events.ts";
+import { ended, exampleEvents } from "../../../test/support/agent/example-events.ts";
 import { findOutages, listFailovers, type OutageFacts, renderLength } from "./index.ts";
 
 const FACTS: OutageFacts = {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { exampleEvents } from "../../../test/agent/example-events.ts";
+import { exampleEvents } from "../../../test/support/agent/example-events.ts";
 import { orderEvents } from "./index.ts";
 
 suite("events of both nodes in one order", () => {

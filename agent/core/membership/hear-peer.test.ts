@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { MembershipWorld, TIMEOUT_MS, WELL } from "../../../test/agent/membership-world.ts";
+import { MembershipWorld, TIMEOUT_MS, WELL } from "../../../test/support/agent/membership-world.ts";
 import { leaseEndMaxMs } from "../model/index.ts";
 
 /** A calm pair; then what node 1 sends no longer comes to node 2. */

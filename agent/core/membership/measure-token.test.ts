@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { MembershipWorld, TIMEOUT_MS } from "../../../test/agent/membership-world.ts";
+import { MembershipWorld, TIMEOUT_MS } from "../../../test/support/agent/membership-world.ts";
 import { measureToken } from "./accept-token.ts";
 
 suite("what a token shows of the way between the nodes", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { MembershipWorld, TIMEOUT_MS } from "../../../test/agent/membership-world.ts";
+import { MembershipWorld, TIMEOUT_MS } from "../../../test/support/agent/membership-world.ts";
 
 const SEEDS = 150;
 const FAULTS = 25;

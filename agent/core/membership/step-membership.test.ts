@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { MembershipWorld, TIMEOUT_MS, WELL } from "../../../test/agent/membership-world.ts";
+import { MembershipWorld, TIMEOUT_MS, WELL } from "../../../test/support/agent/membership-world.ts";
 import type { Token } from "../model/index.ts";
 import type { MembershipSettings } from "./index.ts";
 import { initialMembership, nextDeadline, stepMembership } from "./index.ts";

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { importsOf, isTest, readSources } from "../../../test/architecture/source.ts";
-import { readInput } from "../../../test/scheduler/corpus/read-input.ts";
-import { randomSpec } from "../../../test/scheduler/oracle/random/random-spec.ts";
-import { renderCib } from "../../../test/scheduler/oracle/render-cib.ts";
-import { PRESENT_S } from "../../../test/scheduler/oracle/spec.ts";
+import { importsOf, isTest, readSources } from "../../../test/quick/architecture/source.ts";
+import { readInput } from "../../../test/quick/scheduler/corpus/read-input.ts";
+import { randomSpec } from "../../../test/quick/scheduler/oracle/random/random-spec.ts";
+import { renderCib } from "../../../test/quick/scheduler/oracle/render-cib.ts";
+import { PRESENT_S } from "../../../test/quick/scheduler/oracle/spec.ts";
 import { planOperations } from "./act/plan-operations.ts";
 import { assignResources } from "./assign/assign-resources.ts";
 import { describePlan } from "./explain/describe-plan.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { loadApiDefinition } from "../../../proto/api-definition.ts";
-import { EVERY_CHANGE } from "../../../test/configuration/every-change.ts";
-import { FULL_CIB } from "../../../test/configuration/full-cib.ts";
+import { EVERY_CHANGE } from "../../../test/support/configuration/every-change.ts";
+import { FULL_CIB } from "../../../test/support/configuration/full-cib.ts";
 import { type Change, type Cib, emptyCib } from "../../core/model/index.ts";
 import {
   type ApiMessage,

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Client, credentials, status as GRPC, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { setup, suite, teardown, test } from "mocha";
 import { loadApiDefinition } from "../../../proto/api-definition.ts";
-import { EXAMPLE_CATALOGUE } from "../../../test/agent/example-catalogue.ts";
+import { EXAMPLE_CATALOGUE } from "../../../test/support/agent/example-catalogue.ts";
 import {
   type ApiReply,
   type ApiRequest,

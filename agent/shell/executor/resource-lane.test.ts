@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
+import { EXAMPLE_ORDER } from "../../../test/support/agent/example-order.ts";
 import { untilNextMs } from "./executor.ts";
 
 const SERVER = { ...EXAMPLE_ORDER, intervalMs: 1000 };

@@ -19,7 +19,7 @@ import {
   pause,
   removeNamespaces,
   waitUntil,
-} from "../../../test/agent/heartbeat-pair.ts";
+} from "../../../test/support/agent/heartbeat-pair.ts";
 import type { ClusterConfig, HeartbeatReport, LeaseRequest } from "../../core/model/index.ts";
 import { hostMonotonicMs } from "../heartbeat/index.ts";
 import { type Heartbeat, startHeartbeat } from "./index.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { EXAMPLE_START } from "../../../test/agent/example-start.ts";
+import { EXAMPLE_START } from "../../../test/support/agent/example-start.ts";
 import { markWatchdog, stopLeftWatchdog } from "./index.ts";
 
 const FED = { timeoutMs: 15_000, problem: "" };

@@ -18,7 +18,7 @@ import {
   pause,
   removeNamespaces,
   waitUntil,
-} from "../../../test/agent/heartbeat-pair.ts";
+} from "../../../test/support/agent/heartbeat-pair.ts";
 import type { ClusterConfig, HeartbeatReport, LeaseRequest } from "../../core/model/index.ts";
 import { startHeartbeat } from "./index.ts";
 

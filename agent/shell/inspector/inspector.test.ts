@@ -14,8 +14,8 @@ import {
   type ResourceAgent,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
-import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/agent/example-agent.ts";
-import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
+import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/support/agent/example-agent.ts";
+import { EXAMPLE_ORDER } from "../../../test/support/agent/example-order.ts";
 import type { Inspection, OperationRequest, ResourceInspection } from "../../core/model/index.ts";
 import { questionContext } from "../executor/index.ts";
 import { type Inspector, openInspector } from "./index.ts";

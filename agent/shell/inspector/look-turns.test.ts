@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_ORDER } from "../../../test/agent/example-order.ts";
+import { EXAMPLE_ORDER } from "../../../test/support/agent/example-order.ts";
 import type { OperationRequest } from "../../core/model/index.ts";
 import { planTurns } from "./inspector.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { FULL_CIB } from "../../../test/configuration/full-cib.ts";
+import { FULL_CIB } from "../../../test/support/configuration/full-cib.ts";
 import { NO_NOTES, splitNewer } from "../../core/model/index.ts";
 import { CIB_KIND, openCib, openRecord, sealCib } from "./disk-records.ts";
 

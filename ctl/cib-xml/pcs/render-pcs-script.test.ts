@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { cibDocument, dummy, pairs, propertySet } from "../../../test/ctl/example-documents.ts";
+import {
+  cibDocument,
+  dummy,
+  pairs,
+  propertySet,
+} from "../../../test/support/ctl/example-documents.ts";
 import { readCibDocument } from "../read/read-cib-document.ts";
 import { renderPcsScript } from "./render-pcs-script.ts";
 

@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Cib } from "../../../agent/core/model/index.ts";
-import { cibDocument, dummy, pairs, propertySet } from "../../../test/ctl/example-documents.ts";
+import {
+  cibDocument,
+  dummy,
+  pairs,
+  propertySet,
+} from "../../../test/support/ctl/example-documents.ts";
 import { readCibDocument } from "./read-cib-document.ts";
 import type { Note } from "./reading.ts";
 

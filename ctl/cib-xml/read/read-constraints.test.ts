@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Constraint } from "../../../agent/core/model/index.ts";
-import { cibDocument } from "../../../test/ctl/example-documents.ts";
+import { cibDocument } from "../../../test/support/ctl/example-documents.ts";
 import { readCibDocument } from "./read-cib-document.ts";
 
 function read(constraints: string): readonly Constraint[] {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { NodeState, SchedulerInput } from "../../../agent/core/model/index.ts";
-import { cibDocument, pairs, propertySet } from "../../../test/ctl/example-documents.ts";
+import { cibDocument, pairs, propertySet } from "../../../test/support/ctl/example-documents.ts";
 import { readCibDocument } from "./read-cib-document.ts";
 
 function read(parts: Parameters<typeof cibDocument>[0], now = 2_000_000_000): SchedulerInput {

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { suite, test } from "mocha";
 import { type Cib, emptyCib } from "../../../agent/core/model/index.ts";
-import { FULL_CIB } from "../../../test/configuration/full-cib.ts";
-import { cibDocument, dummy, pairs } from "../../../test/ctl/example-documents.ts";
+import { FULL_CIB } from "../../../test/support/configuration/full-cib.ts";
+import { cibDocument, dummy, pairs } from "../../../test/support/ctl/example-documents.ts";
 import { readCibDocument } from "../read/read-cib-document.ts";
 import { writeCib } from "./write-cib.ts";
 
@@ -138,7 +138,7 @@ for (const value of ["a\u0001b", "a\ud83d", "\ude00b", "\uffff"]) {
 // Those of this repository always; the corpus too where LB_SHARED names a folder that has it.
 const shared = process.env["LB_SHARED"];
 const corpus = shared === undefined ? [] : [join(shared, "scheduler-corpus")];
-for (const folder of ["test/old-clusters", ...corpus]) {
+for (const folder of ["test/support/old-clusters", ...corpus]) {
   suite(`documents of Pacemaker in ${basename(folder)}: import, export and import agree`, () => {
     const files = readdirSync(folder, { recursive: true, encoding: "utf8" });
     const documents = files.filter((name) => name.endsWith(".xml"));

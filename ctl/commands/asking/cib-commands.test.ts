@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { changingAgent } from "../../../test/ctl/changing-agent.ts";
-import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { ownPaths } from "../../../test/ctl/own-paths.ts";
+import { changingAgent } from "../../../test/support/ctl/changing-agent.ts";
+import { cibDocument, dummy, propertySet } from "../../../test/support/ctl/example-documents.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { ownPaths } from "../../../test/support/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
 const NODES = EXAMPLE_STATUS.nodes.map(({ name }) => name);

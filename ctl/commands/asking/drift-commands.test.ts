@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { DriftStatus } from "../../../agent/core/model/index.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 
 const ALIKE: DriftStatus = {
   ...EXAMPLE_STATUS.drift,

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { applyChanges } from "../../../agent/core/configuration/index.ts";
 import type { ClusterStatus, SchedulerInput } from "../../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { ownPaths } from "../../../test/ctl/own-paths.ts";
-import { exampleInput } from "../../../test/what-if/example.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { ownPaths } from "../../../test/support/ctl/own-paths.ts";
+import { exampleInput } from "../../../test/support/what-if/example.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { runProgram } from "../../program.ts";
 

@@ -5,9 +5,9 @@ import { closeSync, constants, mkdtempSync, openSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "mocha";
-import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
-import { bundleLbctl } from "../../../test/ctl/lbctl-bundle.ts";
-import { NO_CLUSTER } from "../../../test/ctl/own-paths.ts";
+import { cibDocument, dummy, propertySet } from "../../../test/support/ctl/example-documents.ts";
+import { bundleLbctl } from "../../../test/support/ctl/lbctl-bundle.ts";
+import { NO_CLUSTER } from "../../../test/support/ctl/own-paths.ts";
 import { checkCounts, readCibText, readTextFile } from "./read-text-file.ts";
 
 test("what is no file is refused at once, what has no size is read", () => {

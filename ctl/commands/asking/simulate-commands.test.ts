@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "mocha";
-import { cibDocument, dummy, propertySet } from "../../../test/ctl/example-documents.ts";
-import { ownPaths } from "../../../test/ctl/own-paths.ts";
+import { cibDocument, dummy, propertySet } from "../../../test/support/ctl/example-documents.ts";
+import { ownPaths } from "../../../test/support/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
 /** All that `simulate` prints of a document with these resources. */

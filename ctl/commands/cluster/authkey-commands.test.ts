@@ -12,9 +12,9 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { CLUSTER_TEXT } from "../../../test/ctl/cluster-folder.ts";
-import { bundleLbctl } from "../../../test/ctl/lbctl-bundle.ts";
-import { ownPaths } from "../../../test/ctl/own-paths.ts";
+import { CLUSTER_TEXT } from "../../../test/support/ctl/cluster-folder.ts";
+import { bundleLbctl } from "../../../test/support/ctl/lbctl-bundle.ts";
+import { ownPaths } from "../../../test/support/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
 const OLD = "0f".repeat(32);

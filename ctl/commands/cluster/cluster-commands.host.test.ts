@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setup, suite, teardown, test } from "mocha";
-import { ClusterFolder } from "../../../test/ctl/cluster-folder.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { ClusterFolder } from "../../../test/support/ctl/cluster-folder.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 import { hasUnit } from "../../host/agent-process.ts";
 
 suite("cluster destroy", () => {

@@ -6,10 +6,10 @@ import { setup, suite, teardown, test } from "mocha";
 import { stampOf } from "../../../agent/core/configuration/index.ts";
 import { type Change, findingOf, type UnsharedChange } from "../../../agent/core/model/index.ts";
 import { sealCopy } from "../../../agent/wire/index.ts";
-import { changingAgent } from "../../../test/ctl/changing-agent.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
-import { exampleInput } from "../../../test/what-if/example.ts";
+import { changingAgent } from "../../../test/support/ctl/changing-agent.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
+import { exampleInput } from "../../../test/support/what-if/example.ts";
 
 const FILE = "cib.set-aside-0.12.0-ip1.json";
 

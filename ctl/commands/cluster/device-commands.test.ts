@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setup, suite, teardown, test } from "mocha";
-import { CLUSTER_TEXT, ClusterFolder } from "../../../test/ctl/cluster-folder.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { CLUSTER_TEXT, ClusterFolder } from "../../../test/support/ctl/cluster-folder.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 
 const SECRET = "hidden word\n";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { ClusterFolder } from "../../../test/ctl/cluster-folder.ts";
-import { ownAddress } from "../../../test/ctl/own-address.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { ClusterFolder } from "../../../test/support/ctl/cluster-folder.ts";
+import { ownAddress } from "../../../test/support/ctl/own-address.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 import { makeClusterConfig } from "../../parse/parse-setup.ts";
 import { renderNextSteps } from "./found-cluster.ts";
 

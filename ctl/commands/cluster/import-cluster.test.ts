@@ -12,18 +12,18 @@ import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import { changingAgent } from "../../../test/ctl/changing-agent.ts";
-import { ownAddress } from "../../../test/ctl/own-address.ts";
+import { changingAgent } from "../../../test/support/ctl/changing-agent.ts";
+import { ownAddress } from "../../../test/support/ctl/own-address.ts";
 // The command loads its readers when it runs: here before, so that no test counts the time of it.
 import "../../cluster-import/index.ts";
 import "yaml";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { ownPaths } from "../../../test/ctl/own-paths.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { ownPaths } from "../../../test/support/ctl/own-paths.ts";
 import { parseConfigText } from "../../host/cluster-texts.ts";
 import { runProgram } from "../../program.ts";
 
 const NODES = EXAMPLE_STATUS.nodes.map(({ name }) => name);
-const OLD_CLUSTERS = join(import.meta.dirname, "../../../test/old-clusters");
+const OLD_CLUSTERS = join(import.meta.dirname, "../../../test/support/old-clusters");
 const COROSYNC = join(OLD_CLUSTERS, "corosync/corosync.conf");
 const CIB = join(OLD_CLUSTERS, "corosync/cib.xml");
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 
 suite("reports that are refused", () => {
   const rows = [

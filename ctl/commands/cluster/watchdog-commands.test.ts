@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setup, suite, teardown, test } from "mocha";
-import { CLUSTER_TEXT, ClusterFolder } from "../../../test/ctl/cluster-folder.ts";
+import { CLUSTER_TEXT, ClusterFolder } from "../../../test/support/ctl/cluster-folder.ts";
 import { renderWatchdogs } from "../../render/status/status-sections.ts";
 
 suite("lbctl stonith watchdog", () => {

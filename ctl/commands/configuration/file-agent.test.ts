@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { suite, test } from "mocha";
 import { applyChanges } from "../../../agent/core/configuration/index.ts";
 import { emptyCib } from "../../../agent/core/model/index.ts";
-import { cibDocument, dummy } from "../../../test/ctl/example-documents.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { type Printed, runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { cibDocument, dummy } from "../../../test/support/ctl/example-documents.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { type Printed, runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 
 const NODES = EXAMPLE_STATUS.nodes.map(({ name }) => name);

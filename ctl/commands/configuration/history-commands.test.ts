@@ -6,9 +6,9 @@ import { setup, suite, teardown, test } from "mocha";
 import { nextVersion } from "../../../agent/core/configuration/index.ts";
 import { type Change, type Cib, emptyCib } from "../../../agent/core/model/index.ts";
 import { sealCib } from "../../../agent/wire/index.ts";
-import { ownAddress } from "../../../test/ctl/own-address.ts";
-import { ownPaths } from "../../../test/ctl/own-paths.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { ownAddress } from "../../../test/support/ctl/own-address.ts";
+import { ownPaths } from "../../../test/support/ctl/own-paths.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 import { runProgram } from "../../program.ts";
 import { openTerminal } from "../../terminal/terminal.ts";
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { ownPaths } from "../../../test/ctl/own-paths.ts";
+import { ownPaths } from "../../../test/support/ctl/own-paths.ts";
 import { runProgram } from "../../program.ts";
 
 /** An agent with something of everything that is shown. */

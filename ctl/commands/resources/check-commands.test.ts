@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ClusterStatus, ReadinessStatus } from "../../../agent/core/model/index.ts";
-import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
+import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 import { failed } from "../../ctl-error.ts";
 
 const READY: ReadinessStatus = {

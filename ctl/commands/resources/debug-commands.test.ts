@@ -9,9 +9,9 @@ import {
   emptyCib,
   type Primitive,
 } from "../../../agent/core/model/index.ts";
-import { onNode, setOf } from "../../../test/agent/example-set.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { onNode, setOf } from "../../../test/support/agent/example-set.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 import { renderHandResult } from "./debug-commands.ts";
 
 const primitive = (id: string): Primitive => ({

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 
 const [EXAMPLE] = EXAMPLE_STATUS.resources;
 assert.ok(EXAMPLE !== undefined);

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "mocha";
 import { listResources } from "../../../agent/core/configuration/index.ts";
 import { listPrimitives } from "../../../agent/core/model/index.ts";
-import { changingAgent } from "../../../test/ctl/changing-agent.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { changingAgent } from "../../../test/support/ctl/changing-agent.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 
 const MAKE = [
   "resource create a ocf:pacemaker:Dummy --group g",

@@ -6,9 +6,9 @@ import {
   type Constraint,
   emptyCib,
 } from "../../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
-import { dummy } from "../../../test/scheduler/small-input.ts";
+import { dummy } from "../../../test/quick/scheduler/small-input.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 
 const BAN = { kind: "location", resource: "web", score: -1_000_000 } as const;
 

@@ -6,9 +6,9 @@ import {
   type Decision,
   emptyCib,
 } from "../../../agent/core/model/index.ts";
-import { changingAgent } from "../../../test/ctl/changing-agent.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { runWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { changingAgent } from "../../../test/support/ctl/changing-agent.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { runWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 
 const REPLY = { cibVersion: "1", notes: [], savedOn: [], input: null };
 

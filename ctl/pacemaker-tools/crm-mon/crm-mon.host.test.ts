@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "mocha";
 import { type Cib, type ClusterStatus, emptyCib } from "../../../agent/core/model/index.ts";
-import { cibDocument, dummy, pairs } from "../../../test/ctl/example-documents.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { answerWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { cibDocument, dummy, pairs } from "../../../test/support/ctl/example-documents.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { answerWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 import { parseXml, type XmlElement } from "../../cib-xml/index.ts";
 
 const SCHEMAS = "/usr/share/pacemaker";

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import type { ClusterEvent } from "../../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
-import { answerWithAgent } from "../../../test/ctl/run-with-agent.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { answerWithAgent } from "../../../test/support/ctl/run-with-agent.ts";
 import { CtlError, EXIT } from "../../ctl-error.ts";
 
 const [FIRST = "p1", SECOND = "p2"] = EXAMPLE_STATUS.nodes.map(({ name }) => name);

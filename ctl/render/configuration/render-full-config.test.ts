@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { FULL_CIB } from "../../../test/configuration/full-cib.ts";
+import { FULL_CIB } from "../../../test/support/configuration/full-cib.ts";
 import { renderConfig } from "./render-config.ts";
 
 const EXPECTED = [

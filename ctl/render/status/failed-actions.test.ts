@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { FailureStatus } from "../../../agent/core/model/index.ts";
-import { EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
 import { failedActions } from "./status-sections.ts";
 
 const FAILURE: FailureStatus = {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { listFindings } from "../../../agent/core/inspection/index.ts";
 import type { ClusterStatus, ReadinessStatus } from "../../../agent/core/model/index.ts";
-import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
+import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
+import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
 import { renderMonLine } from "./render-mon.ts";
 import { readinessSection, renderAge, renderDriftReport } from "./render-readiness.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
+import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
 import { renderResource } from "../render-resources.ts";
 import { wholeLine } from "../shown-line.ts";
 import { type MonOptions, renderMon, renderMonLine } from "./render-mon.ts";

@@ -5,9 +5,9 @@ import {
   findingOf,
   type ReadinessStatus,
 } from "../../../agent/core/model/index.ts";
-import { ended, exampleEvents } from "../../../test/agent/example-events.ts";
-import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
-import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/ctl/example-status.ts";
+import { ended, exampleEvents } from "../../../test/support/agent/example-events.ts";
+import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
+import { EXAMPLE_NOW_MS, EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
 import { renderMonLine } from "./render-mon.ts";
 import { judgeStatus, renderVerdict } from "./render-verdict.ts";
 

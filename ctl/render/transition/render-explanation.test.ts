@@ -7,7 +7,7 @@ import {
   type ExampleParts,
   exampleInput,
   nodeStatus,
-} from "../../../test/what-if/example.ts";
+} from "../../../test/support/what-if/example.ts";
 import { explainCluster, explainFacts } from "../../what-if/index.ts";
 import { renderExplanation } from "./render-explanation.ts";
 

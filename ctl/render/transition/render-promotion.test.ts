@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
-import { exampleInput, nodeStatus } from "../../../test/what-if/example.ts";
+import { exampleInput, nodeStatus } from "../../../test/support/what-if/example.ts";
 import { explainCluster, explainFacts } from "../../what-if/index.ts";
 import { renderExplanation } from "./render-explanation.ts";
 

@@ -8,7 +8,7 @@ import {
   EVERYTHING,
   exampleInput,
   nodeStatus,
-} from "../../../test/what-if/example.ts";
+} from "../../../test/support/what-if/example.ts";
 import { planEffects, putInStandby, supposeCommand } from "../../what-if/index.ts";
 import { renderPlan } from "./render-transition.ts";
 

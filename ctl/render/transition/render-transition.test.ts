@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { exampleInput, nodeStatus } from "../../../test/what-if/example.ts";
+import { exampleInput, nodeStatus } from "../../../test/support/what-if/example.ts";
 import { runSteps } from "../../what-if/index.ts";
 import { renderSimulation } from "./render-transition.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ClusterStatus, Finding } from "../../../agent/core/model/index.ts";
-import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
-import { dummy, smallInput } from "../../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../../test/quick/scheduler/small-input.ts";
+import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
 import { remediesOfFailures } from "./explain-cause.ts";
 
 const CLEANUP = "lbctl resource cleanup web node=alpha";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { exampleInput, nodeStatus } from "../../../test/what-if/example.ts";
+import { exampleInput, nodeStatus } from "../../../test/support/what-if/example.ts";
 import { explainFacts } from "./explain-resource.ts";
 
 const dummy = (id: string): string =>

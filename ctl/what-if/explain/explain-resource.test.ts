@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { SchedulerInput } from "../../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
-import { exampleObstacle } from "../../../test/ctl/example-obstacle.ts";
+import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
 import {
   CLONE_ALONE,
   EVERYTHING,
@@ -10,7 +10,7 @@ import {
   type ExampleParts,
   exampleInput,
   nodeStatus,
-} from "../../../test/what-if/example.ts";
+} from "../../../test/support/what-if/example.ts";
 import { explainFacts, explainResource } from "./explain-resource.ts";
 
 const HALTED = ["ip1", "ip2"]

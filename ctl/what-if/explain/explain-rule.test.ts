@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { LocationRules, Primitive, ResourceId } from "../../../agent/core/model/index.ts";
-import { dummy, type SmallInput, smallInput } from "../../../test/scheduler/small-input.ts";
+import { dummy, type SmallInput, smallInput } from "../../../test/quick/scheduler/small-input.ts";
 import { parseRule } from "../../parse/parse-rule.ts";
 import { explainFacts } from "./explain-resource.ts";
 

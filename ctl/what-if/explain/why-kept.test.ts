@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { dummy, type SmallInput, smallInput } from "../../../test/scheduler/small-input.ts";
+import { dummy, type SmallInput, smallInput } from "../../../test/quick/scheduler/small-input.ts";
 import { findKeepers } from "./explain-cause.ts";
 
 const STOPPED = { alpha: { web: ["probe 7"] }, beta: { web: ["probe 7"] } };

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { suite, test } from "mocha";
-import { type ExampleParts, exampleInput, nodeStatus } from "../../../test/what-if/example.ts";
+import {
+  type ExampleParts,
+  exampleInput,
+  nodeStatus,
+} from "../../../test/support/what-if/example.ts";
 import { verifyInput } from "./verify-input.ts";
 
 function dummies(...ids: readonly string[]): string {

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { CRASH_AND_KILL, ended, exampleEvents } from "../../../../test/agent/example-events.ts";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import {
+  CRASH_AND_KILL,
+  ended,
+  exampleEvents,
+} from "../../../../test/support/agent/example-events.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import type { Alert, AlertCall } from "../../model/index.ts";
 import { initialAgent } from "../state/agent-state.ts";
 import { type AlertsEvent, lineOf, listSilent, NO_ALERTS, stepAlerts } from "./step-alerts.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { exampleCreate } from "../../../../test/configuration/example-create.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
+import { exampleCreate } from "../../../../test/support/configuration/example-create.ts";
 import { type Change, renderFinding } from "../../model/index.ts";
 import type { Hello } from "../../replication/index.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { exampleInput } from "../../../../test/what-if/example.ts";
+import { exampleInput } from "../../../../test/support/what-if/example.ts";
 import { applyChanges } from "../../configuration/index.ts";
 import type { SchedulerInput } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { EXAMPLE_CONFIG } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_CONFIG } from "../../../../test/support/agent/example-start.ts";
 import type {
   ApiReply,
   Change,

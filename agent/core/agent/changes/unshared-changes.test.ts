@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { exampleCreate } from "../../../../test/configuration/example-create.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
+import { exampleCreate } from "../../../../test/support/configuration/example-create.ts";
 import { applyChanges } from "../../configuration/index.ts";
 import type { Change, Cib, UnsharedChange } from "../../model/index.ts";
 import { renderFinding } from "../../model/index.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { openChannel } from "../../messaging/index.ts";
 import type { AgentEffect, AgentEvent } from "../../model/index.ts";
 import { settleForwarded } from "../changes/plan-changes.ts";

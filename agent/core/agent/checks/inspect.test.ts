@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Obstacle } from "../../../../base/index.ts";
-import { EXAMPLE_CONFIG } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_CONFIG } from "../../../../test/support/agent/example-start.ts";
 import { recordResult } from "../../history/index.ts";
 import { openChannel } from "../../messaging/index.ts";
 import {

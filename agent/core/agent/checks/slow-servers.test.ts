@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { type AgentEffect, type Cib, emptyCib, type NameValues } from "../../model/index.ts";
 import { toAnswer } from "../../service-watch/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";

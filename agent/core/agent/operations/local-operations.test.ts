@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { countFailures } from "../../../../test/count-failures.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
+import { countFailures } from "../../../../test/support/count-failures.ts";
 import { recordResult } from "../../history/index.ts";
 import {
   emptyHistory,

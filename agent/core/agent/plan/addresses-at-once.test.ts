@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../../../test/quick/scheduler/small-input.ts";
 import type { Action, NameValues, Primitive } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import {

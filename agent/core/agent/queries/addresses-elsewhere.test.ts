@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import type { Cib, Group, NameValues } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";

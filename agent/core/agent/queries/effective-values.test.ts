@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { onNode, setOf } from "../../../../test/agent/example-set.ts";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { onNode, setOf } from "../../../../test/support/agent/example-set.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import type { Cib, Clone, Condition, NameValues, Primitive } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import { settleSurvey } from "../operations/local-operations.ts";

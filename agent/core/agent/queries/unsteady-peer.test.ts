@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_ADDRESS } from "../../../../test/agent/example-address.ts";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { type Cib, type Constraint, emptyCib } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { placementsOf } from "./ask-scheduler.ts";

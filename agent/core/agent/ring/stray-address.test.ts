@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { EXAMPLE_ADDRESS } from "../../../../test/agent/example-address.ts";
-import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
+import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { stampOf } from "../../configuration/index.ts";
 import { openChannel } from "../../messaging/index.ts";
 import type { AgentEffect, NodeHistory, OperationRecord, Primitive } from "../../model/index.ts";

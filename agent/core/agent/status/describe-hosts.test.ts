@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
-import { WELL } from "../../../../test/agent/membership-world.ts";
+import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
+import { WELL } from "../../../../test/support/agent/membership-world.ts";
 import type {
   DiskFacts,
   HostFacts,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { initialAgent } from "../state/agent-state.ts";
 import { explainLoss } from "./describe-peer.ts";
 

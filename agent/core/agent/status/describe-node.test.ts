@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_HELLO } from "../../../../test/agent/example-hello.ts";
-import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
-import { EXAMPLE_CONFIG } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_HELLO } from "../../../../test/support/agent/example-hello.ts";
+import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
+import { EXAMPLE_CONFIG } from "../../../../test/support/agent/example-start.ts";
 import { emptyCib, type RingReason } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import type { Stopping } from "../state/operations-part.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import type { RefusedPackets } from "../../model/index.ts";
 import { initialAgent } from "../state/agent-state.ts";
 import { explainRefused } from "./describe-configuration.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { EXAMPLE_RECORD } from "../../../../test/agent/example-record.ts";
-import { EXAMPLE_CONFIG } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
+import { EXAMPLE_CONFIG } from "../../../../test/support/agent/example-start.ts";
 import {
   type Cib,
   type ClusterStatus,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { EXAMPLE_HELLO } from "../../../../test/agent/example-hello.ts";
-import { EXAMPLE_START } from "../../../../test/agent/example-start.ts";
+import { EXAMPLE_HELLO } from "../../../../test/support/agent/example-hello.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { openChannel } from "../../messaging/index.ts";
 import { type OperationRecord, renderFinding } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";

@@ -5,8 +5,11 @@ import {
   locate,
   meta,
   order,
-} from "../../../../test/configuration/asked-changes.ts";
-import { type Create, exampleCreate } from "../../../../test/configuration/example-create.ts";
+} from "../../../../test/support/configuration/asked-changes.ts";
+import {
+  type Create,
+  exampleCreate,
+} from "../../../../test/support/configuration/example-create.ts";
 import {
   type Change,
   type Cib,

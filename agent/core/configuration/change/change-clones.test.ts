@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { EVERY_CHANGE } from "../../../../test/configuration/every-change.ts";
-import { dummy, FULL_CIB, FULL_CIB_NODES } from "../../../../test/configuration/full-cib.ts";
+import { EVERY_CHANGE } from "../../../../test/support/configuration/every-change.ts";
+import {
+  dummy,
+  FULL_CIB,
+  FULL_CIB_NODES,
+} from "../../../../test/support/configuration/full-cib.ts";
 import type { Change, Cib, CloneInput } from "../../model/index.ts";
 import { renderProblem } from "../../model/index.ts";
 import { applyChanges, checkCib, parseCib } from "../index.ts";

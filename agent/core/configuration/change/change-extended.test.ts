@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { EVERY_CHANGE } from "../../../../test/configuration/every-change.ts";
+import { EVERY_CHANGE } from "../../../../test/support/configuration/every-change.ts";
 import {
   FULL_CIB,
   FULL_CIB_NODES,
   isEqual,
   ruleOf,
-} from "../../../../test/configuration/full-cib.ts";
+} from "../../../../test/support/configuration/full-cib.ts";
 import type { Change, Cib, Constraint, ResourceSetInput } from "../../model/index.ts";
 import { renderProblem } from "../../model/index.ts";
 import { applyChanges } from "../index.ts";

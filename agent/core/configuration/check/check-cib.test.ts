@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { orderOf } from "../../../../test/configuration/full-cib.ts";
+import { orderOf } from "../../../../test/support/configuration/full-cib.ts";
 import {
   type Cib,
   type Constraint,

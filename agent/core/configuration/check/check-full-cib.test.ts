@@ -6,7 +6,7 @@ import {
   isEqual,
   ruleOf,
   setOf,
-} from "../../../../test/configuration/full-cib.ts";
+} from "../../../../test/support/configuration/full-cib.ts";
 import type {
   Cib,
   Clone,

@@ -4,7 +4,7 @@ import {
   FULL_CIB_NODES,
   isEqual,
   ruleOf,
-} from "../../../../test/configuration/full-cib.ts";
+} from "../../../../test/support/configuration/full-cib.ts";
 import type { Cib, Condition, Rule } from "../../model/index.ts";
 import { RULE_DEPTH_MAX, renderProblem } from "../../model/index.ts";
 import { checkCib } from "../index.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dummy, orderOf, setOf } from "../../../../test/configuration/full-cib.ts";
+import { dummy, orderOf, setOf } from "../../../../test/support/configuration/full-cib.ts";
 import {
   type Cib,
   type Constraint,

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
+import {
+  dummy,
+  type SmallInput,
+  smallInput,
+} from "../../../../test/quick/scheduler/small-input.ts";
 import type { Primitive } from "../../model/index.ts";
 import { assignResources } from "../assign/assign-resources.ts";
 import type { Action, Operations } from "../operations.ts";

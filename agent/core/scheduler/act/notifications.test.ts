@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
+import {
+  dummy,
+  type SmallInput,
+  smallInput,
+} from "../../../../test/quick/scheduler/small-input.ts";
 import { assignResources } from "../assign/assign-resources.ts";
 import { digestCall } from "../calls/changed-calls.ts";
 import type { Definition } from "../facts.ts";

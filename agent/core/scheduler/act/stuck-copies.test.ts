@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
+import {
+  dummy,
+  type SmallInput,
+  smallInput,
+} from "../../../../test/quick/scheduler/small-input.ts";
 import type { NameValues } from "../../model/index.ts";
 import { scheduleTransition } from "../schedule-transition.ts";
 

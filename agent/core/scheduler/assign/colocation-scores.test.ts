@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { buildConstraint } from "../../../../test/scheduler/golden-constraints.ts";
-import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
+import { buildConstraint } from "../../../../test/quick/scheduler/golden-constraints.ts";
+import { dummy, smallInput } from "../../../../test/quick/scheduler/small-input.ts";
 import type { ColocationSets, ResourceSet } from "../../model/index.ts";
 import { scheduleTransition } from "../schedule-transition.ts";
 

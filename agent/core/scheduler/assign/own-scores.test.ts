@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
+import {
+  dummy,
+  type SmallInput,
+  smallInput,
+} from "../../../../test/quick/scheduler/small-input.ts";
 import type { Condition, Constraint, LocationRules } from "../../model/index.ts";
 import type { Definition } from "../facts.ts";
 import { completeFacts, readPresent } from "../read/read-input.ts";

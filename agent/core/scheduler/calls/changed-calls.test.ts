@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { md5 } from "../../../../base/index.ts";
-import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../../../test/quick/scheduler/small-input.ts";
 import type { NameValues, OperationRecord, Primitive } from "../../model/index.ts";
 import { readPresent } from "../read/read-input.ts";
 import { compareCall, digestRestart, hasOnlySecretsChanged } from "./changed-calls.ts";

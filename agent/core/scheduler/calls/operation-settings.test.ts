@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../../../test/quick/scheduler/small-input.ts";
 import type { NameValues } from "../../model/index.ts";
 import { readPresent } from "../read/read-input.ts";
 import { type OperationSettings, settleOperation } from "./operation-settings.ts";

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { dummy, type SmallInput, smallInput } from "../../../../test/scheduler/small-input.ts";
+import {
+  dummy,
+  type SmallInput,
+  smallInput,
+} from "../../../../test/quick/scheduler/small-input.ts";
 import { scheduleTransition } from "../schedule-transition.ts";
 
 const BOTH = { alpha: { web: ["start 0"] }, beta: { web: ["start 0"] } };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../../../test/quick/scheduler/small-input.ts";
 import type { Primitive } from "../../model/index.ts";
 import { digestCall, scheduleTransition } from "../index.ts";
 

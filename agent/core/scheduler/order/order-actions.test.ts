@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../../../test/quick/scheduler/small-input.ts";
 import { planOperations } from "../act/plan-operations.ts";
 import { assignResources } from "../assign/assign-resources.ts";
 import { completeFacts, readPresent } from "../read/read-input.ts";

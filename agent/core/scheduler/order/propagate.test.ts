@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../../../test/quick/scheduler/small-input.ts";
 import { addAction } from "../act/add-action.ts";
 import { assignResources } from "../assign/assign-resources.ts";
 import { type Binding, DEPENDS, ORDER } from "../binding.ts";

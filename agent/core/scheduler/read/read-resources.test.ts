@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dummy, smallInput } from "../../../../test/scheduler/small-input.ts";
+import { dummy, smallInput } from "../../../../test/quick/scheduler/small-input.ts";
 import type { Clone, Group, NameValues, Primitive } from "../../model/index.ts";
 import type { Definition, Facts, Resource } from "../facts.ts";
 import { ROLE } from "../score.ts";

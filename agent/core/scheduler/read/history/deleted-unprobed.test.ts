@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { smallInput } from "../../../../../test/scheduler/small-input.ts";
+import { smallInput } from "../../../../../test/quick/scheduler/small-input.ts";
 import type { ResourceHistory, SchedulerInput } from "../../../model/index.ts";
 import { scheduleTransition } from "../../schedule-transition.ts";
 

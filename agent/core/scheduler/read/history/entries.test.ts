@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { smallInput } from "../../../../../test/scheduler/small-input.ts";
+import { smallInput } from "../../../../../test/quick/scheduler/small-input.ts";
 import type { OperationRecord } from "../../../model/index.ts";
 import type { Entry } from "../../facts.ts";
 import { readPresent } from "../read-input.ts";

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { dummy, type SmallInput, smallInput } from "../../../../../test/scheduler/small-input.ts";
+import {
+  dummy,
+  type SmallInput,
+  smallInput,
+} from "../../../../../test/quick/scheduler/small-input.ts";
 import type { Clone, NameValues } from "../../../model/index.ts";
 import type { Facts } from "../../facts.ts";
 import { readPresent } from "../read-input.ts";

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { dummy, type SmallInput, smallInput } from "../../../../../test/scheduler/small-input.ts";
+import {
+  dummy,
+  type SmallInput,
+  smallInput,
+} from "../../../../../test/quick/scheduler/small-input.ts";
 import { readPresent } from "../read-input.ts";
 
 /** What the histories of two nodes make of a resource that can migrate. */

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { dummy, type SmallInput, smallInput } from "../../../../../test/scheduler/small-input.ts";
+import {
+  dummy,
+  type SmallInput,
+  smallInput,
+} from "../../../../../test/quick/scheduler/small-input.ts";
 import type { NameValues } from "../../../model/index.ts";
 import type { Facts, Resource } from "../../facts.ts";
 import { ROLE } from "../../score.ts";

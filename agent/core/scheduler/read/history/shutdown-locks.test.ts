@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dummy, SMALL_NOW, smallInput } from "../../../../../test/scheduler/small-input.ts";
+import { dummy, SMALL_NOW, smallInput } from "../../../../../test/quick/scheduler/small-input.ts";
 import { scheduleTransition } from "../../schedule-transition.ts";
 
 /** The decision on a resource that has been kept for alpha for so long. */

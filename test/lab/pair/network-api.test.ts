@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { PROVIDER } from "../networks/index.ts";
+import { DEVICE, Etcd } from "./etcd.ts";
+import {
+  listUncovered,
+  type NetworkPair,
+  openNetworkPair,
+  serve,
+  untilCalm,
+  untilReached,
+} from "./network-pair.ts";
+import { must, setUp, startBoth, untilStatus, untilTrue } from "./pair.ts";
+
+/** A model of an agent such as awsvip, which also says "not running" when the API fails. */
+const MODEL_AGENT = `#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="model"><parameters/><actions/></resource-agent>' ;;
+start) curl -fsS "${PROVIDER}/assign?$(hostname)" || exit 1 ;;
+monitor) [ "$(curl -fs ${PROVIDER}/owner)" = "$(hostname)" ] || exit 7 ;;
+stop) curl -fsS ${PROVIDER}/owner || exit 1 ;;
+esac
+`;
+const AGENTS = "/usr/lib/ocf/resource.d";
+
+suite("pair: an address that a model of a provider moves", function () {
+  this.timeout(300_000);
+  let pair: NetworkPair;
+  let etcd: Etcd;
+
+  suiteSetup(async () => {
+    pair = await openNetworkPair("api");
+    etcd = new Etcd(pair.lab);
+    await Promise.all([etcd.open(), setUp(pair, pair.network.nodes)]);
+    for (const host of pair.lab.hosts) {
+      await etcd.introduce(host);
+      const folder = `mount -t tmpfs tmpfs ${AGENTS}; mkdir ${AGENTS}/lab; cd ${AGENTS}/lab`;
+      await must(host, `${folder}; cat >model; chmod +x model`, MODEL_AGENT);
+      await must(host, `lbctl quorum device add ${DEVICE}`);
+    }
+    await startBoth(pair);
+    await serve(pair);
+  });
+  suiteTeardown(async () => {
+    await etcd?.stop();
+    await pair?.network.close();
+  });
+
+  const tell = (words: string) => pair.network.onRouter(`curl -fs ${PROVIDER}/${words}`);
+
+  test("a failing API is reported and stops nothing; a stray address is taken back", async () => {
+    await untilCalm(pair.first);
+    const owner = await untilReached(pair);
+    await tell("fail?true");
+    const status = await untilStatus(owner, "the API is reported", ({ findings }) =>
+      findings.some(({ code, text }) => code === "path-unknown" && text.includes("429")),
+    );
+    assert.deepEqual(status.resources.find(({ id }) => id === "virtual_ip")?.nodes, [owner.name]);
+    await untilReached(pair, owner);
+    await tell("fail?false");
+    await tell("assign?nobody");
+    await untilTrue("it is taken away", async () => (await tell("owner")).trim() === "nobody");
+    await untilReached(pair, owner);
+  });
+
+  test("with an agent that is declared a path, a crash fails over once the API works", async () => {
+    const { first, network } = pair;
+    const lines = [
+      "lbctl resource create provider ocf:lab:model meta moves-address=true",
+      "lbctl resource group add service provider virtual_ip",
+      "lbctl resource update virtual_ip network= assign_command= owner_command= --wait",
+    ];
+    await must(first, lines.join(" && "));
+    await untilCalm(first);
+    const owner = await untilReached(pair);
+    const standby = network.peerOf(owner);
+    assert.ok(!(await listUncovered(owner)).includes("host crash"));
+    await tell("fail?true");
+    await owner.crash();
+    await untilStatus(standby, "it holds the address, and says what is missing", ({ findings }) =>
+      findings.some(({ code, node }) => code === "path-unknown" && node === standby.name),
+    );
+    await tell("fail?false");
+    await untilReached(pair, standby);
+  });
+});

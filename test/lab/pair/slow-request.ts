@@ -1,0 +1,35 @@
+import { VIRTUAL_IP } from "../index.ts";
+import { type Pair, untilTrue } from "./pair.ts";
+
+/** Begins a request, says so, and ends it when a line comes in; prints the whole answer. */
+const SLOW_CLIENT = `
+  const socket = require("node:net").connect(80, "${VIRTUAL_IP}", () => {
+    socket.write("GET / HTTP/1.1\\r\\nHost: x\\r\\n");
+    setTimeout(() => console.log("begun"), 100);
+  });
+  let answer = "";
+  socket.on("data", (data) => { answer += data; });
+  socket.on("error", (error) => { console.log("error " + error.code); process.exit(1); });
+  socket.on("end", () => { console.log(answer); process.exit(0); });
+  process.stdin.once("data", () => socket.write("Connection: close\\r\\n\\r\\n"));
+`;
+
+/** A request that was begun; `finish` ends it and gives what came back. */
+export async function beginRequest({
+  lab,
+}: Pair): Promise<{ readonly finish: () => Promise<string> }> {
+  const child = lab.client.spawn("node", ["-e", SLOW_CLIENT]);
+  let said = "";
+  child.stdout?.on("data", (data: Buffer) => {
+    said += data.toString();
+  });
+  const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
+  await untilTrue("a request has begun", () => said.includes("begun"));
+  return {
+    finish: async () => {
+      child.stdin?.write("\n");
+      await ended;
+      return said.replace("begun", "").trim();
+    },
+  };
+}

@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { whileAside } from "../../../ctl/commands/step-aside.ts";
+import { type Host, monotonicMs, pause, VIRTUAL_IP, warmCommands } from "../index.ts";
+import { Watch } from "../watch/index.ts";
+import {
+  formPair,
+  holds,
+  must,
+  openPair,
+  PATIENCE_MS,
+  type Pair,
+  run,
+  untilQuiet,
+  untilRuns,
+  untilServedBy,
+  untilTrue,
+} from "./pair.ts";
+import { beginRequest } from "./slow-request.ts";
+import { connectTo } from "./watch-status.ts";
+
+const RESENT = "nstat -asz TcpExtTCPSynRetrans | awk '/^Tcp/ { printf $2 }'";
+const ignore = (): void => {};
+
+suite("pair: the server on both hosts, the address alone moves", function () {
+  this.timeout(300_000);
+  let pair: Pair;
+  let first: Host;
+  let second: Host;
+
+  suiteSetup(async () => {
+    pair = await openPair();
+    ({ first, second } = pair);
+    await formPair(pair);
+    for (const line of warmCommands("apache")) await must(first, line);
+    await untilServedBy(pair, "ip1");
+  });
+
+  suiteTeardown(() => pair?.lab.close());
+
+  test("standby of the active node loses no request of a client", async () => {
+    const watch = new Watch(pair.lab, { address: VIRTUAL_IP });
+    try {
+      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
+      watch.forgetBefore(0);
+      await must(first, "lbctl node standby ip1");
+      await untilRuns(second, "virtual_ip", "ip2");
+      await untilTrue("ip1 lets go", async () => !(await holds(first)));
+      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
+      const failed = watch.probes.filter(({ ok }) => !ok);
+      assert.deepEqual(failed, []);
+      const hosts = new Set(watch.probes.map(({ host }) => host));
+      assert.deepEqual([...hosts].sort(), ["ip1", "ip2"]);
+    } finally {
+      await watch.close();
+    }
+    await must(first, "lbctl node unstandby ip1");
+  });
+
+  test("neither does a handover from a host that still announces the address", async () => {
+    await must(first, "lbctl resource update virtual_ip arp_count=20 --wait");
+    const agent = (await connectTo(first)) ?? assert.fail("ip1 does not answer");
+    const watch = new Watch(pair.lab, { address: VIRTUAL_IP, timeoutMs: PATIENCE_MS });
+    try {
+      await untilQuiet(pair);
+      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
+      const fromAt = monotonicMs();
+      // The pauses shift the announcements of the two hosts against each other.
+      for (let turn = 0; turn < 8; turn++) {
+        const node = turn % 2 === 0 ? "ip2" : "ip1";
+        const order = { node, cause: "rolling-restart", drainMs: 0 } as const;
+        await whileAside(agent, order, ignore, () => pause(turn * 25));
+      }
+      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
+      const probes = watch.probes.filter(({ startAt }) => startAt >= fromAt);
+      assert.deepEqual(
+        probes.filter(({ ok }) => !ok),
+        [],
+      );
+      // A late answer may be the machine's fault; a connection request that was sent twice is not.
+      assert.equal((await pair.lab.client.run("sh", ["-c", RESENT])).stdout, "0");
+    } finally {
+      agent.close();
+      await watch.close();
+    }
+  });
+
+  test("a request that was begun at the former node ends there", async () => {
+    await must(first, "lbctl resource update virtual_ip handover_timeout=10 --wait");
+    await untilServedBy(pair, "ip2");
+    const request = await beginRequest(pair);
+    await must(first, "lbctl node standby ip2");
+    await untilServedBy(pair, "ip1");
+    assert.ok(await holds(second), "ip2 waits for the request");
+    const answer = await request.finish();
+    assert.match(answer, /^HTTP\/1\.1 200/);
+    assert.ok(answer.endsWith("ip2"), answer);
+    await untilTrue("ip2 lets go", async () => !(await holds(second)));
+    await must(first, "lbctl node unstandby ip2 --wait");
+  });
+
+  test("a handover whose forwarded packets are dropped says so", async () => {
+    // Stands in for a switch port that passes only the addresses of its host.
+    const filter = `table netdev spoofing { chain arriving {
+      type filter hook ingress device eth0 priority -10;
+      ether saddr 02:00:00:00:02:00 ip saddr 192.168.33.1 drop; }; }`;
+    await must(first, "lbctl resource update virtual_ip handover_timeout=3 --wait");
+    await untilServedBy(pair, "ip1");
+    const hasSaid = (host: Host): boolean =>
+      /got no answer/.test(host.readFile("/var/log/lb-cluster/agent.log") ?? "");
+    assert.deepEqual(pair.lab.hosts.map(hasSaid), [false, false]);
+    await must(first, "nft -f -", filter);
+    const request = await beginRequest(pair);
+    await must(first, "lbctl node standby ip1");
+    await untilServedBy(pair, "ip2");
+    assert.match(await request.finish(), /^error /);
+    await untilTrue("ip2 says so", () => hasSaid(second));
+    await must(first, "nft delete table netdev spoofing");
+    await must(first, "lbctl node unstandby ip1 --wait");
+    await must(
+      first,
+      "lbctl resource move virtual_ip ip1 && lbctl resource clear virtual_ip --wait",
+    );
+  });
+
+  test("a connection that does not end is cut, and nothing is left in the kernel", async () => {
+    await must(first, "lbctl resource update virtual_ip handover_timeout=1 --wait");
+    await untilServedBy(pair, "ip1");
+    const request = await beginRequest(pair);
+    await must(first, "lbctl resource move virtual_ip ip2");
+    assert.equal(await holds(first), false);
+    assert.match(await request.finish(), /^error (ECONNRESET|EPIPE)$/);
+    await untilServedBy(pair, "ip2");
+    assert.doesNotMatch((await run(first, "nft list tables")).stdout, /lb_(?!cluster_hold)/);
+  });
+});

@@ -1,0 +1,41 @@
+/** Waiting for a status without starting `lbctl` again and again, which is costly. */
+import type { ClusterStatus } from "../../../agent/core/model/index.ts";
+import { type AgentClient, connectAgent } from "../../../ctl/agent-client/connect.ts";
+import { findAgent } from "../../../ctl/agent-client/find-agent.ts";
+import { readPaths } from "../../../ctl/paths.ts";
+import type { Host } from "../index.ts";
+
+const WATCH_MAX_MS = 3000;
+const PERSON = { by: "test", command: "", terminal: "" };
+
+/** The API of a host's agent; null: it does not answer. */
+export async function connectTo(host: Host): Promise<AgentClient | null> {
+  const paths = readPaths({ LB_CLUSTER_RUN: `/proc/${host.initPid}/root/run/lb-cluster` });
+  const found = await findAgent(paths.socket);
+  return found.state === "answers" ? connectAgent(paths, PERSON, found) : null;
+}
+
+/**
+ * Returns when the agent of a host tells a status that satisfies the condition, when it cannot be
+ * watched, or after a few seconds. That is only a hint: the caller asks `lbctl`, and judges by it.
+ */
+export async function watchForStatus(
+  host: Host,
+  holds: (status: ClusterStatus) => boolean,
+): Promise<void> {
+  const agent = await connectTo(host);
+  if (agent === null) return;
+  const ending = new AbortController();
+  const timer = setTimeout(() => ending.abort(), WATCH_MAX_MS);
+  const look = (status: ClusterStatus): void => {
+    try {
+      if (holds(status)) ending.abort();
+    } catch {
+      ending.abort(); // It throws again in the test, with the status of `lbctl`.
+    }
+  };
+  // An agent that ends meanwhile is for `lbctl` to report.
+  await agent.watchStatus(look, ending.signal).catch(() => {});
+  clearTimeout(timer);
+  agent.close();
+}

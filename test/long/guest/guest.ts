@@ -1,0 +1,104 @@
+import type { ChildProcess } from "node:child_process";
+import { appendFileSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { monotonicMs, pause } from "../../lab/clock.ts";
+import {
+  endChild,
+  mustRun,
+  type RunOptions,
+  type RunResult,
+  runCommand,
+  startCommand,
+} from "../../lab/run-command.ts";
+import { BRIDGE } from "../systemd/two-machines.ts";
+
+/** The words for QEMU that give a machine one watchdog, by the name of its driver. */
+const BOARDS = {
+  // As libvirt has it: without this the chipset ignores its own timer.
+  itco: ["-machine", "q35", "-global", "ICH9-LPC.noreboot=off"],
+  i6300esb: ["-machine", "pc", "-device", "i6300esb"],
+} as const;
+export type Board = keyof typeof BOARDS;
+
+/** For what waits for an event in the guest. */
+export const LIMIT_MS = 900_000;
+const ADDRESS = "192.168.33.19";
+const TAP = "h-ip2";
+const KERNEL_WORDS = "root=/dev/vda rw net.ifnames=0 console=ttyS0 quiet security=selinux";
+const SAVING_WORDS = "mitigations=off systemd.ssh_auto=no modprobe.blacklist=kvm_amd,i2c_i801";
+
+/** A host with a kernel of its own, emulated, from the files of make-disk.sh. A reset ends it. */
+export class Guest {
+  readonly name = "ip2";
+  /** The board that runs; null while the guest is down. */
+  board: Board | null = null;
+  /** Time at which it went down last. */
+  endedAt = 0;
+  readonly #work: string;
+  #emulator: ChildProcess | null = null;
+
+  constructor(work: string) {
+    this.#work = work;
+  }
+
+  /** Resolves when root can log in. */
+  async boot(board: Board): Promise<void> {
+    if (this.#emulator === null) {
+      const input = `tuntap add ${TAP} mode tap\nlink set ${TAP} master ${BRIDGE} up\n`;
+      await mustRun(["ip", "-batch", "-"], { input });
+    }
+    if (this.board !== null) await this.must(["sync"]);
+    await this.close();
+    const file = (name: string): string => join(this.#work, name);
+    this.#emulator = startCommand([
+      ...["nice", "-n", "5", "qemu-system-x86_64", "-accel", "tcg", ...BOARDS[board]],
+      ...["-m", "1536", "-nodefaults", "-display", "none", "-no-reboot"],
+      ...["-kernel", file("vmlinuz"), "-initrd", file("initrd.img")],
+      ...["-append", `${KERNEL_WORDS} ${SAVING_WORDS}`, "-serial", `file:${file("console")}`],
+      ...["-drive", `file=${file("disk.raw")},format=raw,if=virtio,cache=unsafe`],
+      ...["-netdev", `tap,id=link,ifname=${TAP},script=no,downscript=no`],
+      ...["-device", "virtio-net-pci,netdev=link,romfile=", "-device", "virtio-rng-pci"],
+    ]);
+    this.board = board;
+    this.#emulator.stderr?.on("data", (said) => appendFileSync(file("console"), said));
+    this.#emulator.once("exit", () => {
+      this.board = null;
+      this.endedAt = monotonicMs();
+    });
+    const end = monotonicMs() + LIMIT_MS;
+    while ((await this.run(["true"])).status !== 0) {
+      if (this.board === null || monotonicMs() > end) throw new Error("ip2: does not boot");
+      await pause(2000);
+    }
+  }
+
+  /** Runs a command inside to its end. Each user logs in once: a login takes seconds. */
+  run(argv: readonly string[], options: RunOptions = {}, user = "root"): Promise<RunResult> {
+    const settings = [
+      ...["BatchMode=yes", "StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null"],
+      ...["LogLevel=ERROR", "ControlMaster=auto", "ControlPersist=yes"],
+      `ControlPath=${this.#work}/login-${user}-${this.#emulator?.pid}`,
+    ];
+    const ssh = ["ssh", "-F", "none", "-i", join(this.#work, "key"), `${user}@${ADDRESS}`];
+    const line = argv.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
+    const words = [...ssh, ...settings.flatMap((each) => ["-o", each]), line];
+    return runCommand(words, { timeoutMs: LIMIT_MS, ...options });
+  }
+
+  /** The same, and anything but status 0 throws with the output. Returns what it said. */
+  async must(argv: readonly string[], options: RunOptions = {}, user = "root"): Promise<string> {
+    const { status, stdout, stderr } = await this.run(argv, options, user);
+    if (status === 0) return stdout.trim();
+    throw new Error(`${user}@ip2: ${argv.join(" ")}: status ${status}: ${stderr}${stdout}`);
+  }
+
+  /** The end of what the kernel and the emulator have said. */
+  lastWords(): string {
+    return readFileSync(join(this.#work, "console"), "utf8").slice(-3000);
+  }
+
+  /** Switches it off. */
+  async close(): Promise<void> {
+    if (this.#emulator !== null) await endChild(this.#emulator);
+  }
+}

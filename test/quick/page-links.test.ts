@@ -1,0 +1,83 @@
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { suite, test } from "mocha";
+import { PAGES } from "../support/page-list.ts";
+
+/** The anchors of a page, as they are made from its headings. */
+function anchorsOf(path: string): ReadonlySet<string> {
+  const text = readFileSync(path, "utf8").replace(/^```[\s\S]*?^```/gm, "");
+  const headings = [...text.matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) => title);
+  return new Set(
+    headings.map((title) =>
+      title
+        .toLowerCase()
+        .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+        .replaceAll(" ", "-"),
+    ),
+  );
+}
+
+suite("links between pages", () => {
+  for (const page of PAGES) {
+    test(`${page} links to pages and headings that exist`, () => {
+      const links = [...readFileSync(page, "utf8").matchAll(/\]\(([^)\s]+)\)/g)];
+      const dead = links
+        .map(([, link = ""]) => link)
+        .filter((link) => !/^[a-z]+:/.test(link))
+        .filter((link) => {
+          const [file = "", anchor] = link.split("#");
+          const path = file === "" ? page : join(dirname(page), file);
+          if (!existsSync(path)) return true;
+          return anchor !== undefined && !anchorsOf(path).has(anchor);
+        });
+      assert.deepEqual(dead, []);
+    });
+  }
+});
+
+/** Folders whose files are installed, or become the programs. */
+const SOURCES = ["agent", "base", "cockpit", "ctl", "examples", "packaging", "resource-agents"];
+
+suite("paths of pages", () => {
+  test("each one that a program, unit or comment names exists", () => {
+    const dead = [...SOURCES, "proto", "scripts"]
+      .flatMap((folder) => readdirSync(folder, { recursive: true, withFileTypes: true }))
+      .filter((entry) => entry.isFile())
+      .map((entry) => join(entry.parentPath, entry.name))
+      .flatMap((file) =>
+        (readFileSync(file, "utf8").match(/\bdocs\/[\w/-]+\.md/g) ?? [])
+          .filter((path) => !existsSync(path))
+          .map((path) => `${file}: ${path}`),
+      );
+    assert.deepEqual(dead, []);
+  });
+
+  test("those that earlier releases name lead to a page", () => {
+    const moved = JSON.parse(readFileSync("packaging/moved-pages.json", "utf8"));
+    const named = ["drill", "fencing", "findings", "monitoring", "pacemaker-tools"];
+    assert.deepEqual(
+      named.filter((name) => !PAGES.includes(`docs/${moved[`${name}.md`]}`)),
+      [],
+    );
+  });
+
+  test("the index links to every page", () => {
+    const index = readFileSync("docs/README.md", "utf8");
+    const missing = PAGES.filter((page) => /^docs\/(?!decisions\/|README)/.test(page)).filter(
+      (page) => !index.includes(`](${page.slice("docs/".length)})`),
+    );
+    assert.deepEqual(missing, []);
+  });
+});
+
+test("every page copies the status page under its own name, or httpd would listen twice", () => {
+  const copies = PAGES.flatMap((page) => [
+    ...readFileSync(page, "utf8").matchAll(/cp \S+\/serverstatus\.conf (\S+)/g),
+  ]);
+  assert.ok(copies.length > 0);
+  assert.deepEqual(
+    copies.map(([, to = ""]) => to).filter((to) => !to.endsWith("/")),
+    [],
+  );
+});

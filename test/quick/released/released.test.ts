@@ -1,0 +1,147 @@
+/** What people did with a release keeps working in this one: test/quick/released/README.md. */
+import assert from "node:assert/strict";
+import { chmodSync, cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { parseCib } from "../../../agent/core/configuration/index.ts";
+import { openDisk } from "../../../agent/shell/cluster-disk.ts";
+import { readClusterFiles } from "../../../agent/shell/read-cluster-files.ts";
+import { decodeEvent } from "../../../agent/wire/index.ts";
+import { readCibDocument } from "../../../ctl/cib-xml/read/read-cib-document.ts";
+import { writeCib } from "../../../ctl/cib-xml/write/write-cib.ts";
+import { flatten, readCommandTree } from "../../../packaging/generate/command-tree.ts";
+import { listBuiltInResourceAgents, resourceAgentName } from "../../../resource-agents/index.ts";
+
+interface Surface {
+  readonly commands: readonly {
+    readonly command: string;
+    readonly aliases: readonly string[];
+    readonly options: readonly string[];
+  }[];
+  readonly agents: readonly {
+    readonly agent: string;
+    readonly parameters?: readonly string[];
+    readonly actions?: readonly string[];
+  }[];
+}
+
+const KEPT = join(import.meta.dirname, "kept");
+const RELEASES = readdirSync(KEPT);
+const NODES = ["ip1", "ip2"];
+
+const readJson = (path: string): unknown => JSON.parse(readFileSync(join(KEPT, path), "utf8"));
+
+function isSurface(value: unknown): value is Surface {
+  if (typeof value !== "object" || value === null) return false;
+  return "commands" in value && Array.isArray(value.commands) && "agents" in value;
+}
+
+/** What of the older value is missing or different in the newer one, which may have more. */
+function lost(older: unknown, newer: unknown, path = ""): readonly string[] {
+  if (typeof older !== "object" || older === null) {
+    return Object.is(older, newer) ? [] : [`${path}: ${JSON.stringify(newer)}`];
+  }
+  const has = typeof newer === "object" && newer !== null ? new Map(Object.entries(newer)) : null;
+  if (has === null) return [`${path}: ${JSON.stringify(newer)}`];
+  if (Array.isArray(older) && has.size !== older.length) return [`${path}: ${has.size} entries`];
+  return Object.entries(older).flatMap(([key, value]) =>
+    lost(value, has.get(key), `${path}/${key}`),
+  );
+}
+
+for (const release of RELEASES) {
+  suite(`what release ${release} left behind`, () => {
+    let folder = "";
+
+    suiteSetup(() => {
+      folder = mkdtempSync(join(tmpdir(), "lb-released-"));
+      cpSync(join(KEPT, release, "state"), folder, { recursive: true });
+      for (const node of NODES) chmodSync(join(folder, node, "etc/lb-cluster/authkey"), 0o600);
+    });
+
+    suiteTeardown(() => rmSync(folder, { recursive: true }));
+
+    for (const node of NODES) {
+      test(`the files of ${node} are taken as they are`, () => {
+        const etc = join(folder, node, "etc/lb-cluster");
+        const addresses = [33, 34].map((net) => `192.168.${net}.${node === "ip1" ? 18 : 19}`);
+        const read = readClusterFiles(etc, { hostName: node, addresses });
+        assert.equal(read.kind, "files", JSON.stringify(read));
+        assert.equal(read.kind === "files" ? read.files.localNode : "", node);
+      });
+
+      test(`the configuration of ${node} opens whole`, async () => {
+        const said: unknown[] = [];
+        const lib = join(folder, node, "var/lib/lb-cluster");
+        const disk = openDisk({ folder: lib, log: (line) => said.push(line) });
+        const [cib, ringSeq] = [disk.readCib(), disk.readRingSeq()];
+        await disk.close();
+        assert.deepEqual([cib.kind, ringSeq.kind, said], ["found", "found", []]);
+        const parsed = parseCib(cib.kind === "found" ? cib.cib : null);
+        assert.equal(parsed.kind, "cib", JSON.stringify(parsed));
+        const exported = readJson(`${release}/configuration.json`);
+        assert.deepEqual(lost(exported, parsed.kind === "cib" ? parsed.cib : null), []);
+      });
+    }
+
+    test("its exported XML is imported to the configuration that it was made of", () => {
+      const imported = readCibDocument(
+        readFileSync(join(KEPT, release, "configuration.xml"), "utf8"),
+      );
+      const parsed = parseCib(readJson(`${release}/configuration.json`));
+      assert.ok(imported.kind === "cib" && parsed.kind === "cib");
+      const written = writeCib(parsed.cib);
+      assert.ok(written.kind === "text");
+      const expected = readCibDocument(written.text);
+      assert.ok(expected.kind === "cib");
+      assert.deepEqual(imported.input.cib, expected.input.cib);
+    });
+
+    const surface = readJson(`${release}/surface.json`);
+    if (!isSurface(surface)) throw new Error(`${release}: no commands and agents in surface.json`);
+
+    test("every command is there, with its aliases and options", () => {
+      const known = new Map(
+        flatten(readCommandTree()).map((each) => [["lbctl", ...each.path].join(" "), each]),
+      );
+      const missing = surface.commands.flatMap(({ command, aliases, options }) => {
+        const found = known.get(command);
+        if (found === undefined) return [command];
+        const names = new Set([...found.aliases, ...found.options.flatMap((each) => each.names)]);
+        const wanted = [...aliases, ...options.flatMap((each) => each.match(/--?[\w-]+/g) ?? [])];
+        return wanted.filter((name) => !names.has(name)).map((name) => `${command} ${name}`);
+      });
+      assert.deepEqual(missing, []);
+    });
+
+    test("every agent is there, with its parameters and actions", () => {
+      const known = new Map(
+        listBuiltInResourceAgents().map((agent) => [resourceAgentName(agent), agent.metadata]),
+      );
+      const missing = surface.agents.flatMap(({ agent, parameters = [], actions = [] }) => {
+        const found = known.get(agent);
+        if (found === undefined) return [agent];
+        const names = [...found.parameters, ...found.actions].map(({ name }) => name);
+        return [...parameters, ...actions]
+          .filter((name) => !names.includes(name))
+          .map((name) => `${agent} ${name}`);
+      });
+      assert.deepEqual(missing, []);
+    });
+  });
+}
+
+suite("journals of earlier releases", () => {
+  test("every event is read whole", () => {
+    const lines = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
+      .filter((name) => name.endsWith(".jsonl"))
+      .flatMap((name) => readFileSync(join(KEPT, name), "utf8").split("\n"))
+      .filter((line) => line !== "");
+    assert.ok(lines.length > 0);
+    assert.deepEqual(
+      lines.flatMap((line) => lost(JSON.parse(line), decodeEvent(line), line)),
+      [],
+    );
+  });
+});
