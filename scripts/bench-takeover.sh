@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Compares takeovers with those of keepalived: `npm run bench:takeover -- --runs 10`.
+# Compares takeovers with those of keepalived: `npm run bench -- takeover --runs 10`.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
-[ "$(id -u)" -eq 0 ] || { echo "bench:takeover: must be run as root" >&2; exit 3; }
+[ "$(id -u)" -eq 0 ] || { echo "bench takeover: must be run as root" >&2; exit 3; }
 bash scripts/setup.sh drill keepalived nginx >&2
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
 exec node --import=tsx test/drill/takeover-main.ts "$@"

@@ -1,8 +1,13 @@
 #!/usr/bin/env bash
 # Sets the machine up (packages, build) and runs the drill; see `npm run drill -- --help`.
+# `faults` or `systemd` as the first word runs that drill instead.
 # An ordinary user runs it as the root of a user namespace. Exit 3: something needs the real root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+case ${1:-} in
+  faults) exec bash scripts/fault-drill.sh "${@:2}" ;;
+  systemd) exec bash scripts/systemd-drill.sh "${@:2}" ;;
+esac
 PATH=$PATH:/usr/sbin:/sbin
 needs=(drill) has_lab=yes previous=
 for option in "$@"; do

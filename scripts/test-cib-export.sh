@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares exports of CIB files with what they came from: `npm run test:cib-export -- FOLDER [--all]
+# Compares exports of CIB files with what they came from: `npm run test:long -- cib-export FOLDER [--all]
 # [--no-pcs|--pcs-every=N] [CASE...]`. Each file is read, written as XML and as pcs script, and
 # planned by crm_simulate in each form. Files with more than two nodes only with `--all`; the script,
 # which takes minutes, for no file or for every Nth one with the other options.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Takes a real pair of corosync and Pacemaker over, in namespaces: `npm run test:cluster-import`.
+# Takes a real pair of corosync and Pacemaker over, in namespaces: `npm run test:long -- cluster-import`.
 # Exit 0: the new pair serves what the old one did; 1: something differs; 3: not root.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."

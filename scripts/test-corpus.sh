@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a folder of scheduler cases: `npm run test:corpus -- FOLDER [--only NAME] [--tier A|B]
+# Runs a folder of scheduler cases: `npm run test:long -- corpus FOLDER [--only NAME] [--tier A|B]
 # [--output-format text|json]`. Exit 0: the bars hold; 1: they do not; 2: the call is wrong.
 set -euo pipefail
 called_from=${INIT_CWD:-$PWD}

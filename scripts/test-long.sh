@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The runs that take too long for continuous integration: `npm run test:long -- [PART]...`.
 #   sim                   200 simulated hours
+#   sim-watch             20 simulated hours in which hosts only serve badly
 #   sim-search            every sequence of up to three events
 #   sim-instant           those of up to two, with the profile instant
 #   sim-defects           each planted defect has to be found
@@ -17,10 +18,28 @@
 #   deploy                all deployments of the three servers, certbot, and large revisions
 #   vagrant               two emulated machines
 # Without a word all of them, as root on Debian. The last line is `N passed, N failed`.
+# These take options of their own, and run alone: systemd, guest, vagrant, corpus, oracle,
+# cib-export, cluster-import, packets; `words` prints an example of every message.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
+PATH=$PWD/node_modules/.bin:$PATH
+case ${1:-}/$# in
+  systemd/*) exec bash scripts/systemd-drill.sh --installed "${@:2}" ;;
+  guest/*) exec bash scripts/systemd-drill.sh --guest "${@:2}" ;;
+  corpus/* | oracle/* | cib-export/* | cluster-import/* | packets/* | vagrant/1)
+    exec bash "scripts/test-$1.sh" "${@:2}"
+    ;;
+  vagrant/*) if [[ $2 == -* ]]; then exec bash scripts/test-vagrant.sh "${@:2}"; fi ;;
+  words/*) exec node --import=tsx test/quick/words/main.ts "${@:2}" ;;
+  rolling/1) npm run -s build && ROLLING=all mocha test/lab/pair/rolling.test.ts; exit ;;
+  deploy/1)
+    bash scripts/setup.sh test certbot &&
+      LB_DEPLOY=apache,nginx,haproxy mocha test/lab/pair/deploy.test.ts test/lab/pair/deploy-edits.test.ts test/lab/pair/deploy-long.ts
+    exit
+    ;;
+esac
 shopt -s nullglob
-all=(sim sim-search sim-instant sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy
+all=(sim sim-watch sim-search sim-instant sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy
   ansible selinux watchdogs init init-el vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
@@ -37,21 +56,20 @@ results=() failed=0
 for name in "$@"; do
   case $name in
     sim) words=(sim -- --hours 200) ;;
+    sim-watch) words=(sim -- --seeds 10001-11000 --hours 20 --focus serves-badly) ;;
     sim-search) words=(sim -- --search) ;;
     sim-instant) words=(sim -- --search 2 --token 30) ;;
     sim-defects) words=(sim -- --defects) ;;
     sim-calm) words=(sim -- --seeds 1-60) ;;
-    debian-testing) words=(test:systemd -- --release testing) ;;
-    el) words=(test:systemd -- --release el) ;;
-    init) words=(test:systemd -- --init) ;;
-    init-el) words=(test:systemd -- --release el --init) ;;
-    ansible) words=(test:systemd -- --playbook) ;;
-    debian-*) words=(test:systemd -- --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
-    rolling) words=(test:rolling) ;;
-    selinux) words=(test:guest -- selinux) ;;
-    watchdogs) words=(test:guest -- itco i6300esb) ;;
-    deploy) words=(test:deploy) ;;
-    vagrant) words=(test:vagrant) ;;
+    debian-testing) words=(test:long -- systemd --release testing) ;;
+    el) words=(test:long -- systemd --release el) ;;
+    init) words=(test:long -- systemd --init) ;;
+    init-el) words=(test:long -- systemd --release el --init) ;;
+    ansible) words=(test:long -- systemd --playbook) ;;
+    debian-*) words=(test:long -- systemd --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
+    selinux) words=(test:long -- guest selinux) ;;
+    watchdogs) words=(test:long -- guest itco i6300esb) ;;
+    *) words=(test:long -- "$name") ;;
   esac
   printf '\n== %s\n' "$name"
   SECONDS=0 result=passed

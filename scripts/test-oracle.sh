@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares the scheduler with crm_simulate on random clusters: `npm run test:oracle -- --count N
+# Compares the scheduler with crm_simulate on random clusters: `npm run test:long -- oracle --count N
 # --seed N [--mix A|B] [--jobs 2] [--rounds N] [--shrink N] [--save FOLDER]
 # [--output-format text|json]`. `--rounds`: carries the plan out and compares the next one too.
 # Exit 0: they agree as often as they have to; 1: they do not; 2: the call is wrong.

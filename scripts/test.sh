@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Runs tiers of tests: scripts/test.sh TIER... [ARGUMENT OF MOCHA]..., such as `--grep WORDS`.
+# Runs tiers of tests: npm test -- [TIER]... [ARGUMENT OF MOCHA]..., such as `--grep WORDS`.
+#   all    the three below; without a word, the first
 #   quick  needs Node.js alone: every test that is in no other tier, and the check unless mocha has
 #          arguments. The check counts as one test.
 #   host   needs root or system packages: *.host.test.ts, test/host/conformance, test/host/packaging
@@ -10,12 +11,14 @@ cd "$(dirname "$(readlink -f "$0")")/.."
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
 
 tiers=" "
+if [ "${1:-}" = all ]; then set -- quick host lab "${@:2}"; fi
 while [[ ${1:-} =~ ^(quick|host|lab)$ ]]; do tiers+="$1 " && shift; done
 wants() { [[ $tiers == *" $1 "* ]]; }
-if [ "$tiers" = " " ]; then
-  printf 'test: tier "%s": expected quick, host or lab\n' "${1:-}" >&2
+if [[ $tiers == " " && ${1:--} != -* ]]; then
+  printf 'test: tier "%s": expected quick, host, lab or all\n' "$1" >&2
   exit 2
 fi
+if [ "$tiers" = " " ]; then tiers=" quick "; fi
 mocha_arguments=("$@")
 if [ "$tiers" = " quick " ]; then purpose=sim; else purpose=test; fi
 bash scripts/setup.sh "$purpose" || exit $?

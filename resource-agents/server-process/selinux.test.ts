@@ -1,4 +1,4 @@
-/** With a mock of the kernel; `npm run test:guest` has the real ones. */
+/** With a mock of the kernel; `npm run test:long -- guest` has the real ones. */
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

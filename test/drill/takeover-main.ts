@@ -1,4 +1,4 @@
-// `npm run bench:takeover`: how long clients are without the service when its host crashes or its
+// `bench takeover`: how long clients are without the service when its host crashes or its
 // server is killed, and how often the address moves for nothing, beside keepalived on one machine.
 import { type ChildProcess, spawn } from "node:child_process";
 import { availableParallelism, loadavg } from "node:os";
@@ -52,7 +52,7 @@ interface Contestant {
 async function main(): Promise<void> {
   const choose = (flags: string, text: string, all: readonly string[]) =>
     new Option(flags, text).choices(all).default(all, "all");
-  const settings: Settings = new Command("npm run bench:takeover --")
+  const settings: Settings = new Command("npm run bench -- takeover --")
     .description("crashes hosts, kills servers and counts false moves, beside keepalived")
     .option("--runs <n>", "faults of each kind", wholeNumber, 10)
     .option("--seconds <n>", "time in which false moves are counted", wholeNumber, 600)

@@ -1,4 +1,4 @@
-// `npm run drill:faults`: random faults on a real pair, judged from outside.
+// `npm run drill -- faults`: random faults on a real pair, judged from outside.
 import { Command, InvalidArgumentError, Option } from "commander";
 import { type Lab, openLab, VIRTUAL_IP } from "../../lab/index.ts";
 import { untilTrue } from "../../lab/pair/pair.ts";
@@ -38,7 +38,7 @@ async function main(): Promise<number> {
     const seed = options.seed + index;
     const form = options.form === "both" ? (index % 2 === 0 ? "ordered" : "warm") : options.form;
     const found = await runSeed({ seed, form, options, printer });
-    const again = `npm run drill:faults -- --seed ${seed} --form ${form}${moreWords(options)}`;
+    const again = `npm run drill -- faults --seed ${seed} --form ${form}${moreWords(options)}`;
     if (found.length > 0) broken.push(...found.map((rule) => `  * ${rule}`), `    again: ${again}`);
   }
   const runs = `${options.sequences} sequence${options.sequences === 1 ? "" : "s"}`;
@@ -114,7 +114,7 @@ function readOptions(argv: readonly string[]): Options {
     if (!names.includes(name)) throw new InvalidArgumentError(`one of: ${names.join(", ")}`);
     return [...before, name];
   };
-  const command = new Command("npm run drill:faults --")
+  const command = new Command("npm run drill -- faults --")
     .description("breaks a real pair at random and judges it from outside")
     .option("--sequences <n>", "how many, each on a new pair", parseNumber, 1)
     .option("--seed <n>", "of the first; the next one has the next number", parseNumber, 1)

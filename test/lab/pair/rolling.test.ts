@@ -1,4 +1,4 @@
-// Changes on both hosts under load. `npm run test:rolling` takes all three servers,
+// Changes on both hosts under load. `npm run test:long -- rolling` takes all three servers,
 // and begins with the profile fast.
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";

@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { compareCase, type Verdict } from "./compare-case.ts";
 
 // Shows, for a folder of CIB files, whether an export places the same as the file it came from:
-//   npm run test:cib-export -- FOLDER [--all] [--no-pcs|--pcs-every=N] [CASE...]
+//   npm run test:long -- cib-export FOLDER [--all] [--no-pcs|--pcs-every=N] [CASE...]
 // Without `--all` only files with at most two nodes. `--no-pcs`: only the XML, which takes seconds
 // instead of many minutes; `--pcs-every=N`: pcs for each Nth file.
 // Needs pcs, crm_simulate and xmllint.
@@ -15,7 +15,7 @@ const pcsEvery = args.includes("--no-pcs") ? Number.POSITIVE_INFINITY : Number(e
 const [folder, ...wanted] = args.filter((arg) => !arg.startsWith("--"));
 if (folder === undefined || !(pcsEvery >= 1)) {
   console.error(
-    "usage: npm run test:cib-export -- FOLDER [--all] [--no-pcs|--pcs-every=N] [CASE...]",
+    "usage: npm run test:long -- cib-export FOLDER [--all] [--no-pcs|--pcs-every=N] [CASE...]",
   );
   process.exit(2);
 }

@@ -12,7 +12,7 @@ import {
 import { OLD_FILES, prepareHosts, startOldPair, stopOldPair } from "./old-pair.ts";
 
 // Takes a pair of corosync and Pacemaker over, both real, and compares what is read of
-// corosync.conf with what corosync says of it: npm run test:cluster-import
+// corosync.conf with what corosync says of it: npm run test:long -- cluster-import
 // Needs root, corosync, pacemaker and pcs. Prints what it did; exit 1: something was otherwise.
 
 const TIMED_RUNS = 11;

@@ -1,4 +1,4 @@
-// `npm run test:packets`: damaged datagrams, by the million.
+// `npm run test:long -- packets`: damaged datagrams, by the million.
 import { Command, InvalidArgumentError } from "commander";
 import { floodPair } from "./flood-pair.ts";
 import { openDamaged } from "./open-damaged.ts";
@@ -14,7 +14,7 @@ interface Options {
 }
 
 async function main(): Promise<void> {
-  const program = new Command("npm run test:packets --")
+  const program = new Command("npm run test:long -- packets --")
     .description("gives damaged datagrams to the codecs, and sends them to a real pair")
     .option("--count <n>", "datagrams for the codecs", wholeNumber, COUNT_DEFAULT)
     .option("--wire <n>", "datagrams to a pair of this machine, as root", wholeNumber, 0)

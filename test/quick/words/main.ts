@@ -1,4 +1,4 @@
-/** `npm run words`: prints every verdict, finding and event once. */
+/** `npm run test:long -- words`: prints every verdict, finding and event once. */
 import { wordsOf } from "../../../agent/core/journal/index.ts";
 import { renderFinding } from "../../../agent/core/model/index.ts";
 import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";

@@ -110,7 +110,7 @@ export interface Finding {
   readonly summary: string;
   /**
    * The state, the cause, and one thing to do unless a command says it: a short sentence each, the
-   * last without its full stop. `npm run words` prints an example of every code.
+   * last without its full stop. `npm run test:long -- words` prints an example of every code.
    */
   readonly text: string;
   /** A command that fixes it, after `on NODE: ` where the reader may be elsewhere; "": none. */

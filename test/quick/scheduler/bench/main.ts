@@ -1,4 +1,4 @@
-// Times the scheduler beside crm_simulate in the same run: `npm run bench:scheduler`.
+// Times the scheduler beside crm_simulate in the same run: `npm run bench -- scheduler`.
 
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,5 +1,5 @@
 // Runs a folder of scheduler cases and holds the results against the bars.
-// Usage: npm run test:corpus -- FOLDER [--output-format text|json] [--only NAME] [--tier A|B]
+// Usage: npm run test:long -- corpus FOLDER [--output-format text|json] [--only NAME] [--tier A|B]
 
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
@@ -81,6 +81,6 @@ try {
   process.exitCode = await run(readOrder(process.argv.slice(2)));
 } catch (error) {
   if (!(error instanceof UsageError)) throw error;
-  console.error(`test:corpus: ${error.message}`);
+  console.error(`corpus: ${error.message}`);
   process.exitCode = 2;
 }

@@ -1,5 +1,5 @@
 // Compares the scheduler with crm_simulate on random clusters.
-// Usage: npm run test:oracle -- --count N --seed N [--mix A|B] [--jobs 2] [--rounds N]
+// Usage: npm run test:long -- oracle --count N --seed N [--mix A|B] [--jobs 2] [--rounds N]
 //   [--shrink N] [--save FOLDER] [--output-format text|json]
 
 import { spawnSync } from "node:child_process";
@@ -102,6 +102,6 @@ try {
   process.exitCode = await run(readOrder(process.argv.slice(2)));
 } catch (error) {
   if (!(error instanceof UsageError)) throw error;
-  console.error(`test:oracle: ${error.message}`);
+  console.error(`oracle: ${error.message}`);
   process.exitCode = 2;
 }
