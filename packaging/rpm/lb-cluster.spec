@@ -12,7 +12,7 @@
 %global _buildhost reproducible
 
 Name:           lb-cluster
-Version:        0.2.0
+Version:        0.3.0
 Release:        1%{?dist}
 Summary:        Two-node failover manager for HTTP load balancers
 # The second half are packages in the bundles; THIRD-PARTY names them.
@@ -145,6 +145,9 @@ if [ "$1" -eq 0 ]; then systemctl daemon-reload >/dev/null 2>&1 || :; fi
 %{_unitdir}/lb-cluster-conf.service
 
 %changelog
+* Mon Dec 28 2026 lb-cluster <lb-cluster@localhost> - 0.3.0-1
+- Before you upgrade, read /usr/share/doc/lb-cluster/docs/migrate/upgrade-notes.md.
+
 * Sat Dec 26 2026 lb-cluster <lb-cluster@localhost> - 0.2.0-1
 - Before you upgrade, read /usr/share/doc/lb-cluster/docs/migrate/upgrade-notes.md.
 
