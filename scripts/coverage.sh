@@ -7,4 +7,4 @@ bash scripts/setup.sh sim
 exec node_modules/.bin/c8 --include '{agent/core,base}/**' --exclude '**/*.test.ts' \
   --reporter text --reporter html --skip-full --merge-async \
   node_modules/.bin/mocha --reporter dot --timeout 600000 --ignore '**/*.host.test.ts' \
-  '{agent/core,base,ctl/what-if,test/quick/scenarios,test/quick/scheduler}/**/*.test.ts'
+  '{agent/core,base,ctl/what-if,test/quick,test/sim}/**/*.test.ts'

@@ -1,0 +1,64 @@
+/** What a node does for an address between operations, by where that address is. */
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
+import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
+import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
+import { emptyCib, type NameValues, type NodeHistory } from "../../model/index.ts";
+import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import { describeConnectionDuties } from "./connection-duties.ts";
+import { planUnitStop } from "./servers.ts";
+import { listTendedPaths } from "./tended-paths.ts";
+
+const NOW = 5_000_000;
+const ADDRESS = { ...EXAMPLE_ADDRESS, parameters: { ip: "192.0.2.10", network: "routed" } };
+
+/** Node ip1 beside ip2. `here`, `there`: the last operation on the address; "": there was none. */
+function stateOf(here: string, there: string, properties: NameValues = {}): AgentState {
+  const state = initialAgent(EXAMPLE_START, NOW, 1);
+  const after = (history: NodeHistory, operation: string): NodeHistory => {
+    const records = [{ ...EXAMPLE_RECORD, operation }];
+    const entry = { resource: ADDRESS.id, agent: ADDRESS.agent, records };
+    return { ...history, resources: operation === "" ? [] : [entry] };
+  };
+  const ring = { representative: 1, seq: 4 };
+  return {
+    ...state,
+    cib: { ...emptyCib(["ip1", "ip2"]), properties, resources: [ADDRESS] },
+    survey: "done",
+    ring: { ring, hasPeer: true, reason: "joined", peerIncarnation: "b" },
+    localHistory: after(state.localHistory, here),
+    peerHistory: after(state.peerHistory, there),
+  };
+}
+
+suite("the duties of a node for an address", () => {
+  for (const [here, there, role, isOwn] of [
+    ["start", "", "owner", true],
+    ["migrate_from", "stop", "owner", true],
+    ["stop", "start", "standby", false],
+    ["migrate_to", "", "moving", false],
+    ["migrate_to", "migrate_from", "leaving", false],
+    ["migrate_from", "migrate_to", "moving", false],
+  ] as const) {
+    test(`after ${here} here and ${there || "nothing"} there it is ${role}`, () => {
+      const state = stateOf(here, there);
+      assert.equal(listTendedPaths(state, NOW)[0]?.role, role);
+      assert.equal(describeConnectionDuties(state, 1).own.length > 0, isOwn);
+    });
+  }
+
+  test("in maintenance it changes no path, and leaves the stop of a unit alone", () => {
+    const state = stateOf("start", "", { "maintenance-mode": "true" });
+    assert.equal(listTendedPaths(state, NOW)[0]?.role, "unmanaged");
+    assert.equal(planUnitStop(state, ADDRESS.id, NOW), null);
+    assert.equal(planUnitStop(stateOf("start", ""), ADDRESS.id, NOW), "inPlace");
+  });
+
+  test("connections are held only where that is set, and an older peer gets no list", () => {
+    const [plain, held] = [{}, { "hold-connections": "true" }].map((properties) =>
+      describeConnectionDuties(stateOf("start", "", properties), 1),
+    );
+    assert.deepEqual([plain?.holdsFor, held?.holdsFor, held?.tellsPeer], [null, [], false]);
+  });
+});
