@@ -3,9 +3,9 @@ import { createRequire } from "node:module";
 import { transformSync } from "esbuild";
 import fc from "fast-check";
 import type protobuf from "protobufjs";
-import { loadMessages, readProtoFiles } from "./api-definition.ts";
 import { compileMessages, fullNameOf, listTypes } from "./compile-messages.ts";
 import type { MessageSource } from "./message-source.ts";
+import { loadMessages, readProtoFiles } from "./reflected-messages.ts";
 
 const FOLDER = "proto";
 const DEPTH_MAX = 4;

@@ -3,10 +3,10 @@
  * reader and writer. The functions do the same as those that protobufjs would compile at run time.
  */
 import protobuf from "protobufjs";
-import { listCalls, readProtoFiles } from "./api-definition.ts";
 import { LOADER_OPTIONS } from "./proto-files.ts";
+import { listCalls, readProtoFiles } from "./reflected-messages.ts";
 
-/** The text of an ES module that exports `loadMessages`, as api-definition.ts does. */
+/** The text of an ES module that exports `loadMessages`, as reflected-messages.ts does. */
 export function compileMessages(protoFolder: string): string {
   const root = readProtoFiles(protoFolder);
   const types = listTypes(root);

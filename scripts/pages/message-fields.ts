@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import protobuf from "protobufjs";
 import { CHANGE, CIB, COMMAND, type Shape } from "../../agent/core/model/index.ts";
-import { readProtoFiles } from "../../proto/api-definition.ts";
+import { readProtoFiles } from "../../proto/reflected-messages.ts";
 
 const FOLDER = "proto/lbcluster/v1";
 
