@@ -18,7 +18,7 @@ function stateOf(here: string, there: string, properties: NameValues = {}): Agen
   const state = initialAgent(EXAMPLE_START, NOW, 1);
   const after = (history: NodeHistory, operation: string): NodeHistory => {
     const records = [{ ...EXAMPLE_RECORD, operation }];
-    const entry = { resource: ADDRESS.id, agent: ADDRESS.agent, records };
+    const entry = { resource: ADDRESS.id, records, repairs: 0 };
     return { ...history, resources: operation === "" ? [] : [entry] };
   };
   const ring = { representative: 1, seq: 4 };
