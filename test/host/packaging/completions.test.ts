@@ -119,7 +119,7 @@ suite("completion of lbctl", function () {
         [[ $line == *' ' ]] && words+=('')
         CURRENT=\${#words} prefix=\${words[-1]}
         . ./_lbctl
-        print -r -- "[$line] \${(o)found}"
+        print -r -- "[$line]" \${(o)found}
       done`,
     );
   });

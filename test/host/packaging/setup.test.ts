@@ -79,7 +79,7 @@ suite("scripts/setup.sh", () => {
     });
 
     test("the setup of the tests after it leaves enabled what was, and nothing else", () => {
-      machine.must("cd /clone && npm --silent run setup test");
+      machine.must("cd /clone && bash scripts/setup.sh test");
       machine.must("ls /lib/systemd/system/apache2.service /lib/systemd/system/logd.service");
       assert.equal(machine.must(BOOT_LINKS), linksBefore);
     });

@@ -69,12 +69,15 @@ suite("pair: a lost node is fenced", function () {
       ip address add ${VIRTUAL_IP}/32 dev lo`);
     // A host that comes back would end the silence by itself.
     const { onBoot } = switches;
-    switches.onBoot = async () => {};
+    let hasBooted = false;
+    switches.onBoot = async () => {
+      hasBooted = true;
+    };
     await lost.crash();
     await untilTrue("the survivor holds the address", () => holds(survivor));
     await onClient(`ip address del ${VIRTUAL_IP}/32 dev lo; nft flush ruleset; ip neigh flush all`);
     await untilServedBy(pair, survivor.name);
-    await untilTrue("it is switched on", () => lost.isUp);
+    await untilTrue("it is switched on", () => hasBooted);
     switches.onBoot = onBoot;
     await must(lost, "lbctl cluster start");
     await whole();

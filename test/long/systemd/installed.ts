@@ -173,6 +173,9 @@ function upgrade(
 /** A pair of the recommended form, made with an older package, upgraded and brought back. */
 function fromReleased(prefix: string, file: PackageFile, next: PackageFile): readonly Step[] {
   const promise = "the command of doctor moves httpd into its unit, no request fails";
+  // Later releases put the servers of a new pair into their units from the start.
+  const intoUnits =
+    file.release === "0.1.0" ? [{ name: `${prefix}use-units`, promise, run: moveIntoUnits }] : [];
   const steps: readonly Step[] = [
     {
       name: `${prefix}pair`,
@@ -182,7 +185,7 @@ function fromReleased(prefix: string, file: PackageFile, next: PackageFile): rea
         return found(pair);
       },
     },
-    ...upgrade(prefix, file, next, [{ name: `${prefix}use-units`, promise, run: moveIntoUnits }]),
+    ...upgrade(prefix, file, next, intoUnits),
     { name: `${prefix}purge`, promise: "nothing is left of the package", run: purge },
   ];
   return steps.map((step) => ({ ...step, run: (pair) => step.run({ ...pair, form: "warm" }) }));
