@@ -7,7 +7,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { InvariantError, messageOf, type ServedListener } from "../../base/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
 import { kernelForms } from "../../resource-agents/index.ts";
 import {
   type AgentState,
@@ -28,6 +27,7 @@ import {
 } from "../shell/client-connections.ts";
 import { untilAborted } from "../shell/clock.ts";
 import { type ActionPorts, questionContext } from "../shell/executor/index.ts";
+import { countConnections } from "../shell/service-probes/index.ts";
 import { SideChannel } from "./side-channel.ts";
 
 /** A change is followed after this long, when a takeover is over. */
@@ -58,7 +58,7 @@ export class ConnectionKeeper {
   readonly #ports: KeeperPorts;
   readonly #running = new Set<Work>();
   readonly #problems = new Map<Work, string>();
-  #grounds: AgentState | undefined;
+  #followed: AgentState | undefined;
   #duties: ConnectionDuties | null = null;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -85,7 +85,7 @@ export class ConnectionKeeper {
       this.#theirs.clear();
       [this.#told, this.#list] = [new Set(), { counts: "", dueAtMs: 0 }];
     }
-    if (this.#grounds === undefined || !hasSameWatchContext(this.#grounds, state)) {
+    if (this.#followed === undefined || !hasSameWatchContext(this.#followed, state)) {
       this.#timer ??= setTimeout(() => this.#follow(), FOLLOW_AFTER_MS).unref();
       return;
     }
@@ -109,9 +109,9 @@ export class ConnectionKeeper {
 
   #follow(): void {
     this.#timer = undefined;
-    this.#grounds = this.#ports.state();
-    if (this.#grounds === undefined) return;
-    this.#duties = describeConnectionDuties(this.#grounds, Date.now());
+    this.#followed = this.#ports.state();
+    if (this.#followed === undefined) return;
+    this.#duties = describeConnectionDuties(this.#followed, Date.now());
     [this.#hold.dueAtMs, this.#hold.changedAtMs, this.#list.counts] = [0, performance.now(), ""];
     if (!this.#duties.resets) this.#theirs.clear();
     if (!this.#duties.tellsPeer) this.#told.clear();
@@ -227,12 +227,4 @@ export class ConnectionKeeper {
       if (toOwn(this.#theirs).length === 0) await sleep(TICKLE_AGAIN_MS, null, { ref: false });
     }
   }
-}
-
-/** Connections that were ever made to this host, and those that are open: far cheaper to read. */
-function countConnections(): { readonly opened: number; readonly open: number } {
-  const lines = readText("/proc/net/snmp").match(/^Tcp:.*/gm) ?? [];
-  const [names = [], values = []] = lines.map((line) => line.split(" "));
-  const count = (name: string): number => Number(values[names.indexOf(name)]);
-  return { opened: count("PassiveOpens"), open: count("CurrEstab") };
 }

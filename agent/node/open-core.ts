@@ -356,16 +356,16 @@ interface ProbeParts {
 
 /** Starts the questions of the service watch. They follow the core, and cost its steps nothing. */
 function openProbes(parts: NodeParts, { driver, given, link }: ProbeParts) {
-  let grounds = driver.state();
-  let service = describeWatched(grounds, Date.now());
+  let described = driver.state();
+  let service = describeWatched(described, Date.now());
   return new RunningProbes({
     ...given,
     service: () => {
       const state = driver.state();
-      const next = hasSameWatchContext(grounds, state)
+      const next = hasSameWatchContext(described, state)
         ? service
         : describeWatched(state, Date.now());
-      grounds = state;
+      described = state;
       if (!isDeepStrictEqual(next, service)) service = next;
       return service;
     },

@@ -70,8 +70,8 @@ export class PathKeeper {
     const [before, state] = [this.#seen, this.#ports.state()];
     if (state === undefined || this.#isClosed) return;
     this.#seen = state;
-    const grounds = ["localHistory", "peerHistory", "ring", "survey", "isDropping"] as const;
-    const isSame = this.#tended.length === 0 || grounds.every((at) => before?.[at] === state[at]);
+    const inputs = ["localHistory", "peerHistory", "ring", "survey", "isDropping"] as const;
+    const isSame = this.#tended.length === 0 || inputs.every((at) => before?.[at] === state[at]);
     if (before?.cib === state.cib && isSame) return;
     const now = Date.now() - state.wallAheadMs;
     this.#implied = findImpliedPath(state, now);

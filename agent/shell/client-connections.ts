@@ -32,9 +32,9 @@ const FAMILIES = [
 /** Replaces a table; without lines it is removed. Null, or why that failed. */
 export function loadTable(name: "hold" | "tickle", lines: readonly string[]) {
   const table = `table inet lb_cluster_${name}`;
-  const anew = lines.length === 0 ? [] : [`${table} {`, ...lines, "}"];
+  const content = lines.length === 0 ? [] : [`${table} {`, ...lines, "}"];
   const runner = { run: runCommand, timeoutMs: 24_000 };
-  return runNft(runner, [`add ${table}`, `delete ${table}`, ...anew]);
+  return runNft(runner, [`add ${table}`, `delete ${table}`, ...content]);
 }
 
 /** The places whose requests are held, and the hosts that are refused at once. */

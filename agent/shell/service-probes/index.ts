@@ -1,2 +1,3 @@
+export { countConnections } from "./kernel-counts.ts";
 export { BackendSample, probePage } from "./send-probes.ts";
 export { RunningProbes, type ServiceProbePorts } from "./service-probes.ts";

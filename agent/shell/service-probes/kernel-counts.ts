@@ -38,15 +38,23 @@ export function readKernelCounts(hasIpv6: boolean): KernelCounts {
   return parseKernelCounts(readKernelFile("/proc/net/snmp"), six);
 }
 
+/** Connections that were ever made to this host, and those that are open: cheap to read. */
+export function countConnections(): { readonly opened: number; readonly open: number } {
+  const tcp = tableOf(readKernelFile("/proc/net/snmp"), "Tcp:");
+  return { opened: tcp("PassiveOpens"), open: tcp("CurrEstab") };
+}
+
+/** The counts of one protocol in /proc/net/snmp, by name. */
+function tableOf(snmp: string, title: string): (name: string) => number {
+  const lines = snmp.split("\n");
+  const at = lines.findIndex((line) => line.startsWith(title));
+  const [names = [], values = []] = lines.slice(at, at + 2).map((line) => line.split(" "));
+  return (name) => Number(values[names.indexOf(name)] ?? 0);
+}
+
 /** Takes the texts of /proc/net/snmp and /proc/net/snmp6. */
 export function parseKernelCounts(snmp: string, snmp6: string): KernelCounts {
-  const lines = snmp.split("\n");
-  const tableOf = (title: string) => {
-    const at = lines.findIndex((line) => line.startsWith(title));
-    const [names = [], values = []] = lines.slice(at, at + 2).map((line) => line.split(" "));
-    return (name: string): number => Number(values[names.indexOf(name)] ?? 0);
-  };
-  const [four, tcp] = [tableOf("Ip:"), tableOf("Tcp:")];
+  const [four, tcp] = [tableOf(snmp, "Ip:"), tableOf(snmp, "Tcp:")];
   const six = (name: string): number =>
     snmp6 === "" ? 0 : Number(new RegExp(`Ip6${name}\\s+(\\d+)`).exec(snmp6)?.[1] ?? 0);
   // Kernels that have `OutTransmits` count a forwarded packet before the firewall has seen it.

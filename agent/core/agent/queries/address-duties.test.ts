@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
+import { EXAMPLE_HELLO } from "../../../../test/support/agent/example-hello.ts";
 import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { emptyCib, type NameValues, type NodeHistory } from "../../model/index.ts";
@@ -55,10 +56,19 @@ suite("the duties of a node for an address", () => {
     assert.equal(planUnitStop(stateOf("start", ""), ADDRESS.id, NOW), "inPlace");
   });
 
-  test("connections are held only where that is set, and an older peer gets no list", () => {
+  test("connections are held only where that is set", () => {
     const [plain, held] = [{}, { "hold-connections": "true" }].map((properties) =>
       describeConnectionDuties(stateOf("start", "", properties), 1),
     );
-    assert.deepEqual([plain?.holdsFor, held?.holdsFor, held?.tellsPeer], [null, [], false]);
+    assert.deepEqual([plain?.holdsFor, held?.holdsFor], [null, []]);
+  });
+
+  test("only a peer that can reset connections gets their list", () => {
+    const state = stateOf("start", "");
+    const isTold = (properties: NameValues): boolean => {
+      const meeting = { ...state.meeting, peerHello: { ...EXAMPLE_HELLO, properties } };
+      return describeConnectionDuties({ ...state, meeting }, 1).tellsPeer;
+    };
+    assert.deepEqual([isTold({}), isTold({ "reset-connections": "boolean" })], [false, true]);
   });
 });

@@ -63,10 +63,8 @@ export function listAvoided(state: AgentState, now: Instant): readonly Avoided[]
 function listUnreached(state: AgentState): readonly Avoided[] {
   const down = listPathTroubles(state).filter(({ kind }) => kind === "down");
   const alone = down.filter(({ node }) => down.every((one) => one.node === node));
-  const wholes = new Set(alone.flatMap(({ resource }) => findWhole(state.cib, resource)?.id ?? []));
-  const score = Math.floor((INFINITY_SCORE - 1) / Math.max(1, wholes.size));
-  const node = alone[0]?.node ?? "";
-  return [...wholes].map((resource) => ({ resource, node, cause: "unreached", score }));
+  const ids = alone.map(({ resource }) => resource);
+  return preferOther(state.cib, ids, { node: alone[0]?.node ?? "", cause: "unreached" });
 }
 
 /**
@@ -83,10 +81,7 @@ export function withAvoided(state: AgentState, now: Instant): Cib {
   return { ...cib, constraints: [...cib.constraints, ...more], resources };
 }
 
-/**
- * The addresses of a host that serves badly or has stepped aside; of the two the newer counts. All
- * of them together weigh less than one infinite score, so that an operator has the last word.
- */
+/** The addresses of a host that serves badly or has stepped aside; of the two the newer counts. */
 function listLeft(state: AgentState): readonly Avoided[] {
   const { cib, asides, serviceWatch } = state;
   const aside = asides.find(isInForce);
@@ -94,10 +89,19 @@ function listLeft(state: AgentState): readonly Avoided[] {
   const isVerdict = verdict !== null && (aside === undefined || verdict.at > aside.sinceAt);
   const node = isVerdict ? verdict.node : aside?.order.node;
   if (node === undefined) return [];
-  const wholes = new Set([...listWatchedIds(state)].flatMap((id) => findWhole(cib, id)?.id ?? []));
-  const score = Math.floor((INFINITY_SCORE - 1) / Math.max(1, wholes.size));
   const cause = isVerdict ? "unserved" : "aside";
-  return [...wholes].map((resource) => ({ resource, node, cause, score }));
+  return preferOther(cib, [...listWatchedIds(state)], { node, cause });
+}
+
+/** All of them together weigh less than one infinite score, so an operator has the last word. */
+function preferOther(
+  cib: Cib,
+  ids: readonly ResourceId[],
+  reason: Pick<Avoided, "node" | "cause">,
+): readonly Avoided[] {
+  const wholes = new Set(ids.flatMap((id) => findWhole(cib, id)?.id ?? []));
+  const score = Math.floor((INFINITY_SCORE - 1) / Math.max(1, wholes.size));
+  return [...wholes].map((resource) => ({ resource, ...reason, score }));
 }
 
 /**
