@@ -4,7 +4,15 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { availableParallelism, loadavg } from "node:os";
 import { createInterface } from "node:readline";
 import { Command, InvalidArgumentError, Option } from "commander";
-import { type Host, killGroup, type Lab, openLab, pause, VIRTUAL_IP } from "../lab/index.ts";
+import {
+  type Host,
+  killGroup,
+  killQuietly,
+  type Lab,
+  openLab,
+  pause,
+  VIRTUAL_IP,
+} from "../lab/index.ts";
 import { findOutages, Watch } from "../lab/watch/index.ts";
 import { buildCluster } from "./cluster.ts";
 import { DrillError } from "./drill-error.ts";
@@ -167,9 +175,9 @@ async function countFalseMoves(all: readonly Contestant[], { seconds, loads }: S
         .filter(({ command }) => /lb-agent|lb-heartbeat|^keepalived/.test(command.join(" ")))
         .map(({ pid }) => pid),
     );
-    for (const pid of pids) process.kill(pid, "SIGSTOP");
+    for (const pid of pids) killQuietly(pid, "SIGSTOP");
     await pause(STOPPED_MS);
-    for (const pid of pids) process.kill(pid, "SIGCONT");
+    for (const pid of pids) killQuietly(pid, "SIGCONT");
   }
   for (const { name, counts } of rows) {
     const moves = counts.reduce((sum, count) => sum + count(), 0);

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   type Host,
+  killQuietly,
   LABS_FOLDER,
   type Lab,
   monotonicMs,
@@ -102,9 +103,9 @@ suite("lab: two hosts and a client on one switch", function () {
     const result = host.run("sh", ["-c", "sleep 0.5; echo done"]);
     await pause(100);
     const frozen = host.processes().filter(({ insidePid }) => insidePid !== 1);
-    for (const { pid } of frozen) process.kill(pid, "SIGSTOP");
+    for (const { pid } of frozen) killQuietly(pid, "SIGSTOP");
     await pause(100);
-    for (const { pid } of frozen) process.kill(pid, "SIGCONT");
+    for (const { pid } of frozen) killQuietly(pid, "SIGCONT");
     const { status, stdout } = await result;
     assert.deepEqual([status, stdout], [0, "done\n"]);
   });

@@ -178,16 +178,8 @@ function pidsOf(host: Host, isMeant: (command: string) => boolean): number[] {
 
 /** Processes stand still until the returned function lets them go on. */
 function halt(pids: readonly number[]): () => Promise<void> {
-  for (const pid of pids) signal(pid, "SIGSTOP");
+  for (const pid of pids) killQuietly(pid, "SIGSTOP");
   return async () => {
-    for (const pid of pids) signal(pid, "SIGCONT");
+    for (const pid of pids) killQuietly(pid, "SIGCONT");
   };
-}
-
-function signal(pid: number, name: NodeJS.Signals): void {
-  try {
-    process.kill(pid, name);
-  } catch {
-    // It has ended meanwhile.
-  }
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
+import { killQuietly } from "../../lab/index.ts";
 import type { ActorReply } from "./actor.ts";
 import type { ActionOptions, TestHost } from "./host.ts";
 import type { TestHttpd } from "./httpd.ts";
@@ -48,6 +49,6 @@ export class ApacheActions {
   /** Stops the server and ends what a failed test has left of it. */
   async end(): Promise<void> {
     await this.act("stop");
-    for (const pid of this.processes()) process.kill(pid, "SIGKILL");
+    for (const pid of this.processes()) killQuietly(pid);
   }
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { killQuietly } from "../../lab/index.ts";
 import { ApacheActions } from "./apache-actions.ts";
 import type { ActionOptions } from "./host.ts";
 import { SOON_MS, TestHost } from "./host.ts";
@@ -154,7 +155,7 @@ suite("apache with a real httpd", function () {
     await succeeds("start");
     for (let round = 0; round < 3; round++) {
       // Workers that are made meanwhile are caught in the next round.
-      for (const pid of processes()) process.kill(pid, "SIGSTOP");
+      for (const pid of processes()) killQuietly(pid, "SIGSTOP");
       await sleep(50);
     }
     const { status, reason } = await act("monitor", { timeoutMs: 1000 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setup, suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { commandsIn, exampleFolder, exampleText, install } from "../examples/installed-example.ts";
 import { makeCertificates, writeFile } from "../examples/site.ts";
-import { type Host, killGroup, pause, VIRTUAL_IP } from "../index.ts";
+import { type Host, killGroup, killQuietly, pause, VIRTUAL_IP } from "../index.ts";
 import { countIdle, knockAll, openIdle } from "./clients.ts";
 import {
   formPair,
@@ -112,7 +112,7 @@ suite("pair: the connections and sessions of clients", function () {
     await untilTrue("the rule is there", () => isHolding(active));
     const before = pidsOf(active, "haproxy");
     const knocks = await knockAll(pair.lab, [VIRTUAL_IP, VIRTUAL_IP6], async () => {
-      for (const pid of before) process.kill(pid, "SIGKILL");
+      for (const pid of before) killQuietly(pid);
       await untilTrue("it is back", () =>
         pidsOf(active, "haproxy").some((one) => !before.includes(one)),
       );

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { type Host, VIRTUAL_IP } from "../index.ts";
+import { type Host, killQuietly, VIRTUAL_IP } from "../index.ts";
 import {
   byRole,
   DEPLOY,
@@ -82,7 +82,7 @@ suite("pair: a deployment keeps a person's work", function () {
             if (!/^ip\d: /.test(line) || lines.filter((one) => /^ip\d: /.test(one)).length !== step)
               continue;
             const own = host.processes().find(({ insidePid }) => insidePid === Number(lines[0]));
-            if (own !== undefined) process.kill(own.pid, signal);
+            if (own !== undefined) killQuietly(own.pid, signal);
           }
           await ended;
           await untilOver();

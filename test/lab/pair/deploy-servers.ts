@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import { test } from "mocha";
-import { type Host, VIRTUAL_IP } from "../index.ts";
+import { type Host, killQuietly, VIRTUAL_IP } from "../index.ts";
 import { byRole, DEPLOY, MEMBER, newPem, type Site } from "./deploy-site.ts";
 import { must, pidsOf, refused, startBoth, statusOf, untilStatus, untilTrue } from "./pair.ts";
 
@@ -148,7 +148,7 @@ export function testHaproxy(siteOf: () => Site, change: Change): void {
     await startBoth(site);
     for (const ip of HOST_IPS) await untilServedBy(ip, "8082");
     const killed = pidsOf(active, "haproxy");
-    for (const pid of killed) process.kill(pid, "SIGKILL");
+    for (const pid of killed) killQuietly(pid);
     await untilTrue("it runs again", () =>
       pidsOf(active, "haproxy").some((pid) => !killed.includes(pid)),
     );

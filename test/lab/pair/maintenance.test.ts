@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { type Host, pause, VIRTUAL_IP } from "../index.ts";
+import { type Host, killQuietly, pause, VIRTUAL_IP } from "../index.ts";
 import {
   agentPid,
   formGuidePair,
@@ -53,10 +53,10 @@ suite("pair: in maintenance", function () {
     const active = await untilServing(pair);
     await untilTrue("no lease", () => isForGood(active));
     const pids = active.processes().flatMap(({ name, pid }) => (name === "node" ? [pid] : []));
-    for (const pid of pids) process.kill(pid, "SIGSTOP");
+    for (const pid of pids) killQuietly(pid, "SIGSTOP");
     await pause(PAUSE_MS);
     assert.equal(await whoServes(pair), active.name);
-    for (const pid of pids) process.kill(pid, "SIGCONT");
+    for (const pid of pids) killQuietly(pid, "SIGCONT");
     const paused = new RegExp(
       `^${active.name} was paused for [3-9]\\.\\d s at \\d\\d:\\d\\d:\\d\\d$`,
     );

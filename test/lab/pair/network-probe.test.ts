@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import type { Host } from "../index.ts";
+import { type Host, killQuietly } from "../index.ts";
 import { PROBE_PORT } from "../networks/index.ts";
 import {
   checkDrain,
@@ -79,7 +79,7 @@ suite("pair: behind a balancer, on a network that answers every ARP request", fu
   test("the port closes with the lease, also when no process of the cluster runs on", async () => {
     await untilCalm(pair.first);
     const owner = await untilReached(pair);
-    for (const { pid } of owner.agentPids()) process.kill(pid, "SIGSTOP");
+    for (const { pid } of owner.agentPids()) killQuietly(pid, "SIGSTOP");
     await untilTrue(
       "the lease ends",
       async () => !(await holds(owner, pair.network.layout.address)),

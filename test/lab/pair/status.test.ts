@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import type { Host } from "../index.ts";
+import { type Host, killQuietly } from "../index.ts";
 import { ALONE, CLOCK_AHEAD, type Fault, type Night, TLS, TOGETHER } from "./night-faults.ts";
 import {
   formGuidePair,
@@ -124,7 +124,7 @@ suite("pair: what lbctl status prints for a fault ends it", function () {
 
   test("a server that hangs is replaced, and the second line says why it was away", async () => {
     const active = await untilServing(pair);
-    for (const pid of httpdPids(active)) process.kill(pid, "SIGSTOP");
+    for (const pid of httpdPids(active)) killQuietly(pid, "SIGSTOP");
     const says =
       /^.*\n.*webserver failed on ip\d: no answer, and its processes [\d, ]+ are stopped/;
     const isSaid = async () => says.test(await must(active, "lbctl status"));

@@ -156,7 +156,7 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
     ] as const;
     for (const [user, host, line] of typed) await must(host, `SUDO_USER=${user} ${line}`);
     const client = await measure(async () => {
-      for (const pid of httpdPids(active)) process.kill(pid, "SIGSTOP");
+      for (const pid of httpdPids(active)) killQuietly(pid, "SIGSTOP");
     });
     const says = new RegExp(
       `webserver failed on ${active.name} at .*: no answer, and its processes`,
