@@ -35,7 +35,7 @@ import {
   isForEveryNode,
 } from "../queries/effective-values.ts";
 import { isStartDoubtful, listEvidence, mustFencePeer } from "../queries/fencing-due.ts";
-import { isWell } from "../queries/hanging-copies.ts";
+import { hasJustFailed, isWell } from "../queries/hanging-copies.ts";
 import {
   avoidedUntil,
   ENDS,
@@ -383,7 +383,8 @@ function slowAt(state: AgentState, { action, resource, beganAt }: Start): Instan
   const usualMs = records?.find(({ operation }) => operation === "start")?.ranForMs;
   const hasFailed = own.failcounts.some((one) => one.resource === resource);
   const isRecovery = hasFailed && isAutoRecovering(state, beganAt);
-  if (!isRecovery || usualMs === undefined) return beganAt + PATIENCE_MS;
+  const isBetter = usualMs !== undefined && !hasJustFailed(other, resource, beganAt);
+  if (!isRecovery || !isBetter) return beganAt + PATIENCE_MS;
   return beganAt + Math.min(PATIENCE_MS, Math.max(RECOVERY_MIN_MS, 2 * usualMs));
 }
 

@@ -45,14 +45,17 @@ export function listCrashing(
     const [own, other] = isHere ? [localHistory, peerHistory] : [peerHistory, localHistory];
     return own.failcounts.flatMap(({ resource, operation, count }) => {
       if (operation !== "monitor" || count < 2 || !hasFailedAfterStart(own, resource)) return [];
-      const isOtherFailing = other.failcounts.some(
-        (one) => one.resource === resource && now - one.lastFailureAt < AGAIN_WITHIN_MS,
-      );
+      const isOtherFailing = hasJustFailed(other, resource, now);
       const isBetter = hasPeer(state) && isWell(other, resource) && !isOtherFailing;
       const isMeant = isBetter && isForEveryNode(cib, resource) && isAutoRecovering(state, now);
       return isMeant ? [{ resource, isHere }] : [];
     });
   });
+}
+
+/** True for a copy that has failed so lately that it is no better place. */
+export function hasJustFailed({ failcounts }: NodeHistory, id: ResourceId, now: Instant): boolean {
+  return failcounts.some((one) => one.resource === id && now - one.lastFailureAt < AGAIN_WITHIN_MS);
 }
 
 function hasFailedAfterStart(history: NodeHistory, id: ResourceId): boolean {
