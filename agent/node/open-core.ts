@@ -10,7 +10,6 @@ import {
   describeNode,
   describeWatched,
   findPeerClients,
-  hasArbiter,
   hasSameStrayContext,
   hasSameWatchContext,
   initialAgent,
@@ -19,6 +18,7 @@ import {
   isSettled,
   isTakeoverNear,
   mayRepairHere,
+  needsPing,
   planUnitStop,
   restingResources,
 } from "../core/agent/index.ts";
@@ -81,7 +81,7 @@ export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddres
       const state = parts.driver?.state();
       // A network may go on answering for a peer that was fenced, or that the witness has given up.
       const isOfLost =
-        mac !== null && state?.inspections.peerMacs.includes(mac) && hasArbiter(state);
+        mac !== null && state?.inspections.peerMacs.includes(mac) && needsPing(state);
       return isOfLost && (await areSilent([ip], ECHO_WAIT_MS)) ? null : mac;
     },
     announce: link.announce,

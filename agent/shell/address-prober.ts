@@ -28,22 +28,18 @@ export function openProber(ports: ProberPorts): AddressProber {
   return {
     probe: ({ probeId, targets, hosts, ...how }) => {
       void Promise.all(targets.map((target) => ask(ports, target, how)))
-        .then((all) => (hosts === undefined ? all : withoutEchoes(all, hosts, how.waitMs)))
+        .then((all) => (hosts === undefined ? all : withPings(all, hosts, how.waitMs)))
         .then((all) => ports.onProbed(probeId, all));
     },
   };
 }
 
-/** The answers without those that the network has given for a host that is silent over IP. */
-async function withoutEchoes(
-  all: readonly ProbeAnswer[],
-  hosts: readonly string[],
-  waitMs: number,
-) {
+/** The same answers, with whether their host is silent over IP. */
+async function withPings(all: readonly ProbeAnswer[], hosts: readonly string[], waitMs: number) {
   const first = all.find(({ answeredBy }) => answeredBy !== null);
   if (first === undefined || first.answeredBy === first.ip) return all;
-  const isEcho = await areSilent([first.ip, ...hosts], waitMs);
-  return isEcho ? all.map((one) => ({ ...one, answeredBy: null })) : all;
+  const isSilentOverIp = await areSilent([first.ip, ...hosts], waitMs);
+  return all.map((one) => ({ ...one, isSilentOverIp }));
 }
 
 /** True when a ping has gone to each of the addresses, and none has answered. */

@@ -62,6 +62,8 @@ export interface ProbeAnswer {
   readonly ip: string;
   readonly answeredBy: string | null;
   readonly couldAsk: boolean;
+  /** Pings have gone to an address that answered and to the `hosts` of the order, all in vain. */
+  readonly isSilentOverIp?: boolean;
 }
 
 /**
@@ -212,10 +214,7 @@ export type AgentEffect =
       readonly waitMs: number;
       /** Number of questions for each address in that time. */
       readonly questions: number;
-      /**
-       * Some networks answer for the dead. With these addresses of the peer, an answer by ARP or
-       * NDP counts only if the address or one of them also answers over IP.
-       */
+      /** Addresses of the peer that are pinged if there is an answer by ARP or NDP. */
       readonly hosts?: readonly string[];
     }
   /** Ask the store that both nodes reach; after `limitMs` the answer is `failed`. */

@@ -85,6 +85,7 @@ import {
   notePeerHeard,
   notePeerSuspected,
   notePeerVoice,
+  pingMember,
   takeoverAfterRing,
 } from "../takeover/peer-lost.ts";
 import { acceptPeerWitness, acceptWitness } from "../takeover/witness-events.ts";
@@ -137,6 +138,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
         writeAgain,
         (next) => answerChecks(next, event.askId, now),
         (next) => retryFailed(next, now),
+        (next) => pingMember(next, now),
       ]);
     case "connectionsCounted":
       return noteConnections(state, event.count, now);

@@ -132,9 +132,17 @@ export function listEvidence(state: AgentState, now: Instant): readonly ProbeTar
 }
 
 /** True once the peer is lost, if a device or a witness with records can decide about it. */
-export function hasArbiter(state: AgentState): boolean {
+function hasArbiter(state: AgentState): boolean {
   if (state.arbitration.peer === "member") return false;
   return mustFencePeer(state) || witnessInForce(state)?.keepsRecords === true;
+}
+
+/**
+ * True when an answer by ARP or NDP counts only with one over IP: some networks answer for the dead.
+ * A host that dropped pings while it was a member says nothing by dropping them now.
+ */
+export function needsPing(state: AgentState): boolean {
+  return state.answersPings && hasArbiter(state);
 }
 
 /**
@@ -149,9 +157,9 @@ export function weighAnswers(
   const { peer, offSince } = state.arbitration;
   const isSaidOff = peer !== "member" && (offSince !== null || state.wasUnblocked);
   const isAnswered = answers.some(({ answeredBy }) => answeredBy !== null);
-  if (!isAnswered || !(isSaidOff || hasArbiter(state)) || !lacksArpEvidence(state, now)) {
-    return answers;
-  }
+  if (!isAnswered || !(isSaidOff || hasArbiter(state))) return answers;
+  const isOfNetwork = needsPing(state) && answers.every((one) => one.isSilentOverIp === true);
+  if (!isOfNetwork && !lacksArpEvidence(state, now)) return answers;
   return answers.map((one) => ({ ...one, answeredBy: null }));
 }
 

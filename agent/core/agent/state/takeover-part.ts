@@ -13,6 +13,8 @@ export interface TakeoverPart {
   readonly witness: Witness | null;
   /** True if the lost peer lets go without a lease although fencing is on; known at its loss. */
   readonly isPeerBound: boolean;
+  /** True if the peer answered the last ping that it got as a member. */
+  readonly answersPings: boolean;
   /** The end of all leases that the heartbeat process was given; null: they have no end. */
   readonly leasesEndAt: Instant | null;
   /**
@@ -74,6 +76,7 @@ export function initialTakeover(
     arbitration: { ...arbitration, offSince: isPeerFenced ? now : null },
     witness: witnessOf(identity, leftRing, now),
     isPeerBound: false,
+    answersPings: false,
     leasesEndAt: null,
     wouldTakeOver: false,
     ownAtLoss: { started: [], promoted: [] },

@@ -48,16 +48,22 @@ import {
   listOpenHandovers,
   newestRecord,
 } from "../queries/active.ts";
-import { hasPeerAddress, listAddressIds } from "../queries/addresses-elsewhere.ts";
+import {
+  hasPeerAddress,
+  lacksArpEvidence,
+  listAddressIds,
+  listPeerHosts,
+} from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
 import {
   awaitsFencing,
-  hasArbiter,
+  hasFencing,
   isFencingBacked,
   listEvidence,
   mayPeerStillRun,
   mustFencePeer,
+  needsPing,
   usesWatchdog,
   weighAnswers,
   witnessInForce,
@@ -257,11 +263,28 @@ export function notePeerVoice(state: AgentState, voice: PeerVoice, now: Instant)
   return { ...notePeerSign(state, now), ownAtLoss, arbitration, witness };
 }
 
+/** The probe of a member; those of `arbitration` count from 1. */
+const MEMBER_PROBE_ID = 0;
+
+/** Finds out whether the peer answers pings at all, where that will matter once it is lost. */
+export function pingMember(state: AgentState, now: Instant): AgentStep {
+  const isProtected = hasFencing(state.cib) || state.witness?.keepsRecords === true;
+  if (!hasPeer(state) || !isProtected || lacksArpEvidence(state, now)) return withoutEffects(state);
+  // A peer that crashes meanwhile is no member any more when its silence is reported.
+  const how = { waitMs: 2 * state.identity.config.tokenTimeoutMs, questions: 1 };
+  const targets = listPeerHosts(state);
+  return perform(state, { kind: "probeAddresses", probeId: MEMBER_PROBE_ID, targets, ...how });
+}
+
 export function acceptProbe(
   state: AgentState,
   probed: { readonly probeId: number; readonly answers: readonly ProbeAnswer[] },
   now: Instant,
 ): AgentStep {
+  if (probed.probeId === MEMBER_PROBE_ID && hasPeer(state)) {
+    const answersPings = probed.answers.some(({ answeredBy }) => answeredBy !== null);
+    return withoutEffects({ ...state, answersPings });
+  }
   if (state.arbitration.openProbeId !== probed.probeId) return dropEvent(state);
   const arbitration = noteProbed(state.arbitration, weighAnswers(state, probed.answers, now), now);
   const isSilent = isClaiming(arbitration);
@@ -299,7 +322,7 @@ export function settleArbitration(state: AgentState, now: Instant): AgentStep {
     : state.arbitration;
   const { state: arbitration, probe } = stepArbitration(asked, now, findVeto(state, now));
   const stepped = arbitration === state.arbitration ? state : { ...state, arbitration };
-  const hosts = hasArbiter(state) ? { hosts: state.identity.peer.addresses } : {};
+  const hosts = needsPing(state) ? { hosts: state.identity.peer.addresses } : {};
   const effects: readonly AgentEffect[] = probe === null ? [] : [{ ...probe, ...hosts }];
   const isFreed = wasHeld && decidePresence(arbitration) === "offline";
   if (!isFreed) return { state: stepped, effects };
