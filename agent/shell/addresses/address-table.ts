@@ -14,6 +14,9 @@ import { type Place, placeKey } from "./address-place.ts";
 import { type BatchAnswer, IpQuestions } from "./ip-questions.ts";
 import { SourceRoutes } from "./source-routes.ts";
 
+/** No lease runs out within this time. */
+const STALL_MS = 250;
+
 export interface AddressTablePorts {
   /** Has the heartbeat process hold and renew the address; null, or why it does not. */
   readonly holdLease: (request: AddressRequest) => Promise<LeaseTrouble | null>;
@@ -110,11 +113,13 @@ class Table {
     if (badWord !== null) return badWord;
     keepSecondaries(request);
     this.#leased.add(placeKey(request));
+    const askedAtMs = performance.now();
     const trouble = await this.#ports.holdLease(request);
     if (trouble?.isLate === true) throw new LateAnswerError(trouble.problem);
     if (trouble !== null) return trouble.problem;
     // The kernel has shown it to the heartbeat process, so its lease has run out during a stall.
-    if (findAll(await this.show(), request).length === 0) {
+    const hasStalled = performance.now() - askedAtMs > STALL_MS;
+    if (hasStalled && findAll(await this.show(), request).length === 0) {
       throw new LateAnswerError(`${nameOf(request)}: gone again`);
     }
     this.routes.noteHeld(request.ip);
