@@ -92,7 +92,8 @@ export class ConnectionKeeper {
     if (this.#duties === null || (this.channel.isOpen && state.arbitration.isProbing)) return;
     const [duties, nowMs] = [this.#duties, performance.now()];
     // The rule stays as it is while a server is stopped and started: that is what it is for.
-    if (nowMs >= this.#hold.dueAtMs && !isWorkUnderWay(state)) {
+    const isAsking = state.arbitration.openProbeId !== null;
+    if (nowMs >= this.#hold.dueAtMs && !isAsking && !isWorkUnderWay(state)) {
       this.#alone("hold", () => this.#keepHold(state, duties));
     }
     if (nowMs >= this.#list.dueAtMs && duties.tellsPeer && duties.own.length > 0) {
@@ -109,6 +110,8 @@ export class ConnectionKeeper {
 
   #follow(): void {
     this.#timer = undefined;
+    // The turn that ends the burst sets the timer again.
+    if (this.#ports.state()?.burstEndsAt !== null) return;
     this.#followed = this.#ports.state();
     if (this.#followed === undefined) return;
     this.#duties = describeConnectionDuties(this.#followed, Date.now());

@@ -371,7 +371,7 @@ function openProbes(parts: NodeParts, { driver, given, link }: ProbeParts) {
     },
     resources: () => restingResources(driver.state(), Date.now()),
     isPeerSteady: () => isPeerSteady(driver.state()),
-    isTakeoverNear: () => isTakeoverNear(driver.state()),
+    isTakeoverNear: () => isTakeoverNear(driver.state()) || driver.state().burstEndsAt !== null,
     neighbours: link,
     peerClients: () => findPeerClients(driver.state(), Date.now()),
     onNews: (news) => post(parts, { kind: "serviceAnswered", ...news }),

@@ -11,11 +11,12 @@
  */
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { readFile, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import { isLinkLocal, messageOf } from "../../base/index.ts";
 import { type AddressRequest, isDone, type ResourceAgentContext } from "../contract.ts";
+import { readText } from "../host-checks/read-files.ts";
 import { describeResult } from "../node-attributes.ts";
 import { hasConnections, hexOfV6 } from "./connections.ts";
 import { inRounds, runNft } from "./run-nft.ts";
@@ -85,9 +86,8 @@ export function wasStopCutShort(context: ResourceAgentContext): boolean {
 
 /** No handover is open any more: the address is gone, or is held again. */
 export function forgetHandover(context: ResourceAgentContext): void {
-  for (const path of [markOf(context), begunOf(context), drainOf(context)]) {
-    rmSync(path, { force: true });
-  }
+  const paths = [markOf(context), begunOf(context), drainOf(context)];
+  for (const path of paths.filter(existsSync)) rmSync(path, { force: true });
 }
 
 /**
@@ -100,8 +100,8 @@ export async function passOnToSource(
   { ip, nic }: Pick<AddressRequest, "ip" | "nic">,
   { sourceMac, forMs, via = nic }: { sourceMac: string; forMs: number; via?: string },
 ): Promise<string | null> {
-  const ownMac = await readMac(nic);
-  if (ownMac === null) return `nic "${nic}": has no hardware address`;
+  const ownMac = readText(`/sys/class/net/${nic}/address`).trim();
+  if (!isMac(ownMac)) return `nic "${nic}": has no hardware address`;
   if (!isMac(sourceMac)) return `hardware address "${sourceMac}" of the source: not understood`;
   const family = isIPv6(ip) ? "ip6" : "ip";
   const type = isIPv6(ip) ? "ipv6_addr" : "ipv4_addr";
@@ -238,7 +238,7 @@ export async function awaitConnections(
   const elapsed = (): number => performance.now() - beganAt;
   while (elapsed() < forMs && !context.signal.aborted) {
     if (elapsed() >= KEPT_AT_LEAST_MS && !(await hasConnections(ip))) return;
-    await context.wait(DRAIN_POLL_MS);
+    await context.wait(Math.max(DRAIN_POLL_MS, Math.min(forMs, KEPT_AT_LEAST_MS) - elapsed()));
   }
 }
 
@@ -294,16 +294,6 @@ async function load(
 /** Lines that remove a table, and do not fail where there is none. */
 function removalOf(table: string): readonly string[] {
   return [`add table ${table}`, `delete table ${table}`];
-}
-
-async function readMac(nic: string): Promise<string | null> {
-  try {
-    const mac = (await readFile(`/sys/class/net/${nic}/address`, "utf8")).trim();
-    return isMac(mac) ? mac : null;
-  } catch {
-    // No such interface: it has gone meanwhile.
-    return null;
-  }
 }
 
 function isMac(text: string): boolean {

@@ -1,7 +1,12 @@
 /** Changes of the packet filter; those that come together are one command. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 
 // Many addresses that move at once share their commands and their readings of the kernel.
+
+/** After a round of more questions than this, further ones are on their way: they get some time. */
+const FEW_MAX = 3;
+const GATHER_MS = 20;
 
 /**
  * Makes one call of `answerAll` out of many questions. The first one begins a round at once; those
@@ -19,7 +24,7 @@ export function inRounds<Question, Answers>(
         next = null;
         return answerAll(questions);
       });
-      last = answers;
+      last = answers.then(() => (questions.length > FEW_MAX ? sleep(GATHER_MS) : null));
       next = { questions, answers };
     }
     next.questions.push(question);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Change } from "../../agent/core/model/index.ts";
-import { ADDRESSES, ask, FIRST_CHANGES } from "./faults/workload.ts";
+import { ADDRESSES, ask, createResource, FIRST_CHANGES } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 import type { Host } from "./world/host.ts";
 import type { Side } from "./world/network.ts";
@@ -69,3 +69,35 @@ for (const [name, lose] of Object.entries(LOSSES)) {
     });
   });
 }
+
+test("so many addresses that their events come in bursts are handed over, and taken back", () => {
+  const settings = { seed: 3, tokenTimeoutMs: 1000, isSupervised: true, onLine: null };
+  const sim = new Simulation({ ...settings, quorum: TWO_NODE });
+  const ids = Array.from({ length: 26 }, (_, index) => `ip${index + 2}`);
+  const create = (id: string): Change => ({
+    ...createResource(id, { group: "service", intervalS: 15 }),
+    meta: { "allow-migrate": "true" },
+  });
+  const setStandby = (node: string, standby: string): void => {
+    apply(sim, [{ kind: "setNodeAttributes", node, values: { standby } }]);
+    sim.runMs(8000);
+  };
+  sim.startNode(0);
+  sim.startNode(1);
+  sim.runMs(3000);
+  setStandby("b", "on");
+  apply(sim, [...FIRST_CHANGES, ...ids.map(create)]);
+  sim.runMs(3000);
+  apply(sim, [{ kind: "setNodeAttributes", node: "b", values: { standby: "off" } }]);
+  setStandby("a", "on");
+  const arrived = sim.hosts[1].agent
+    ?.state()
+    .localHistory.resources.filter(({ records }) =>
+      records.some(({ operation }) => operation === "migrate_from"),
+    );
+  assert.deepEqual([arrived?.length, sim.hosts[0].active.size], [ids.length, 0]);
+  setStandby("a", "off");
+  sim.crash(1);
+  sim.runMs(3000);
+  assert.equal(sim.hosts[0].active.size, ids.length);
+});

@@ -146,7 +146,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a message that was lost is not sent again",
     file: "messaging/index.ts",
-    right: "resendAt <= now || gapAcks >= GAP_ACKS",
+    right: "(resendAt <= now && (tries === 0 || index < RESENT_MAX)) || gapAcks >= GAP_ACKS",
     wrong: "gapAcks >= GAP_ACKS",
     by: "bad-weather",
   },

@@ -8,7 +8,7 @@ import { earliest, type Instant, joinSteps } from "../../../base/index.ts";
 import { arbitrationDeadline } from "../arbitration/index.ts";
 import { fencingDeadline } from "../fencing/index.ts";
 import { nextDeadline as channelDeadline } from "../messaging/index.ts";
-import type { AgentEvent } from "../model/index.ts";
+import type { AgentEvent, OperationRequest } from "../model/index.ts";
 import { asideDeadline, settleAsides } from "./aside/settle-asides.ts";
 import { settleCommits, takingBackDeadline } from "./changes/commit.ts";
 import { settleForwarded } from "./changes/plan-changes.ts";
@@ -27,7 +27,7 @@ import { settleSurvey } from "./operations/local-operations.ts";
 import { settleDrop, settleKept, settleStopping } from "./operations/stopping.ts";
 import { planDeadline, settlePlan } from "./plan/settle-plan.ts";
 import { selfFencingDeadline } from "./queries/fencing-due.ts";
-import { countVotes } from "./queries/ring-members.ts";
+import { countVotes, isMeetingOver } from "./queries/ring-members.ts";
 import { settlePauses } from "./ring/host-signs.ts";
 import { greet, meetingDeadline, settleChannel, settleFacts, settleMeeting } from "./ring/meet.ts";
 import type { AgentState, AgentStep } from "./state/agent-state.ts";
@@ -35,6 +35,7 @@ import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.
 import { ownLinkDeadline, settleOwners, settleOwnLink } from "./takeover/give-way.ts";
 import { settleArbitration, settleQuorum, settleWithheld } from "./takeover/peer-lost.ts";
 import { settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
+import { withBurstEnd } from "./updates/effects.ts";
 
 type Pass = (state: AgentState, now: Instant) => AgentStep;
 
@@ -102,17 +103,48 @@ const SIGNAL: readonly Pass[] = [settleSelfFencing, settleFacts];
 const PASSES = [CATCH_UP, ARBITRATE, UPDATE_INPUT, ACT, REPORT, SIGNAL].flat();
 
 /**
+ * A pass costs time for each resource, and a move brings a dozen events for each. So with more
+ * resources than this, such events share their passes for a few milliseconds (docs/decisions/0029).
+ */
+const BURST_ABOVE_RESOURCES = 24;
+const BURST_MS = 10;
+const BURST_KINDS: readonly AgentEvent["kind"][] = [
+  "packetReceived",
+  "operationReported",
+  "addressPlaced",
+];
+
+/**
  * Advances the agent by one event. `now` never goes back. Pure: the driver performs the effects.
  */
 export function stepAgent(state: AgentState, event: AgentEvent, now: Instant): AgentStep {
-  let step = acceptEvent(state, event, now);
+  const endsAt = state.burstEndsAt ?? now + BURST_MS;
+  if (now < endsAt && isOfBurst(state, event)) {
+    const taken = acceptEvent(withBurstEnd(state, endsAt), event, now);
+    // The guard has to know of a handover as soon as it begins.
+    const hasBegun = taken.effects.some(
+      (one) => one.kind === "runOperation" && !isPassive(one.order),
+    );
+    return hasBegun ? joinSteps(taken, settleOwners(taken.state, state, now)) : taken;
+  }
+  let step = acceptEvent(withBurstEnd(state, null), event, now);
   for (const pass of PASSES) step = joinSteps(step, pass(step.state, now));
   // The guard is told last what has changed in the whole step.
   return joinSteps(step, settleOwners(step.state, state, now));
 }
 
+function isPassive({ operation }: OperationRequest): boolean {
+  return operation === "monitor" || operation === "stop";
+}
+
+function isOfBurst(state: AgentState, { kind }: AgentEvent): boolean {
+  if (state.localHistory.resources.length <= BURST_ABOVE_RESOURCES) return false;
+  return BURST_KINDS.includes(kind) && isMeetingOver(state) && !state.isDropping;
+}
+
 /** The next moment at which time alone makes the agent act; null when none is set. */
 export function agentDeadline(state: AgentState, now: Instant): Instant | null {
+  if (state.burstEndsAt !== null) return state.burstEndsAt;
   return earliest([
     state.channel === null ? null : channelDeadline(state.channel),
     arbitrationDeadline(state.arbitration, now),

@@ -34,6 +34,7 @@ export function openChannel(ends: ChannelEnds): Channel {
     early: [],
     partial: [],
     isAckDue: false,
+    isAckHeld: false,
     path: UNUSED_PATH,
   };
 }
@@ -51,11 +52,22 @@ export function sendText(channel: Channel, text: string, now: Instant): SendResu
   return { kind: "queued", ...sendDue(queued, now) };
 }
 
-/** Takes in one packet of the peer. Packets of another ring or incarnation change nothing. */
-export function receivePacket(channel: Channel, packet: MessagePacket, now: Instant): ChannelStep {
+/**
+ * Takes in one packet of the peer. Packets of another ring or incarnation change nothing. Those of
+ * a burst share one acknowledgement, which the next `stepTime` sends.
+ */
+export function receivePacket(
+  channel: Channel,
+  packet: MessagePacket,
+  now: Instant,
+  isOfBurst = false,
+): ChannelStep {
   if (channel.isBroken || !isOfChannel(channel.ends, packet)) return unchanged(channel);
   const acked = { ...noteAcks(channel, packet), path: noteAnswer(channel.path, packet, now) };
   const { state, effects } = receiveFragment(acked, packet);
+  if (isOfBurst && packet.isDetour !== true && state.isAckDue) {
+    return { state: { ...state, isAckDue: false, isAckHeld: true }, effects };
+  }
   const isAckOnDetour = packet.isDetour === true && state.isAckDue && !state.isBroken;
   const sent = sendDue(isAckOnDetour ? { ...state, isAckDue: false } : state, now);
   const acks = isAckOnDetour ? [onDetour(packetOf(state, null))] : [];
@@ -64,6 +76,10 @@ export function receivePacket(channel: Channel, packet: MessagePacket, now: Inst
 
 /** Resends fragments whose acknowledgement is overdue, and probes; usually nothing is due. */
 export function stepTime(channel: Channel, now: Instant): ChannelStep {
+  if (channel.isAckHeld) {
+    const { state, effects } = sendDue({ ...channel, isAckHeld: false }, now);
+    return { state, effects: [sending(packetOf(state, null)), ...effects] };
+  }
   const isIdle = isQuiet(channel) && !channel.isAckDue && now < (probeAt(channel) ?? now + 1);
   return isIdle ? unchanged(channel) : sendDue(channel, now);
 }
@@ -93,7 +109,7 @@ export function findTrouble(channel: Channel, now: Instant): ChannelTrouble | nu
  */
 export function nextDeadline(channel: Channel): Instant | null {
   if (channel.isBroken) return null;
-  const resendAt = earliest(channel.inFlight.map((each) => each.resendAt));
+  const resendAt = earliest(channel.inFlight.slice(0, RESENT_MAX).map((each) => each.resendAt));
   return channel.path.askedAt === null ? resendAt : earlier(resendAt, probeAt(channel));
 }
 
@@ -130,10 +146,12 @@ function noteAcks(channel: Channel, { ack, ackMask }: MessagePacket): Channel {
 function sendDue(channel: Channel, now: Instant): ChannelStep {
   if (channel.isBroken) return unchanged(channel);
   const filled = fillWindow(channel, now);
-  const isDue = ({ resendAt, gapAcks }: InFlight): boolean =>
-    resendAt <= now || gapAcks >= GAP_ACKS;
+  const isDue = ({ resendAt, gapAcks, tries }: InFlight, index: number): boolean =>
+    (resendAt <= now && (tries === 0 || index < RESENT_MAX)) || gapAcks >= GAP_ACKS;
   const due = filled.inFlight.filter(isDue).map(({ fragment }) => fragment);
-  const inFlight = filled.inFlight.map((each) => (isDue(each) ? sentAgain(each, now) : each));
+  const inFlight = filled.inFlight.map((each, index) =>
+    isDue(each, index) ? sentAgain(each, now) : each,
+  );
   const isProbeDue =
     now >= (probeAt(filled) ?? now + 1) && (due.length === 0 || filled.path.askedAt !== null);
   const fragments = isProbeDue ? [...due, PROBE] : due;
@@ -207,6 +225,9 @@ const RESEND_FIRST_MS = 20;
 /** Greatest wait for an acknowledgement. */
 const RESEND_LAST_MS = 200;
 
+/** Only the oldest overdue packets are sent again: a merely busy peer must read them all. */
+const RESENT_MAX = 8;
+
 /** This many acknowledgements of later packets mean that one was lost. */
 const GAP_ACKS = 2;
 
@@ -261,6 +282,7 @@ export interface Channel {
   /** Fragments of the text that is arriving. */
   readonly partial: readonly Uint8Array[];
   readonly isAckDue: boolean;
+  readonly isAckHeld: boolean;
   readonly path: DirectPath;
 }
 

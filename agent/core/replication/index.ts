@@ -128,6 +128,8 @@ export interface Hello {
   readonly takesBack?: true;
   /** The sender accepts `actions`; an older release does not say so, and gets one at a time. */
   readonly startsTogether?: true;
+  /** The sender keeps up with dozens of handovers at once. */
+  readonly takesBursts?: true;
   /** The sender follows `witness-backs-fencing`; an older release ignores its witness then. */
   readonly backsFencing?: true;
   /** The sender knows orders to step aside; with an older release they are refused. */

@@ -42,18 +42,18 @@ export function readyActions(walk: Walk): readonly Action[] {
  */
 function restOfHandovers({ actions, begun, failed }: Walk): readonly Action[] {
   const operations = actions.flatMap((action) =>
-    action.task.kind === "operation" ? [{ action, ...action.task.order }] : [],
+    action.task.kind === "operation" ? [{ action, order: action.task.order }] : [],
   );
   const open = new Set<string>();
-  for (const { action, agent, operation, resource } of operations) {
-    const isHandover = isAddressAgent(agent) && operation === "migrate_to";
-    if (isHandover && begun.has(action.id)) open.add(resource);
+  for (const { action, order } of operations) {
+    const isHandover = order.operation === "migrate_to" && isAddressAgent(order.agent);
+    if (isHandover && begun.has(action.id)) open.add(order.resource);
   }
-  for (const { action, resource } of operations) {
-    if (failed.includes(action.id)) open.delete(resource);
+  for (const { action, order } of operations) {
+    if (failed.includes(action.id)) open.delete(order.resource);
   }
   return operations
-    .filter(({ resource, operation }) => open.has(resource) && HANDOVER_ENDS.has(operation))
+    .filter(({ order }) => open.has(order.resource) && HANDOVER_ENDS.has(order.operation))
     .map(({ action }) => action);
 }
 

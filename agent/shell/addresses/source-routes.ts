@@ -15,6 +15,8 @@ import type { WriteLog } from "../event-log.ts";
 
 /** Time after an operation until the routes are read: a takeover does not wait for that fork. */
 const LOOK_AFTER_MS = 200;
+/** The same for each of many addresses, whose move takes longer. */
+const LOOK_AFTER_EACH_MS = 15;
 /** Routes that were added by hand are noticed within this time. */
 const LOOK_EVERY_MS = 30_000;
 const IP_MAX_MS = 10_000;
@@ -57,12 +59,16 @@ export class SourceRoutes {
 
   /** Something may have changed routes. */
   lookSoon(): void {
-    if (this.#ports.listLeased().length === 0) return;
+    const count = this.#timer === null ? this.#ports.listLeased().length : 0;
+    if (count === 0) return;
     this.#lookedAt = performance.now();
-    this.#timer ??= setTimeout(() => {
-      this.#timer = null;
-      void this.#inTurn(() => this.#look());
-    }, LOOK_AFTER_MS).unref();
+    this.#timer = setTimeout(
+      () => {
+        this.#timer = null;
+        void this.#inTurn(() => this.#look());
+      },
+      Math.max(LOOK_AFTER_MS, count * LOOK_AFTER_EACH_MS),
+    ).unref();
   }
 
   /** Takes each reading of the kernel's addresses. */

@@ -12,7 +12,7 @@ import {
   readyActions,
   type Walk,
 } from "../../transition/index.ts";
-import { addressesAtOnce, HANDOVERS_AT_ONCE_MAX } from "./addresses-at-once.ts";
+import { addressesAtOnce } from "./addresses-at-once.ts";
 
 const MIGRATES = { "allow-migrate": "true" };
 
@@ -21,7 +21,7 @@ function address(id: string, meta: NameValues = {}): Primitive {
 }
 
 /** The walk by which a group leaves alpha, which is in standby. */
-function leaving(members: readonly Primitive[]): Walk {
+function leaving(members: readonly Primitive[], takesBursts = false): Walk {
   const each = (lines: readonly string[]) =>
     Object.fromEntries(members.map(({ id }) => [id, lines]));
   const plan = scheduleTransition(
@@ -31,7 +31,7 @@ function leaving(members: readonly Primitive[]): Walk {
       history: { alpha: each(["start 0"]), beta: each(["probe 7"]) },
     }),
   );
-  return beginWalk(1, { ...plan, actions: addressesAtOnce(plan.actions) });
+  return beginWalk(1, { ...plan, actions: addressesAtOnce(plan.actions, takesBursts) });
 }
 
 function wordsOf({ task }: Action): readonly string[] {
@@ -87,7 +87,14 @@ suite("addresses that leave a node", () => {
   const many = Array.from({ length: 30 }, (_, index) => address(`ip${index}`, MIGRATES));
 
   test("of many only some are on both hosts at a time", () => {
-    assert.equal(HANDOVERS_AT_ONCE_MAX, 12);
+    const more = Array.from({ length: 41 }, (_, index) => address(`ip${index}`, MIGRATES));
+    assert.deepEqual(
+      roundsOf(leaving(more, true)).map((round) => round.length),
+      [40, 40, 40, 1, 1, 1],
+    );
+  });
+
+  test("a peer of an older release gets fewer", () => {
     assert.deepEqual(
       roundsOf(leaving(many)).map((round) => round.length),
       [12, 12, 12, 12, 12, 12, 6, 6, 6],

@@ -12,12 +12,24 @@ import {
   type OperationRequest,
   type ResourceId,
 } from "../../model/index.ts";
-import { type ActionBehind, actionsBehind, type Walk } from "../../transition/index.ts";
+import {
+  type ActionBehind,
+  actionsBehind,
+  actionsUnderWay,
+  type Walk,
+} from "../../transition/index.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
-/** Handovers under way at once: each has to end in time, and more slow each other down. */
-export const HANDOVERS_AT_ONCE_MAX = 12;
+/**
+ * Handovers under way at once. Each has to end in time, and a kernel that loads the rules of 200
+ * may hold up the heartbeat for longer than a short token timeout.
+ */
+const HANDOVERS_AT_ONCE_MAX = 40;
+const HANDOVERS_WITH_OLDER_MAX = 12;
+/** Fewer operations go to the peer one by one: the loss of a packet then delays only some. */
+const TOGETHER_LEAST = 4;
+const STEPS = ["migrate_to", "migrate_from", "stop", "monitor"];
 
 interface OfAddress extends Pick<OperationRequest, "resource" | "operation"> {
   readonly id: number;
@@ -30,11 +42,15 @@ const STARTS_CHARACTERS_MAX = TEXT_BYTES_MAX / 4;
  * The same actions, without the orders between stops and handovers of different addresses. Every
  * other direct or indirect order is kept.
  */
-export function addressesAtOnce(actions: readonly Action[]): readonly Action[] {
+export function addressesAtOnce(
+  actions: readonly Action[],
+  takesBursts = false,
+): readonly Action[] {
   const leaving = listLeaving(actions);
   const addressOf = new Map(leaving.map(({ id, resource }) => [id, resource]));
   if (new Set(addressOf.values()).size < 2) return actions;
-  return limitHandovers(withoutOrders(actions, addressOf), leaving);
+  const limit = takesBursts ? HANDOVERS_AT_ONCE_MAX : HANDOVERS_WITH_OLDER_MAX;
+  return limitHandovers(withoutOrders(actions, addressOf), leaving, limit);
 }
 
 /** The stops of addresses, and all operations of those that are handed over. */
@@ -85,13 +101,14 @@ function withoutOrders(
 function limitHandovers(
   actions: readonly Action[],
   leaving: readonly OfAddress[],
+  limit: number,
 ): readonly Action[] {
   const begins = leaving.filter(beginsHandover);
   const ends = leaving.filter(({ operation }) => operation === "stop");
   const endOf = new Map(ends.map(({ id, resource }) => [resource, id]));
   const last = findLastHandovers(actions, begins);
   const waits = new Map(
-    begins.slice(HANDOVERS_AT_ONCE_MAX).flatMap(({ id }, index) => {
+    begins.slice(limit).flatMap(({ id }, index) => {
       const end = endOf.get(begins[index]?.resource ?? "");
       // An end that waits for a later handover, by way of another resource, would make a circle.
       return end !== undefined && last.get(end) === index ? [[id, end] as const] : [];
@@ -115,28 +132,43 @@ function findLastHandovers(
   return last;
 }
 
+/**
+ * Those of the ready actions that wait for many addresses to reach the same step of their handover.
+ * Together they share one message and one call of nft; in a trickle each would need its own.
+ */
+export function listAhead(walk: Walk, ready: readonly Action[]): readonly Action[] {
+  if (ready.length === 0) return [];
+  const stepOf = (action: Action) => STEPS.indexOf(addressOperation(action, action.node) ?? "");
+  const steps = [...actionsUnderWay(walk), ...ready].map(stepOf);
+  const crowded = STEPS.findIndex(
+    (_, step) => steps.filter((one) => one === step).length > HANDOVERS_WITH_OLDER_MAX,
+  );
+  return crowded < 0 ? [] : ready.filter((action) => stepOf(action) > crowded);
+}
+
 /** Starts of addresses on a node that can be queued behind the actions that are ready. */
 export function startsBehind(walk: Walk, ready: readonly Action[], node: NodeName): Action[] {
-  return actionsBehind(walk, ready, (action) => isAddressStart(action, node)).map(startBehind);
+  const isStart = (action: Action): boolean => addressOperation(action, node) === "start";
+  return actionsBehind(walk, ready, isStart).map(startBehind);
 }
 
 /**
- * The starts that go to the peer in one message: those that are ready, and those behind them. None
- * if nothing is behind them, or if the peer could not keep their order.
+ * The actions that go to the peer in one message: starts that are ready with those behind them, or
+ * else many operations of addresses. None if the peer could not keep their order.
  */
-export function startsForPeer(state: AgentState, walk: Walk, ready: readonly Action[]): Action[] {
+export function togetherForPeer(state: AgentState, walk: Walk, ready: readonly Action[]): Action[] {
   if (!hasPeer(state) || state.meeting.peerHello?.startsTogether !== true) return [];
   const { name } = state.identity.peer;
   const behind = startsBehind(walk, ready, name);
-  if (behind.length === 0) return [];
-  const starts = [...ready.filter((action) => isAddressStart(action, name)), ...behind];
-  return JSON.stringify(starts).length <= STARTS_CHARACTERS_MAX ? starts : [];
+  const own = ready.filter((action) => addressOperation(action, name) !== null);
+  if (behind.length === 0 && own.length < TOGETHER_LEAST) return [];
+  const all = [...own, ...behind];
+  return JSON.stringify(all).length <= STARTS_CHARACTERS_MAX ? all : [];
 }
 
-function isAddressStart({ node, task }: Action, on: NodeName): boolean {
-  if (task.kind !== "operation" || node !== on) return false;
-  const { agent, operation } = task.order;
-  return operation === "start" && isBuiltInAddressAgent(agent);
+function addressOperation({ node, task }: Action, on: NodeName): string | null {
+  if (task.kind !== "operation" || node !== on) return null;
+  return isBuiltInAddressAgent(task.order.agent) ? task.order.operation : null;
 }
 
 function startBehind({ action, behind }: ActionBehind): Action {

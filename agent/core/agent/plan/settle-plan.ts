@@ -52,7 +52,7 @@ import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { askAgain, endProspect } from "../updates/takeover-updates.ts";
-import { addressesAtOnce, startsBehind, startsForPeer } from "./addresses-at-once.ts";
+import { addressesAtOnce, listAhead, startsBehind, togetherForPeer } from "./addresses-at-once.ts";
 
 // The DC plans and walks transitions.
 
@@ -108,7 +108,8 @@ function beginTransition(state: AgentState, now: Instant, begin: BeginAction): A
     );
   }
   const scheduled = isAutoRecovering(state, now) ? addressesStay(state, whole) : whole;
-  const actions = withDrain(state, addressesAtOnce(promoteAfterProbes(scheduled.actions)));
+  const ordered = promoteAfterProbes(scheduled.actions);
+  const actions = withDrain(state, addressesAtOnce(ordered, state.meeting.peerHello?.takesBursts));
   const plan = { ...scheduled, actions };
   const { id: transitionId, taken } = takeId(endProspect(state));
   const planned = { ...taken, planRate: countPlan(state, now), isPlanDue: false, plan };
@@ -139,9 +140,11 @@ function advanceWalk(state: AgentState, now: Instant, begin: BeginAction): Agent
   if (isWalkOver(walk)) return finishWalk({ ...state, walk }, now, begin);
   const due = readyActions(walk);
   const held = listHeldBack(state, walk, due);
-  const ready = due.filter((action) => !held.includes(action));
+  const free = due.filter((action) => !held.includes(action));
+  const ahead = new Set(listAhead(walk, free));
+  const ready = free.filter((action) => !ahead.has(action));
   if (ready.length === 0) return withoutEffects({ ...state, walk });
-  const there = startsForPeer(state, walk, ready);
+  const there = togetherForPeer(state, walk, ready);
   const others = [
     ...ready.filter((action) => !there.includes(action)),
     ...startsBehind(walk, ready, state.identity.local.name),

@@ -35,7 +35,9 @@ export function isActive(history: ResourceHistory): boolean {
 }
 
 /** The last operation on the resource on this node; null: nothing is known of it. */
-export function newestRecord({ records }: ResourceHistory): OperationRecord | null {
+export function newestRecord({
+  records,
+}: Pick<ResourceHistory, "records">): OperationRecord | null {
   return records.reduce<OperationRecord | null>(
     (best, record) => (best === null || record.callId > best.callId ? record : best),
     null,
@@ -60,7 +62,7 @@ export function listOpenHandovers({ resources }: NodeHistory): readonly Resource
     const records = entry.records.filter(
       (x) => x.operation !== "stop" || x.outcome.kind !== "pending",
     );
-    const last = newestRecord({ ...entry, records });
+    const last = newestRecord({ records });
     const isArriving = last?.operation === "migrate_from" && !hasSucceeded(last);
     return isArriving || last?.operation === "migrate_to" ? [entry.resource] : [];
   });

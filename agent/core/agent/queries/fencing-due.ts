@@ -138,7 +138,7 @@ function hasArbiter(state: AgentState): boolean {
 }
 
 /**
- * True when an answer by ARP or NDP counts only with one over IP: some networks answer for the dead.
+ * True when an answer by ARP or NDP counts only with one over IP: networks may answer for the dead.
  * A host that dropped pings while it was a member says nothing by dropping them now.
  */
 export function needsPing(state: AgentState): boolean {

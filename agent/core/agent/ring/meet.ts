@@ -70,6 +70,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     ...describeNewer(state.cib),
     takesBack: true,
     startsTogether: true,
+    takesBursts: true,
     backsFencing: true,
     stepsAside: true,
     ancestors: listAncestors(state.cib),
@@ -229,7 +230,7 @@ export function acceptPacket(
   acceptMessage: (state: AgentState, message: PeerMessage, now: Instant) => AgentStep,
 ): AgentStep {
   if (state.channel === null) return dropEvent(state);
-  const received = receivePacket(state.channel, packet, now);
+  const received = receivePacket(state.channel, packet, now, state.burstEndsAt !== null);
   const texts = received.effects.flatMap((effect) =>
     effect.kind === "deliverText" ? [effect.text] : [],
   );

@@ -31,6 +31,8 @@ export interface AgentState
   /** The number that the next request, write or operation gets. */
   readonly nextId: number;
   readonly droppedEvents: number;
+  /** Time at which the passes follow a burst of events; null: they have followed the last one. */
+  readonly burstEndsAt: Instant | null;
   /** Lead of the wall clock over `now`, to the second. */
   readonly wallAheadMs: number;
 }
@@ -51,6 +53,7 @@ export function initialAgent(start: AgentStart, now: Instant, wallMs: number): A
     identity,
     nextId: 1,
     droppedEvents: 0,
+    burstEndsAt: null,
     wallAheadMs: wallMs - now,
     ...initialRing(now),
     ...initialTakeover(identity, now, start),

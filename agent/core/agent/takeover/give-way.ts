@@ -36,6 +36,7 @@ import { doubtPeer, listOwn, NOTHING_OWN } from "./peer-lost.ts";
 /** Tells the guard what it has to know. `before`: the state at the beginning of the step. */
 export function settleOwners(state: AgentState, before: AgentState, now: Instant): AgentStep {
   const isSame =
+    before.burstEndsAt === null &&
     state.localHistory === before.localHistory &&
     state.peerHistory === before.peerHistory &&
     state.meeting === before.meeting &&
@@ -46,9 +47,9 @@ export function settleOwners(state: AgentState, before: AgentState, now: Instant
 
 function tellOwners(state: AgentState): AgentStep {
   const { ring, localHistory, orders, ownersView: told } = state;
-  const open = hasPeer(state) ? listOpenHandovers(localHistory) : [];
+  const open = new Set(hasPeer(state) ? listOpenHandovers(localHistory) : []);
   const addresses = localHistory.resources.filter((entry) => ipOf(entry) !== null);
-  const handed = addresses.filter(({ resource }) => open.includes(resource)).flatMap(ipsOf);
+  const handed = addresses.filter(({ resource }) => open.has(resource)).flatMap(ipsOf);
   const isAgreed = hasPeer(state) && isMeetingOver(state) && !isAnyOnBoth(state, addresses, open);
   const isStarting = ({ order }: OpenOrder): boolean =>
     order.operation === "start" && isAddressAgent(order.agent);
@@ -66,7 +67,7 @@ function tellOwners(state: AgentState): AgentStep {
 function isAnyOnBoth(
   { peerHistory }: AgentState,
   addresses: readonly ResourceHistory[],
-  handed: readonly ResourceId[],
+  handed: ReadonlySet<ResourceId>,
 ): boolean {
   const there = new Set(listActiveIds(peerHistory));
   const both = addresses.filter((entry) => there.has(entry.resource) && isActive(entry));

@@ -1,4 +1,4 @@
-import { inTurn as runInTurn } from "../../../../base/index.ts";
+import { type Instant, inTurn as runInTurn } from "../../../../base/index.ts";
 import type { AgentEffect, LogEventName } from "../../model/index.ts";
 import type { AgentState, AgentStep, Part } from "../state/agent-state.ts";
 
@@ -22,6 +22,10 @@ export function takeId(state: AgentState): { readonly id: number; readonly taken
 
 export function withWallAhead(state: AgentState, wallAheadMs: number): AgentState {
   return { ...state, wallAheadMs };
+}
+
+export function withBurstEnd(state: AgentState, burstEndsAt: Instant | null): AgentState {
+  return state.burstEndsAt === burstEndsAt ? state : { ...state, burstEndsAt };
 }
 
 export function log(
