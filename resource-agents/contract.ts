@@ -321,6 +321,8 @@ export interface ResourceAgentContext {
   readonly usesUnit?: boolean;
   /** True when a stop or another change of this resource waits for this action. Absent: no. */
   readonly isChangeWaiting?: () => boolean;
+  /** True while the other node is heard, and known to be without this resource. Absent: no. */
+  readonly isUncontested?: () => boolean;
   /**
    * For a probe: an address that was added here by hand, and that another host has as well, is
    * removed. Absent: no.

@@ -17,6 +17,7 @@ import {
   isPeerSteady,
   isSettled,
   isTakeoverNear,
+  isUncontested,
   mayRepairHere,
   needsPing,
   planUnitStop,
@@ -276,6 +277,7 @@ function openRunner(
   return new Executor({
     ...ports,
     mayRepair: () => parts.driver === null || mayRepairHere(parts.driver.state()),
+    isUncontested: (resource) => askCore(parts, isUncontested, resource) === true,
     report: (report) => {
       parts.operationsEnded += 1;
       addresses.noteOperation();

@@ -135,6 +135,7 @@ async function start(
   const cloneProblem = findCloneProblem(context);
   if (cloneProblem !== null) return failed(OCF_STATUS.notConfigured, cloneProblem);
   const hadIt = context.followsStop === true;
+  const rings = context.addresses.countRings?.();
   const first = await look(context, settings);
   // A network may be about to come back; a named interface that is missing is not waited for.
   const isFinal =
@@ -145,7 +146,7 @@ async function start(
   };
   return isFinal
     ? hold(context, settings, first, patience)
-    : holdPatiently(context, settings, patience);
+    : holdPatiently(context, settings, { first, rings }, patience);
 }
 
 /** The source of a planned move: it keeps serving until the target holds the address. */
@@ -192,16 +193,21 @@ async function repair(
   context: ResourceAgentContext,
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
-  return holdPatiently(context, settings, { ownerWaitMs: OWNER_WAIT_REPAIR_MS, peerEndsAt: 0 });
+  const rings = context.addresses.countRings?.();
+  const first = await look(context, settings);
+  // After a wait for the network, anybody may have the address.
+  const isFree = first.place.kind === "place" && context.isUncontested?.() === true;
+  const patience = { ownerWaitMs: isFree ? 0 : OWNER_WAIT_REPAIR_MS, peerEndsAt: 0 };
+  return holdPatiently(context, settings, { first, rings }, patience);
 }
 
 async function holdPatiently(
   context: ResourceAgentContext,
   settings: IpSettings,
+  { first, rings }: { readonly first: Look; readonly rings: number | undefined },
   patience: Patience,
 ): Promise<ResourceAgentResult> {
-  const rings = context.addresses.countRings?.();
-  const found = await lookPatiently(context, settings, await look(context, settings));
+  const found = await lookPatiently(context, settings, first);
   if (context.addresses.countRings?.() !== rings) {
     return failed(OCF_STATUS.error, `ip "${settings.ip}": the other node may have taken it over`);
   }
@@ -219,7 +225,7 @@ async function hold(
   const { ip, nic } = request;
   const elsewhere = held.filter((address) => address.nic !== nic);
   if (elsewhere.length > 0) return failed(OCF_STATUS.error, explainElsewhere(elsewhere, nic));
-  if (held.length === 0 && nic !== "lo" && isOnSegment(settings)) {
+  if (held.length === 0 && nic !== "lo" && isOnSegment(settings) && patience.ownerWaitMs > 0) {
     const owner = await findLastOwner(context, request, patience);
     if (owner !== null) {
       // A machine outside of the cluster had the address at the same time as the node that released

@@ -54,7 +54,7 @@ export function isStranger({ peerMacs }: ResourceAgentContext, mac: string): boo
 
 /** Limits of a start that waits for others. */
 export interface Patience {
-  /** Time that another owner has to answer. */
+  /** Time that another owner has to answer; 0: the link is not asked. */
   readonly ownerWaitMs: number;
   /** The time until which the other node may still have the address. */
   readonly peerEndsAt: number;

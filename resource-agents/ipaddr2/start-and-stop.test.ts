@@ -355,6 +355,19 @@ suite("IPaddr2: an interface that loses its addresses for a while", () => {
     assert.deepEqual([status, host.said], [0, ["down", "up", "hold"]]);
   });
 
+  test("a repair asks the link unless it is uncontested and has not waited", async () => {
+    for (const [during, isUncontested, status] of [
+      [[OWN], true, 0],
+      [[OWN], false, 1],
+      [[], true, 1],
+    ] as const) {
+      const { context } = reactivating([...during], [OWN]);
+      const addresses = { ...context.addresses, whoHas: async () => "02:00:00:00:00:09" };
+      const end = await repair({ ...context, addresses, isUncontested: () => isUncontested });
+      assert.equal(end.status, status);
+    }
+  });
+
   test("a repair adds nothing when the ring has changed during its wait", async () => {
     const { host, context } = reactivating([], [OWN]);
     const wait = async () => {

@@ -7,7 +7,7 @@ export {
   stepAlerts,
 } from "./alerts/step-alerts.ts";
 export { UNSHARED_MAX } from "./changes/unshared-changes.ts";
-export { mayRepairHere } from "./queries/addresses-elsewhere.ts";
+export { isUncontested, mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { type ConnectionDuties, describeConnectionDuties } from "./queries/connection-duties.ts";
 export { runsEverywhere } from "./queries/effective-values.ts";
 export { findLeftRing, isPeerFenced, needsPing } from "./queries/fencing-due.ts";

@@ -52,6 +52,7 @@ export interface ActionPorts {
   /** Hardware addresses of the other node; empty until it has reported them. */
   readonly peerMacs?: () => readonly string[];
   readonly isChangeWaiting?: () => boolean;
+  readonly isUncontested?: (resource: ResourceId) => boolean;
   readonly network?: ResourceAgentContext["network"];
   /** True for a resource whose server belongs in a systemd unit on this host. */
   readonly usesUnit?: (resource: ResourceId) => boolean;
@@ -200,6 +201,7 @@ function buildContext(
     ...(ports.isChangeWaiting === undefined ? {} : { isChangeWaiting: ports.isChangeWaiting }),
     ...(ports.usesUnit?.(order.resource) === true ? { usesUnit: true } : {}),
     ...(ports.network === undefined ? {} : { network: ports.network }),
+    isUncontested: () => ports.isUncontested?.(order.resource) === true,
     checkLevel: order.checkLevel,
     timeoutMs: clampTimeout(order.timeoutMs),
     isSupervised: true,

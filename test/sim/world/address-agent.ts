@@ -92,6 +92,7 @@ export interface AddressCall {
   readonly announce: () => void;
   /** True when the other host answers for the address, asked for in that time. */
   readonly isOwnedElsewhere: (waitMs: number) => boolean;
+  readonly isUncontested: () => boolean;
 }
 
 /** The result of a call that has exited. */
@@ -137,8 +138,9 @@ export function actOnAddress(call: AddressCall, done: Done): void {
 
 /** Puts a removed address back, if nobody else has it. */
 export function repairAddress(call: AddressCall, done: Done): void {
-  const isOwned = call.isOwnedElsewhere(OWNER_WAIT_REPAIR_MS);
-  call.life.after(isOwned ? 1 : OWNER_WAIT_REPAIR_MS, () => {
+  const asks = !call.isUncontested();
+  const isOwned = asks && call.isOwnedElsewhere(OWNER_WAIT_REPAIR_MS);
+  call.life.after(isOwned || !asks ? 1 : OWNER_WAIT_REPAIR_MS, () => {
     if (isOwned || call.isAborted()) done(endOf("in use elsewhere"));
     else take(call, done);
   });

@@ -4,6 +4,7 @@ import {
   type AgentState,
   findLeftRing,
   initialAgent,
+  isUncontested,
   isWorkUnderWay,
   mayRepairHere,
 } from "../../../agent/core/agent/index.ts";
@@ -317,6 +318,7 @@ export class AgentProcess {
         network.isAnswered(questionsOfStart(waitMs, 1)),
       path: () => network.path,
       mayRepair: () => mayRepairHere(this.#driver.state()),
+      isUncontested: (resource) => isUncontested(this.#driver.state(), resource),
       onAnnounced: (resource) => {
         network.announced.set(resource, host.side);
         if (network.isServiceOpen) peerHost().handovers.hearAnnouncement(resource);

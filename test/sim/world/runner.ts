@@ -78,6 +78,7 @@ export interface RunnerPorts {
   readonly isOwnedElsewhere: (ip: string, waitMs: number) => boolean;
   /** False while what a repair puts back may be the other host's. */
   readonly mayRepair: () => boolean;
+  readonly isUncontested: (resource: ResourceId) => boolean;
   /** The network is told that the address is here, and believes it. */
   readonly onAnnounced: (resource: ResourceId) => void;
   /** An operation begins, for the checks. */
@@ -343,6 +344,7 @@ export class SimulatedRunner implements OperationRunner {
       release: (then) => askLease("release", ip, then),
       isLeased: () => isLeased(ip),
       announce: () => onAnnounced(order.resource),
+      isUncontested: () => this.#ports.isUncontested(order.resource),
       isOwnedElsewhere: (waitMs) => isOwnedElsewhere(ip, waitMs),
     };
   }

@@ -7,6 +7,7 @@ import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { emptyCib, type NameValues, type NodeHistory } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import { isUncontested } from "./addresses-elsewhere.ts";
 import { describeConnectionDuties } from "./connection-duties.ts";
 import { planUnitStop } from "./servers.ts";
 import { listTendedPaths } from "./tended-paths.ts";
@@ -54,6 +55,24 @@ suite("the duties of a node for an address", () => {
     assert.equal(listTendedPaths(state, NOW)[0]?.role, "unmanaged");
     assert.equal(planUnitStop(state, ADDRESS.id, NOW), null);
     assert.equal(planUnitStop(stateOf("start", ""), ADDRESS.id, NOW), "inPlace");
+  });
+
+  test("it is uncontested only beside a peer that is heard, agrees, and has stopped it", () => {
+    const apart = stateOf("start", "stop");
+    const ownersView = { ...apart.ownersView, agreedIn: apart.ring?.ring ?? null };
+    const calm = { ownersView, arbitration: { ...apart.arbitration, isProbing: false } };
+    const state = { ...apart, ...calm };
+    assert.ok(isUncontested(state, ADDRESS.id));
+    for (const doubt of [
+      { ring: null },
+      { ownersView: apart.ownersView },
+      { arbitration: { ...apart.arbitration, isProbing: true } },
+      { letGo: [ADDRESS.parameters.ip] },
+      { ceded: [{ resource: ADDRESS.id, isHeard: true }] },
+      ...["", "start"].map((there) => ({ peerHistory: stateOf("start", there).peerHistory })),
+    ]) {
+      assert.ok(!isUncontested({ ...state, ...doubt }, ADDRESS.id), JSON.stringify(doubt));
+    }
   });
 
   test("connections are held only where that is set", () => {

@@ -147,3 +147,14 @@ export function mayRepairHere(state: AgentState): boolean {
   const hasLeft = arbitration.reason === "goodbye" && decidePresence(arbitration) === "offline";
   return hasPeer(state) || hasLeft;
 }
+
+/**
+ * True when a repair need not ask the link: the peer is heard, the nodes agree, the peer is without
+ * the address, and the guard has let go of none (docs/decisions/0006).
+ */
+export function isUncontested(state: AgentState, resource: ResourceId): boolean {
+  const { arbitration, ownersView, ceded, letGo, peerHistory } = state;
+  if (!hasPeer(state) || arbitration.isProbing || ownersView.agreedIn === null) return false;
+  const there = peerHistory.resources.find((one) => one.resource === resource);
+  return there !== undefined && !isActive(there) && ceded.length + letGo.length === 0;
+}
