@@ -36,6 +36,9 @@ const DOWN_LEAST_MS = 15_000;
 /** The first look of a new owner: a call of the former one may still have been on its way. */
 const ARRIVAL_MS = 2000;
 
+/** The facts before the core runs. */
+export const NO_NETWORK: NetworkFacts = { implied: "segment", generation: 0, peerIp: "" };
+
 interface KeeperPorts extends ActionPorts {
   readonly findResourceAgent: (name: string) => Promise<ResourceAgent | null>;
   readonly state: () => AgentState | undefined;
@@ -90,8 +93,9 @@ export class PathKeeper {
   /** The facts for resource agents. */
   network(): NetworkFacts {
     const state = this.#ports.state();
-    const generation = state === undefined ? 0 : findGeneration(state);
-    return { implied: this.#implied, generation, peerIp: state?.identity.peer.addresses[0] ?? "" };
+    if (state === undefined) return NO_NETWORK;
+    const generation = findGeneration(state);
+    return { implied: this.#implied, generation, peerIp: state.identity.peer.addresses[0] ?? "" };
   }
 
   /** The same agent; where it moves an address at a provider, an error there stops nothing. */

@@ -3,6 +3,7 @@
  * through `post`. They are opened before it, and report from later turns of the event loop only, so
  * no event arrives before the driver exists.
  */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../base/index.ts";
@@ -19,6 +20,7 @@ import { type NodeParts, type NodeSettings, post } from "./node-parts.ts";
 import { openAlerts } from "./open-alerts.ts";
 import { openAddresses, openCore } from "./open-core.ts";
 import { openHeartbeat } from "./open-heartbeat.ts";
+import { NO_NETWORK } from "./path-keeper.ts";
 
 /** Opens everything and runs until the agent leaves; ends the process. */
 export function runNode(settings: NodeSettings): void {
@@ -66,7 +68,8 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
     isPeerHere: () => parts.driver?.state().ring?.hasPeer === true,
   });
   const addresses = openAddresses(parts, link);
-  const agents = openResourceAgentCatalogue({ addresses, runFolder });
+  const network = () => parts.paths?.network() ?? NO_NETWORK;
+  const agents = openResourceAgentCatalogue({ addresses, runFolder, network });
   openCore(parts, addresses, agents, link);
   const alerts = openAlerts(parts);
   const handle = openAnswers(parts, alerts);

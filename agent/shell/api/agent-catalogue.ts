@@ -50,6 +50,7 @@ export interface ResourceAgentCatalogue {
 export interface CatalogueParts {
   readonly addresses: AddressTable;
   readonly runFolder: string;
+  readonly network?: ResourceAgentContext["network"];
   readonly folders?: ResourceAgentFolders;
 }
 
@@ -119,11 +120,12 @@ async function checkReadiness(
 
 function contextOf(
   call: ValidateCall,
-  { addresses, runFolder }: CatalogueParts,
+  { addresses, runFolder, network }: CatalogueParts,
 ): ResourceAgentContext {
   const signal = AbortSignal.timeout(VALIDATE_TIMEOUT_MS);
   return {
     ...call,
+    ...(network && { network }),
     checkLevel: call.checkLevel ?? 0,
     addresses,
     runFolder,
