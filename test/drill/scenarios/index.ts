@@ -1,3 +1,4 @@
+import { holdCost, idleClients } from "./connection-figures.ts";
 import { coldStart, cpuLoad, guide, idleCost, loadCost, statusTime } from "./figures.ts";
 import { powerCut, reboot, watchdogReset } from "./kernel-faults.ts";
 import {
@@ -73,6 +74,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "cpu-load": cpuLoad,
   "idle-cost": idleCost,
   "load-cost": loadCost,
+  "hold-cost": holdCost,
+  "idle-clients": idleClients,
   "status-time": statusTime,
   guide,
 };

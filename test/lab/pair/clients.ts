@@ -21,14 +21,16 @@ const KNOCKING = `
   process.on("exit", () => console.log(JSON.stringify(counts)));`;
 
 const IDLE = `(async () => {
-  const net = require("node:net");
+  const [net, port] = [require("node:net"), Number(process.argv[2])];
   for (const [host, count] of Object.entries(JSON.parse(process.argv[1]))) {
     for (let made = 0; made < count; made++) {
-      await new Promise((resolve) => net.connect(80, host, resolve).on("error", () => {}));
+      await new Promise((resolve) => net.connect(port, host, resolve).on("error", () => {}));
     }
   }
   console.log("open");
 })()`;
+
+type WithClient<Call extends keyof Lab["client"]> = { readonly client: Pick<Lab["client"], Call> };
 
 /** The new connections of some time. `held`: those that had to ask again. */
 export interface Knocks {
@@ -40,7 +42,7 @@ export interface Knocks {
 
 /** Connects to port 80 of each address every 5 ms, while `work` runs. */
 export async function knockAll(
-  { client }: Pick<Lab, "client">,
+  { client }: WithClient<"spawn">,
   addresses: readonly string[],
   work: () => Promise<unknown>,
 ): Promise<Knocks> {
@@ -56,17 +58,21 @@ export async function knockAll(
   return JSON.parse(said.slice(said.indexOf("{")));
 }
 
-/** Opens so many connections to port 80 of each address. They say nothing; the caller ends them. */
-export async function openIdle({ client }: Lab, counts: Readonly<Record<string, number>>) {
+/** Opens so many connections to a port of each address. They say nothing; the caller ends them. */
+export async function openIdle(
+  { client }: WithClient<"spawn">,
+  counts: Readonly<Record<string, number>>,
+  port = 80,
+) {
   const line = 'ulimit -n "$(ulimit -Hn)"; exec "$@"';
-  const words = [process.execPath, "-e", IDLE, JSON.stringify(counts)];
+  const words = [process.execPath, "-e", IDLE, JSON.stringify(counts), String(port)];
   const child = client.spawn("sh", ["-c", line, "sh", ...words]);
   await once(child.stdout ?? child, "data");
   return child;
 }
 
-/** The connections to port 80 that the client's kernel takes for open. */
-export async function countIdle({ client }: Lab): Promise<number> {
-  const line = "ss -Htn state established dport = 80 | wc -l";
+/** The connections to a port that the client's kernel takes for open. */
+export async function countIdle({ client }: WithClient<"run">, port = 80): Promise<number> {
+  const line = `ss -Htn state established dport = ${port} | wc -l`;
   return Number((await client.run("sh", ["-c", line])).stdout);
 }

@@ -1,6 +1,8 @@
 /** Each server in its distribution's unit, under the habits of an administrator. */
 import { monotonicMs } from "../../lab/clock.ts";
-import type { ServerName } from "../../lab/guide-commands.ts";
+import { type ServerName, VIRTUAL_IP } from "../../lab/guide-commands.ts";
+import { knockAll } from "../../lab/pair/clients.ts";
+import { startCommand } from "../../lab/run-command.ts";
 import { complain, complainOfFailures } from "./judge.ts";
 import type { Machine } from "./machine.ts";
 import type { Outcome } from "./outcome.ts";
@@ -178,17 +180,26 @@ async function killServer(pair: Pair, name: string): Promise<Found> {
   const active = await untilBack(pair);
   const before = await idsOf(active, name);
   const at = monotonicMs();
-  // One of them may have been a test of the files, or an old worker, and have ended by itself.
-  await show(pair, active, `kill -9 ${before.join(" ")} || true`);
-  await until(`${name} runs again`, LIMIT_MS, async () => {
-    const now = await idsOf(active, name);
-    return now.length > 0 && now.every((id) => !before.includes(id));
+  const client = {
+    spawn: (program: string, words: readonly string[] = []) =>
+      startCommand([program, ...words], {}),
+  };
+  const { refused, made, longestMs } = await knockAll({ client }, [VIRTUAL_IP], async () => {
+    // One of them may have been a test of the files, or an old worker, and have ended by itself.
+    await show(pair, active, `kill -9 ${before.join(" ")} || true`);
+    await until(`${name} runs again`, LIMIT_MS, async () => {
+      const now = await idsOf(active, name);
+      return now.length > 0 && now.every((id) => !before.includes(id));
+    });
+    await pair.recorder.untilServed(1000, LIMIT_MS);
   });
-  await pair.recorder.untilServed(1000, LIMIT_MS);
   const { outagesMs } = pair.recorder.figures(at);
   const isInUnit = (await active.run(["systemctl", "is-active", name])).status === 0;
   return {
-    notes: [`${name}: outage of a kill ${outagesMs.join("+")} ms`],
+    notes: [
+      `${name}: outage of a kill ${outagesMs.join("+")} ms`,
+      `${name}: ${refused} connections refused, ${made} made, longest wait ${longestMs} ms`,
+    ],
     complaints: [
       ...complain((await untilBack(pair)) !== active, `${name}: moved when it was killed`),
       ...complain(!isInUnit, `${name}: not in its unit after a kill`),
