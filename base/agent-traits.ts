@@ -6,6 +6,9 @@
 /** The built-in agent that holds an address as a lease. */
 export const ADDRESS_AGENT = { standard: "ocf", provider: "heartbeat", type: "IPaddr2" } as const;
 
+/** The same agent for the path `api` alone. */
+export const API_ADDRESS_AGENT = { standard: "ocf", provider: "lb", type: "api-address" } as const;
+
 /** The kinds of path by which clients find the host with an address; its parameter `network`. */
 export const PATH_NAMES = ["segment", "probe", "routed", "api"] as const;
 
@@ -55,7 +58,8 @@ export function findAgentPath(agent: string): PathName | null {
 
 /** The path that the parameters of an address name; null: they name none that is known. */
 export function findNamedPath(parameters: Readonly<Record<string, string>>): PathName | null {
-  return PATH_NAMES.find((name) => name === parameters["network"]) ?? null;
+  const named = parameters["network"] || (parameters["assign_command"] && "api");
+  return PATH_NAMES.find((name) => name === named) ?? null;
 }
 
 /** A server that has a built-in agent. */
@@ -108,7 +112,8 @@ export const SERVER_UNITS: readonly string[] = SERVERS.flatMap(({ units }) => Ob
 
 /** True for an agent, by its type or full name, whose resources are the address in `ip`. */
 export function isAddressName(agent: string): boolean {
-  return typeOf(agent) === ADDRESS_AGENT.type;
+  const type = typeOf(agent);
+  return type === ADDRESS_AGENT.type || type === API_ADDRESS_AGENT.type;
 }
 
 /** The server of an agent (its type or full name), of a unit or of a program; null: none. */

@@ -1,5 +1,6 @@
 export {
   ADDRESS_AGENT,
+  API_ADDRESS_AGENT,
   findAgentPath,
   findNamedPath,
   findServer,

@@ -8,6 +8,7 @@ import { HEARTBEAT_DUMMY_AGENT, PACEMAKER_DUMMY_AGENT } from "./dummy/index.ts";
 import type { ResourceAgentFolders, RunResourceAgentCommand } from "./external/index.ts";
 import { HAPROXY_AGENT } from "./haproxy/index.ts";
 import { HEALTH_CPU_AGENT } from "./healthcpu/index.ts";
+import { API_ADDRESS } from "./ipaddr2/api-address.ts";
 import { IPADDR2_AGENT } from "./ipaddr2/index.ts";
 import { type KnownResourceAgents, openKnownResourceAgents } from "./known-agents.ts";
 import { MAILTO_AGENT } from "./mailto/index.ts";
@@ -71,6 +72,7 @@ const AGENTS: readonly ResourceAgent[] = [
   TRACK_AGENT,
   NOTIFY_AGENT,
   ROUTE_AGENT,
+  API_ADDRESS,
 ];
 
 /** The built-in agent of a full name such as `ocf:heartbeat:IPaddr2`, or null. Case matters. */

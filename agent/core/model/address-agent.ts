@@ -1,6 +1,8 @@
-import { ADDRESS_AGENT, isAddressName } from "../../../base/index.ts";
+import { ADDRESS_AGENT, API_ADDRESS_AGENT, isAddressName } from "../../../base/index.ts";
 import { type Cib, listPrimitives } from "./configuration/cib.ts";
 import { type ResourceAgentName, renderResourceAgentName } from "./configuration/resource.ts";
+
+const BUILT_IN = [ADDRESS_AGENT, API_ADDRESS_AGENT].map(renderResourceAgentName);
 
 /** True for IPaddr2 of any provider: its resources are addresses, named by the parameter `ip`. */
 export function isAddressAgent({ type }: ResourceAgentName): boolean {
@@ -8,11 +10,11 @@ export function isAddressAgent({ type }: ResourceAgentName): boolean {
 }
 
 /**
- * True for the built-in IPaddr2 alone. Only its operations are known to be safe when they overlap
+ * True for the built-in ones alone. Only their operations are known to be safe when they overlap
  * (docs/decisions/0029); another provider's script keeps the order of the plan.
  */
 export function isBuiltInAddressAgent(agent: ResourceAgentName): boolean {
-  return renderResourceAgentName(agent) === renderResourceAgentName(ADDRESS_AGENT);
+  return BUILT_IN.includes(renderResourceAgentName(agent));
 }
 
 /** The configured addresses, by the resource that holds them. */

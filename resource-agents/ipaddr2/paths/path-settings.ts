@@ -53,11 +53,11 @@ export const PATH_PARAMETERS: readonly ResourceAgentParameter[] = [
     longDescription: "With network=routed: the agent reads sessions and routes there.",
   }),
   describeParameter("assign_command", "Command that moves the address to this host", {
-    longDescription: "With network=api: a line for /bin/sh, which gets LB_IP and LB_NODE.",
+    longDescription: "A line for /bin/sh, which gets LB_IP and LB_NODE. Implies network=api.",
   }),
   describeParameter("owner_command", "Command that prints the node that has the address", {
     longDescription:
-      "With network=api: prints the value of LB_NODE if the address is here, and anything else " +
+      "Prints the value of LB_NODE if the address is here, and anything else " +
       "if it is not. Any status but 0 means that this is not known.",
   }),
 ];

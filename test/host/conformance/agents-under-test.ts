@@ -116,6 +116,12 @@ export const RESOURCE_AGENTS_UNDER_TEST: readonly ResourceAgentUnderTest[] = [
     canReload: true,
   },
   {
+    name: "ocf:lb:api-address",
+    isExternal: false,
+    parameters: () => ({ ip: ADDRESS.ip, assign_command: "true", owner_command: "echo $LB_NODE" }),
+    required: "ip",
+  },
+  {
     name: "ocf:lb:route",
     isExternal: false,
     parameters: () => ({ route: "198.51.100.0/24 via 10.99.0.2 table 100" }),

@@ -39,7 +39,7 @@ const LAYOUTS = {
     address: "192.168.33.50",
     ip2: "192.168.33.19",
     parameters:
-      `network=api assign_command='${CURL} ${PROVIDER}/assign?$LB_NODE' ` +
+      `assign_command='${CURL} ${PROVIDER}/assign?$LB_NODE' ` +
       `owner_command='${CURL} ${PROVIDER}/owner'`,
   },
 } as const;
@@ -94,7 +94,8 @@ export class NetworkLab {
   /** A command of the guide, with the address of this network. */
   adapt(line: string): string {
     const { address, parameters } = this.layout;
-    return line.replace(/ip=\S+ nic=eth0 cidr_netmask=32/, () => `ip=${address} ${parameters}`);
+    const named = this.name === "api" ? line.replace(/\S*IPaddr2/, "api-address") : line;
+    return named.replace(/ip=\S+ nic=eth0 cidr_netmask=32/, () => `ip=${address} ${parameters}`);
   }
 
   cutHosts(): Promise<void> {

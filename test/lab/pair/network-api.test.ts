@@ -66,9 +66,10 @@ suite("pair: an address that a model of a provider moves", function () {
   test("with an agent that is declared a path, a crash fails over once the API works", async () => {
     const { first, network } = pair;
     const lines = [
-      "lbctl resource create provider ocf:lab:model meta moves-address=true",
-      "lbctl resource group add service provider virtual_ip",
-      "lbctl resource update virtual_ip network= assign_command= owner_command= --wait",
+      "lbctl resource delete virtual_ip --wait",
+      "lbctl resource create provider ocf:lab:model meta moves-address=true --group service",
+      `lbctl resource create virtual_ip IPaddr2 ip=${network.layout.address} --group service`,
+      "lbctl status wait",
     ];
     await must(first, lines.join(" && "));
     await untilCalm(first);
