@@ -33,7 +33,12 @@ import { greet, meetingDeadline, settleChannel, settleFacts, settleMeeting } fro
 import type { AgentState, AgentStep } from "./state/agent-state.ts";
 import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.ts";
 import { ownLinkDeadline, settleOwners, settleOwnLink } from "./takeover/give-way.ts";
-import { settleArbitration, settleQuorum, settleWithheld } from "./takeover/peer-lost.ts";
+import {
+  pingMember,
+  settleArbitration,
+  settleQuorum,
+  settleWithheld,
+} from "./takeover/peer-lost.ts";
 import { settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
 import { withBurstEnd } from "./updates/effects.ts";
 
@@ -92,6 +97,7 @@ const REPORT: readonly Pass[] = [
   settleKept,
   settlePauses,
   settleWithheld,
+  pingMember,
 ];
 
 /**

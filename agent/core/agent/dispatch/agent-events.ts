@@ -85,7 +85,7 @@ import {
   notePeerHeard,
   notePeerSuspected,
   notePeerVoice,
-  pingMember,
+  pingAgain,
   takeoverAfterRing,
 } from "../takeover/peer-lost.ts";
 import { acceptPeerWitness, acceptWitness } from "../takeover/witness-events.ts";
@@ -138,7 +138,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
         writeAgain,
         (next) => answerChecks(next, event.askId, now),
         (next) => retryFailed(next, now),
-        (next) => pingMember(next, now),
+        pingAgain,
       ]);
     case "connectionsCounted":
       return noteConnections(state, event.count, now);

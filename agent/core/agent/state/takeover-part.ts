@@ -15,6 +15,8 @@ export interface TakeoverPart {
   readonly isPeerBound: boolean;
   /** True if the peer answered the last ping that it got as a member. */
   readonly answersPings: boolean;
+  /** The epoch of the configuration at that ping; null: another one is due. */
+  readonly pingedAtEpoch: number | null;
   /** The end of all leases that the heartbeat process was given; null: they have no end. */
   readonly leasesEndAt: Instant | null;
   /**
@@ -77,6 +79,7 @@ export function initialTakeover(
     witness: witnessOf(identity, leftRing, now),
     isPeerBound: false,
     answersPings: false,
+    pingedAtEpoch: null,
     leasesEndAt: null,
     wouldTakeOver: false,
     ownAtLoss: { started: [], promoted: [] },

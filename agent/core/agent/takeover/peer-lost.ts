@@ -22,6 +22,7 @@ import {
   stepArbitration,
   type Veto,
 } from "../../arbitration/index.ts";
+import { listDevices } from "../../fencing/index.ts";
 import { isFoundActive } from "../../history/index.ts";
 import {
   type AgentEffect,
@@ -58,7 +59,6 @@ import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
 import {
   awaitsFencing,
-  hasFencing,
   isFencingBacked,
   listEvidence,
   mayPeerStillRun,
@@ -266,9 +266,17 @@ export function notePeerVoice(state: AgentState, voice: PeerVoice, now: Instant)
 /** The probe of a member; those of `arbitration` count from 1. */
 const MEMBER_PROBE_ID = 0;
 
+/** A firewall may have changed, so each inspection is followed by another ping. */
+export function pingAgain(state: AgentState): AgentStep {
+  return withoutEffects({ ...state, pingedAtEpoch: null });
+}
+
 /** Finds out whether the peer answers pings at all, where that will matter once it is lost. */
-export function pingMember(state: AgentState, now: Instant): AgentStep {
-  const isProtected = hasFencing(state.cib) || state.witness?.keepsRecords === true;
+export function pingMember(given: AgentState, now: Instant): AgentStep {
+  const pingedAtEpoch = hasPeer(given) ? given.cib.version.epoch : null;
+  if (pingedAtEpoch === given.pingedAtEpoch) return withoutEffects(given);
+  const state = { ...given, pingedAtEpoch };
+  const isProtected = listDevices(state.cib).length > 0 || state.witness?.keepsRecords === true;
   if (!hasPeer(state) || !isProtected || lacksArpEvidence(state, now)) return withoutEffects(state);
   // A peer that crashes meanwhile is no member any more when its silence is reported.
   const how = { waitMs: 2 * state.identity.config.tokenTimeoutMs, questions: 1 };
@@ -283,7 +291,8 @@ export function acceptProbe(
 ): AgentStep {
   if (probed.probeId === MEMBER_PROBE_ID && hasPeer(state)) {
     const answersPings = probed.answers.some(({ answeredBy }) => answeredBy !== null);
-    return withoutEffects({ ...state, answersPings });
+    const isKnown = probed.answers.some(({ couldAsk }) => couldAsk);
+    return withoutEffects(isKnown ? { ...state, answersPings } : state);
   }
   if (state.arbitration.openProbeId !== probed.probeId) return dropEvent(state);
   const arbitration = noteProbed(state.arbitration, weighAnswers(state, probed.answers, now), now);
