@@ -32,11 +32,11 @@ import { SideChannel } from "./side-channel.ts";
 const RESET = "!";
 /** Begins a text with the orders for backends. Release 0.2.0 drops it, as the answer to no call. */
 const ORDERS = '.{"id":0,"json":"","orders":';
+/** The answer to no call: it only starts the peer's `lb-deploy`, while this host's starts too. */
+const WAKE = '.{"id":0,"json":""}';
 const RESTART_MS = 1000;
 /** Longest delay of a start for half-written files; addresses outlive a restart by 10 s. */
 const REPAIR_MAX_MS = 8000;
-/** Garbage is collected early, so that files and their lists do not pile up in memory. */
-const NODE_OPTIONS = ["--optimize-for-size", "--max-semi-space-size=2"];
 
 interface RelayPorts extends Pick<OpenRequests, "handle"> {
   readonly stateFolder: string;
@@ -68,6 +68,7 @@ export class DeploymentRelay {
     });
     this.#listener = createServer({ pauseOnConnect: true }, (socket) => {
       socket.on("error", () => {});
+      if (!this.#isDeaf) this.#sendText(WAKE);
       if (this.#start()) this.#tell({ kind: "client" }, socket);
       else socket.destroy();
     }).on("error", (error) => this.#complain(error.message));
@@ -157,7 +158,7 @@ export class DeploymentRelay {
     if (this.#worker !== null || state === undefined) return this.#worker !== null;
     const { programFolder, stateFolder, configFolder, runFolder } = this.#ports;
     const { local, peer } = state.identity;
-    const program = [process.execPath, ...NODE_OPTIONS, join(programFolder, "lb-deploy.cjs")];
+    const program = [process.execPath, join(programFolder, "lb-deploy.cjs")];
     const words = ["serve", stateFolder, configFolder, runFolder, local.name, peer.name];
     try {
       mkdirSync(this.#folder, { recursive: true, mode: 0o700 });

@@ -119,12 +119,18 @@ async function surveyHosts(host: Host, wish: DeployRequest, { current, restored 
     store.readFiles(digest).filter(({ path }) => !isExcluded(server.scope, path));
   const both = [...readAll(current?.files), ...readAll(restored?.files)];
   const singles = both.filter(isSingleFile).map(({ path }) => path);
+  // Both hosts work at once. The peer is asked again if that fails, or this host names other files.
+  const early = ask(host, peer, { kind: "survey", resource, names: singles }).catch(() => null);
   const own = await ask(host, node, { kind: "survey", resource, names: restored ? singles : [] });
   if (restored === undefined && own.problem !== "") throw new Stopped("testFailed", own.problem);
   if (restored === undefined) checkRequests(wish, own);
   const names = [...own.names, ...singles, ...Object.keys(own.outside)];
   const paths = (own.wanted ?? []).map(({ path }) => path);
-  const other = await ask(host, peer, { kind: "survey", resource, names, paths });
+  const first = await early;
+  const other =
+    first !== null && hasCovered(first, { names, paths })
+      ? first
+      : await ask(host, peer, { kind: "survey", resource, names, paths });
   await fetchRevision(host, other.files);
   const [here, there] = [
     { ...own, node },
@@ -144,6 +150,13 @@ async function surveyHosts(host: Host, wish: DeployRequest, { current, restored 
   const staying = new Set(owned.map(({ path }) => path));
   const read = (digest = "") => readAll(digest).filter(({ path }) => !staying.has(path));
   return { server, here, there, files, gone, read, owned };
+}
+
+/** True if a survey has looked for all these names, and has found all these paths. */
+function hasCovered(survey: Survey, asked: Record<"names" | "paths", readonly string[]>): boolean {
+  const names = new Set(survey.names);
+  const present = new Set(survey.wanted?.flatMap(({ path, isHere }) => (isHere ? path : [])));
+  return asked.names.every((one) => names.has(one)) && asked.paths.every((one) => present.has(one));
 }
 
 /** True if the peer has never had a revision, and is to get what this host's server runs. */

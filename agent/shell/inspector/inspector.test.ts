@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { setup, suite, teardown, test } from "mocha";
-import { OCF_STATUS } from "../../../base/index.ts";
+import { ADDRESS_AGENT, OCF_STATUS } from "../../../base/index.ts";
 import {
   type ComparedItem,
   failed,
@@ -98,6 +98,28 @@ const BLOCKER: Obstacle = { severity: "blocks", problem: "no key", remedy: "make
 
 suite("inspection of what resources need", function () {
   this.timeout(600_000);
+
+  test("changed files are reported before the addresses, and answer no request", async () => {
+    const address = { ...EXAMPLE_ORDER, resource: "zip", agent: ADDRESS_AGENT };
+    const reports: unknown[] = [];
+    const listCompared = async (): Promise<readonly ComparedItem[]> => [
+      { kind: "version", name: "web", value: reports.length === 0 ? "old" : "new" },
+    ];
+    await new Promise<void>((resolve) => {
+      const inspector = openInspector({
+        ...portsWith(async () => ({ ...AGENT, listCompared })),
+        resources: () => [address, EXAMPLE_ORDER],
+        isBusy: () => false,
+        occasion: () => "",
+        onInspected: ({ resources }, askId) => {
+          reports.push([askId, ...resources.map(({ facts }) => facts[0]?.value)].join(" "));
+          if (reports.length === 1) inspector.inspectNow(7);
+          if (askId === 7) resolve(inspector.close());
+        },
+      });
+    });
+    assert.deepEqual(reports, ["0 old old", "0 new old", "7 new new"]);
+  });
 
   test("an agent's findings, and what it compares, with digests of files", async () => {
     const path = join(folder, "web.conf");

@@ -127,6 +127,7 @@ export class Inspector {
   /** Ids of the latest request for an inspection, and of the latest one that was served. */
   #askedId = 0;
   #begunId = 0;
+  #reported: Inspection | null = null;
 
   constructor(ports: InspectorPorts) {
     this.#ports = ports;
@@ -209,8 +210,19 @@ export class Inspector {
     }
     const facts = await this.#readFacts(orders, disks);
     if (this.#abort.signal.aborted) return;
-    const inspection = { resources: withinLimit(resources), host, macs: listOwnMacs() };
-    this.#ports.onInspected(inspection, askId, ...facts);
+    this.#reported = { resources: withinLimit(resources), host, macs: listOwnMacs() };
+    this.#ports.onInspected(this.#reported, askId, ...facts);
+  }
+
+  /** Changed files do not wait the second that addresses take. This answers no request. */
+  #reportChangedFacts(found: readonly ResourceInspection[]): void {
+    if (this.#reported === null) return;
+    const old = this.#reported.resources;
+    const fresh = new Map(found.map((one) => [one.resource, one]));
+    const resources = withinLimit(old.map((one) => fresh.get(one.resource) ?? one));
+    if (resources.every(({ facts }, at) => isDeepStrictEqual(facts, old[at]?.facts))) return;
+    this.#reported = { ...this.#reported, resources };
+    this.#ports.onInspected(this.#reported, this.#begunId);
   }
 
   /** Null: the inspection was abandoned. */
@@ -233,6 +245,7 @@ export class Inspector {
         this.#dueAtMs = 0;
         return null;
       }
+      if (turn.some(({ agent }) => isAddressAgent(agent))) this.#reportChangedFacts(resources);
       const before = turn.map(lastOf);
       const found = await Promise.all(
         turn.map((order) => this.#inspect(order, isCopied(order) ? coming.copied : coming.all)),
