@@ -3,6 +3,8 @@
  * No other file outside of resource-agents/ decides anything by an agent's name.
  */
 
+import { assert } from "./assert.ts";
+
 /** The built-in agent that holds an address as a lease. */
 export const ADDRESS_AGENT = { standard: "ocf", provider: "heartbeat", type: "IPaddr2" } as const;
 
@@ -62,14 +64,28 @@ export function findNamedPath(parameters: Readonly<Record<string, string>>): Pat
   return PATH_NAMES.find((name) => name === named) ?? null;
 }
 
+/** SELinux booleans that let a server reach any backend, in Red Hat's and Debian's policies. */
+export const CONNECT_BOOLEANS = {
+  httpd: ["httpd_can_network_connect"],
+  haproxy: ["haproxy_connect_any", "haproxy_connect_all_tcp_ports"],
+} as const;
+
 /** A server that has a built-in agent. */
 export interface ServerTraits {
+  /** The word for it on command lines and in messages. */
+  readonly name: string;
   readonly provider: string;
   readonly type: string;
   /** The names of its program and unit, each with the parameters that stand for that unit. */
   readonly units: Readonly<Record<string, Readonly<Record<string, string>>>>;
-  /** SELinux lets it connect to backends only with `httpd_can_network_connect`. */
-  readonly isWebDomain: boolean;
+  /** Other units that start it. */
+  readonly sockets: readonly string[];
+  /** The places of its program, in the order in which they are tried. */
+  readonly programs: readonly string[];
+  /** The parameter for its main file, and the option of its program for the same. */
+  readonly config: readonly [parameter: string, option: string];
+  /** The module of the SELinux policy that confines it. */
+  readonly policyModule: keyof typeof CONNECT_BOOLEANS;
   /** A line of its configuration that makes it record what clients get. */
   readonly recordLine: string;
   /** Its backends take orders while it runs. */
@@ -79,29 +95,41 @@ export interface ServerTraits {
 /** The servers that the cluster knows how to watch, deploy and restart in turn. */
 export const SERVERS: readonly ServerTraits[] = [
   {
+    name: "httpd",
     provider: "heartbeat",
     type: "apache",
     units: {
       httpd: { configfile: "/etc/httpd/conf/httpd.conf" },
       apache2: { configfile: "/etc/apache2/apache2.conf" },
     },
-    isWebDomain: true,
+    sockets: ["httpd.socket"],
+    programs: ["/usr/sbin/httpd", "/usr/sbin/apache2"],
+    config: ["configfile", "-f"],
+    policyModule: "httpd",
     recordLine: String.raw`CustomLog logs/access_log "%h %t \"%r\" %>s"`,
     hasBackendOrders: false,
   },
   {
+    name: "nginx",
     provider: "heartbeat",
     type: "nginx",
     units: { nginx: {} },
-    isWebDomain: true,
+    sockets: [],
+    programs: ["/usr/local/sbin/nginx", "/usr/sbin/nginx"],
+    config: ["configfile", "-c"],
+    policyModule: "httpd",
     recordLine: "access_log /var/log/nginx/access.log;",
     hasBackendOrders: false,
   },
   {
+    name: "haproxy",
     provider: "lb",
     type: "haproxy",
     units: { haproxy: {} },
-    isWebDomain: false,
+    sockets: [],
+    programs: ["/usr/local/sbin/haproxy", "/usr/sbin/haproxy"],
+    config: ["conffile", "-f"],
+    policyModule: "haproxy",
     recordLine: "stats socket /run/haproxy.sock mode 600",
     hasBackendOrders: true,
   },
@@ -122,7 +150,16 @@ export function findServer(name: string): ServerTraits | null {
   return SERVERS.find((one) => one.type === type || Object.hasOwn(one.units, type)) ?? null;
 }
 
-/** The same, also for instances and other builds: `haproxy@front`, `rh-nginx118-nginx`. */
+/** A server that has to be in the table, with its agent's full name and the units that start it. */
+export function serverNamed(name: string) {
+  const server = findServer(name);
+  assert(server !== null, `server ${name}: not in the table`);
+  const services = Object.keys(server.units).map((unit) => `${unit}.service`);
+  const agent = `ocf:${server.provider}:${server.type}`;
+  return { ...server, agent, startingUnits: [...services, ...server.sockets] };
+}
+
+/** The same as `findServer`, also for instances and other builds: `haproxy@front`, `rh-nginx118-nginx`. */
 export function findServerVariant(name: string): ServerTraits | null {
   const type = typeOf(name).toLowerCase();
   return findServer(type.replace(/@.*/, "").replace(/.*[-_]/, ""));

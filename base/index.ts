@@ -1,6 +1,7 @@
 export {
   ADDRESS_AGENT,
   API_ADDRESS_AGENT,
+  CONNECT_BOOLEANS,
   findAgentPath,
   findNamedPath,
   findServer,
@@ -12,6 +13,7 @@ export {
   type PathTraits,
   SERVER_UNITS,
   SERVERS,
+  serverNamed,
 } from "./agent-traits.ts";
 export {
   asList,

@@ -1,6 +1,6 @@
 /** All agents that this release and this host have, of every standard, by name. */
 
-import { editDistance } from "../base/index.ts";
+import { editDistance, SERVER_UNITS, serverNamed } from "../base/index.ts";
 import type { ResourceAgent, ResourceAgentMetadata, ResourceAgentStandard } from "./contract.ts";
 import {
   describeExternalResourceAgent,
@@ -144,20 +144,15 @@ export function nearestName(wanted: string, names: readonly string[]): string | 
   return ranked[0]?.name ?? null;
 }
 
-/** Agents of servers whose program has another name. */
-const AGENTS_OF_PROGRAMS: ReadonlyMap<string, string> = new Map([
-  ["httpd", "ocf:heartbeat:apache"],
-  ["apache2", "ocf:heartbeat:apache"],
-]);
-
 /**
  * The same for full names of agents, by the type alone: standards and providers are so similar that
  * they would hide the difference. If several have the same type, the requested standard wins. The
  * name of a program leads to its OCF agent, unless another standard was asked for.
  */
 export function nearestResourceAgent(wanted: string, names: readonly string[]): string | null {
-  const ofProgram = AGENTS_OF_PROGRAMS.get(wanted.replace(/^ocf:(?:.*:)?/, ""));
-  if (ofProgram !== undefined && names.includes(ofProgram)) return ofProgram;
+  const program = wanted.replace(/^ocf:(?:.*:)?/, "");
+  const ofProgram = SERVER_UNITS.includes(program) ? serverNamed(program).agent : "";
+  if (names.includes(ofProgram)) return ofProgram;
   const near = nearestName(typeOf(wanted), names.map(typeOf));
   const found = names.filter((name) => typeOf(name) === near);
   const standard = `${wanted.split(":")[0]}:`;

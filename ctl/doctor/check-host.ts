@@ -139,7 +139,9 @@ export function setSwitch(nic: string, name: string, value: number): FixStep[] {
 
 function checkSelinux({ name: node, selinux, versions }: DoctorFacts): readonly Finding[] {
   if (selinux === null) return [];
-  const hasProxy = SERVER_UNITS.some((name) => findServer(name)?.isWebDomain && versions[name]);
+  const hasProxy = SERVER_UNITS.some(
+    (name) => findServer(name)?.policyModule === "httpd" && versions[name],
+  );
   const refused = selinux.refused.filter(
     (name) =>
       SERVER_UNITS.some((unit) => name.startsWith(unit)) || /^(?:node|lb-|arping|ip$)/.test(name),

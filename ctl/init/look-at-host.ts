@@ -1,7 +1,15 @@
 /** Reads what `init` and `join` have to prepare on this host, and what they leave to people. */
 import { existsSync } from "node:fs";
 import type { ClusterConfig, Finding, FixStep } from "../../agent/core/model/index.ts";
-import { addressFamily, asList, asObject, isObject, parseJson } from "../../base/index.ts";
+import {
+  addressFamily,
+  asList,
+  asObject,
+  CONNECT_BOOLEANS,
+  isObject,
+  parseJson,
+  serverNamed,
+} from "../../base/index.ts";
 import { readSysctl, readText, readUnitState } from "../../resource-agents/host-checks/index.ts";
 import { findAgent } from "../agent-client/find-agent.ts";
 import { askOnce, type ClosedZone, listClosed } from "../doctor/check-firewall.ts";
@@ -20,7 +28,7 @@ import {
   type Note,
   type ServerState,
 } from "./plan-steps.ts";
-import { type Recipe, SERVER_KINDS, type ServerRecipe } from "./recipe.ts";
+import type { Recipe, ServerRecipe } from "./recipe.ts";
 
 /** Stands for any client when the rules are read. Nothing is sent there. */
 const ANY_CLIENT = "192.0.2.255";
@@ -96,7 +104,9 @@ function toStep({ text, steps = [] }: Finding): readonly InitStep[] {
 
 async function listBooleansOff(servers: readonly ServerRecipe[]): Promise<readonly string[]> {
   if (!existsSync("/sys/fs/selinux/enforce")) return [];
-  const names = [...new Set(servers.flatMap(({ name }) => SERVER_KINDS[name].booleans))];
+  const names = [
+    ...new Set(servers.flatMap(({ name }) => CONNECT_BOOLEANS[serverNamed(name).policyModule])),
+  ];
   const answers = await Promise.all(names.map((name) => askTool("getsebool", [name])));
   return names.filter((_name, at) => answers[at]?.endsWith("off"));
 }

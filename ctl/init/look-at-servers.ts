@@ -3,7 +3,7 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, join, resolve } from "node:path";
 import type { NameValues } from "../../agent/core/model/index.ts";
-import { assert, isSameAddress, OCF_STATUS } from "../../base/index.ts";
+import { assert, isSameAddress, OCF_STATUS, serverNamed } from "../../base/index.ts";
 import type { ServedListener } from "../../resource-agents/contract.ts";
 import { findPackages, isDebian } from "../../resource-agents/find-packages.ts";
 import {
@@ -22,13 +22,7 @@ import { listWords } from "../list-words.ts";
 import { askingContext } from "../local-agents/index.ts";
 import type { Paths } from "../paths.ts";
 import type { Note, ServerState } from "./plan-steps.ts";
-import {
-  folderOf,
-  SERVER_KINDS,
-  SERVER_NAMES,
-  type ServerName,
-  type ServerRecipe,
-} from "./recipe.ts";
+import { folderOf, SERVER_NAMES, type ServerRecipe } from "./recipe.ts";
 
 const ASK_MAX_MS = 30_000;
 /** Ports that SELinux lets httpd listen on, the usual one first. */
@@ -53,26 +47,26 @@ export interface ServerRequest {
 }
 
 function open({ id, name, parameters }: NamedServer, paths: Paths) {
-  const agent = findBuiltInResourceAgent(SERVER_KINDS[name].agent);
+  const agent = findBuiltInResourceAgent(serverNamed(name).agent);
   assert(agent !== null, `no agent for ${name}`);
   const order = { resource: id, parameters, checkLevel: 0, timeoutMs: ASK_MAX_MS };
   return { agent, context: askingContext(order, { node: hostname(), runFolder: paths.run }) };
 }
 
-export function findProgram(name: ServerName): string | undefined {
-  return SERVER_KINDS[name].programs.find((path) => existsSync(path));
+export function findProgram(name: string): string | undefined {
+  return serverNamed(name).programs.find((path) => existsSync(path));
 }
 
 /** The main processes of a kind of server, whatever their files are. */
-function listProcesses(name: ServerName): readonly number[] {
-  const names = SERVER_KINDS[name].programs.map((path) => basename(path));
+function listProcesses(name: string): readonly number[] {
+  const names = serverNamed(name).programs.map((path) => basename(path));
   const pids: number[] = [];
   findServers((pid) => names.includes(readText(`/proc/${pid}/comm`).trim()) && pids.push(pid) > 0);
   return pids;
 }
 
 /** The server that runs, or else the one that is installed. Throws if that leaves no single one. */
-export function chooseServer(): ServerName {
+export function chooseServer(): string {
   const installed = SERVER_NAMES.filter((name) => findProgram(name) !== undefined);
   const running = installed.filter((name) => listProcesses(name).length > 0);
   const [only, ...others] = running.length > 0 ? running : installed;
@@ -141,7 +135,7 @@ export async function describeNew(given: NamedServer, wish: ServerRequest, paths
 /** The files that the running server was started with, or else those of the distribution. */
 async function findConfig(server: NamedServer, config: string | undefined, paths: Paths) {
   const { name } = server;
-  const [parameter, option] = SERVER_KINDS[name].config;
+  const [parameter, option] = serverNamed(name).config;
   if (config !== undefined && !existsSync(config))
     throw refused(`--config ${config}: no such file`);
   const usual = {
@@ -258,7 +252,7 @@ function isTooLarge(top: string): boolean {
   return !fits(top, statSync(top, { throwIfNoEntry: false })?.isDirectory() === true);
 }
 
-function packageOf(name: ServerName): string {
+function packageOf(name: string): string {
   return name === "httpd" && isDebian() ? "apache2" : name;
 }
 
@@ -296,9 +290,9 @@ function noteListeners({ server, listeners, configs }: FoundServer, ips: readonl
 }
 
 /** A unit of the operator's own that starts the server. */
-function noteUnit(name: ServerName, pid: number): readonly Note[] {
+function noteUnit(name: string, pid: number): readonly Note[] {
   const unit = unitOfProcess(pid);
-  if (unit === null || SERVER_KINDS[name].units.includes(unit)) return [];
+  if (unit === null || serverNamed(name).startingUnits.includes(unit)) return [];
   const text = `${unit} starts ${name}; leave that to the cluster`;
   return readUnitState(unit) === "enabled" ? [{ text, command: `systemctl disable ${unit}` }] : [];
 }
@@ -361,7 +355,7 @@ export async function lookAtServer(
   isNew: boolean,
   paths: Paths,
 ): Promise<ServerState> {
-  const { units } = SERVER_KINDS[server.name];
+  const units = serverNamed(server.name).startingUnits;
   const pid = await findPid(server, paths);
   const unit = units.find((one) => pid !== 0 && one === unitOfProcess(pid)) ?? "";
   const lookAtPage = async (): Promise<ServerState["statusPage"]> => {

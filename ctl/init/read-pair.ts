@@ -6,12 +6,12 @@ import {
   primitivesOf,
   renderResourceAgentName,
 } from "../../agent/core/model/index.ts";
-import { assert, isAddressName } from "../../base/index.ts";
+import { assert, isAddressName, serverNamed } from "../../base/index.ts";
 import type { PeerLink } from "../doctor/find-ways.ts";
 import { readClusterConfig, requireLocalNode } from "../host/cluster-texts.ts";
 import type { Paths } from "../paths.ts";
 import type { NamedServer } from "./look-at-servers.ts";
-import { type AddressRecipe, SERVER_KINDS, SERVER_NAMES } from "./recipe.ts";
+import { type AddressRecipe, SERVER_NAMES } from "./recipe.ts";
 
 export type Pair = ReturnType<typeof pairOf>;
 
@@ -36,7 +36,7 @@ export function listServers(cib: Cib | null): readonly (NamedServer & { clone: s
   return (cib?.resources ?? []).flatMap((resource) =>
     primitivesOf(resource).flatMap(({ id, agent, parameters }) => {
       const type = renderResourceAgentName(agent);
-      const name = SERVER_NAMES.find((one) => SERVER_KINDS[one].agent === type);
+      const name = SERVER_NAMES.find((one) => serverNamed(one).agent === type);
       const clone = resource.kind === "clone" ? resource.id : "";
       return name === undefined ? [] : [{ id, name, parameters, clone }];
     }),

@@ -14,46 +14,10 @@ import {
   type ValueOf,
 } from "../../agent/core/model/index.ts";
 import { type ClusterTexts, encodeJoinToken, parseJoinToken } from "../../agent/wire/index.ts";
-import { parseJson } from "../../base/index.ts";
+import { parseJson, SERVERS, serverNamed } from "../../base/index.ts";
 import { refused } from "../ctl-error.ts";
 
-export const SERVER_NAMES = ["httpd", "nginx", "haproxy"] as const;
-
-export type ServerName = (typeof SERVER_NAMES)[number];
-
-interface ServerKind {
-  readonly agent: string;
-  /** The parameter for its main file, and the option of its program for the same. */
-  readonly config: readonly [parameter: string, option: string];
-  readonly programs: readonly string[];
-  readonly units: readonly string[];
-  /** SELinux booleans that let it reach backends. A policy has one of them. */
-  readonly booleans: readonly string[];
-}
-
-export const SERVER_KINDS: Readonly<Record<ServerName, ServerKind>> = {
-  httpd: {
-    agent: "ocf:heartbeat:apache",
-    config: ["configfile", "-f"],
-    programs: ["/usr/sbin/httpd", "/usr/sbin/apache2"],
-    units: ["httpd.service", "httpd.socket", "apache2.service"],
-    booleans: ["httpd_can_network_connect"],
-  },
-  nginx: {
-    agent: "ocf:heartbeat:nginx",
-    config: ["configfile", "-c"],
-    programs: ["/usr/local/sbin/nginx", "/usr/sbin/nginx"],
-    units: ["nginx.service"],
-    booleans: ["httpd_can_network_connect"],
-  },
-  haproxy: {
-    agent: "ocf:lb:haproxy",
-    config: ["conffile", "-f"],
-    programs: ["/usr/local/sbin/haproxy", "/usr/sbin/haproxy"],
-    units: ["haproxy.service"],
-    booleans: ["haproxy_connect_any", "haproxy_connect_all_tcp_ports"],
-  },
-};
+export const SERVER_NAMES = SERVERS.map(({ name }) => name);
 
 const SERVER = object({
   id: TEXT,
@@ -115,7 +79,7 @@ export function parseJoinLine(line: string): { texts: ClusterTexts; recipe: Reci
 
 /** The folder that a deployment copies as a whole. */
 export function folderOf({ name, parameters }: Pick<ServerRecipe, "name" | "parameters">): string {
-  const config = parameters[SERVER_KINDS[name].config[0]] ?? `/etc/${name}`;
+  const config = parameters[serverNamed(name).config[0]] ?? `/etc/${name}`;
   return /^\/etc\/(?!opt\/)[^/]+/.exec(config)?.[0] ?? config.replace(/\/[^/]*$/, "");
 }
 

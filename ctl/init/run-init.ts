@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { type Cib, type ClusterStatus, listPrimitives } from "../../agent/core/model/index.ts";
-import { isSameAddress } from "../../base/index.ts";
+import { isSameAddress, serverNamed } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import { type Call, isRoot } from "../commands/call.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";
@@ -57,7 +57,7 @@ import {
   placeAddress,
   WITNESS_CA,
 } from "./read-wish.ts";
-import { type AddressRecipe, encodeJoinLine, type Recipe, SERVER_KINDS } from "./recipe.ts";
+import { type AddressRecipe, encodeJoinLine, type Recipe } from "./recipe.ts";
 
 const USAGE = "init ADDRESS... --peer HOST";
 const ADD_WITNESS = "lbctl quorum device add model etcd host=URL";
@@ -152,7 +152,7 @@ async function findWork(call: Call, ips: readonly string[]) {
   const chosen = server ?? known;
   const others = chosen === undefined ? servers.filter(({ clone }) => clone !== "") : [];
   const addition: Addition = {
-    server: server && { ...server, agent: SERVER_KINDS[server.name].agent },
+    server: server && { ...server, agent: serverNamed(server.name).agent },
     addresses: added,
     pathParameters: parameters,
     needed: chosen

@@ -3,7 +3,7 @@
 import { existsSync, rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { dirname, isAbsolute, join } from "node:path";
-import { OCF_STATUS, shellWord } from "../../base/index.ts";
+import { OCF_STATUS, serverNamed, shellWord } from "../../base/index.ts";
 import {
   blocks,
   type CommandResult,
@@ -370,7 +370,7 @@ function showListen({ host, port }: Pick<Listen, "host" | "port">): string {
 }
 
 /** Units that would start the server besides the cluster. */
-const SERVER_UNITS: readonly string[] = ["apache2.service", "httpd.service", "httpd.socket"];
+const SERVER_UNITS = serverNamed("httpd").startingUnits.toSorted();
 const NAMES_TIMEOUT_MS = 2000;
 const SYSCONFIG_FILE = "/etc/sysconfig/httpd";
 

@@ -1,6 +1,8 @@
 /** The parameters of the agent for HAProxy, and the settings that follow from them. */
+
 import { existsSync } from "node:fs";
 import { isAbsolute, resolve } from "node:path";
+import { serverNamed } from "../../base/index.ts";
 import {
   describeParameter as parameter,
   type ResourceAgentMetadata,
@@ -38,7 +40,7 @@ export const HAPROXY_UNIT = "haproxy.service";
 /** Files in which distributions keep the variables of the unit. */
 const ENVIRONMENT_FILES_DEFAULT = ["/etc/default/haproxy", "/etc/sysconfig/haproxy"];
 
-const BINARIES_DEFAULT = ["/usr/local/sbin/haproxy", "/usr/sbin/haproxy"];
+const BINARIES_DEFAULT = serverNamed("haproxy").programs;
 const CONFIG_FILE_DEFAULT = "/etc/haproxy/haproxy.cfg";
 /** RHEL's unit reads this folder after the file. */
 const CONFIG_FOLDER_REDHAT = "/etc/haproxy/conf.d";

@@ -1,4 +1,5 @@
 /** The parameters of the agent for nginx, and the settings that follow from them. */
+import { serverNamed } from "../../base/index.ts";
 import {
   describeParameter as parameter,
   type ResourceAgentContext,
@@ -33,7 +34,7 @@ import { knownBuild, readBuild } from "./build.ts";
 export const NGINX_UNIT = "nginx.service";
 
 // Unlike in the shell agent, the binary of another web server is never tried.
-const BINARIES_DEFAULT = ["/usr/local/sbin/nginx", "/usr/sbin/nginx"];
+const BINARIES_DEFAULT = serverNamed("nginx").programs;
 const STATUS_REGEX_DEFAULT = /Reading: [0-9]+ Writing: [0-9]+ Waiting: [0-9]+/i;
 
 /** The parameters, checked. */

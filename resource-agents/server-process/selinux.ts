@@ -5,6 +5,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { CONNECT_BOOLEANS } from "../../base/index.ts";
 import {
   blocks,
   type ComparedItem,
@@ -18,11 +19,6 @@ import { listFolder, readText } from "../host-checks/index.ts";
 const KERNEL = "/sys/fs/selinux";
 const ANSWER_MAX_MS = 20_000;
 const BOOLEANS = { httpd: /^(?:httpd_|nis_enabled$)/, haproxy: /^(?:haproxy_|nis_enabled$)/ };
-/** Booleans that allow connections to any port, as Red Hat's and Debian's policies call them. */
-const CONNECT_ANY = {
-  httpd: ["httpd_can_network_connect"],
-  haproxy: ["haproxy_connect_any", "haproxy_connect_all_tcp_ports"],
-};
 /** Port 0 has no label. If it is denied, so is the probe itself, whatever the server may do. */
 const CONTROL = "bind:0";
 /**
@@ -102,7 +98,7 @@ function describeDenied(name: PolicyModule, denied: readonly string[], root: str
   const unreached = portsOf("connect").join(", ");
   if (unreached === "") return unbound;
   const known = listFolder(join(root, KERNEL, "booleans"));
-  const boolean = CONNECT_ANY[name].find((one) => known.includes(one));
+  const boolean = CONNECT_BOOLEANS[name].find((one) => known.includes(one));
   const problem = `backend port ${unreached}: SELinux does not let ${name}_t connect there`;
   const remedy = boolean === undefined ? "" : `setsebool -P ${boolean} on`;
   return [...unbound, warns(problem, remedy)];

@@ -6,7 +6,7 @@
  * and stop end them).
  */
 import { statSync } from "node:fs";
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS, serverNamed } from "../../base/index.ts";
 import {
   blocks,
   type ComparedItem,
@@ -171,7 +171,7 @@ async function listCompared<Settings extends StopSettings, Server>(
   const items = await kind.listCompared(context, settings);
   if (!hasSelinux()) return items;
   const ports = portsOf(await kind.describeServed(context, settings));
-  return [...items, ...compareSelinux(kind.name === "haproxy" ? "haproxy" : "httpd", ports)];
+  return [...items, ...compareSelinux(serverNamed(kind.metadata.type).policyModule, ports)];
 }
 
 async function findDenials<Settings extends StopSettings, Server>(

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { suite, test } from "mocha";
+import { serverNamed } from "../../base/index.ts";
 import { listHelp } from "../../ctl/describe/list-help.ts";
 import { COMMAND_EXAMPLES } from "../../ctl/help/command-examples.ts";
 import { type Addition, planAddresses, planServer } from "../../ctl/init/plan-steps.ts";
-import { SERVER_KINDS } from "../../ctl/init/recipe.ts";
 import { readCommandTree, type TreeCommand } from "../../packaging/generate/command-tree.ts";
 import { PAGES } from "../support/page-list.ts";
 
@@ -65,7 +65,7 @@ suite("commands in the documents", () => {
       statusurl: "http://127.0.0.1:8009/server-status?auto",
     };
     const addition: Addition = {
-      server: { id: "webserver", name: "httpd", agent: SERVER_KINDS.httpd.agent, parameters },
+      server: { id: "webserver", name: "httpd", agent: serverNamed("httpd").agent, parameters },
       addresses: [{ id: "virtual_ip", ip, nic: "eth0" }],
       ...{ needed: ["webserver-clone"], bound: [], leader: "virtual_ip" },
     };
