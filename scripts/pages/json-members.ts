@@ -106,7 +106,7 @@ const FINDING: Texts<ReturnType<typeof printedFinding>> = {
     "[`verify` itself](../operate/preview-and-undo.md#is-the-configuration-right)",
   path: 'name or path of the thing, such as `resource "web"`',
   found: "the value found, or an empty string",
-  expected: "the value expected there, or a sentence that says what is wrong",
+  expected: "the value expected there, or what is wrong",
 };
 
 const EXPLANATION: Texts<
@@ -128,14 +128,14 @@ const EXPLANATION: Texts<
   remedies: "`command` and `effect`; without a command `effect` says what has to happen",
   parts: "the same members for each member of a group, or instance of a clone",
   cluster: "reasons that hold for the whole cluster: `matters`, `underWay`, `remedies`",
-  recheckAtWallMs: "the moment at which time alone changes something, or null",
+  recheckAtWallMs: "when time alone changes something, or null",
 };
 
 const FAILOVER: Texts<Failover & { readonly sentences: readonly string[] }> = {
   sentences: "the text; without an interruption there is one sentence, and no other member",
   outages: "the members of `outages` of `lbctl timeline`",
   fromWallMs: "the last moment at which all was well",
-  untilWallMs: "the moment at which all was well again, or null",
+  untilWallMs: "when all was well again, or null",
   unsureMs: "the part of that time in which clients may have been served",
   chain: "the events that belong to it, from the first cause on",
 };
@@ -144,7 +144,7 @@ const TIMELINE = {
   events: "everything that both nodes did, in order",
   outages:
     "`resource`, `node` (the one that had it), `fromWallMs`, `untilWallMs` (null: still down), " +
-    "`unsureMs` (the part in which clients may have been served), " +
+    "`unsureMs`, " +
     "`shownBy` and `endedBy` (ids of events)",
   lines: "the lines of the text: `key` (each has its own), `atWallMs`, `who` and `text`",
 };
@@ -152,7 +152,7 @@ const TIMELINE = {
 const EVENT: Texts<ClusterEvent & { readonly cause: string | null }> = {
   id: "the node and a number that only grows",
   node: "the node that did it, or found it out",
-  code: "stays the same from release to release, and is the `event` of the same line in its log",
+  code: "stable; the `event` in the log",
   atWallMs: "by the clock of the node that is asked",
   atMonotonicMs: "the same moment on the monotonic clock of `node`",
   clockAheadMs: "how far the clock of `node` is ahead of `atWallMs`; 0 or left out: none",
@@ -168,21 +168,21 @@ const KEPT = {
 };
 
 const PLAN: Texts<PlannedEffects & { readonly notes: readonly string[] }> = {
-  notes: "warnings, and other things that the change would do to the configuration",
+  notes: "warnings, and side effects on the configuration",
   effects:
     "effects of the change: `what`, `resource`, `from`, `to`, `usual` (`operation` and " +
     "`usualMs`), `reason`",
-  anyway: "effects that would come without the change too, with the same members",
-  averted: "effects that the change would prevent, with the same members",
+  anyway: "`effects` that would come without the change too",
+  averted: "`effects` that the change would prevent",
   blocked: "decisions that could not be carried out then, with the members of `steps[].decisions`",
-  usualTotalMs: "usual time until the last operation has ended, or null when it is not known",
+  usualTotalMs: "usual time until the last operation has ended, or null if unknown",
   comesToRest: "false: the cluster would never become stable",
 };
 
 const EXAMINATION: Texts<Examination> = {
   name: "this host",
   release: "of `lbctl` on this host",
-  settings: "versions and settings of this host that are compared with those of the other one",
+  settings: "this host's compared versions and settings",
   hosts: "the hosts that were examined",
   isHealthy: "false: something endangers the service or a failover",
   ways:
@@ -240,7 +240,7 @@ const PAST_FAILOVER: Texts<PastFailover> = {
   node: "the node that failed or was targeted",
   by: "who started the drill; empty for a real failover",
   fromWallMs: "when it began",
-  outageMs: "time without service, or null when it is not known",
+  outageMs: "time without service, or null if unknown",
   promisedMs: "for a drill, the longest outage expected; otherwise null",
   problem: "why `outageMs` is unknown; empty if it is known",
 };

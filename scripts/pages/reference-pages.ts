@@ -18,6 +18,9 @@ import { PROBLEM_CODES } from "./problem-codes.ts";
 
 /** Kinds of values that many rows share: a row names the kind, and the page explains it once. */
 const SHORT_TYPES: readonly string[] = ["boolean", "duration", "score"];
+/** Words that a sentence needs, and a cell under its heading does not. */
+const LEAD_IN = /^(?:one of|a whole number|whether(?: to)?) /;
+const OF_CLONE = /^of a (?:promotable )?clone: /;
 
 export function renderSettingsPage(): string {
   const idle = WITHOUT_EFFECT.map(({ name }) => name);
@@ -27,6 +30,7 @@ export function renderSettingsPage(): string {
     `- *boolean*: ${renderValueType({ kind: "boolean" })}`,
     `- *duration*: ${renderValueType({ kind: "duration" })}`,
     `- *score*: ${renderValueType({ kind: "score" })}`,
+    "- Numbers are whole.",
     "",
     "## Cluster properties",
     "",
@@ -40,7 +44,10 @@ export function renderSettingsPage(): string {
     "Set them with `lbctl resource meta ID NAME=VALUE`, or for all resources with",
     "`lbctl resource defaults update NAME=VALUE`.",
     "",
-    ...definitions(META_ATTRIBUTES),
+    ...definitions(META_ATTRIBUTES.filter(({ description }) => !OF_CLONE.test(description))),
+    "Clones also have these:",
+    "",
+    ...definitions(META_ATTRIBUTES.filter(({ description }) => OF_CLONE.test(description))),
     "## Options of operations",
     "",
     "Set them with `lbctl resource update ID op monitor NAME=VALUE`, or for all operations with",
@@ -85,8 +92,8 @@ export function renderCodesPage(): string {
   return page([
     "# Codes",
     "",
-    "Codes stay the same from release to release; the sentences beside them may change. To find a",
-    "fault by its symptom, see [troubleshooting](../operate/troubleshooting.md).",
+    "Codes are stable; the sentences beside them may change.",
+    "See also [troubleshooting](../operate/troubleshooting.md).",
     "",
     "## Findings",
     "",
@@ -99,7 +106,7 @@ export function renderCodesPage(): string {
     ...tablesByStake(ofDoctor),
     "## Refused commands",
     "",
-    "A refused command changes nothing, prints one line for each problem, and exits with 2.",
+    "A refused command changes nothing, explains each problem in a line, and exits with 2.",
     "",
     ...meaningsTable("code", Object.entries(PROBLEM_CODES)),
     ...describeExitCodes(),
@@ -165,9 +172,9 @@ function definitions(list: readonly ValueDefinition[]): readonly string[] {
     ["name", "value", "default", "meaning"],
     list.map(({ name, type, default: value, description }) => [
       `\`${name}\``,
-      SHORT_TYPES.includes(type.kind) ? type.kind : renderValueType(type),
+      SHORT_TYPES.includes(type.kind) ? type.kind : renderValueType(type).replace(LEAD_IN, ""),
       value,
-      description,
+      description.replace(OF_CLONE, "").replace(LEAD_IN, ""),
     ]),
   );
 }
