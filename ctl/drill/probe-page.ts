@@ -25,7 +25,7 @@ export async function probePage(probe: Probe, isOver: Promise<void>): Promise<Pr
   // Answers are timed on the monotonic clock, and shown in wall-clock time.
   const aheadMs = Date.now() - performance.now();
   const fromWallMs = Date.now();
-  const page = askAgainAndAgain({
+  const page = probeRepeatedly({
     url,
     intervalMs,
     onCounted: (counted, before) => {
@@ -57,21 +57,21 @@ const SERVER_ERROR = 500;
 const CLIENT = { "user-agent": "lbctl" };
 
 /** The page, the interval between requests, and the callback for results. */
-export interface Asking {
+export interface ProbeOptions {
   readonly url: URL;
   readonly intervalMs: number;
   /** Called after each answer, with the counts after and before it. */
   readonly onCounted?: (counted: Counted, before: Counted) => void;
 }
 
-export interface AskedPage {
+export interface PageProber {
   readonly counted: () => Counted;
   /** Stops sending, and resolves when the last request has ended. */
   readonly end: () => Promise<Counted>;
 }
 
 /** Starts requesting the page at once. */
-export function askAgainAndAgain({ url, intervalMs, onCounted }: Asking): AskedPage {
+export function probeRepeatedly({ url, intervalMs, onCounted }: ProbeOptions): PageProber {
   let counted = NOTHING_COUNTED;
   /** Requests in the order of their starts, each with its answer once that has arrived. */
   const asked: { answer: Answer | null }[] = [];

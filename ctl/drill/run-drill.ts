@@ -19,7 +19,7 @@ import { listPrimitivesFor, viewFromStatus } from "../../agent/core/scheduler/in
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, failed } from "../ctl-error.ts";
 import { type Counted, closeGap } from "./count-gaps.ts";
-import { type AskedPage, askAgainAndAgain, shownPage } from "./probe-page.ts";
+import { type PageProber, probeRepeatedly, shownPage } from "./probe-page.ts";
 
 /** Time between two requests: a light load for a server, yet precise enough. */
 const INTERVAL_MS = 20;
@@ -65,7 +65,7 @@ export interface DrillRun {
 
 /** Runs the drill. Throws `CtlError` if it cannot begin, in which case nothing was changed. */
 export async function runDrill(agent: DrillAgent, run: DrillRun): Promise<DrillReport> {
-  const page = askAgainAndAgain({ url: run.url, intervalMs: INTERVAL_MS });
+  const page = probeRepeatedly({ url: run.url, intervalMs: INTERVAL_MS });
   try {
     await pause(WARM_UP_MS);
     // A page that hangs has no result until its first request times out.
@@ -81,7 +81,7 @@ export async function runDrill(agent: DrillAgent, run: DrillRun): Promise<DrillR
 async function strikeAndMeasure(
   agent: DrillAgent,
   run: DrillRun,
-  page: AskedPage,
+  page: PageProber,
 ): Promise<DrillReport> {
   const { plan, url, by, tell } = run;
   const { scenario, node, from, promisedMs } = plan;
@@ -145,7 +145,7 @@ function ignoreRefusal(error: unknown): void {
 async function untilOver(
   agent: DrillAgent,
   run: DrillRun,
-  page: AskedPage,
+  page: PageProber,
   goOn: () => Promise<unknown>,
 ): Promise<string> {
   const { plan, stop } = run;

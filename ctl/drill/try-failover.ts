@@ -35,9 +35,9 @@ export interface DrillRequest {
 export async function tryFailover(
   { terminal }: Session,
   agent: AgentClient,
-  wish: DrillRequest,
+  request: DrillRequest,
 ): Promise<DrillReport | null> {
-  const { scenario, resets, tell } = wish;
+  const { scenario, resets, tell } = request;
   const [status, cib] = await Promise.all([agent.getStatus(), agent.getCib()]);
   const { localNode, resources } = status;
   const other = status.nodes.find(({ name }) => name !== localNode)?.name ?? "the other node";
@@ -46,7 +46,7 @@ export async function tryFailover(
   const busy = describeOpen(drills.at(-1));
   const isServing = resources.some(({ nodes, clone }) => clone === "" && nodes.includes(localNode));
   const serves = `${localNode} is active, and a drill is measured from the passive node`;
-  if (wish.isIfPassive && (busy !== "" || isServing)) {
+  if (request.isIfPassive && (busy !== "" || isServing)) {
     tell(`Nothing to do: ${busy || serves}`);
     return null;
   }
@@ -64,16 +64,16 @@ export async function tryFailover(
   if (!("node" in plan)) {
     throw failed(...plan.map((problem) => (busy === "" ? problem : `${busy}: ${problem}`)));
   }
-  const url = wish.url ?? firstPage(status, cib);
+  const url = request.url ?? firstPage(status, cib);
   if (url === null) throw refused("the cluster has no address; use --url to name a page");
   const former = drills.findLast((one) => one.scenario === scenario);
   const text = renderPlan(plan, former ?? null);
-  if (wish.showPlan !== null) {
-    wish.showPlan(plan, text);
+  if (request.showPlan !== null) {
+    request.showPlan(plan, text);
     return null;
   }
   tell(text);
-  if (!wish.isAgreed) {
+  if (!request.isAgreed) {
     if (terminal.ask === undefined) {
       throw refused("there is no terminal to confirm on; use --yes");
     }

@@ -96,33 +96,36 @@ export async function explainFailing(server: NamedServer, paths: Paths): Promise
 }
 
 /** The parameters for a server that no cluster has yet. Throws if it could not be taken over. */
-export async function describeNew(given: NamedServer, wish: ServerRequest, paths: Paths) {
+export async function describeNew(given: NamedServer, request: ServerRequest, paths: Paths) {
   const { name } = given;
   if (findProgram(name) === undefined) {
     throw refused(
       `--server ${name}: is not installed; to install it: ${installing([packageOf(name)])}`,
     );
   }
-  const plain = { ...given, parameters: await findConfig(given, wish.config, paths) };
+  const plain = { ...given, parameters: await findConfig(given, request.config, paths) };
   const { agent, context } = open(plain, paths);
-  const obstacles = await agent.checkReadiness?.({ ...context, comingAddresses: wish.addresses });
+  const obstacles = await agent.checkReadiness?.({
+    ...context,
+    comingAddresses: request.addresses,
+  });
   const problem = obstacles?.find(({ severity }) => severity === "blocks")?.problem;
   if (problem !== undefined) throw refused(`${name} could not start: ${problem}`);
   const found = await readServer(plain, paths);
-  const port = name === "httpd" ? chooseStatusPort(found, wish.statusPort) : null;
+  const port = name === "httpd" ? chooseStatusPort(found, request.statusPort) : null;
   // A status page is asked once it is there.
   const pid = await findPid(plain, paths);
   const isAsked = port === null && pid !== 0;
   const failing = isAsked ? await explainFailing(plain, paths) : "";
   if (failing !== "") throw refused(`${name} runs, and does not answer: ${failing}`);
-  const { included, tooLarge } = chooseIncluded(found, wish.includes);
+  const { included, tooLarge } = chooseIncluded(found, request.includes);
   const parameters = {
     ...plain.parameters,
     ...(port === null ? {} : { statusurl: `http://127.0.0.1:${port}/server-status?auto` }),
     ...(included.length === 0 ? {} : { deploy_include: included.join(" ") }),
   };
   const notes: readonly Note[] = [
-    ...noteListeners(found, wish.addresses),
+    ...noteListeners(found, request.addresses),
     ...tooLarge.map((path) => ({
       text: `${path} is too large for a deployment; copy it to the other host`,
       command: "",

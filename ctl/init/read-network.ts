@@ -17,13 +17,13 @@ const OPTIONS = [
 ] as const;
 
 /** `parameters`: those of each new address, empty on a plain segment. */
-export interface NetworkWish {
+export interface NetworkRequest {
   readonly path: PathName;
   readonly parameters: NameValues;
 }
 
 /** Throws for an option that is missing, or that belongs to another path. */
-export function parseNetwork(call: Call, addressCount: number): NetworkWish {
+export function parseNetwork(call: Call, addressCount: number): NetworkRequest {
   const path = parseChoice("--network", call.text("network") ?? "segment", PATH_NAMES);
   const given = OPTIONS.flatMap(([option, name, of]) => {
     const [flag, value = ""] = [`--${name.replace("_", "-")}`, call.text(option)];

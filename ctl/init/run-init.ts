@@ -56,7 +56,7 @@ import {
   parseWitness,
   placeAddress,
   WITNESS_CA,
-} from "./read-wish.ts";
+} from "./read-request.ts";
 import { type AddressRecipe, encodeJoinLine, type Recipe } from "./recipe.ts";
 
 const USAGE = "init ADDRESS... --peer HOST";
@@ -104,7 +104,7 @@ async function findWork(call: Call, ips: readonly string[]) {
   const { paths } = call;
   const exists = hasCluster(paths.etc);
   if (!exists && !call.has("peer")) throw badUsage(USAGE);
-  const [named, wish, witness] = [
+  const [named, request, witness] = [
     parseServer(call),
     parseServerRequest(call, ips),
     parseWitness(call),
@@ -135,7 +135,7 @@ async function findWork(call: Call, ips: readonly string[]) {
     throw refused(`${flagOf(idle)}: applies to a server; name one with --server`);
   }
   const id = isNew ? freeId(servers.length === 0 ? "webserver" : name, taken) : "";
-  const coming = { ...wish, addresses: [...ips, ...present.map(({ ip }) => ip)] };
+  const coming = { ...request, addresses: [...ips, ...present.map(({ ip }) => ip)] };
   const { path, parameters } = parseNetwork(call, ips.length);
   const placing = Promise.all(
     ips.map((ip) => idOf(ip)?.nic ?? placeAddress(ip, pair, call.text("nic"), path)),

@@ -48,7 +48,7 @@ import {
   reloadIfRunning,
 } from "./plan-steps.ts";
 import { type Pair, pairOf, readPair } from "./read-pair.ts";
-import { ownName, WITNESS_CA } from "./read-wish.ts";
+import { ownName, WITNESS_CA } from "./read-request.ts";
 import { folderOf, listIncluded, parseJoinLine, type Recipe } from "./recipe.ts";
 
 /** Longest waits: for the agents to meet, for the first host to begin, and for the verdict. */

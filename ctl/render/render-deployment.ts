@@ -218,7 +218,7 @@ function wordsOf(stop: DeployStop, id: string): readonly string[] {
   return STOPS[stop.code]({ ...stop, subject }, id);
 }
 
-/** A page or a member that answers worse than before. */
+/** A page or a backend that answers worse than before. */
 export function renderWorse({ code, node, subject, answers = ["", ""] }: DeployStop): string {
   const [before, after] = answers.map((one) => ANSWERS[one] ?? one);
   return visibleLine(

@@ -31,7 +31,7 @@ function coursesOf({ steps }: Simulation): readonly string[] {
 suite("planning and carrying out", () => {
   const input = exampleInput();
 
-  test("a cluster at rest stays as it is", () => {
+  test("a stable cluster stays as it is", () => {
     const simulation = run(input);
     assert.deepEqual(coursesOf(simulation), []);
     assert.equal(hasWork(simulation.next), false);
@@ -51,7 +51,7 @@ suite("planning and carrying out", () => {
     ["the other node back", bringNodeUp(takeNodeDown(input, "ip2"), "ip2"), "ip1"],
   ];
   for (const [name, world, expected] of worlds) {
-    test(`with ${name} it comes to rest with the group on ${expected ?? "no node"}`, () => {
+    test(`with ${name} it settles with the group on ${expected ?? "no node"}`, () => {
       const simulation = run(world);
       assert.equal(hasWork(simulation.next), false);
       assert.deepEqual(placesOf(simulation)["server"], expected === undefined ? [] : [expected]);
@@ -92,7 +92,7 @@ suite("planning and carrying out", () => {
     assert.deepEqual(simulation.unused, [fault("address_promote_0@ip2=1")]);
   });
 
-  test("a cluster that would never come to rest ends at the limit", () => {
+  test("a cluster that would never settle ends at the limit", () => {
     // It is found wherever it is looked for, and what is found there is stopped again.
     const found = () => 0;
     const world = bringNodeUp(takeNodeDown(input, "ip2"), "ip2");

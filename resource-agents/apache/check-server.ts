@@ -85,7 +85,7 @@ export function findServerDeep(server: Server): Promise<DeepFinding> {
     runChecks: (endsAt) => checkDeep(server, endsAt),
     findGroups: async () => {
       const described = await describeServer(context, settings, true);
-      return described.config?.facts.memberGroups ?? null;
+      return described.config?.facts.backendGroups ?? null;
     },
   });
 }

@@ -21,7 +21,7 @@ const NO_FACTS: ConfigFacts = {
   ticketKeys: [],
   withoutCertificate: [],
   members: [],
-  memberGroups: [],
+  backendGroups: [],
   includedFolders: [],
   usesDefaultMethod: false,
 };
@@ -122,7 +122,7 @@ suite("directives of httpd", () => {
     assert.deepEqual(facts(text).withoutCertificate, [`${join(folder, "facts")}:2`]);
   });
 
-  test("members are the hosts of all forms of proxying", () => {
+  test("backends are the hosts of all forms of proxying", () => {
     const found = facts([
       "<Proxy balancer://a>",
       "BalancerMember http://One.example:8080 route=x",
@@ -146,8 +146,8 @@ suite("directives of httpd", () => {
     ]);
   });
 
-  test("members are grouped by balancer, with the ports that are meant", () => {
-    const { memberGroups } = facts([
+  test("backends are grouped by balancer, with the ports that are meant", () => {
+    const { backendGroups } = facts([
       "<Proxy balancer://A>",
       "BalancerMember http://One.example:8080 route=x",
       "BalancerMember ajp://[fd00::1]",
@@ -161,7 +161,7 @@ suite("directives of httpd", () => {
       "ProxyPass /g http://127.0.0.1:8081/",
       "ProxyPassMatch ^/(.*)$ http://$1/",
     ]);
-    assert.deepEqual(memberGroups, [
+    assert.deepEqual(backendGroups, [
       {
         name: "a",
         members: [

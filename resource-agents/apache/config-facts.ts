@@ -10,12 +10,12 @@ import {
   toPages,
 } from "../server-process/served-parts.ts";
 import {
-  type FoundMember,
+  type Backend,
+  type BackendGroup,
+  type FoundBackend,
   gatherGroups,
-  type Member,
-  type MemberGroup,
-  parseMember,
-  showMember,
+  parseBackend,
+  showBackend,
 } from "../web-checks/index.ts";
 import type { Directive, Section } from "./directives.ts";
 
@@ -57,8 +57,8 @@ export interface ConfigFacts {
   readonly withoutCertificate: readonly string[];
   /** Hosts that are proxied to. */
   readonly members: readonly string[];
-  /** The members of each balancer, and places that are proxied to without one. */
-  readonly memberGroups: readonly MemberGroup[];
+  /** The backends of each balancer, and places that are proxied to without one. */
+  readonly backendGroups: readonly BackendGroup[];
   /** Folders whose files are included by a pattern, even if nothing matches yet. */
   readonly includedFolders: readonly string[];
   /** True when a balancer is used that names no method of its own. */
@@ -75,12 +75,12 @@ const OTHER_CERTIFICATES: ReadonlySet<string> = new Set([
 ]);
 /** The default, and the programs that Debian and RHEL configure. */
 const ASKING_DIALOG = /^builtin$|\/ask-for-passphrase$|\/httpd-ssl-pass-dialog$/i;
-const MEMBER_DIRECTIVES: ReadonlySet<string> = new Set([
+const BACKEND_DIRECTIVES: ReadonlySet<string> = new Set([
   "balancermember",
   "proxypass",
   "proxypassmatch",
 ]);
-const MEMBER_URL = /^(?:https?|wss?|h2c?|ajp|s?cgi|fcgi|uwsgi):\/\/(\[[^\]]+\]|[^/:[\]$%]+)/i;
+const BACKEND_URL = /^(?:https?|wss?|h2c?|ajp|s?cgi|fcgi|uwsgi):\/\/(\[[^\]]+\]|[^/:[\]$%]+)/i;
 
 const BALANCER = /^balancer:\/\/([^/]+)/i;
 
@@ -127,8 +127,8 @@ export function findConfigFacts(
     withoutCertificate: modules.has("md_module")
       ? []
       : certificates.flatMap(({ place }) => (place === null ? [] : [place])),
-    members: unique(directives.flatMap(memberOf)),
-    memberGroups: findMemberGroups(directives),
+    members: unique(directives.flatMap(backendOf)),
+    backendGroups: findBackendGroups(directives),
     includedFolders: unique(
       directives
         .filter(({ name }) => name === "include" || name === "includeoptional")
@@ -205,9 +205,9 @@ function findStatusPages(directives: readonly Directive[]): StatusPage[] {
   });
 }
 
-function memberOf({ name, args }: Directive): string[] {
-  if (!MEMBER_DIRECTIVES.has(name)) return [];
-  const host = args.map((arg) => MEMBER_URL.exec(arg)?.[1]).find((each) => each !== undefined);
+function backendOf({ name, args }: Directive): string[] {
+  if (!BACKEND_DIRECTIVES.has(name)) return [];
+  const host = args.map((arg) => BACKEND_URL.exec(arg)?.[1]).find((each) => each !== undefined);
   return host === undefined ? [] : [host.toLowerCase()];
 }
 
@@ -235,22 +235,22 @@ function uniquePairs(pairs: readonly CertificatePair[]): CertificatePair[] {
 }
 
 /**
- * The members of each balancer, and proxy targets outside of balancers. Targets in variables and
+ * The backends of each balancer, and proxy targets outside of balancers. Targets in variables and
  * unix sockets are left out.
  */
-function findMemberGroups(directives: readonly Directive[]): readonly MemberGroup[] {
-  return gatherGroups(directives.flatMap(membersOf));
+function findBackendGroups(directives: readonly Directive[]): readonly BackendGroup[] {
+  return gatherGroups(directives.flatMap(backendsOf));
 }
 
-function membersOf(directive: Directive): FoundMember[] {
+function backendsOf(directive: Directive): FoundBackend[] {
   const { name, args, sections } = directive;
   if (name !== "balancermember" && name !== "proxypass") return [];
-  const member = firstMember(args);
-  if (member === null) return [];
-  if (name === "proxypass") return [{ ...member, group: null }];
+  const backend = firstBackend(args);
+  if (backend === null) return [];
+  if (name === "proxypass") return [{ ...backend, group: null }];
   const section = sections.findLast((each) => each.name === "proxy")?.args[0] ?? "";
   const balancer = [...args, section].map((word) => BALANCER.exec(word)?.[1]).find(Boolean);
-  return balancer === undefined ? [] : [{ ...member, group: balancer.toLowerCase() }];
+  return balancer === undefined ? [] : [{ ...backend, group: balancer.toLowerCase() }];
 }
 
 // The listeners of httpd, the paths that they pass on, and the logs that record their answers.
@@ -312,11 +312,11 @@ export function findServed(
 }
 
 /** The first word that names a backend by its URL. */
-function firstMember(args: readonly string[]): Member | null {
+function firstBackend(args: readonly string[]): Backend | null {
   for (const word of args) {
     const [, scheme = "", place = ""] = PLACE.exec(word) ?? [];
     const port = PORTS.get(scheme.toLowerCase());
-    if (port !== undefined) return parseMember(place, port);
+    if (port !== undefined) return parseBackend(place, port);
   }
   return null;
 }
@@ -342,9 +342,9 @@ function listPages(
       if (directive !== "proxypass") return [];
       const location = sections.findLast((one) => one.name === "location")?.args[0];
       const [path = "", target = ""] = location === undefined ? args : [location, ...args];
-      const member = firstMember([target]);
+      const backend = firstBackend([target]);
       const balancer = /^balancer:\/\/([^/]+)/i.exec(target)?.[1]?.toLowerCase();
-      const group = balancer ?? (member && showMember(member));
+      const group = balancer ?? (backend && showBackend(backend));
       return ASKED_TARGET.test(target) ? toPages(name, path, { ...facts, group }) : [];
     });
   });

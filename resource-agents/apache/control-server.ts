@@ -398,7 +398,7 @@ export async function checkServerReadiness(
     ...(await checkWritten(server, server.config)),
     ...(await checkNames(server.config.facts.members, {
       timeoutMs: Math.min(NAMES_TIMEOUT_MS, context.timeoutMs / 2),
-      what: "member",
+      what: "backend",
     })),
     ...checkStatusPage(server, server.config),
     ...checkUnreadOptions(server),
@@ -628,7 +628,7 @@ function listOfConfig({ facts, certificates, modules, serverRoot }: RunConfig): 
 }
 
 /**
- * The addresses that the hosts file has for each member; a name that only the name service knows
+ * The addresses that the hosts file has for each backend; a name that only the name service knows
  * has none.
  */
 function listHosts(members: readonly string[]): ComparedItem[] {

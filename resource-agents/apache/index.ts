@@ -65,7 +65,7 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
   explainServing: explainStatus,
   statusUrlOf: (server) => findStatusPlace(server).url,
   checkDeep: (server, { endsAt }) => checkDeep(server, endsAt),
-  memberGroupsOf: ({ config }) => config?.facts.memberGroups ?? null,
+  backendGroupsOf: ({ config }) => config?.facts.backendGroups ?? null,
   start: async (context, settings) => {
     const server = await describeInstalled(context, settings);
     return "status" in server ? server : startServer(server);
@@ -79,11 +79,11 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
   describeServed: async (context, settings) => {
     const server = await describeServer(context, settings, true);
     if (server.config === null) return null;
-    const { served, memberGroups, accessLogs, statusPages } = server.config.facts;
+    const { served, backendGroups, accessLogs, statusPages } = server.config.facts;
     const { url, host } = findStatusPlace(server);
     const page = { kind: "page", url: new URL("?auto", url).href, host } as const;
     const counters = statusPages.length > 0 && url.protocol === "http:" ? { counters: page } : {};
-    return { listeners: served, groups: memberGroups, logs: accessLogs, ...counters };
+    return { listeners: served, groups: backendGroups, logs: accessLogs, ...counters };
   },
   describeFiles: (settings, context) => ({
     configs: [settings.configFile],

@@ -46,7 +46,7 @@ suite("a question to haproxy", () => {
     await once(child, "exit");
   }
 
-  test("is asked again while the master begins anew and refuses it", async () => {
+  test("is asked again while the master restarts and refuses it", async () => {
     const path = join(folder, "socket");
     await leaveSocket(path);
     let refused = 0;

@@ -27,7 +27,7 @@ import {
   parseServerVersion,
   readServerVersion,
 } from "../server-process/server-version.ts";
-import { parseMember } from "../web-checks/index.ts";
+import { parseBackend } from "../web-checks/index.ts";
 import type { ConfigLine, HaproxyConfig, Section } from "./read-config.ts";
 import {
   describeHaproxy,
@@ -203,8 +203,8 @@ function listPlainBackends(lines: readonly ConfigLine[]): readonly PlainBackend[
   return lines.filter(isOfBackend).flatMap(({ words, section }) => {
     const place = { server: words[2], "server-template": words[3] }[words[0] ?? ""];
     if (typeof place !== "string" || modes.get(section) === "http") return [];
-    const member = parseMember(place.replace(/^\w+@/, ""), null);
-    return member === null ? [] : [{ ...member, isUdp: /^(?:udp|dgram)/.test(place) }];
+    const backend = parseBackend(place.replace(/^\w+@/, ""), null);
+    return backend === null ? [] : [{ ...backend, isUdp: /^(?:udp|dgram)/.test(place) }];
   });
 }
 

@@ -69,7 +69,7 @@ export function findHaproxyDeep(server: HaproxyServer): Promise<DeepFinding> {
     checks: read?.kind === "checks" ? read.checks : [],
     explainServing: () => explainServing(server),
     runChecks: (endsAt) => checkDeep(server, endsAt),
-    findGroups: async () => server.config.memberGroups,
+    findGroups: async () => server.config.backendGroups,
   });
 }
 
@@ -120,7 +120,7 @@ const RELOAD_MS = 5000;
 const SERVES_WITHIN_MS = 3000;
 
 /**
- * Waits until the server has learnt from its peers, and saves the state of the members to the
+ * Waits until the server has learnt from its peers, and saves the state of the backends to the
  * configured file. The reload is over when a new worker serves.
  */
 export async function prepareReload(
@@ -174,7 +174,7 @@ async function waitForPeers(server: HaproxyServer, endsAt: number): Promise<void
 }
 
 /**
- * Saves the members' state, so that dead ones stay down in the new worker. Failure is only logged.
+ * Saves the backends' state, so that dead ones stay down in the new worker. Failure is only logged.
  */
 async function keepState(server: HaproxyServer): Promise<void> {
   const { stateFile } = server.config;

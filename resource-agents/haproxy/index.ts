@@ -41,7 +41,7 @@ const SERVER = masterAgent({
   explainServing,
   statusUrlOf: ({ settings }) => settings.statusUrl,
   checkDeep: (server, { halfAt }) => checkDeep(server, halfAt),
-  memberGroupsOf: ({ config }) => config.memberGroups,
+  backendGroupsOf: ({ config }) => config.backendGroups,
   gracefulSignal: "SIGUSR1",
   reloadSignal: "SIGUSR2",
   reloadPollMs: 10,
@@ -50,7 +50,7 @@ const SERVER = masterAgent({
   findDeep: async (context, settings) => findHaproxyDeep(await describeHaproxy(context, settings)),
   describeServed: async (context, settings) => {
     const server = await describeHaproxy(context, settings);
-    const parts = { listeners: server.config.served, groups: server.config.memberGroups };
+    const parts = { listeners: server.config.served, groups: server.config.backendGroups };
     const master = masterSocket(server);
     const path = settings.statsSocket ?? master ?? server.config.statsSockets[0];
     // The master passes a command with this prefix on to its newest worker.

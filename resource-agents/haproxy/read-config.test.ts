@@ -91,7 +91,7 @@ suite("configuration of haproxy", () => {
     });
   }
 
-  test("members are the servers of each backend and listen", async () => {
+  test("backends are the servers of each backend and listen", async () => {
     const path = join(folder, "haproxy.cfg");
     const lines = [
       "defaults",
@@ -109,8 +109,11 @@ suite("configuration of haproxy", () => {
       "  server-template t 3 app.example:90 resolvers dns",
     ];
     writeFileSync(path, lines.join("\n"));
-    const { memberGroups } = await readHaproxyConfig(contextOf({}), settingsOf({ conffile: path }));
-    assert.deepEqual(memberGroups, [
+    const { backendGroups } = await readHaproxyConfig(
+      contextOf({}),
+      settingsOf({ conffile: path }),
+    );
+    assert.deepEqual(backendGroups, [
       {
         name: "app",
         members: [
@@ -142,7 +145,7 @@ suite("configuration of haproxy", () => {
       { site: "shop.example", path: "/", group: "app", spacingMs: 500 },
       { site: "", path: "/", spacingMs: 500 },
     ]);
-    assert.equal(config.memberGroups[0]?.speaks, undefined);
+    assert.equal(config.backendGroups[0]?.speaks, undefined);
   });
 
   for (const [words, isOwn] of [

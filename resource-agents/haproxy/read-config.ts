@@ -11,7 +11,7 @@ import {
   withoutBrackets,
 } from "../host-checks/index.ts";
 import { joinListeners, toPages } from "../server-process/served-parts.ts";
-import { gatherGroups, type MemberGroup, originOf, parseMember } from "../web-checks/index.ts";
+import { type BackendGroup, gatherGroups, originOf, parseBackend } from "../web-checks/index.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
@@ -52,7 +52,7 @@ export interface HaproxyConfig {
   /** The first value of each keyword of the global section. */
   readonly global: (keyword: string) => string | null;
   /** The servers of each backend and listen. */
-  readonly memberGroups: readonly MemberGroup[];
+  readonly backendGroups: readonly BackendGroup[];
 }
 
 const cached = new Map<string, { readonly stamps: FileStamps; readonly config: HaproxyConfig }>();
@@ -155,7 +155,7 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
       valuesOf(words, ["tls-ticket-keys"]).map((path) => resolve(folder, path)),
     ),
     unsharedTables: findUnsharedTables(enabled),
-    memberGroups: findGroups(lines),
+    backendGroups: findGroups(lines),
   };
 }
 
@@ -273,14 +273,14 @@ function findServed(
 }
 
 /** The servers of each backend and listen. One whose port depends on the client's is left out. */
-function findGroups(lines: readonly ConfigLine[]): readonly MemberGroup[] {
+function findGroups(lines: readonly ConfigLine[]): readonly BackendGroup[] {
   const members = listProxies(lines).flatMap(({ name: group, isHttp, lines: own }) =>
     own.flatMap((words) => {
       const [first, , second = "", third = ""] = words;
       const place = first === "server" ? second : first === "server-template" ? third : "";
-      const member = parseMember(place.replace(/^(?:ipv[46]|tcp[46]?)@/, ""), null);
-      if (member === null || words.includes("disabled")) return [];
-      return [{ ...member, group, ...(isHttp ? {} : ({ speaks: "tcp" } as const)) }];
+      const backend = parseBackend(place.replace(/^(?:ipv[46]|tcp[46]?)@/, ""), null);
+      if (backend === null || words.includes("disabled")) return [];
+      return [{ ...backend, group, ...(isHttp ? {} : ({ speaks: "tcp" } as const)) }];
     }),
   );
   return gatherGroups(members);

@@ -26,7 +26,7 @@ import {
   type ServerNeeds,
 } from "../server-process/server-files.ts";
 import { findOpenFilesAtStart, readOpenFiles } from "../server-process/server-unit.ts";
-import { parseMember } from "../web-checks/index.ts";
+import { parseBackend } from "../web-checks/index.ts";
 import { readBuild } from "./build.ts";
 import { boundListens, type Directive } from "./read-config.ts";
 import {
@@ -235,8 +235,8 @@ function listPlainBackends(stream: readonly Directive[]): readonly PlainBackend[
     ...[...upstreams.keys()].flatMap((one = "") => placesOf(one)),
   ]);
   return [...places].flatMap((place) => {
-    const member = parseMember(place, null);
-    return member === null ? [] : [{ ...member, isUdp: udp.has(place) && !tcp.has(place) }];
+    const backend = parseBackend(place, null);
+    return backend === null ? [] : [{ ...backend, isUdp: udp.has(place) && !tcp.has(place) }];
   });
 }
 

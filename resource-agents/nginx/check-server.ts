@@ -73,7 +73,7 @@ export function findNginxDeep(server: NginxServer): Promise<DeepFinding> {
     checks: reads.flatMap((read) => (read.kind === "checks" ? read.checks : [])),
     explainServing: () => explainServing(server),
     runChecks: (endsAt) => checkPages(server, endsAt),
-    findGroups: async () => server.config.memberGroups,
+    findGroups: async () => server.config.backendGroups,
   });
 }
 

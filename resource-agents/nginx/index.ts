@@ -53,7 +53,7 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
   explainServing,
   statusUrlOf: ({ settings }) => settings.statusUrl,
   checkDeep: (server, { halfAt }) => checkDeeper(server, halfAt),
-  memberGroupsOf: ({ config }) => config.memberGroups,
+  backendGroupsOf: ({ config }) => config.backendGroups,
   gracefulSignal: "SIGQUIT",
   reloadSignal: "SIGHUP",
   reloadPollMs: 5,
@@ -64,9 +64,9 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
   findDeep: async (context, settings) => findNginxDeep(await describeNginx(context, settings)),
   describeServed: async (context, settings) => {
     const { config } = await describeNginx(context, settings);
-    const { served, memberGroups, accessLogs, statusPage: page } = config;
+    const { served, backendGroups, accessLogs, statusPage: page } = config;
     const counters = page && ({ kind: "page", url: page.url.href, host: page.host } as const);
-    const parts = { listeners: served, groups: memberGroups, logs: accessLogs };
+    const parts = { listeners: served, groups: backendGroups, logs: accessLogs };
     return counters === null ? parts : { ...parts, counters };
   },
   describeFiles: (settings, context) => ({

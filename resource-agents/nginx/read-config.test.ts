@@ -99,7 +99,7 @@ configure arguments: --with-cc-opt='-g -O2' --prefix=/srv/n --conf-path=/etc/n.c
     assert.deepEqual(build.options[0], "--with-cc-opt=-g -O2");
   });
 
-  test("members are the servers of upstreams, and what is passed on to without one", () => {
+  test("backends are the servers of upstreams, and what is passed on to without one", () => {
     const text = `http {
       upstream App { zone app 64k; server one.example:8080; server 10.0.0.2 backup; }
       upstream off { server 10.0.0.3 down; }
@@ -114,9 +114,9 @@ configure arguments: --with-cc-opt='-g -O2' --prefix=/srv/n --conf-path=/etc/n.c
     const folder = mkdtempSync(join(tmpdir(), "lb-nginx-"));
     const configFile = join(folder, "nginx.conf");
     writeFileSync(configFile, text);
-    const { memberGroups } = readNginxConfig({ ...SETTINGS, configFile }, USUAL_BUILD);
+    const { backendGroups } = readNginxConfig({ ...SETTINGS, configFile }, USUAL_BUILD);
     rmSync(folder, { recursive: true });
-    assert.deepEqual(memberGroups, [
+    assert.deepEqual(backendGroups, [
       {
         name: "App",
         members: [

@@ -17,12 +17,12 @@ import {
   toPages,
 } from "../server-process/served-parts.ts";
 import {
-  type FoundMember,
+  type BackendGroup,
+  type FoundBackend,
   gatherGroups,
-  type MemberGroup,
   originOf,
-  parseMember,
-  showMember,
+  parseBackend,
+  showBackend,
 } from "../web-checks/index.ts";
 import type { NginxBuild } from "./build.ts";
 import type { NginxSettings } from "./settings.ts";
@@ -86,7 +86,7 @@ export interface NginxConfig {
   readonly ticketKeys: readonly string[];
   readonly modules: readonly string[];
   /** The servers of each upstream, and places that requests are passed on to without one. */
-  readonly memberGroups: readonly MemberGroup[];
+  readonly backendGroups: readonly BackendGroup[];
 }
 
 interface Reader {
@@ -356,21 +356,21 @@ export function findServed(
 ): {
   served: readonly ServedListener[];
   accessLogs: readonly ServedLog[];
-  memberGroups: readonly MemberGroup[];
+  backendGroups: readonly BackendGroup[];
 } {
   const logs: (ServedLog | null)[] = [];
-  const members: FoundMember[] = [];
+  const members: FoundBackend[] = [];
   const all = (["http", "stream", "mail"] as const).flatMap((context) => {
     const outer = blocksNamed(directives, context).flat();
     const isHttp = context === "http";
     const servers = blocksNamed(outer, "server");
     const upstreams = new Set(named(outer, "upstream").map(({ args }) => args[0] ?? ""));
-    members.push(...listMembers({ outer, servers, upstreams, isHttp }));
+    members.push(...listBackends({ outer, servers, upstreams, isHttp }));
     const toPage = (path: string, scopes: readonly Block[]): readonly ServedPage[] => {
       const site = named(scopes[1] ?? [], "server_name")[0]?.args[0] ?? "";
       const pass = scopes.at(-1)?.find(({ name }) => PASSES.test(name));
       const target = pass && targetOf(pass, upstreams);
-      const group = typeof target === "object" && target !== null ? showMember(target) : target;
+      const group = typeof target === "object" && target !== null ? showBackend(target) : target;
       const log = isHttp ? findLog(scopes, around) : null;
       logs.push(log);
       return toPages(site, path, { group: group ?? null, spacingMs: findSpacingMs(scopes), log });
@@ -392,8 +392,8 @@ export function findServed(
       });
     });
   });
-  const memberGroups = gatherGroups(members);
-  return { served: joinListeners(all), accessLogs: joinLogs(logs), memberGroups };
+  const backendGroups = gatherGroups(members);
+  return { served: joinListeners(all), accessLogs: joinLogs(logs), backendGroups };
 }
 
 function named(block: Block, wanted: string): Block {
@@ -423,16 +423,16 @@ function listPassed(outer: readonly Block[]): { path: string; scopes: readonly B
 /** The upstream or the single backend of a pass; null: a variable or a unix socket. */
 function targetOf({ args }: Directive, upstreams: ReadonlySet<string>) {
   const [, scheme = "", place = ""] = /^(?:(\w+):\/\/)?([^/]*)/.exec(args[0] ?? "") ?? [];
-  return upstreams.has(place) ? place : parseMember(place, /s$/.test(scheme) ? 443 : 80);
+  return upstreams.has(place) ? place : parseBackend(place, /s$/.test(scheme) ? 443 : 80);
 }
 
 /** The servers of each upstream that are not marked as down, and targets outside of upstreams. */
-function listMembers(context: {
+function listBackends(context: {
   readonly outer: Block;
   readonly servers: readonly Block[];
   readonly upstreams: ReadonlySet<string>;
   readonly isHttp: boolean;
-}): readonly FoundMember[] {
+}): readonly FoundBackend[] {
   const { outer, servers, upstreams, isHttp } = context;
   const passesOf = (block: Block): Block =>
     block.flatMap((one) => (PASSES.test(one.name) ? [one] : passesOf(one.block ?? [])));
@@ -440,15 +440,15 @@ function listMembers(context: {
     const isUdp = named(server, "listen").every(({ args }) => args.includes("udp"));
     return passesOf(server).map((pass) => ({ target: targetOf(pass, upstreams), isUdp }));
   });
-  const speaksOf = (users: typeof targets): Pick<FoundMember, "speaks"> => {
+  const speaksOf = (users: typeof targets): Pick<FoundBackend, "speaks"> => {
     if (isHttp) return {};
     return { speaks: users.length > 0 && users.every(({ isUdp }) => isUdp) ? "udp" : "tcp" };
   };
   const ofUpstreams = named(outer, "upstream").flatMap(({ args: [group = ""], block }) => {
     const speaks = speaksOf(targets.filter(({ target }) => target === group));
     return named(block ?? [], "server").flatMap(({ args }) => {
-      const member = args.includes("down") ? null : parseMember(args[0] ?? "", 80);
-      return member === null ? [] : [{ ...member, group, ...speaks }];
+      const backend = args.includes("down") ? null : parseBackend(args[0] ?? "", 80);
+      return backend === null ? [] : [{ ...backend, group, ...speaks }];
     });
   });
   const direct = targets.flatMap((one) =>

@@ -60,10 +60,10 @@ suite("what nginx serves", () => {
   });
 
   test("the backends of streams are plain TCP, or UDP", () => {
-    const { memberGroups } = servedBy(`stream { upstream dns { server 192.0.2.1:53; }
+    const { backendGroups } = servedBy(`stream { upstream dns { server 192.0.2.1:53; }
       server { listen 53 udp; proxy_pass dns; } server { listen 3306; proxy_pass db:3306; } }`);
     assert.deepEqual(
-      memberGroups.map(({ name, speaks }) => `${name} ${speaks}`),
+      backendGroups.map(({ name, speaks }) => `${name} ${speaks}`),
       ["dns udp", "db:3306 tcp"],
     );
   });

@@ -24,7 +24,7 @@ import {
   type Watch,
 } from "../contract.ts";
 import { checkSharedPorts } from "../host-checks/index.ts";
-import { answerOrStill, type MemberGroup, withGroups } from "../web-checks/index.ts";
+import { answerOrStill, type BackendGroup, withGroups } from "../web-checks/index.ts";
 import { findComplaint, markLog, readSince } from "./complaints.ts";
 import { deadlineOf, RESERVE_MS } from "./processes/end-server.ts";
 import {
@@ -85,7 +85,7 @@ export interface ServerKind<Settings extends StopSettings, Server> {
     times: { readonly halfAt: number; readonly endsAt: number },
   ) => Promise<ResourceAgentResult>;
   /** Null: not known. */
-  readonly memberGroupsOf: (server: Server) => readonly MemberGroup[] | null;
+  readonly backendGroupsOf: (server: Server) => readonly BackendGroup[] | null;
   readonly start: WithSettings<Settings>;
   readonly stop: WithSettings<Settings>;
   readonly validate: WithSettings<Settings>;
@@ -243,7 +243,7 @@ async function findSecondServer<Settings extends StopSettings, Server>(
   return checkSharedPorts(() => listFamily(parent.pid, allOf(kind.findProcesses(server))));
 }
 
-/** Asks the server and, from level 10, runs its deep checks. If those fail, probes its members. */
+/** Asks the server and, from level 10, runs its deep checks. If those fail, probes its backends. */
 export async function monitorServer<Settings extends StopSettings, Server>(
   kind: ServerKind<Settings, Server>,
   context: ResourceAgentContext,
@@ -266,7 +266,7 @@ export async function monitorServer<Settings extends StopSettings, Server>(
   if (problem !== null) return failed(isGone() ? OCF_STATUS.notRunning : OCF_STATUS.error, problem);
   if (context.checkLevel < DEEP_CHECK_LEVEL) return SUCCEEDED;
   const result = await kind.checkDeep(server, { halfAt, endsAt });
-  return withGroups(result, kind.memberGroupsOf(server), { context, endsAt });
+  return withGroups(result, kind.backendGroupsOf(server), { context, endsAt });
 }
 
 const POLL_MS = 5;

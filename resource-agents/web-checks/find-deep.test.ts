@@ -38,7 +38,7 @@ function find(server: Partial<DeepServer>) {
 }
 
 suite("what fails of deep checks on the host that is asked", () => {
-  const ofMembers = { checks: null, groups: ["app (127.0.0.9:1)"] };
+  const ofBackends = { checks: null, groups: ["app (127.0.0.9:1)"] };
 
   test("a server that runs makes the checks", async () => {
     assert.deepEqual(await find({}), { checks: [], groups: null });
@@ -53,8 +53,8 @@ suite("what fails of deep checks on the host that is asked", () => {
     assert.deepEqual(await find({ runChecks: async () => refused }), nothing);
   });
 
-  test("without a server the members are asked", async () => {
-    assert.deepEqual(await find({ isRunning: false }), ofMembers);
+  test("without a server the backends are asked", async () => {
+    assert.deepEqual(await find({ isRunning: false }), ofBackends);
     const findGroups = async () => null;
     assert.deepEqual(await find({ isRunning: false, findGroups }), { checks: null, groups: null });
   });
@@ -64,11 +64,11 @@ suite("what fails of deep checks on the host that is asked", () => {
     const elsewhere = checkOf("http://192.0.2.77/");
     const unknown = checkOf("http://nowhere.invalid/");
     assert.deepEqual(await find({ checks: [local] }), { checks: [], groups: null });
-    assert.deepEqual(await find({ checks: [local, elsewhere] }), ofMembers);
-    assert.deepEqual(await find({ checks: [unknown] }), ofMembers);
+    assert.deepEqual(await find({ checks: [local, elsewhere] }), ofBackends);
+    assert.deepEqual(await find({ checks: [unknown] }), ofBackends);
   });
 
-  test("a monitor adds the members to checks that failed, when there is time", async () => {
+  test("a monitor adds the backends to checks that failed, when there is time", async () => {
     const at = (leftMs: number) => ({ context: CONTEXT, endsAt: performance.now() + leftMs });
     const found = await withGroups(FAILED, DOWN, at(1500));
     assert.deepEqual(found.deep, { checks: ["page"], groups: ["app (127.0.0.9:1)"] });

@@ -7,13 +7,13 @@ export {
   readServedCertificate,
 } from "./ask-socket.ts";
 export {
-  type FoundMember,
+  type Backend,
+  type BackendGroup,
+  type FoundBackend,
   gatherGroups,
-  type Member,
-  type MemberGroup,
-  parseMember,
-  showMember,
-} from "./member-groups.ts";
+  parseBackend,
+  showBackend,
+} from "./backend-groups.ts";
 export {
   checkPage,
   explainPage,

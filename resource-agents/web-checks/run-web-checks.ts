@@ -10,7 +10,7 @@ import {
   SUCCEEDED,
 } from "../contract.ts";
 import { isAddressHere, withoutBrackets } from "../host-checks/index.ts";
-import { findGroupsDown, type MemberGroup } from "./member-groups.ts";
+import { type BackendGroup, findGroupsDown } from "./backend-groups.ts";
 import {
   explainPage,
   type FetchOptions,
@@ -21,21 +21,21 @@ import {
 } from "./page.ts";
 import type { WebCheck, WebChecksResult } from "./read-web-checks.ts";
 
-/** Statuses that a balancer answers itself when its members give no valid answer. */
+/** Statuses that a balancer answers itself when its backends give no valid answer. */
 const GATEWAY_ERRORS: ReadonlySet<number> = new Set([502, 503, 504]);
 
-/** The result of one check. `membersDown`: the balancer works, and its members do not. */
+/** The result of one check. `backendsDown`: the balancer works, and its backends do not. */
 interface Outcome {
   /** The check's name, or the address that it is for: the same on both nodes. */
   readonly check: string;
-  readonly kind: "passed" | "membersDown" | "failed";
+  readonly kind: "passed" | "backendsDown" | "failed";
   readonly words: string;
 }
 
 /**
  * Runs all checks at once, so that they take as long as the slowest, `timeoutMs` at most. Succeeds
  * when all pass. The result is "degraded" when every failed check got 502, 503 or 504: the balancer
- * works, and its members do not. Otherwise it is an error. Both list the failed checks, so that the
+ * works, and its backends do not. Otherwise it is an error. Both list the failed checks, so the
  * other node can be asked about them.
  */
 export async function runWebChecks(
@@ -56,7 +56,7 @@ export async function runWebChecks(
   const deep = { checks: wrong, groups: null };
   const failures = wordsOf("failed");
   if (failures !== "") return { ...failed(OCF_STATUS.error, failures), deep };
-  return { ...failed(OCF_STATUS.degraded, wordsOf("membersDown")), deep };
+  return { ...failed(OCF_STATUS.degraded, wordsOf("backendsDown")), deep };
 }
 
 /**
@@ -98,7 +98,7 @@ async function runOne(check: WebCheck, options: FetchOptions): Promise<Outcome> 
     return { check: label, kind: "failed", words: `${prefix}${problem}` };
   }
   const words = `backends of "${showUrl(url)}" are down: ${page.status}`;
-  return { check: label, kind: "membersDown", words: `${prefix}${words}` };
+  return { check: label, kind: "backendsDown", words: `${prefix}${words}` };
 }
 
 function isGatewayError(
@@ -124,14 +124,14 @@ export interface DeepServer {
   readonly explainServing: () => Promise<string | null>;
   /** The deep checks, to be ended at this time of `performance.now()`. */
   readonly runChecks: (endsAt: number) => Promise<ResourceAgentResult>;
-  /** Finds the members that it passes requests on to; null: not known. */
-  readonly findGroups: () => Promise<readonly MemberGroup[] | null>;
+  /** Finds the backends that it passes requests on to; null: not known. */
+  readonly findGroups: () => Promise<readonly BackendGroup[] | null>;
 }
 
 /**
  * Finds the deep checks that fail on this host. They are run against the server if it runs here,
  * unless one of them targets an address that is elsewhere, which would reach the other host's
- * server. Otherwise only the members are probed. If the server here does not work, the result is
+ * server. Otherwise only the backends are probed. If the server here does not work, the result is
  * unknown.
  */
 export async function findDeepHere(context: DeepContext, server: DeepServer): Promise<DeepFinding> {
@@ -146,10 +146,10 @@ export async function findDeepHere(context: DeepContext, server: DeepServer): Pr
   return { checks: null, groups: await findDown(groups, { context, endsAt }) };
 }
 
-/** Adds the groups of members that are down to a result of deep checks that is not a success. */
+/** Adds the groups of backends that are down to a result of deep checks that is not a success. */
 export async function withGroups(
   result: ResourceAgentResult,
-  groups: readonly MemberGroup[] | null,
+  groups: readonly BackendGroup[] | null,
   at: { readonly context: DeepContext; readonly endsAt: number },
 ): Promise<ResourceAgentResult> {
   if (result.deep === undefined) return result;
@@ -157,12 +157,12 @@ export async function withGroups(
 }
 
 async function findDown(
-  groups: readonly MemberGroup[] | null,
+  groups: readonly BackendGroup[] | null,
   { context, endsAt }: { readonly context: DeepContext; readonly endsAt: number },
 ): Promise<readonly string[] | null> {
   if (groups === null) return null;
   const signal = AbortSignal.any([context.signal]);
-  setMaxListeners(0, signal); // One for each member; Node.js would take that for a leak.
+  setMaxListeners(0, signal); // One for each backend; Node.js would take that for a leak.
   return findGroupsDown(groups, Math.floor(endsAt - performance.now()), signal);
 }
 

@@ -36,7 +36,7 @@ export interface AskedServer {
  *
  * A request wakes a healthy server at once, however busy it is. So a server hangs if its processes
  * stay idle for more than a second after a request, and are not waiting for a processor, a disk or
- * a debugger; no timeout has to pass to know that. A server that waits for a member is idle too, so
+ * a debugger; no timeout has to pass to know that. A server waiting for a backend is idle too, so
  * a connection wakes it before the last sample. All other servers get as long as `answer` takes.
  * The request continues until its own timeout, or until the server is ended.
  */

@@ -39,7 +39,7 @@ export const PROPERTIES: readonly ValueDefinition[] = [
   flag(
     "auto-recovery",
     false,
-    "retry after failures, and leave a copy that keeps ending; true in new clusters",
+    "retry after failures, and leave a copy that keeps crashing; true in new clusters",
   ),
   flag("concurrent-fencing", true, "whether several nodes may be fenced at the same time"),
   {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import {
-  type AskedPage,
   CONVICTING,
   decideAfterCompare,
   judgeTrials,
+  type ProbedPage,
   sparePages,
   type Trial,
   type Worse,
@@ -14,7 +14,7 @@ type Answer = Trial["after"][number];
 /** A server, by its answer to the request with this number. */
 type Server = (count: number) => Answer;
 
-const PAGE: AskedPage = { host: "*", port: 443, speaks: "https", site: "shop", path: "/t1/" };
+const PAGE: ProbedPage = { host: "*", port: 443, speaks: "https", site: "shop", path: "/t1/" };
 const OK = { outcome: "ok", status: 200 };
 const LOGIN = { outcome: "ok", status: 401 };
 const DENIED = { outcome: "notFound", status: 403 };

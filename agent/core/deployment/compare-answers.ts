@@ -18,7 +18,7 @@ const TRIED_MAX = 8;
 const REFUSALS = [401, 403, 407, 429];
 
 /** One page at one listener. `host` is the listener's, as in `ServedListener`. */
-export interface AskedPage {
+export interface ProbedPage {
   readonly host: string;
   readonly port: number;
   readonly speaks: "http" | "https" | "tcp";
@@ -33,31 +33,31 @@ export interface PageRequest {
   readonly path: string;
 }
 
-/** A place where a server waits for clients, with the paths that it passes on. */
-export interface Listener extends Pick<AskedPage, "host" | "port" | "speaks"> {
-  readonly pages: readonly Pick<AskedPage, "site" | "path">[];
+/** A place where a server waits for clients, with its proxied paths. */
+export interface Listener extends Pick<ProbedPage, "host" | "port" | "speaks"> {
+  readonly pages: readonly Pick<ProbedPage, "site" | "path">[];
 }
 
 /** An outcome of the service watch with its HTTP status, if any; null: it could not be asked. */
 export type PageAnswer = { readonly outcome: string; readonly status?: number } | null;
 
-/** The pages of a server: its root, all that it passes on, and the operator's. */
-export function listPages(listeners: readonly Listener[], wishes: readonly PageRequest[]) {
-  return listeners.flatMap(({ pages, ...place }): readonly AskedPage[] => {
+/** The pages of a server: its root, its proxied paths, and the operator's. */
+export function listPages(listeners: readonly Listener[], requests: readonly PageRequest[]) {
+  return listeners.flatMap(({ pages, ...place }): readonly ProbedPage[] => {
     const site = pages[0]?.site ?? "";
-    const wished = wishes
+    const requested = requests
       .filter(({ port }) => port === null || port === place.port)
-      .map((wish) => ({ site: wish.site ?? site, path: wish.path }));
-    const asked = place.speaks === "tcp" ? [] : [...wished, ...pages];
+      .map((request) => ({ site: request.site ?? site, path: request.path }));
+    const asked = place.speaks === "tcp" ? [] : [...requested, ...pages];
     return [{ site, path: "/" }, ...asked].map((page) => ({ ...place, ...page }));
   });
 }
 
 /** The pages of the old and of the new revision, each once. */
-export function joinPages(old: readonly AskedPage[], next: readonly AskedPage[]) {
+export function joinPages(old: readonly ProbedPage[], next: readonly ProbedPage[]) {
   const [before, after] = [new Set(old.map(keyOf)), new Set(next.map(keyOf))];
   const all = [...new Map([...old, ...next].map((page) => [keyOf(page), page])).values()];
-  const rank = (page: AskedPage): number =>
+  const rank = (page: ProbedPage): number =>
     Number(before.has(keyOf(page)) && after.has(keyOf(page)));
   return all.sort((a, b) => rank(a) - rank(b)).slice(0, PAGES_MAX);
 }
@@ -71,13 +71,13 @@ export interface Unseen {
 
 /** Takes out the pages that must not be probed, unless the operator has named them. */
 export function sparePages(
-  all: readonly AskedPage[],
+  all: readonly ProbedPage[],
   closed: readonly { readonly path: string; readonly why: "login" | "limit" }[],
-  wishes: readonly PageRequest[],
+  requests: readonly PageRequest[],
 ) {
   const limited = new Set(closed.flatMap(({ path, why }) => (why === "limit" ? [path] : [])));
-  const whyNot = ({ path, speaks }: AskedPage): Unseen["why"] | null => {
-    if (speaks === "tcp" || wishes.some((wish) => wish.path === path)) return null;
+  const whyNot = ({ path, speaks }: ProbedPage): Unseen["why"] | null => {
+    if (speaks === "tcp" || requests.some((request) => request.path === path)) return null;
     return limited.has(path) ? "limit" : isAction(path) ? "action" : null;
   };
   return {
@@ -90,7 +90,7 @@ export function sparePages(
 }
 
 /** One entry for each path of a site and each reason, although several ports may have the path. */
-export function listUnseen(all: readonly { page: AskedPage; why: Unseen["why"] }[]): Unseen[] {
+export function listUnseen(all: readonly { page: ProbedPage; why: Unseen["why"] }[]): Unseen[] {
   const once = new Map<string, Unseen>();
   for (const { page, why } of all) {
     const key = `${why} ${page.site} ${page.path === "/" ? page.port : page.path}`;
@@ -103,7 +103,7 @@ type Answer = NonNullable<PageAnswer>;
 
 /** All answers to one page so far: with the former files, and with the new ones. */
 export interface Trial {
-  readonly page: AskedPage;
+  readonly page: ProbedPage;
   readonly before: readonly Answer[];
   readonly after: readonly Answer[];
 }
@@ -113,7 +113,7 @@ export interface Comparing {
   /** The host that has loaded the new files. */
   readonly node: NodeName;
   /** The pages that the new revision names. */
-  readonly named: readonly AskedPage[];
+  readonly named: readonly ProbedPage[];
   /** A backend is down that the former files had too. After a reload the server trusts it again. */
   readonly hasDownBackend: boolean;
   /** No time is left for another round. */
@@ -226,12 +226,12 @@ function show({ outcome, status }: Answer): string {
   return status === undefined || status === 0 ? outcome : String(status);
 }
 
-function renderPage({ host, port, speaks, site, path }: AskedPage): string {
+function renderPage({ host, port, speaks, site, path }: ProbedPage): string {
   const name = site || (host.includes(":") ? `[${host}]` : host);
   return `${speaks}://${name}:${port}${speaks === "tcp" ? "" : path}`;
 }
 
 /** The same for the same page at the same listener. */
-export function keyOf(page: AskedPage): string {
+export function keyOf(page: ProbedPage): string {
   return `${page.host} ${renderPage(page)}`;
 }

@@ -6,7 +6,6 @@ export {
   type SeenWorker,
 } from "./backend-orders.ts";
 export {
-  type AskedPage,
   CONVICTING,
   decideAfterCompare,
   joinPages,
@@ -16,6 +15,7 @@ export {
   listUnseen,
   type PageAnswer,
   type PageRequest,
+  type ProbedPage,
   sparePages,
   type Trial,
   type Unseen,

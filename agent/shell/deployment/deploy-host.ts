@@ -6,7 +6,6 @@ import { findPackages } from "../../../resource-agents/find-packages.ts";
 import { areUnchanged } from "../../../resource-agents/host-checks/index.ts";
 import type { ServerNeeds } from "../../../resource-agents/server-process/server-files.ts";
 import {
-  type AskedPage,
   type Deployment,
   type DeployRequest,
   type FileScope,
@@ -14,6 +13,7 @@ import {
   isWithin,
   type PageAnswer,
   type PageRequest,
+  type ProbedPage,
   type Revision,
   type RevisionList,
   type StepAnswer,
@@ -22,12 +22,12 @@ import {
 } from "../../core/deployment/index.ts";
 import type { AgentLink } from "./agent-link.ts";
 import {
-  askMembers,
-  askPages,
+  type Backend,
   type HostPlaces,
   listIdentity,
-  type Member,
   openServer,
+  probeBackends,
+  probePages,
   resolveNames,
 } from "./local-server.ts";
 import { digestFile, listContents, type RevisionStore, withOpen } from "./revision-store.ts";
@@ -79,6 +79,7 @@ export type PlannedHost = Survey & { readonly node: string; readonly fallback: s
 /** All that both hosts need for the steps, also after a restart. */
 export interface Plan {
   readonly resource: string;
+  /** The request. Release 0.2.0 reads it, and `wishes`, under these names. */
   readonly wish: DeployRequest;
   /** The pages of `--check` and of the service watch. */
   readonly wishes: readonly PageRequest[];
@@ -112,12 +113,12 @@ interface Questions {
   readonly needs: [{ readonly resource: string }, ServerNeeds | null];
   /** `times` is for release 0.2.0, which repeats each page so often. */
   readonly pages: [
-    { readonly pages: readonly AskedPage[]; readonly times: 1; readonly gapMs?: number },
+    { readonly pages: readonly ProbedPage[]; readonly times: 1; readonly gapMs?: number },
     PageAnswer[],
   ];
   readonly checks: [{ readonly resource: string }, BackendStates["checks"]];
   readonly names: [{ readonly names: readonly string[] }, boolean[]];
-  readonly members: [{ readonly members: readonly Member[] }, string[]];
+  readonly members: [{ readonly members: readonly Backend[] }, string[]];
   /** Objects in order as base64, the first from a byte on. `isCut`: the last one goes on. */
   readonly read: [
     { readonly digests: readonly string[]; readonly from: number },
@@ -150,10 +151,10 @@ const ANSWERS: {
   packages: async (_host, { paths }) => findPackages(paths),
   served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
   needs: async (host, { resource }) => (await serverOf(host, resource)).readNeeds(),
-  pages: (_host, { pages, gapMs = 0 }) => askPages(pages, gapMs),
+  pages: (_host, { pages, gapMs = 0 }) => probePages(pages, gapMs),
   checks: async (host, { resource }) => (await serverOf(host, resource)).readChecks(),
   names: (_host, { names }) => resolveNames(names),
-  members: (_host, { members }) => askMembers(members),
+  members: (_host, { members }) => probeBackends(members),
   read: async ({ store }, { digests, from }) => {
     const bytes = Buffer.allocUnsafe(READ_BYTES_MAX);
     const parts: string[] = [];

@@ -236,16 +236,16 @@ export function listDrafts({ store }: Host, resource: string): readonly ShownDra
 }
 
 /** Serves `lbctl resource draft`: lists the drafts, or brings one back, or drops it. */
-export async function serveDraft(host: Host, wish: DeployRequest): Promise<DeployNews> {
+export async function serveDraft(host: Host, request: DeployRequest): Promise<DeployNews> {
   const { store } = host;
-  const { scope } = await serverOf(host, wish.resource);
-  const { resource } = (await host.link.describe(wish.resource)).order;
+  const { scope } = await serverOf(host, request.resource);
+  const { resource } = (await host.link.describe(request.resource)).order;
   const drafts = store.readDrafts(resource);
-  if (wish.kind === "drafts") return { kind: "drafts", drafts: drafts.takenBack };
+  if (request.kind === "drafts") return { kind: "drafts", drafts: drafts.takenBack };
   const draft = drafts.takenBack.findLast(
-    ({ revision }) => revision === (wish.revision ?? revision),
+    ({ revision }) => revision === (request.revision ?? revision),
   );
-  if (draft === undefined) throw new Stopped("noDraft", String(wish.revision ?? ""));
+  if (draft === undefined) throw new Stopped("noDraft", String(request.revision ?? ""));
   const sides = readDraft(host, draft);
   const keptFolder = store.keptFolder(resource, draft.revision);
   const restore = (): boolean => {
@@ -255,12 +255,12 @@ export async function serveDraft(host: Host, wish: DeployRequest): Promise<Deplo
     const files = applyDraft(scanFiles(scope, singles).files, sides);
     return putFiles(store, { scope, files, gone: [], known: sides.base, keptFolder });
   };
-  const kept = wish.kind === "restore" && restore() ? keptFolder : "";
+  const kept = request.kind === "restore" && restore() ? keptFolder : "";
   const takenBack = drafts.takenBack.filter((one) => one !== draft);
-  const isBad = wish.kind === "restore" && draft.isBad;
+  const isBad = request.kind === "restore" && draft.isBad;
   const refused = isBad ? stampEdit(listChanges(sides.base, sides.files)) : drafts.refused;
   store.writeDrafts(resource, { takenBack, refused });
-  return { kind: wish.kind === "restore" ? "restored" : "dropped", draft, kept };
+  return { kind: request.kind === "restore" ? "restored" : "dropped", draft, kept };
 }
 
 function stampEdit(changes: Revision["changes"]): Drafts["refused"] {

@@ -4,7 +4,6 @@ import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type HeldAside, holdAside } from "../../../proto/hold-aside.ts";
 import {
-  type AskedPage,
   CONVICTING,
   type DeployStop,
   decideAfterCompare,
@@ -17,6 +16,7 @@ import {
   listPages,
   listUnseen,
   type PageRequest,
+  type ProbedPage,
   sparePages,
   type Trial,
   type Unseen,
@@ -94,7 +94,7 @@ export class Leader {
   /** Compares what a host answers now with what clients got before. */
   async compare({ plan, note }: StepContext, node: string): Promise<void> {
     const host = this.#host;
-    const { resource, wish, revision } = plan;
+    const { resource, wish: request, revision } = plan;
     const ifRuns = (name: string) =>
       plan.hosts.some((one) => one.node === name && one.pid !== 0) ? name : null;
     const own = plan.hosts[node === host.node ? 0 : 1];
@@ -107,7 +107,7 @@ export class Leader {
     const next = { served, needs: needs ?? null };
     const added = revision.files === plan.inForce ? [] : chooseBackends(olds, next, "new");
     // The plan has tried the backends of files that were on a disk at that time.
-    if (isRollback) await this.#judge(wish.isForced, await findDown(host, own, added));
+    if (isRollback) await this.#judge(request.isForced, await findDown(host, own, added));
     const probing = planProbes(olds, next, plan.wishes);
     const [fresh, twin] = [ifRuns(node), ifRuns(this.#other(node))];
     const [former] = await Promise.all([
@@ -118,11 +118,11 @@ export class Leader {
       (await findDown(host, own, chooseBackends(olds, next, "old"))).length > 0;
     const sides = { node, fresh, twin, isTwinFresh: node !== plan.first, findDownBackend };
     const { worse, blamed, unseen } = await runTrials(host, former, probing, sides);
-    await this.#judge(wish.isForced, worse);
+    await this.#judge(request.isForced, worse);
     // What was accepted on the first host is not tried again.
     this.#former = former.filter(({ page }) => !blamed.includes(page));
     const checked = await awaitChecks(host, node, resource, own.needs === undefined ? [] : added);
-    await this.#judge(wish.isForced, checked.down);
+    await this.#judge(request.isForced, checked.down);
     for (const name of checked.up) this.#seen.add(name);
     const missed = new Set(unseen.map(({ page }) => keyOf(page)));
     for (const { page } of former) if (!missed.has(keyOf(page))) this.#seen.add(keyOf(page));
@@ -201,24 +201,24 @@ export type Probing = ReturnType<typeof planProbes>;
 export function planProbes(
   olds: readonly Reading[],
   next: Reading,
-  wishes: readonly PageRequest[],
+  requests: readonly PageRequest[],
 ) {
   const needs = [...olds, next].flatMap((one) => one.needs ?? []);
-  const named = listPages(next.served.listeners, wishes);
-  const former = olds.flatMap(({ served }) => listPages(served.listeners, wishes));
+  const named = listPages(next.served.listeners, requests);
+  const former = olds.flatMap(({ served }) => listPages(served.listeners, requests));
   const closed = needs.flatMap(({ closedPaths }) => closedPaths);
   // The service watch and the monitors come from the same address, and need their share.
   const gapMs = Math.ceil(Math.max(0, ...needs.map((one) => one.gapMs)) * 1.5);
   const sizes = next.served.groups.map(({ members }) => members.length);
   const times = gapMs > 0 ? 1 : Math.min(TIMES_MAX, Math.max(1, ...sizes));
-  return { ...sparePages(joinPages(former, named), closed, wishes), named, gapMs, times };
+  return { ...sparePages(joinPages(former, named), closed, requests), named, gapMs, times };
 }
 
 /** The answers of one host to each page; none where it cannot be probed there. */
 export async function probe(
   host: Host,
   node: string | null,
-  { pages, times, gapMs }: Pick<Probing, "times" | "gapMs"> & { pages: readonly AskedPage[] },
+  { pages, times, gapMs }: Pick<Probing, "times" | "gapMs"> & { pages: readonly ProbedPage[] },
 ): Promise<readonly Trial["after"][]> {
   const all = pages.flatMap((page) => Array.from({ length: times }, () => page));
   const isVain = node === null || all.length === 0;

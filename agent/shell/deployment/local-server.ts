@@ -1,4 +1,4 @@
-/** The server of this host, as its resource agent sees it, and the questions to it. */
+/** The server of this host, as its resource agent sees it, and its probes. */
 import { X509Certificate } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { readFileSync, statSync } from "node:fs";
@@ -25,11 +25,11 @@ import {
   runCommand,
 } from "../../../resource-agents/index.ts";
 import {
-  type AskedPage,
   type DeployedServer,
   type FileScope,
   isWithin,
   type PageAnswer,
+  type ProbedPage,
 } from "../../core/deployment/index.ts";
 import { renderResourceAgentName } from "../../core/model/index.ts";
 import { withinMs } from "../clock.ts";
@@ -49,15 +49,15 @@ const NOT_OF_A_SERVER =
   /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:(?:usr|home)\/[^/]+|usr\/local\/etc|var\/lib|etc\/opt)$/;
 const TEST_MAX_MS = 60_000;
 const ANSWER_MAX_MS = 5000;
-/** Pages that are still open after this time count as not asked. */
-const ASKING_MAX_MS = 60_000;
+/** Pages that are still open after this time count as not probed. */
+const PROBING_MAX_MS = 60_000;
 const AT_ONCE = 8;
 
 /** The time from which this host's server may get the next probe. */
 let nextProbeAtMs = 0;
 
 /** The server behind a balancer. */
-export type Member = ServedGroup["members"][number];
+export type Backend = ServedGroup["members"][number];
 
 /** This host. `closed`: the cluster's own folders, which no deployment may touch. */
 export interface HostPlaces {
@@ -66,7 +66,7 @@ export interface HostPlaces {
   readonly closed: readonly string[];
 }
 
-/** Opens the questions about a server; throws for a resource that is none. */
+/** Opens a server; throws for a resource that is none. */
 export async function openServer({ order, addresses, ignored }: DeployedServer, host: HostPlaces) {
   const agent = findBuiltInResourceAgent(renderResourceAgentName(order.agent));
   const contextOf = () => {
@@ -144,10 +144,10 @@ export async function openServer({ order, addresses, ignored }: DeployedServer, 
  * Probes this host's server once for each entry, `gapMs` apart. A listener without HTTP gets no
  * connection, which it would pass on to a backend: the kernel knows whether its port is open.
  */
-export function askPages(pages: readonly AskedPage[], gapMs: number): Promise<PageAnswer[]> {
+export function probePages(pages: readonly ProbedPage[], gapMs: number): Promise<PageAnswer[]> {
   const own = Object.values(readInterfaces()).flatMap((all) => all ?? []);
   const open = pages.some(({ speaks }) => speaks === "tcp") ? readListening() : [];
-  const endsAtMs = performance.now() + ASKING_MAX_MS;
+  const endsAtMs = performance.now() + PROBING_MAX_MS;
   return inTurns(pages, async ({ host, path, ...target }): Promise<PageAnswer> => {
     const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
     const isHere = ip.startsWith("127.") || own.some(({ address }) => isSameAddress(address, ip));
@@ -164,9 +164,9 @@ export function askPages(pages: readonly AskedPage[], gapMs: number): Promise<Pa
 }
 
 /** Connects to each backend: the outcome of the service watch, "ok" where nothing is known. */
-export function askMembers(members: readonly Member[]): Promise<string[]> {
-  return inTurns(members, async (member) => {
-    return (await new BackendSample({ name: "", members: [member] }).probe())?.outcome ?? "ok";
+export function probeBackends(backends: readonly Backend[]): Promise<string[]> {
+  return inTurns(backends, async (backend) => {
+    return (await new BackendSample({ name: "", members: [backend] }).probe())?.outcome ?? "ok";
   });
 }
 

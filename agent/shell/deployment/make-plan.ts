@@ -40,13 +40,13 @@ const NAMED_MAX = 200;
 const SHOWN_MAX = 40;
 
 /** The plan, and its form for people; or the news that both hosts have these files already. */
-export async function makePlan(host: Host, wish: DeployRequest) {
+export async function makePlan(host: Host, request: DeployRequest) {
   const { store, node } = host;
-  const cluster = await host.link.describe(wish.resource);
+  const cluster = await host.link.describe(request.resource);
   const { resource } = cluster.order;
-  const known = await readRevisions(host, cluster, wish);
+  const known = await readRevisions(host, cluster, request);
   const { current, restored } = known;
-  const found = await surveyHosts(host, { ...wish, resource }, known);
+  const found = await surveyHosts(host, { ...request, resource }, known);
   const { server, here, there, files, gone, read, owned } = found;
   const [inForce, next] = [read(current?.files), read(files)];
   const bases = [read(there.files), read(here.files), ...(current ? [inForce] : [])];
@@ -59,7 +59,7 @@ export async function makePlan(host: Host, wish: DeployRequest) {
   const isRestartUnread = [here, there].some(({ unread }) => unread?.needsRestart);
   const stale =
     base === undefined || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
-  if (base === undefined && isKnown && !wish.isForced && stale.length === 0) {
+  if (base === undefined && isKnown && !request.isForced && stale.length === 0) {
     return { kind: "same", revision: known.lists[0].inForce, outside, drafts } as const;
   }
   const changes = listChanges(base ?? next, next, gone);
@@ -84,13 +84,14 @@ export async function makePlan(host: Host, wish: DeployRequest) {
     .filter((one) => one.files !== files && base !== inForce)
     .map((one) => ({ ...one, edits: listEdits(inForce, read(one.files)) }));
   const { undefinedNames = [] } = restored ?? here.needs ?? {};
-  const listed = listRevisions(node, { ...known, wish, files, changes, edited, undefinedNames });
+  const listed = listRevisions(node, { ...known, request, files, changes, edited, undefinedNames });
   const needsRestart =
     stale.some(({ unread }) => unread?.needsRestart) ||
     hosts.some((one) => isRestartDue(store, server.startOnly, one.fallback, files));
-  const facts = { resource, wish, inForce: current?.files ?? "", gone, hosts, first, needsRestart };
+  const facts = { resource, inForce: current?.files ?? "", gone, hosts, first, needsRestart };
   const sparesLeader = isCopy && first !== node;
-  const plan: Plan = { ...facts, ...listed, sparesLeader, wishes: listRequests(wish, cluster) };
+  const wishes = listRequests(request, cluster);
+  const plan: Plan = { ...facts, ...listed, sparesLeader, wish: request, wishes };
   const unread = stale.flatMap((one) =>
     (one.unread?.paths ?? []).map((path) => ({ node: one.node, path })),
   );
@@ -110,9 +111,9 @@ export async function makePlan(host: Host, wish: DeployRequest) {
 }
 
 /** The files of both hosts and of the new revision. `read` gives those that it may touch. */
-async function surveyHosts(host: Host, wish: DeployRequest, { current, restored }: Known) {
+async function surveyHosts(host: Host, request: DeployRequest, { current, restored }: Known) {
   const { store, node, peer } = host;
-  const { resource } = wish;
+  const { resource } = request;
   const server = await serverOf(host, resource);
   // A revision may have files that were excluded later. They are neither removed nor written.
   const readAll = (digest = "") =>
@@ -123,7 +124,7 @@ async function surveyHosts(host: Host, wish: DeployRequest, { current, restored 
   const early = ask(host, peer, { kind: "survey", resource, names: singles }).catch(() => null);
   const own = await ask(host, node, { kind: "survey", resource, names: restored ? singles : [] });
   if (restored === undefined && own.problem !== "") throw new Stopped("testFailed", own.problem);
-  if (restored === undefined) checkRequests(wish, own);
+  if (restored === undefined) checkRequests(request, own);
   const names = [...own.names, ...singles, ...Object.keys(own.outside)];
   const paths = (own.wanted ?? []).map(({ path }) => path);
   const first = await early;
@@ -192,10 +193,10 @@ async function check(
   plan: Plan,
   given: Known & Awaited<ReturnType<typeof surveyHosts>> & Pick<ShownPlan, "unread" | "outside">,
 ) {
-  const { hosts, revision, resource, wish } = plan;
+  const { hosts, revision, resource, wish: request } = plan;
   const refuse = (stops: readonly DeployStop[]): void => {
     const [stop] = stops;
-    if (stop === undefined || wish.isForced) return;
+    if (stop === undefined || request.isForced) return;
     if (revision.restores === 0) noteRefused(host, resource, stop, listOwnChanges(host, plan));
     throw new Stopped(stop.code, "", stop);
   };
@@ -267,7 +268,11 @@ function showPlan(
 }
 
 /** The lists of both hosts, with the revision in force and the one that a rollback wants. */
-async function readRevisions(host: Host, { order, peerIs }: DeployedServer, wish: DeployRequest) {
+async function readRevisions(
+  host: Host,
+  { order, peerIs }: DeployedServer,
+  request: DeployRequest,
+) {
   const { resource } = order;
   if (peerIs !== "member") {
     throw new Stopped(peerIs === "away" ? "peerAway" : "peerOlder", "", { node: host.peer });
@@ -277,15 +282,15 @@ async function readRevisions(host: Host, { order, peerIs }: DeployedServer, wish
   const all = joinRevisions([other, own]);
   const current = all.find(({ number }) => number === Math.max(own.inForce, other.inForce));
   // The files of a host that has replaced a dead one must not replace those of the other.
-  if (wish.revision === null && own.inForce < other.inForce && !wish.isForced) {
+  if (request.revision === null && own.inForce < other.inForce && !request.isForced) {
     throw new Stopped("behind", String(other.inForce));
   }
-  const wanted = wish.revision || findStepBack(all, current?.number ?? 0);
+  const wanted = request.revision || findStepBack(all, current?.number ?? 0);
   const restored = all.find(({ number }) => number === wanted);
-  if (wish.revision !== null && restored === undefined) {
-    throw new Stopped("noRevision", String(wish.revision || ""));
+  if (request.revision !== null && restored === undefined) {
+    throw new Stopped("noRevision", String(request.revision || ""));
   }
-  const found = { current, restored: wish.revision === null ? undefined : restored };
+  const found = { current, restored: request.revision === null ? undefined : restored };
   for (const one of Object.values(found)) await fetchRevision(host, one?.files ?? "");
   return { ...found, lists: [other, own] as const };
 }
@@ -330,10 +335,12 @@ async function chooseFallback(
 function listRevisions(
   node: string,
   given: Known &
-    Required<Pick<Revision, "files" | "changes" | "undefinedNames">> &
-    Pick<Plan, "wish"> & { edited: (PlannedHost & { edits: Revision["changes"] })[] },
+    Required<Pick<Revision, "files" | "changes" | "undefinedNames">> & {
+      request: DeployRequest;
+      edited: (PlannedHost & { edits: Revision["changes"] })[];
+    },
 ): Pick<Plan, "revision" | "revisions"> {
-  const { current, restored, lists, wish, files, changes, edited } = given;
+  const { current, restored, lists, request, files, changes, edited } = given;
   const all = joinRevisions(lists);
   const common = { id: randomUUID(), atWallMs: Date.now(), replaces: 0, restores: 0 };
   let number = all.at(-1)?.number ?? 0;
@@ -346,7 +353,7 @@ function listRevisions(
   const before = current ?? [...all, ...found].findLast(({ state }) => state === "found");
   const revision: Revision = {
     ...common,
-    ...{ number: number + 1, state: "stopped", files, node, by: wish.by },
+    ...{ number: number + 1, state: "stopped", files, node, by: request.by },
     ...{ replaces: before?.number ?? 0, restores: restored?.number ?? 0 },
     ...{ changes: changes.slice(0, NAMED_MAX), changeCount: changes.length },
     ...(given.undefinedNames.length === 0 ? {} : { undefinedNames: given.undefinedNames }),

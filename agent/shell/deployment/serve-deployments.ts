@@ -120,21 +120,21 @@ class DeploymentDriver {
       if (this.#state.deployment !== null) throw new Stopped("busy");
     };
     try {
-      const wish: DeployRequest = JSON.parse(await read());
-      await serverOf(host, wish.resource);
-      const { resource } = (await host.link.describe(wish.resource)).order;
-      if (wish.kind === "list")
+      const request: DeployRequest = JSON.parse(await read());
+      await serverOf(host, request.resource);
+      const { resource } = (await host.link.describe(request.resource)).order;
+      if (request.kind === "list")
         tell({ kind: "list", resource, list: host.store.readList(resource) });
-      else if (wish.kind !== "deploy") {
+      else if (request.kind !== "deploy") {
         refuseSecond();
-        const news = await serveDraft(host, wish);
-        if (wish.kind !== "drafts") await this.#inspectAgain(true);
+        const news = await serveDraft(host, request);
+        if (request.kind !== "drafts") await this.#inspectAgain(true);
         tell(news);
       } else {
         refuseSecond();
         // A server that is still starting could be neither asked nor reloaded.
-        await until({ host, plan: wish }, (now) => now.isSettled && !now.isBusy, SETTLE_MAX_MS);
-        const made = await makePlan(host, wish);
+        await until({ host, plan: request }, (now) => now.isSettled && !now.isBusy, SETTLE_MAX_MS);
+        const made = await makePlan(host, request);
         for (const stop of made.kind === "plan" ? made.objections : [])
           tell({ kind: "overruled", stop });
         if (made.kind === "same") tell(made);

@@ -245,7 +245,7 @@ export interface NodeFacts {
 }
 
 /** The judgment on a node: whether it counts as a member, and why it has to be fenced. */
-interface Standing {
+interface Liveness {
   readonly isOnline: boolean;
   readonly isPending: boolean;
   readonly uncleanReason: string | null;
@@ -261,7 +261,7 @@ interface Evidence {
   readonly isFencingWanted: boolean;
 }
 
-const DOWN: Standing = { isOnline: false, isPending: false, uncleanReason: null };
+const DOWN: Liveness = { isOnline: false, isPending: false, uncleanReason: null };
 
 export function readPresenceRules(
   properties: NameValues,
@@ -290,18 +290,18 @@ function readPresence(rules: PresenceRules, facts: NodeFacts): NodeState {
   }
   const evidence = readEvidence(rules, state, facts.attributes);
   const judged = rules.hasFencing ? judgeWithFencing(rules, evidence) : judge(evidence);
-  const standing =
+  const liveness =
     rules.fencesWithoutQuorum && judged.isOnline && judged.uncleanReason === null
       ? { ...judged, uncleanReason: "the cluster does not have quorum" }
       : judged;
   return {
     name,
     presence:
-      standing.uncleanReason !== null ? "unclean" : standing.isOnline ? "online" : "offline",
-    ...(standing.isPending ? { isPending: true } : {}),
+      liveness.uncleanReason !== null ? "unclean" : liveness.isOnline ? "online" : "offline",
+    ...(liveness.isPending ? { isPending: true } : {}),
     ...(evidence.isLeaving ? { isLeaving: true } : {}),
-    ...(standing.uncleanReason === null ? {} : { uncleanReason: standing.uncleanReason }),
-    isMember: standing.isOnline,
+    ...(liveness.uncleanReason === null ? {} : { uncleanReason: liveness.uncleanReason }),
+    isMember: liveness.isOnline,
   };
 }
 
@@ -318,7 +318,7 @@ function readEvidence(rules: PresenceRules, state: CibElement, attributes: NameV
 }
 
 /** Without fencing, a node is either a full member or down. */
-function judge({ memberSinceMs, isInGroup, join, isExpectedUp, isLeaving }: Evidence): Standing {
+function judge({ memberSinceMs, isInGroup, join, isExpectedUp, isLeaving }: Evidence): Liveness {
   if (memberSinceMs === null || memberSinceMs <= 0) return DOWN;
   if (isInGroup) return { ...DOWN, isOnline: join === "member" };
   const isUnexpected = isExpectedUp && !isLeaving;
@@ -326,7 +326,7 @@ function judge({ memberSinceMs, isInGroup, join, isExpectedUp, isLeaving }: Evid
 }
 
 /** With fencing, a node that is down has to be fenced unless it is known to have left cleanly. */
-function judgeWithFencing(rules: PresenceRules, evidence: Evidence): Standing {
+function judgeWithFencing(rules: PresenceRules, evidence: Evidence): Liveness {
   const { memberSinceMs, isInGroup, join } = evidence;
   // A node that is shutting down is never fenced: only the state of its controller counts.
   if (evidence.isLeaving) return { ...DOWN, isOnline: isInGroup };
@@ -334,12 +334,12 @@ function judgeWithFencing(rules: PresenceRules, evidence: Evidence): Standing {
     return { ...DOWN, uncleanReason: "the peer has not been seen by the cluster" };
   }
   const isMember = memberSinceMs > 0;
-  const unclean = (uncleanReason: string): Standing => ({
+  const unclean = (uncleanReason: string): Liveness => ({
     isOnline: isMember,
     isPending: false,
     uncleanReason,
   });
-  const pending: Standing = { isOnline: isMember, isPending: true, uncleanReason: null };
+  const pending: Liveness = { isOnline: isMember, isPending: true, uncleanReason: null };
   if (join === "banned") return unclean("the peer failed the criteria of membership");
   if (evidence.isFencingWanted) {
     const wasFenced = !isMember && !isInGroup && join === "down";

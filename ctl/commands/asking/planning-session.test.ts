@@ -236,7 +236,7 @@ suite("--wait", () => {
     assert.equal(err, "Error: not done within 0 s: stop of server on ip1");
   });
 
-  test("a cluster without a DC is not at rest: nothing is planned yet", async () => {
+  test("a cluster without a DC is not stable: nothing is planned yet", async () => {
     const agent = new FakeAgent();
     agent.statuses = [before, { ...before, dc: "" }];
     const { status, err } = await agent.run("resource enable web --wait=0");

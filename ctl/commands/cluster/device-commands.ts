@@ -286,7 +286,7 @@ export async function editTiming(text: string, wanted: Partial<SetupOptions>): P
   return file.toString({ flowCollectionPadding: false });
 }
 
-/** Waits for a ring after `ring` in which both nodes have come to rest. */
+/** Waits for a ring after `ring` in which both nodes have settled. */
 async function untilBack(call: Call, { node, ring }: Record<"node" | "ring", string>) {
   const isBack = ({ nodes, isStarting, ...status }: ClusterStatus): boolean =>
     status.ring !== ring && !isStarting && nodes.every(({ isOnline }) => isOnline);

@@ -99,7 +99,7 @@ function parseRevision(text: string | undefined): number | null {
 }
 
 async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" | "revision">) {
-  const wish: DeployRequest = {
+  const request: DeployRequest = {
     ...wanted,
     checks: call.texts("check").map(parseCheck),
     drainMs: parseDrain(call.text("drain")),
@@ -108,7 +108,7 @@ async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" 
   };
   if (call.file !== undefined) throw refused("-f: deployments need the running cluster");
   if (!isRoot()) throw unreachable("only root may deploy and list revisions: they include keys");
-  expectResources(await call.getStatus(), [wish.resource]);
+  expectResources(await call.getStatus(), [request.resource]);
   const socket = connect(join(call.paths.run, DEPLOY_SOCKET));
   const ending: { signal?: NodeJS.Signals; forget?: () => void } = {};
   // The first signal waits for the hosts to go back, so that it can say where the edit is.
@@ -122,13 +122,13 @@ async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" 
       throw unreachable("lb-agent on this host is of an older release. Restart it to deploy.");
     });
     // An error ends the lines, which is reported below.
-    socket.on("error", () => {}).write(`${JSON.stringify(wish)}\n`);
+    socket.on("error", () => {}).write(`${JSON.stringify(request)}\n`);
     const lines = createInterface({ input: socket }).on("error", () => lines.close());
     for await (const line of lines) {
       const news: DeployNews = JSON.parse(line);
       // A question is ended by Ctrl-C as everywhere, and the next command tells the rest.
       if (news.kind === "doubt") ending.forget?.();
-      const answer = await take(call, news, wish.resource);
+      const answer = await take(call, news, request.resource);
       if (answer === true) ending.forget = onSignals(["SIGINT", "SIGTERM"], cancel);
       if (answer === "end") return;
       if (answer !== null) socket.write(`${answer}\n`);
@@ -143,7 +143,7 @@ async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" 
   }
   throw failed(
     "lb-deploy or lb-agent on this host has ended. The hosts settle on one revision by " +
-      `themselves. To see which: lbctl resource revisions ${wish.resource}`,
+      `themselves. To see which: lbctl resource revisions ${request.resource}`,
   );
 }
 

@@ -206,7 +206,7 @@ function reasonOf({ reason, why = [], isBlocked }: Decision): string {
   return isBlocked ? `: ${reason}` : "";
 }
 
-type Standing = Pick<ExplainedPlace, "node" | "isHere" | "isChosen" | "isPossible">;
+type Candidate = Pick<ExplainedPlace, "node" | "isHere" | "isChosen" | "isPossible">;
 
 function explainPlace(
   facts: ExplainedFacts,
@@ -224,14 +224,14 @@ function explainPlace(
   const isHere = found.activeOn.includes(node);
   const isChosen = node === chosen;
   const twin = describeTwin(facts, found, node);
-  const standing = { node, isHere, isChosen, isPossible };
+  const candidate = { node, isHere, isChosen, isPossible };
   const obstacles = place.speaksAgainst.flatMap((cause) => remediesOf(cause, at));
   // A move does not start a resource that is to run nowhere.
   const isMovable = isPossible && found.isManaged && chosen !== null;
   const move = isMovable ? moveTo(input, resource, node) : [];
   return {
-    ...standing,
-    sentence: sentenceOf(standing, {
+    ...candidate,
+    sentence: sentenceOf(candidate, {
       speaksFor,
       speaksAgainst,
       otherwise: twin || whyNotOtherwise(found),
@@ -275,7 +275,7 @@ function whyElsewhere({ isManaged }: ResourceExplanation, chosen: NodeName | nul
 }
 
 function sentenceOf(
-  { node, isHere, isChosen, isPossible }: Standing,
+  { node, isHere, isChosen, isPossible }: Candidate,
   causes: {
     readonly speaksFor: readonly PlaceCause[];
     readonly speaksAgainst: readonly PlaceCause[];

@@ -160,7 +160,7 @@ suite("readiness and drift of a real httpd", function () {
     appendFileSync(web.configFile, `${modulesLines("proxy", "proxy_http")}\n${member}\n`);
     const [finding, ...more] = await problems();
     assert.deepEqual(more, []);
-    assert.match(finding ?? "", /^warns member "no-such-member\.invalid": /);
+    assert.match(finding ?? "", /^warns backend "no-such-member\.invalid": /);
   });
 
   test("a status page that is not configured warns and says what to add", async () => {

@@ -52,7 +52,7 @@ export async function moveTo(pair: GuestPair, name: string): Promise<void> {
   await type(pair.peer, `lbctl constraint delete location-service-${name}-INFINITY`);
 }
 
-/** Waits until a client gets answers of both servers from this host, and the cluster is at rest. */
+/** Waits until a client gets answers of both servers from this host, and the cluster is stable. */
 export async function untilServedBy({ peer }: GuestPair, name: string): Promise<void> {
   const ask = (port: number): Promise<string | null> =>
     fetch(`http://${VIRTUAL_IP}:${port}/`, { signal: AbortSignal.timeout(10_000) }).then(

@@ -3,39 +3,39 @@ import { showHostPort } from "../host-checks/index.ts";
 import { askSocket } from "./ask-socket.ts";
 
 /** A server that requests are passed on to. */
-export interface Member {
+export interface Backend {
   readonly host: string;
   readonly port: number;
 }
 
-/** A named group of members, such as a balancer. It works while any one member does. */
-export type MemberGroup = ServedGroup;
+/** A named group of backends, such as a balancer. It works while any one backend does. */
+export type BackendGroup = ServedGroup;
 
-/** A member as a configuration names it; `group` null: in none. */
-export interface FoundMember extends Member, Pick<ServedGroup, "speaks"> {
+/** A backend as a configuration names it; `group` null: in none. */
+export interface FoundBackend extends Backend, Pick<ServedGroup, "speaks"> {
   readonly group: string | null;
 }
 
-/** More members than this are not asked, because all of them would be asked at once. */
-const MEMBERS_MAX = 100;
-const MEMBERS_SHOWN = 3;
-/** The longest wait for a connection: a member that takes longer is no use to a client either. */
+/** More backends than this are not asked, because all of them would be asked at once. */
+const BACKENDS_MAX = 100;
+const BACKENDS_SHOWN = 3;
+/** The longest wait for a connection: a backend that takes longer is no use to a client either. */
 const REACH_MAX_MS = 2000;
-/** Minimum time for the answers: with less, a slow member would look as if it were down. */
+/** Minimum time for the answers: with less, a slow backend would look as if it were down. */
 const REACH_LEAST_MS = 500;
 
 /**
- * Gathers members by the name of their group, each once; a member without a group forms its own,
- * named after it. A group with a member on loopback is left out, because no other host can reach
+ * Gathers backends by the name of their group, each once; a backend without a group forms its own,
+ * named after it. A group with a backend on loopback is left out, because no other host can reach
  * that.
  */
-export function gatherGroups(found: readonly FoundMember[]): readonly MemberGroup[] {
-  const groups = new Map<string, Map<string, Member>>();
+export function gatherGroups(found: readonly FoundBackend[]): readonly BackendGroup[] {
+  const groups = new Map<string, Map<string, Backend>>();
   const protocols = new Map<string, Pick<ServedGroup, "speaks">>();
   for (const { group, host, port, speaks } of found) {
-    const shown = showMember({ host, port });
+    const shown = showBackend({ host, port });
     const name = group ?? shown;
-    const members = groups.get(name) ?? new Map<string, Member>();
+    const members = groups.get(name) ?? new Map<string, Backend>();
     groups.set(name, members.set(shown, { host, port }));
     if (speaks !== undefined) protocols.set(name, { speaks });
   }
@@ -45,7 +45,7 @@ export function gatherGroups(found: readonly FoundMember[]): readonly MemberGrou
 }
 
 /** Parses `host:port`, with brackets around an address of IPv6; null: it is something else. */
-export function parseMember(text: string, portDefault: number | null): Member | null {
+export function parseBackend(text: string, portDefault: number | null): Backend | null {
   const match = /^(?:\[([^\]]+)\]|([^\s:/[\]$%]+))(?::([0-9]{1,5}))?$/.exec(text);
   const host = match?.[1] ?? match?.[2];
   const port = match?.[3] === undefined ? portDefault : Number(match[3]);
@@ -54,21 +54,21 @@ export function parseMember(text: string, portDefault: number | null): Member | 
 }
 
 /**
- * Connects to all members at once, and names the groups none of whose members accepts; null: they
- * are too many, or the time is too short to tell. A member that accepts may still answer nonsense.
+ * Connects to all backends at once, and names the groups none of whose backends accepts; null: they
+ * are too many, or the time is too short to tell. A backend that accepts may still answer nonsense.
  */
 export async function findGroupsDown(
-  all: readonly MemberGroup[],
+  all: readonly BackendGroup[],
   timeoutMs: number,
   signal: AbortSignal,
 ): Promise<readonly string[] | null> {
   // A database counts a connection without a login against this host.
   const groups = all.filter(({ speaks }) => speaks === undefined);
   const members = new Map(
-    groups.flatMap((group) => group.members).map((each) => [showMember(each), each]),
+    groups.flatMap((group) => group.members).map((each) => [showBackend(each), each]),
   );
   const isUnknown = groups.length === 0 && all.length > 0;
-  if (isUnknown || members.size > MEMBERS_MAX || timeoutMs < REACH_LEAST_MS) return null;
+  if (isUnknown || members.size > BACKENDS_MAX || timeoutMs < REACH_LEAST_MS) return null;
   const waitMs = Math.min(REACH_MAX_MS, timeoutMs);
   const reached = new Set<string>();
   const asked = [...members].map(async ([shown, place]) => {
@@ -77,26 +77,26 @@ export async function findGroupsDown(
     if (answer.kind === "answered") reached.add(shown);
   });
   await Promise.all(asked);
-  // An aborted wait says nothing about the members that had not answered yet.
+  // An aborted wait says nothing about the backends that had not answered yet.
   if (signal.aborted) return null;
   return groups
-    .filter((group) => !group.members.some((each) => reached.has(showMember(each))))
+    .filter((group) => !group.members.some((each) => reached.has(showBackend(each))))
     .map(showGroup);
 }
 
-function showGroup({ name, members }: MemberGroup): string {
-  const all = members.map(showMember).sort();
-  const rest = all.length - MEMBERS_SHOWN;
+function showGroup({ name, members }: BackendGroup): string {
+  const all = members.map(showBackend).sort();
+  const rest = all.length - BACKENDS_SHOWN;
   const more = rest > 0 ? [`${rest} more`] : [];
-  const shown = [...all.slice(0, MEMBERS_SHOWN), ...more].join(", ");
+  const shown = [...all.slice(0, BACKENDS_SHOWN), ...more].join(", ");
   return all.length === 1 && all[0] === name ? name : `${name} (${shown})`;
 }
 
 /** `host:port`, which is also the name of a group of one. */
-export function showMember({ host, port }: Member): string {
+export function showBackend({ host, port }: Backend): string {
   return showHostPort(host, port);
 }
 
-function isOnLoopback({ host }: Member): boolean {
+function isOnLoopback({ host }: Backend): boolean {
   return /^(?:localhost(?:\.localdomain)?|127(?:\.[0-9]{1,3}){3}|::1|0\.0\.0\.0)$/.test(host);
 }

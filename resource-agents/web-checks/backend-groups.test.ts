@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { createServer, type Server } from "node:net";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { findGroupsDown, gatherGroups, parseMember } from "./member-groups.ts";
+import { findGroupsDown, gatherGroups, parseBackend } from "./backend-groups.ts";
 
-suite("members of a balancer", () => {
+suite("backends of a balancer", () => {
   for (const [text, portDefault, expected] of [
     ["app1.example:8080", null, { host: "app1.example", port: 8080 }],
     ["APP", 80, { host: "app", port: 80 }],
@@ -17,8 +17,8 @@ suite("members of a balancer", () => {
     ["unix:/run/x.sock", 80, null],
     ["", 80, null],
   ] as const) {
-    test(`"${text}" is ${expected === null ? "no member" : JSON.stringify(expected)}`, () => {
-      assert.deepEqual(parseMember(text, portDefault), expected);
+    test(`"${text}" is ${expected === null ? "no backend" : JSON.stringify(expected)}`, () => {
+      assert.deepEqual(parseBackend(text, portDefault), expected);
     });
   }
 
@@ -34,7 +34,7 @@ suite("members of a balancer", () => {
   });
 });
 
-suite("members that accept connections", () => {
+suite("backends that accept connections", () => {
   let server: Server;
   let port: number;
   const signal = new AbortController().signal;
@@ -50,7 +50,7 @@ suite("members that accept connections", () => {
   const up = () => ({ host: "127.0.0.1", port });
   const down = (last: number) => ({ host: `127.0.0.${last}`, port: 1 });
 
-  test("a group is down when none of its members accepts", async () => {
+  test("a group is down when none of its backends accepts", async () => {
     const groups = [
       { name: "half", members: [down(1), up()] },
       { name: "none", members: [1, 2, 3, 4, 5].map(down) },
