@@ -16,6 +16,7 @@
 #   selinux               an emulated host that enforces Debian's policy
 #   watchdogs             an emulated host with iTCO, then with i6300esb
 #   deploy                all deployments of the three servers, certbot, and large revisions
+#   npm-git               `npm install -g` of the last commit, from a git URL
 #   vagrant               two emulated machines
 # Without a word all of them, as root on Debian. The last line is `N passed, N failed`.
 # These take options of their own, and run alone: systemd, guest, vagrant, corpus, oracle,
@@ -32,6 +33,15 @@ case ${1:-}/$# in
   vagrant/*) if [[ $2 == -* ]]; then exec bash scripts/test-vagrant.sh "${@:2}"; fi ;;
   words/*) exec node --import=tsx test/quick/words/main.ts "${@:2}" ;;
   rolling/1) npm run -s build && ROLLING=all mocha test/lab/pair/rolling.test.ts; exit ;;
+  npm-git/1)
+    prefix=$(mktemp -d)
+    trap 'rm -rf "$prefix"' EXIT
+    # As from a shell: npm would pass on the settings of this run, and the tools of this checkout.
+    clean=(env --chdir="$prefix" -u npm_config_local_prefix "PATH=${PATH//$PWD\/node_modules\/.bin:/}")
+    "${clean[@]}" npm install -g --prefix "$prefix" "git+file://$PWD#$(git rev-parse HEAD)" &&
+      "$prefix/bin/lbctl" --version && "$prefix/bin/lb-agent" --version && [ -x "$prefix/bin/lb-ocf" ]
+    exit
+    ;;
   deploy/1)
     bash scripts/setup.sh test certbot &&
       LB_DEPLOY=apache,nginx,haproxy mocha test/lab/pair/deploy.test.ts test/lab/pair/deploy-edits.test.ts test/lab/pair/deploy-long.ts
@@ -40,7 +50,7 @@ case ${1:-}/$# in
 esac
 shopt -s nullglob
 all=(sim sim-watch sim-search sim-instant sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy
-  ansible selinux watchdogs init init-el vagrant)
+  ansible selinux watchdogs init init-el npm-git vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
