@@ -77,7 +77,7 @@ for name in "$@"; do
     init-el) words=(test:long -- systemd --release el --init) ;;
     ansible) words=(test:long -- systemd --playbook) ;;
     debian-*) words=(test:long -- systemd --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
-    selinux) words=(test:long -- guest selinux) ;;
+    selinux) words=(test:long -- guest selinux-alone selinux) ;;
     watchdogs) words=(test:long -- guest itco i6300esb) ;;
     *) words=(test:long -- "$name") ;;
   esac

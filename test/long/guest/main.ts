@@ -10,10 +10,11 @@ import { Machine } from "../systemd/machine.ts";
 import { BRIDGE, makeNetwork, NAMES, ROOM_OPTIONS } from "../systemd/two-machines.ts";
 import { type Board, Guest } from "./guest.ts";
 import { foundCluster, type GuestPair, type Step } from "./guest-pair.ts";
-import { SELINUX_STEPS } from "./selinux-steps.ts";
+import { ALONE_STEPS, SELINUX_STEPS } from "./selinux-steps.ts";
 import { watchdogSteps } from "./watchdog-steps.ts";
 
 const CASES: readonly { name: string; board: Board; steps: readonly Step[] }[] = [
+  { name: "selinux-alone", board: "itco", steps: ALONE_STEPS },
   { name: "selinux", board: "itco", steps: SELINUX_STEPS },
   { name: "itco", board: "itco", steps: watchdogSteps("itco") },
   { name: "i6300esb", board: "i6300esb", steps: watchdogSteps("i6300esb") },
@@ -23,9 +24,10 @@ const say = (line: string) => process.stdout.write(`${line}\n`);
 
 /** One step after the other; what a step has broken would be blamed on the later ones. */
 async function runCases(pair: GuestPair, cases: typeof CASES): Promise<void> {
+  const founding = cases.findIndex(({ steps }) => steps !== ALONE_STEPS);
   for (const [index, { name, board, steps }] of cases.entries()) {
     if (pair.guest.board !== board) await pair.guest.boot(board);
-    const first: readonly Step[] = index === 0 ? [["the cluster starts", foundCluster]] : [];
+    const first: readonly Step[] = index === founding ? [["the cluster starts", foundCluster]] : [];
     for (const [promise, run] of [...first, ...steps]) {
       say(`${name}: ${promise}`);
       const beganAt = monotonicMs();

@@ -1,5 +1,7 @@
 /** The pair under Debian's SELinux policy, which the guest enforces. */
 import assert from "node:assert/strict";
+import { join } from "node:path";
+import { buildSync } from "esbuild";
 import { type GuestPair, moveTo, type Step, type, until, untilServedBy } from "./guest-pair.ts";
 
 /** What a denial names when it concerns the cluster. Debian's boot has some of its own. */
@@ -25,6 +27,20 @@ export const SELINUX_STEPS: readonly Step[] = [
   ["nothing of all that was denied", findDenials],
   ["doctor names a server that runs unconfined", runUnconfined],
 ];
+
+export const ALONE_STEPS: readonly Step[] = [
+  ["servers start confined, and deployments mind labels", runAlone],
+  ["nothing of all that was denied", findDenials],
+];
+
+function runAlone({ guest }: GuestPair): Promise<string> {
+  const entryPoints = [join(import.meta.dirname, "servers-alone.ts")];
+  const { outputFiles } = buildSync({ entryPoints, bundle: true, platform: "node", write: false });
+  const run = "systemd-run --wait --collect --unit=alone /usr/libexec/lb-cluster/node";
+  const show = "journalctl --output=cat _SYSTEMD_UNIT=alone.service";
+  const line = `cat >/root/alone.cjs; trap '${show}' EXIT; ${run} /root/alone.cjs`;
+  return type(guest, line, outputFiles[0]?.text);
+}
 
 async function failOverToGuest(pair: GuestPair): Promise<string> {
   assert.equal(await type(pair.guest, "getenforce"), "Enforcing");
