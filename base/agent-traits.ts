@@ -159,7 +159,7 @@ export function serverNamed(name: string) {
   return { ...server, agent, startingUnits: [...services, ...server.sockets] };
 }
 
-/** The same as `findServer`, also for instances and other builds: `haproxy@front`, `rh-nginx118-nginx`. */
+/** `findServer`, also for instances and other builds: `haproxy@front`, `rh-nginx118-nginx`. */
 export function findServerVariant(name: string): ServerTraits | null {
   const type = typeOf(name).toLowerCase();
   return findServer(type.replace(/@.*/, "").replace(/.*[-_]/, ""));

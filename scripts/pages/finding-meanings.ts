@@ -57,8 +57,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "cannot-restart": "a node could not restart its resources",
   "not-checked": "a node has not checked itself for two minutes",
   "readiness-warning": "a node could start everything, but something is wrong there",
-  "port-closed":
-    "a firewall closes a server's port on the standby only",
+  "port-closed": "a firewall closes a server's port on the standby only",
   "disk-failed": "the configuration could not be written or read",
   "state-folder": "the folder for the configuration is full or not writable",
   "disk-nearly-full": "a disk with the system, the configuration or the agent's log is nearly full",
@@ -66,8 +65,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "stray-resource": "something runs on a node where the cluster has not started it",
   "link-down": "one of the links between the nodes is down",
   "clocks-apart": "the nodes' clocks are more than 10 s apart",
-  "hosts-entry":
-    "`/etc/hosts` has a wrong address for a node",
+  "hosts-entry": "`/etc/hosts` has a wrong address for a node",
   "log-folder": "the agent on a node cannot write its log",
   "refused-packets": "packets arrived that the node did not accept",
   "refused-calls":
@@ -77,8 +75,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "alert-fails": "an alert has not reached a recipient three times in a row",
   "unconfirmed-change":
     "the cluster will revert a change unless `lbctl config confirm` is run in time",
-  "lost-change":
-    "a change made during a split is not in force",
+  "lost-change": "a change made during a split is not in force",
   "edit-refused": "a deployment found an edit bad, and it is still where the server would load it",
   "edit-taken-back": "a deployment took an edit back, and it is kept as a draft",
   "backend-maintenance": "backends were put into maintenance or drained through HAProxy's socket",

@@ -3,8 +3,7 @@
  * stays the same from release to release; docs/reference/codes.md is made from this table.
  */
 export const PROBLEM_CODES: Readonly<Record<string, string>> = {
-  "agent-refused":
-    "the resource agent refused the parameters; `--force` overrules it",
+  "agent-refused": "the resource agent refused the parameters; `--force` overrules it",
   "already-exists": "the id or name is taken",
   "bad-agent": "an agent's name is not like ocf:heartbeat:apache",
   "bad-authkey": "authkey is damaged or too short",
@@ -34,14 +33,12 @@ export const PROBLEM_CODES: Readonly<Record<string, string>> = {
   "empty-value": "a required value is empty",
   "exposed-authkey":
     "authkey can be read by others (expected mode 0400), or belongs to somebody else",
-  "hidden-value":
-    "the file has `(hidden)` in place of a secret",
+  "hidden-value": "the file has `(hidden)` in place of a secret",
   "in-a-clone": "a constraint names a resource inside a clone: name the clone",
   "lost-in-script":
     "a value has a character that Pacemaker 2.1 loses, so no pcs script can carry it",
   "missing-parameter": "a required parameter is missing",
-  "monitor-fails":
-    "a new or changed monitor fails; `--force` accepts it",
+  "monitor-fails": "a new or changed monitor fails; `--force` accepts it",
   "named-twice": "one command names the same thing twice",
   "no-address": "the name of a node has no address on this host",
   "no-cluster-file":
@@ -69,8 +66,7 @@ export const PROBLEM_CODES: Readonly<Record<string, string>> = {
   "order-loop": "the orders form a loop",
   "parameter-in-use": "another resource, or a node itself, has the value that only one may have",
   "self-constraint": "a constraint of a resource with itself",
-  "target-not-ready":
-    "a resource would move to a node that could not start it; `--yes` moves it",
+  "target-not-ready": "a resource would move to a node that could not start it; `--yes` moves it",
   "too-large": "the whole configuration is too large for one message",
   "too-many": "more resources, operations or constraints than the limits allow",
   "unknown-agent": "this node has no such resource agent",

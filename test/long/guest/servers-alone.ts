@@ -6,11 +6,13 @@ import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import type { DeployedServer } from "../../../agent/core/deployment/index.ts";
-import { openServer } from "../../../agent/shell/deployment/local-server.ts";
-import { putFiles } from "../../../agent/shell/deployment/put-files.ts";
-import { RevisionStore } from "../../../agent/shell/deployment/revision-store.ts";
-import { scanFiles } from "../../../agent/shell/deployment/scan-files.ts";
-import { testStaged } from "../../../agent/shell/deployment/staged-test.ts";
+import {
+  openServer,
+  putFiles,
+  RevisionStore,
+  scanFiles,
+  testStaged,
+} from "../../../agent/shell/deployment/index.ts";
 import { serverNamed } from "../../../base/index.ts";
 import { askingContext } from "../../../ctl/local-agents/index.ts";
 import { findBuiltInResourceAgent } from "../../../resource-agents/index.ts";
