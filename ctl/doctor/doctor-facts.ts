@@ -105,8 +105,12 @@ export async function readDoctorFacts(statusUrls: readonly URL[]): Promise<Docto
 }
 
 /** Output of a read-only command; null: it is missing, failed or hung. */
-export async function askTool(command: string, args: readonly string[]): Promise<string | null> {
-  const result = await runCommand(command, args, { timeoutMs: COMMAND_MAX_MS });
+export async function askTool(
+  command: string,
+  args: readonly string[],
+  timeoutMs = COMMAND_MAX_MS,
+): Promise<string | null> {
+  const result = await runCommand(command, args, { timeoutMs });
   if (result.kind !== "exited" || result.status !== 0) return null;
   return `${result.stdout}${result.stderr}`.trim();
 }

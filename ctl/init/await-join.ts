@@ -210,7 +210,7 @@ async function serveMember(session: Session, status: ClusterStatus): Promise<boo
   const bring = async (): Promise<void> => {
     await refuseUnread(session, cib);
     for (const server of listServers(cib)) await deploy(server.id, force !== undefined);
-    await runStep(command("lbctl", "constraint", "delete", ...holds));
+    await session.withAgent((agent) => agent.apply([{ kind: "deleteConstraints", ids: holds }]));
   };
   const error = await orError(bring());
   const problem = error instanceof CtlError ? oneLine(error.message, PROBLEM_MAX) : "";

@@ -12,7 +12,12 @@ import {
 } from "../../base/index.ts";
 import { readSysctl, readText, readUnitState } from "../../resource-agents/host-checks/index.ts";
 import { findAgent } from "../agent-client/find-agent.ts";
-import { askOnce, type ClosedZone, listClosed } from "../doctor/check-firewall.ts";
+import {
+  type AskFirewall,
+  askOnce,
+  type ClosedZone,
+  listClosed,
+} from "../doctor/check-firewall.ts";
 import { checkHost, checkLeases, listLinkNics } from "../doctor/check-host.ts";
 import { askTool, readDoctorFacts } from "../doctor/doctor-facts.ts";
 import { hasZoneDrifting } from "../doctor/examine-host.ts";
@@ -32,6 +37,8 @@ import type { Recipe, ServerRecipe } from "./recipe.ts";
 
 /** Stands for any client when the rules are read. Nothing is sent there. */
 const ANY_CLIENT = "192.0.2.255";
+/** A listing that comes too late would leave the ports closed. */
+const FIREWALL_MAX_MS = 60_000;
 /** Findings of the doctor that other steps settle, or that do not matter to a pair made so. */
 const SETTLED = ["server-starts-itself", "selinux-proxy", "selinux-denials", "name-unclear"];
 
@@ -47,6 +54,11 @@ export interface HostQuestion {
 /** The facts for the plan, the servers with the ports for clients, and notes for the operator. */
 export async function lookAtHost(question: HostQuestion) {
   const { links, recipe, servers } = question;
+  const ask = askOnce((words) => askTool("firewall-cmd", words, FIREWALL_MAX_MS));
+  // Each takes half a second, and would otherwise be asked for after the one before.
+  for (const listing of ["--list-all-zones", "--list-all-policies"]) {
+    for (const when of [[], ["--permanent"]]) void ask([...when, listing]);
+  }
   const facts = await readDoctorFacts([]);
   const linkNics = listLinkNics(
     facts,
@@ -55,7 +67,7 @@ export async function lookAtHost(question: HostQuestion) {
   const nicOf = (ip: string) => linkNics.find((one) => one.addresses.some((it) => it.ip === ip));
   const inlets = links.map(({ local, peer }) => ({ nic: nicOf(local)?.name ?? "", peer }));
   const [firewall, booleansOff] = await Promise.all([
-    lookAtFirewall(question, inlets),
+    lookAtFirewall(question, inlets, ask),
     listBooleansOff(recipe.servers),
   ]);
   const found = [...checkHost(facts), ...checkLeases(facts.name, linkNics)].filter(
@@ -114,8 +126,8 @@ async function listBooleansOff(servers: readonly ServerRecipe[]): Promise<readon
 async function lookAtFirewall(
   { config, links, recipe, choosesPorts }: HostQuestion,
   inlets: readonly { readonly nic: string; readonly peer: string }[],
+  ask: AskFirewall,
 ) {
-  const ask = askOnce((words) => askTool("firewall-cmd", words));
   const closedOf = (needs: readonly string[], nic: string, peer: string) =>
     listClosed({ needs, hasZoneDrifting: hasZoneDrifting() }, { nic, peer }, ask);
   const nics = [...new Set(recipe.addresses.map(({ nic }) => nic || (inlets[0]?.nic ?? "")))];
