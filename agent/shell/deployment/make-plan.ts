@@ -38,6 +38,8 @@ import { Stopped } from "./stopped.ts";
 /** Changes that are named, and those of them whose lines are shown. */
 const NAMED_MAX = 200;
 const SHOWN_MAX = 40;
+/** An older survey is repeated: the peer's process ends when idle, and drops what it has stored. */
+const SURVEY_FRESH_MS = 1500;
 
 /** The plan, and its form for people; or the news that both hosts have these files already. */
 export async function makePlan(host: Host, request: DeployRequest) {
@@ -121,15 +123,17 @@ async function surveyHosts(host: Host, request: DeployRequest, { current, restor
   const both = [...readAll(current?.files), ...readAll(restored?.files)];
   const singles = both.filter(isSingleFile).map(({ path }) => path);
   // Both hosts work at once. The peer is asked again if that fails, or this host names other files.
+  const askedAtMs = performance.now();
   const early = ask(host, peer, { kind: "survey", resource, names: singles }).catch(() => null);
   const own = await ask(host, node, { kind: "survey", resource, names: restored ? singles : [] });
   if (restored === undefined && own.problem !== "") throw new Stopped("testFailed", own.problem);
   if (restored === undefined) checkRequests(request, own);
   const names = [...own.names, ...singles, ...Object.keys(own.outside)];
   const paths = (own.wanted ?? []).map(({ path }) => path);
+  const isFresh = performance.now() - askedAtMs < SURVEY_FRESH_MS;
   const first = await early;
   const other =
-    first !== null && hasCovered(first, { names, paths })
+    isFresh && first !== null && hasCovered(first, { names, paths })
       ? first
       : await ask(host, peer, { kind: "survey", resource, names, paths });
   await fetchRevision(host, other.files);
