@@ -12,13 +12,13 @@ import { type DrillContext, lbctl, prepareRun } from "./context.ts";
 import type { FigureScenario } from "./scenario.ts";
 
 const HOLD_DEFAULT_S = 60;
-const IDLE_PORT = 81;
-const IDLE_OF_PROCESS_MAX = 10_000;
+/** A client that has used up half of its ports towards one place finds further ones slowly. */
+const IDLE_OF_PORT_MAX = 10_000;
 /** The peer hears of a connection once two readings have found it; long ones are 10 s apart. */
 const LISTED_AFTER_MS = 25_000;
 /** Its connections stay in the kernel's queue, so no limit of open files applies. */
-const LISTEN = `require("node:net").createServer().listen(${IDLE_PORT}, "0.0.0.0", 65535, () => {
-  require("node:fs").writeSync(1, "open");
+const LISTEN = `require("node:net").createServer().listen(+process.argv[1], "0.0.0.0", 65535,
+  () => { require("node:fs").writeSync(1, "open");
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); })`;
 
 /** New connections a second with and without `hold-connections`, in turns of a second. */
@@ -49,9 +49,8 @@ export const holdCost: FigureScenario = {
 /** A crash under 1,000 idle connections, and one under 50,000. */
 export const idleClients: FigureScenario = {
   kind: "figure",
-  needs: { kind: "namespaces", why: "changes the client's range of ports" },
+  needs: { kind: "namespaces", why: "runs this machine's Node.js on a host" },
   async measure(context) {
-    await context.pair.client.run("sysctl", ["-qw", "net.ipv4.ip_local_port_range=1024 65535"]);
     return { crashes: [await crashUnder(context, 1000), await crashUnder(context, 50_000)] };
   },
 };
@@ -60,19 +59,22 @@ async function crashUnder(context: DrillContext, count: number) {
   const { pair, watch, address } = context;
   const { active, passive } = await prepareRun(context);
   await mustShow(active, "sysctl -qw net.core.somaxconn=65535", context);
-  const listener = active.spawn(process.execPath, ["-e", LISTEN]);
-  const children = [listener];
+  const ports = Array.from({ length: Math.ceil(count / IDLE_OF_PORT_MAX) }, (_, at) => 81 + at);
+  const countOpen = async () =>
+    (await Promise.all(ports.map((port) => countIdle(pair, port)))).reduce((a, b) => a + b);
+  const children: ChildProcess[] = [];
   try {
-    await once(listener.stdout ?? listener, "data");
-    for (let left = count; left > 0; left -= IDLE_OF_PROCESS_MAX) {
-      const counts = { [address]: Math.min(left, IDLE_OF_PROCESS_MAX) };
-      children.push(await openIdle(pair, counts, IDLE_PORT));
+    for (const port of ports) {
+      const listener = active.spawn(process.execPath, ["-e", LISTEN, String(port)]);
+      children.push(listener);
+      await once(listener.stdout ?? listener, "data");
+      children.push(await openIdle(pair, { [address]: count / ports.length }, port));
     }
     const gaps = pair.hosts.map((host) => timeTokens(host, children));
     await pause(LISTED_AFTER_MS);
-    const connections = await countIdle(pair, IDLE_PORT);
+    const connections = await countOpen();
     const crashedAt = await active.crash();
-    await untilTrue("all are reset", async () => (await countIdle(pair, IDLE_PORT)) === 0);
+    await untilTrue("all are reset", async () => (await countOpen()) === 0);
     const taken = watch.owners.find(
       (one) => one.at > crashedAt && one.owners.includes(passive.name),
     );
