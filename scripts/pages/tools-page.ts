@@ -37,17 +37,14 @@ export function renderToolsPage(): string {
     "",
     "The package conflicts with the real tools. If those are installed, or to try it first, call",
     "`/usr/lib/lb-cluster/attribute-tools/crm_mon -1`. The tools need the same permissions as",
-    "[`lbctl`](../configure/access.md).",
+    "[`lbctl`](../configure/access.md), which `pcs` runs with the same arguments.",
     "",
-    ...table(
-      ["tool", "what it does", "refused options", "ignored options"],
-      [["`pcs`", "runs `lbctl` with the same arguments", "", ""], ...TOOLS.map(describeTool)],
-    ),
+    ...table(["tool", "refused options", "ignored options"], TOOLS.map(describeTool)),
     "Output and exit statuses are those of Pacemaker 2.1.5: 64 for a mistake in the command line,",
     "102 without an agent, 105 for something that does not exist. The XML of `crm_mon` conforms to",
     "Pacemaker's schemas. `Stack` is `lb-cluster`, and versions are those of `lb-cluster`.",
     "",
-    "The `--help` of each tool lists its options, and says what to use in place of a refused one.",
+    "The `--help` of each tool says what it does, and what to use in place of a refused option.",
     "`--version` names the version that it emulates.",
     "",
     "## Programs that work with them",
@@ -56,13 +53,12 @@ export function renderToolsPage(): string {
   ]);
 }
 
-function describeTool({ name, summary, options }: Tool): readonly string[] {
+function describeTool({ name, options }: Tool): readonly string[] {
   const own = options.filter((option) => !COMMON_OPTIONS.includes(option));
   const list = (some: readonly ToolOption[]): string =>
     codeList(some.map(({ flags }) => flags.split(/[, ]/, 1).join("")));
   return [
     `\`${name}\``,
-    summary,
     list(own.filter(({ instead }) => instead !== undefined)),
     list(own.filter(({ means = "" }) => means.startsWith("accepted"))),
   ];
