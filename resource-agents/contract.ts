@@ -465,6 +465,11 @@ export interface ResourceAgent {
    * although one is to follow the other: `hold` keeps their order.
    */
   readonly startsByHold?: true;
+  /**
+   * The address that a start would hold now, if holding and announcing it is all that the start
+   * does and a short probe can prove it free; otherwise null.
+   */
+  readonly foreseeHold?: (context: ResourceAgentContext) => Promise<AddressRequest | null>;
   readonly stop: ResourceAgentAction;
   readonly monitor: ResourceAgentAction;
   readonly validate: ResourceAgentAction;

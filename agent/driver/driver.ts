@@ -72,6 +72,7 @@ const PERFORM: { readonly [Kind in EffectKind]: Perform<Kind> } = {
   sendPacket: ({ packet }, { transport }) => transport.send(packet),
   advertise: tellHeartbeat,
   peerSilent: tellHeartbeat,
+  prepareTakeover: (effect, { takeovers }) => takeovers.prepare(effect),
   keepAddresses: tellHeartbeat,
   boundLeases: tellHeartbeat,
   viewOwners: tellHeartbeat,

@@ -11,6 +11,7 @@ import {
   readPeak,
 } from "../../base/index.ts";
 import {
+  AHEAD_REQUEST_ID,
   type Guard,
   type GuardEffect,
   type GuardEvent,
@@ -40,9 +41,11 @@ import type {
   HeartbeatMeasures,
   HeartbeatReport,
   KernelTask,
+  LeaseRequest,
+  ProbeAnswer,
   Token,
 } from "../core/model/index.ts";
-import type { HoldNotices, KernelAddresses, Watchdog } from "../ports/index.ts";
+import type { AheadLink, HoldNotices, KernelAddresses, Watchdog } from "../ports/index.ts";
 
 /** The process's ports to the outside world. */
 export interface HeartbeatPorts {
@@ -61,6 +64,8 @@ export interface HeartbeatPorts {
   readonly placeOf: (ip: string, nic: string) => AddressPlace;
   readonly kernel: KernelAddresses;
   readonly notices: HoldNotices;
+  /** Each of its probes ends in one call of `noteProbed`. */
+  readonly link: AheadLink;
   readonly watchdog: Watchdog;
   /** Called when the farewell begins. The process must end even if the farewell cannot be sent. */
   readonly beginFarewell: () => void;
@@ -134,6 +139,12 @@ export class HeartbeatDriver {
     this.#post({ to: "membership", event: { kind: "tokenReceived", token } });
   }
 
+  /** A probe has ended. A token that is still unread may show that the peer is alive. */
+  noteProbed(probeId: number, answers: readonly ProbeAnswer[]): void {
+    const event = { kind: "addressesProbed", probeId, answers } as const;
+    this.#ports.afterInput(() => this.#post({ to: "membership", event }));
+  }
+
   /** The timer has run out. */
   wake(): void {
     const now = this.#ports.now();
@@ -167,6 +178,9 @@ export class HeartbeatDriver {
       case "peerSilent":
         // A token that is still unread may show that the peer is alive.
         this.#ports.afterInput(() => this.#post({ to: "membership", event: command }));
+        break;
+      case "takeoverPrepared":
+        this.#post({ to: "membership", event: command });
         break;
       case "holdLease":
       case "releaseLease":
@@ -218,6 +232,12 @@ export class HeartbeatDriver {
     const askedAt = this.#ports.instantOf(writtenAtMs);
     this.#passTime();
     this.#tellGuard({ kind: "leaseAsked", requestId, place, request, askedIn, askedAt });
+  }
+
+  #askAhead(request: LeaseRequest): void {
+    const place = this.#ports.placeOf(request.ip, request.nic);
+    const asked = { askedIn: this.#membership.ring, askedAt: this.#ports.now() };
+    this.#tellGuard({ kind: "leaseAsked", requestId: AHEAD_REQUEST_ID, place, request, ...asked });
   }
 
   #isMuted(): boolean {
@@ -287,6 +307,15 @@ export class HeartbeatDriver {
       case "tokenRefused":
         this.#ports.noteRefused(effect.cause);
         break;
+      case "probeAddresses":
+        this.#ports.link.probe(effect);
+        break;
+      case "holdAhead":
+        for (const request of effect.requests) this.#askAhead(request);
+        break;
+      case "aheadEnded":
+        this.#tellGuard(effect);
+        break;
       case "finished":
         this.#ports.finish();
         break;
@@ -313,6 +342,9 @@ export class HeartbeatDriver {
       }
       case "stopNotices":
         this.#ports.notices.stop();
+        break;
+      case "announce":
+        this.#ports.link.announce(effect.request);
         break;
       case "feedWatchdog":
         this.#ports.watchdog.feed();

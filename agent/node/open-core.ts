@@ -50,7 +50,7 @@ import { BackendKeeper } from "./backend-keeper.ts";
 import { ConnectionKeeper } from "./connection-keeper.ts";
 import { closeNode } from "./end-node.ts";
 import { isUnderSystemd, type NodeParts, post } from "./node-parts.ts";
-import { openRehearsals, tellHeartbeat } from "./open-heartbeat.ts";
+import { openRehearsals, openTakeovers, tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection, useClusterFile } from "./open-inspection.ts";
 import { ProcessRecorder } from "./open-recorder.ts";
 import { PathKeeper } from "./path-keeper.ts";
@@ -111,17 +111,16 @@ export function openCore(
   });
   const strays = openStrays(parts, addresses);
   parts.hints = openHostHints(parts, addresses, executor, strays);
-  const prober = openProber({
-    addresses,
-    ask: link.askAgain,
-    onProbed: (probeId, answers) => post(parts, { kind: "addressesProbed", probeId, answers }),
-  });
   const clock = openClock(() => post(parts, { kind: "timePassed", wallMs: Date.now() }));
   const recorder = new ProcessRecorder({ ...given, folder: settings.logFolder });
   parts.recorder = recorder;
   const driver = openDriver(initialAgent(settings.start, clock.now(), clock.wallMs()), {
     clock: withTurnEnds(clock, parts, strays),
-    prober,
+    prober: openProber({
+      addresses,
+      ask: link.askAgain,
+      onProbed: (probeId, answers) => post(parts, { kind: "addressesProbed", probeId, answers }),
+    }),
     strays: addresses,
     inspector: { inspectNow: (askId) => parts.inspector?.inspectNow(askId) },
     witness: openWitness(settings.start, (askId, answer) =>
@@ -152,6 +151,7 @@ export function openCore(
     connections: { count: (ips) => void postConnections(parts, ips) },
     replies: requests,
     heartbeat: { send: (command) => tellHeartbeat(parts, command) },
+    takeovers: openTakeovers(parts, given),
     transport: { send: (packet) => parts.transport?.send(packet) },
     log: { write: log },
     lifecycle: {

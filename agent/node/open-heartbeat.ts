@@ -1,20 +1,31 @@
 /** The node and its heartbeat process: starts it, takes its reports, and passes commands on. */
 import { join } from "node:path";
 import { assert, type Instant, messageOf } from "../../base/index.ts";
-import { type AgentState, findLeftRing, isWorkUnderWay, stepAgent } from "../core/agent/index.ts";
+import {
+  type AgentState,
+  findLeftRing,
+  foreseeLoss,
+  isWorkUnderWay,
+  stepAgent,
+} from "../core/agent/index.ts";
 import { resourcesNamedIn } from "../core/configuration/index.ts";
 import {
   type AgentEffect,
   type HeartbeatCommand,
   type HeartbeatReport,
+  isInstant,
   type NodeHistory,
+  type OperationRequest,
   type Resource,
+  renderResourceAgentName,
   withContents,
   withoutNumber,
 } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";
+import type { OutsidePorts } from "../ports/index.ts";
 import { untilBeatMs } from "../shell/clock.ts";
 import type { WriteLog } from "../shell/event-log.ts";
+import { type ActionPorts, type ExecutorPorts, questionContext } from "../shell/executor/index.ts";
 import {
   type Heartbeat,
   markWatchdog,
@@ -32,6 +43,7 @@ export function openHeartbeat(parts: NodeParts): Heartbeat {
   const ringSeq = disk.readRingSeq();
   const heartbeat = startHeartbeat({
     scriptPath: join(programFolder, "lb-heartbeat.cjs"),
+    isEager: isInstant(start.config),
     onReport: (report) => takeReport(parts, report),
     isWell: () => turnsCore(parts),
   });
@@ -109,6 +121,32 @@ export function tellHeartbeat(parts: NodeParts, command: HeartbeatCommand): void
   }
 }
 
+/** Longest wait for a resource agent to say which address it would hold. */
+const FORESEE_MAX_MS = 1000;
+
+/** Turns the starts that the core has prepared into the addresses that they would hold. */
+export function openTakeovers(
+  parts: NodeParts,
+  ports: ActionPorts & Pick<ExecutorPorts, "findResourceAgent">,
+): OutsidePorts["takeovers"] {
+  let latest: unknown;
+  const foresee = async (order: OperationRequest) => {
+    const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
+    const context = questionContext(order, ports, AbortSignal.timeout(FORESEE_MAX_MS));
+    return (await agent?.foreseeHold?.(context)) ?? [];
+  };
+  return {
+    prepare: (order) => {
+      latest = order;
+      // What cannot be foreseen is left to the start itself, which reports the problem.
+      void Promise.all(order.starts.map((start) => foresee(start).catch(() => []))).then((all) => {
+        if (latest !== order) return;
+        parts.heartbeat?.send({ kind: "takeoverPrepared", ring: order.ring, requests: all.flat() });
+      });
+    },
+  };
+}
+
 // Milliseconds count in a takeover, and a standby may not have seen one for months: its code would
 // be compiled just then. The core is pure, so the loss of the peer can be stepped through in
 // advance.
@@ -141,19 +179,9 @@ export function openRehearsals(driver: Driver, log: WriteLog): void {
   rehearseLater();
 }
 
-/** Steps through the end of the peer's agent as if it came now. The effects are for tests only. */
+/** Steps through a crash of the peer as if it came now. The effects are for tests only. */
 export function rehearseTakeover(state: AgentState, now: Instant): readonly AgentEffect[] {
-  const { ring, identity } = state;
-  if (ring?.hasPeer !== true || isWorkUnderWay(state)) return [];
-  const report = {
-    kind: "ringChanged",
-    ring: { ...ring.ring, seq: ring.ring.seq + 1 },
-    members: [identity.local.name],
-    reason: "peerUnwell",
-    peerIncarnation: null,
-    hasPeerReleased: true,
-  } as const;
-  return stepAgent(withFewResources(state), { kind: "heartbeat", report }, now).effects;
+  return isWorkUnderWay(state) ? [] : foreseeLoss(withFewResources(state), now, stepAgent);
 }
 
 /** Reduces the state to the first few resources, and the first few members of each group. */

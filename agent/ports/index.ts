@@ -1,5 +1,6 @@
 export type {
   AddressProber,
+  AheadLink,
   Clock,
   DeepLooks,
   Disk,

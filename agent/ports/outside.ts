@@ -12,6 +12,7 @@ import type {
   HoldNotice,
   KernelAnswer,
   KernelTask,
+  LeaseRequest,
   MessagePacket,
   OperationReport,
   OperationRequest,
@@ -25,6 +26,8 @@ export interface OutsidePorts {
   readonly clock: Clock;
   /** The heartbeat process: takes commands; its reports come back as events. */
   readonly heartbeat: { send(command: HeartbeatCommand): void };
+  /** Ends in the command `takeoverPrepared`, unless a later call overtakes it. */
+  readonly takeovers: { prepare(order: AgentEffect & { readonly kind: "prepareTakeover" }): void };
   readonly transport: Transport;
   readonly runner: OperationRunner;
   readonly disk: Disk;
@@ -58,6 +61,11 @@ export interface Transport {
 /** Asks the service network who has an address. Each probe ends in one `addressesProbed` event. */
 export interface AddressProber {
   probe(order: AgentEffect & { readonly kind: "probeAddresses" }): void;
+}
+
+/** The service network as the heartbeat process uses it, for a takeover ahead of the agent. */
+export interface AheadLink extends AddressProber {
+  announce(request: LeaseRequest): void;
 }
 
 /** Reads text files of this host. Each call ends in one `filesRead` event. */

@@ -1,5 +1,6 @@
 /** ocf:heartbeat:IPaddr2, see README.md of this folder. */
 
+import { isIPv6 } from "node:net";
 import { isLinkLocal, OCF_STATUS } from "../../base/index.ts";
 import {
   type AddressRequest,
@@ -76,6 +77,7 @@ export const IPADDR2_AGENT: ResourceAgent = {
   metadata: IPADDR2_METADATA,
   start: action(start),
   startsByHold: true,
+  foreseeHold,
   stop: action(stop),
   monitor: action(monitor),
   validate: action(validate),
@@ -147,6 +149,17 @@ async function start(
   return isFinal
     ? hold(context, settings, first, patience)
     : holdPatiently(context, settings, { first, rings }, patience);
+}
+
+/** Only the kernel's table of IPv4 neighbours in its own subnets can be read without a fork. */
+async function foreseeHold(context: ResourceAgentContext): Promise<AddressRequest | null> {
+  const result = readIpSettings(context);
+  if (result.kind === "refused" || findCloneProblem(context) !== null) return null;
+  const { settings } = result;
+  if (!isOnSegment(settings) || settings.announceCount === 0 || isIPv6(settings.ip)) return null;
+  const { place, held } = await look(context, settings);
+  const isPlain = place.kind === "place" && place.networkLengths.length > 0 && held.length === 0;
+  return isPlain ? place.request : null;
 }
 
 /** The source of a planned move: it keeps serving until the target holds the address. */

@@ -162,7 +162,7 @@ async function askKernel(request: AddressRequest, announcement: Announcement): P
  * broadcast an ARP request. Its sender is the address, so every host with an entry for it updates
  * that.
  */
-async function solicitArp(request: AddressRequest): Promise<void> {
+export async function solicitArp(request: AddressRequest): Promise<void> {
   const taken = new Set(readArpTable().map((entry) => entry.ip));
   const subnets = addressesOn(request.nic);
   for (const { address } of subnets) taken.add(address);

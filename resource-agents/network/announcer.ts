@@ -122,7 +122,7 @@ export function sendInTurn(write: (lines: string) => void): Announcer["send"] {
   };
   return (packet) => {
     if (packet.isFirst === true) {
-      if (first.push(packet) === 1) process.nextTick(writeFirst);
+      if (first.push(packet) === 1) queueMicrotask(writeFirst);
       return;
     }
     if (waiting.size === 0) setImmediate(writeWaiting);

@@ -28,6 +28,8 @@ const READY_LIMIT_MS = 120_000;
 const HEALTHY_MS = 1000;
 /** The processes of one host are stopped for this long, once a second. */
 const STOPPED_MS = 50;
+/** A crashed host is torn down only after the takeovers that are compared most closely. */
+const FROZEN_MS = 400;
 /** By name: the seconds between keepalived's advertisements, or null for a profile of ours. */
 const ENTRANTS = {
   instant: null,
@@ -152,7 +154,9 @@ async function strike(row: Contestant & { readonly watch: Watch }, fault: "crash
   if (active === undefined) throw new DrillError(`${name}: no host has the address`);
   const servers = active.processes().filter((one) => one.name === "nginx");
   const struckAt =
-    fault === "crash" ? await active.crash() : active.kill(servers.map((one) => one.insidePid));
+    fault === "crash"
+      ? await active.crash({ frozenMs: FROZEN_MS })
+      : active.kill(servers.map((one) => one.insidePid));
   await pause(HEALTHY_MS);
   await untilServed();
   const [outage] = findOutages(watch.probes, struckAt);

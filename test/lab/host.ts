@@ -113,11 +113,17 @@ export class Host {
    * Power off: all ports of the host in the switch go down, then PID 1 is killed and the kernel
    * kills all the rest, about a millisecond later. Resolves, with the instant just before, when
    * nothing of the host is left.
+   *
+   * With `frozenMs` the processes are stopped, and killed that much later. Tearing down a host
+   * keeps the kernel busy that it shares with the survivor, which no real crash does.
    */
-  async crash(): Promise<number> {
+  async crash({ frozenMs = 0 } = {}): Promise<number> {
     const namespaces = this.#up();
+    const frozen = frozenMs > 0 ? this.processes() : [];
     const at = monotonicMs();
     this.#wires.switchOffNow(this.#plan.ports.map(({ port }) => port));
+    for (const { pid } of frozen) killQuietly(pid, "SIGSTOP");
+    await pause(frozenMs);
     this.#namespaces = undefined;
     await endNamespaces(namespaces);
     for (const { port } of this.#plan.ports) await this.#wires.unplug(port);

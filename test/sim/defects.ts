@@ -378,7 +378,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a node gives way too late to a peer that does not hear it",
-    file: "membership/judge-peer.ts",
+    file: "membership/membership.ts",
     right: "(3 * tokenTimeoutMs) / 4);",
     wrong: "3 * tokenTimeoutMs);",
     by: "one-way",

@@ -40,3 +40,4 @@ export { describeNode, isSettled } from "./status/describe-node.ts";
 export { looksTheSame } from "./status/describe-peer.ts";
 export { describeStatus } from "./status/describe-status.ts";
 export { agentDeadline, stepAgent } from "./step-agent.ts";
+export { foreseeLoss } from "./takeover/peer-lost.ts";

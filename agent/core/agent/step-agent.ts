@@ -36,6 +36,7 @@ import { ownLinkDeadline, settleOwners, settleOwnLink } from "./takeover/give-wa
 import {
   pingMember,
   settleArbitration,
+  settlePrepared,
   settleQuorum,
   settleWithheld,
 } from "./takeover/peer-lost.ts";
@@ -136,7 +137,8 @@ export function stepAgent(state: AgentState, event: AgentEvent, now: Instant): A
   let step = acceptEvent(withBurstEnd(state, null), event, now);
   for (const pass of PASSES) step = joinSteps(step, pass(step.state, now));
   // The guard is told last what has changed in the whole step.
-  return joinSteps(step, settleOwners(step.state, state, now));
+  step = joinSteps(step, settleOwners(step.state, state, now));
+  return joinSteps(step, settlePrepared(step.state, state, now, stepAgent));
 }
 
 function isPassive({ operation }: OperationRequest): boolean {
@@ -171,5 +173,6 @@ export function agentDeadline(state: AgentState, now: Instant): Instant | null {
     letGoDeadline(state, now),
     takingBackDeadline(state, now),
     state.drill?.endsAt ?? null,
+    state.prepared.dueAt,
   ]);
 }

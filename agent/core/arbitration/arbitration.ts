@@ -18,7 +18,6 @@
  */
 import { earliest, type Instant } from "../../../base/index.ts";
 import {
-  INSTANT_MS,
   isQuick,
   leaseLifetimeSec,
   type PeerVoice,
@@ -90,8 +89,6 @@ export interface Arbitration {
   readonly halfSilentAt: Instant | null;
   /** A host has answered since the peer fell silent. */
   readonly wasAnswered: boolean;
-  /** The first probes are short: the peer fell silent all of a sudden, and nothing has answered. */
-  readonly isSudden: boolean;
   /** The voice of a peer that is not a member. */
   readonly peerVoice: PeerVoice;
   /** The addresses that answered last, with the hardware address. */
@@ -108,8 +105,6 @@ export interface ProbeOrder {
   readonly waitMs: number;
   /** Questions for each address in that time. */
   readonly questions: number;
-  /** Its silence completes the evidence, and spares a start a wait of this length. */
-  readonly countsAsMs?: number;
 }
 
 export type PeerPresence = "online" | "offline" | "held";
@@ -133,7 +128,6 @@ export function initialArbitration(tokenTimeoutMs: number, now: Instant): Arbitr
     probedAt: null,
     halfSilentAt: null,
     wasAnswered: false,
-    isSudden: false,
     peerVoice: "silent",
     answers: [],
     couldAsk: true,
@@ -180,11 +174,10 @@ export function noteSuspicion(
   state: Arbitration,
   targets: readonly ProbeTarget[],
   now: Instant,
-  isSudden = false,
 ): Arbitration {
   if (state.isProbing) return noteTargets(state, targets);
   const afresh = { silentProbes: 0, halfSilentAt: null, wasAnswered: false, answers: [] };
-  return { ...state, ...afresh, isSudden, isProbing: true, targets, nextProbeAt: now };
+  return { ...state, ...afresh, isProbing: true, targets, nextProbeAt: now };
 }
 
 /** The peer was heard again before the token timeout. */
@@ -244,7 +237,7 @@ export function noteTargets(state: Arbitration, targets: readonly ProbeTarget[])
   if (!state.isProbing || isSame) return state;
   // Without targets no probe follows that would replace the last answers.
   const answers = targets.length === 0 ? [] : state.answers;
-  return { ...state, targets, answers, silentProbes: 0, halfSilentAt: null, isSudden: false };
+  return { ...state, targets, answers, silentProbes: 0, halfSilentAt: null };
 }
 
 /**
@@ -275,24 +268,20 @@ export function noteProbed(
   // The link is back: the peer hears this node again, and needs time to notice and let go.
   const hasLinkAgain = couldAsk && !state.couldAsk;
   const hearsAt = hasLinkAgain ? now + state.tokenTimeoutMs : state.lostUntilAt;
-  // A host that is going down may answer a moment longer. It is asked again as with `fast`.
-  const isEarly = state.isSudden && state.peer === "member" && state.silentProbes === 0;
   const probed = {
     ...state,
     lostUntilAt: Math.max(state.lostUntilAt, hearsAt),
     openProbeId: null,
     probedAt: now,
     silentProbes: isSilent && isWhole ? state.silentProbes + 1 : 0,
-    isSudden: state.isSudden && isSilent && isWhole,
-    wasAnswered: state.wasAnswered || (answered.length > 0 && !isEarly),
+    wasAnswered: state.wasAnswered || answered.length > 0,
     answers: state.targets.length === 0 ? [] : answered,
     offSince: answered.length === 0 ? state.offSince : null,
     couldAsk,
   };
   const isHalf = 2 * probed.silentProbes >= silentProbesNeeded(probed);
   const judged = { ...probed, halfSilentAt: isHalf ? (state.halfSilentAt ?? now) : null };
-  const gapMs = isEarly && !isSilent ? INSTANT_MS.again : probeGapMs(judged, isSilent, now);
-  return { ...judged, nextProbeAt: now + gapMs };
+  return { ...judged, nextProbeAt: now + probeGapMs(judged, isSilent, now) };
 }
 
 /** Time before the next probe: questions are broadcasts, which every host has to read. */
@@ -305,8 +294,6 @@ function probeGapMs(state: Arbitration, isSilent: boolean, now: Instant): number
   // An answer comes at once: without a gap the next question would follow it every millisecond.
   if (!isSilent) return isDue ? HELD_PROBE_GAP_MS : probeWaitMs(tokenTimeoutMs);
   if (!isSilentEnough(state, now)) return 0;
-  // The takeover gets the host to itself.
-  if (state.isSudden && state.silentProbes === SILENT_PROBES_NEEDED) return INSTANT_MS.hearing;
   // No host has it, but something else holds back the takeover, or its time has not come.
   return isDue ? VETOED_PROBE_GAP_MS : Math.max(0, Math.floor(tokenTimeoutMs / 20) - 100);
 }
@@ -352,13 +339,10 @@ export function stepArbitration(
   }
   const probeId = state.nextProbeId;
   const { tokenTimeoutMs, targets } = state;
-  const usual = {
+  const how = {
     waitMs: probeWaitMs(tokenTimeoutMs),
     questions: questionsOfProbe(tokenTimeoutMs, targets.length),
   };
-  const left = state.isSudden ? SILENT_PROBES_NEEDED - state.silentProbes : 0;
-  const short = { waitMs: INSTANT_MS.probe, questions: Math.min(2, usual.questions) };
-  const how = left > 0 ? { ...short, ...(left === 1 && { countsAsMs: usual.waitMs }) } : usual;
   // A probe that begins on time continues the silence, also after the long gap of a veto.
   const probedAt = state.probedAt === null ? null : now;
   const open = { openProbeId: probeId, nextProbeId: probeId + 1, nextProbeAt: null, probedAt };
@@ -373,7 +357,7 @@ function forgetOldSilence(state: Arbitration, now: Instant): Arbitration {
   const countsUntilAt = Math.max(nextProbeAt ?? 0, probedAt ?? now) + SILENCE_COUNTS_MS;
   if (silentProbes === 0 || now <= countsUntilAt) return state;
   const next = openProbeId === null ? { nextProbeAt: now } : {};
-  return { ...state, ...next, silentProbes: 0, halfSilentAt: null, isSudden: false };
+  return { ...state, ...next, silentProbes: 0, halfSilentAt: null };
 }
 
 /**
@@ -442,7 +426,6 @@ function stopProbing(state: Arbitration): Arbitration {
     probedAt: null,
     halfSilentAt: null,
     wasAnswered: false,
-    isSudden: false,
     answers: [],
     couldAsk: true,
   };
@@ -466,8 +449,7 @@ function isLeftUnheard({ leftUntilAt, wasAnswered }: Arbitration, now: Instant):
 /** True after enough silent probes, once a peer that heard the claim has had time to let go. */
 function isSilentEnough(state: Arbitration, now: Instant): boolean {
   const claimsForMs = now - (state.halfSilentAt ?? now);
-  const hasHadTime =
-    claimsForMs >= (state.isSudden ? INSTANT_MS.probe : probeWaitMs(state.tokenTimeoutMs));
+  const hasHadTime = claimsForMs >= probeWaitMs(state.tokenTimeoutMs);
   return hasHadTime && state.silentProbes >= silentProbesNeeded(state);
 }
 

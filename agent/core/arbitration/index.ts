@@ -21,6 +21,7 @@ export {
   noteSuspicion,
   noteTargets,
   noteVoice,
+  SILENT_PROBES_NEEDED,
   stepArbitration,
   type TakeoverHold,
   type Veto,

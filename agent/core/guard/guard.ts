@@ -32,6 +32,9 @@ export interface GuardSettings {
   readonly addressesOfSecond: number;
 }
 
+/** The id of a request that is made ahead of the agent; the agent counts its own from 1. */
+export const AHEAD_REQUEST_ID = 0;
+
 /** Everything that the guard reacts to. */
 export type GuardEvent =
   /** The process is awake, for whatever reason. */
@@ -47,6 +50,8 @@ export type GuardEvent =
       readonly askedAt: Instant;
     }
   | { readonly kind: "releaseAsked"; readonly requestId: number; readonly place: AddressPlace }
+  /** Addresses that were held ahead of the agent must go, unless it has asked for them since. */
+  | { readonly kind: "aheadEnded" }
   | KernelAnswered
   /** The agent answered a ping. */
   | { readonly kind: "agentAnswered"; readonly ping: number | null }
@@ -118,6 +123,7 @@ export type GuardEffect =
       readonly listenFor: readonly HoldNotice[];
     }
   | { readonly kind: "stopNotices" }
+  | { readonly kind: "announce"; readonly request: LeaseRequest }
   /** Restart the watchdog's timeout. */
   | { readonly kind: "feedWatchdog" }
   /** Close the device and leave it running. */
@@ -250,6 +256,8 @@ export interface Guard {
   readonly feeding: WatchdogFeeding;
   readonly fedAt: Instant;
   readonly holdings: readonly Holding[];
+  /** Addresses that are held ahead of the agent, which knows nothing of them. */
+  readonly ahead: readonly AddressPlace[];
   readonly owning: Owning;
   /** Ages of the leases when they were renewed. */
   readonly renewedAges: RecentPeak;
@@ -275,6 +283,7 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
     feeding: "off",
     fedAt: now,
     holdings: [],
+    ahead: [],
     owning: {
       agreedIn: null,
       handed: [],
@@ -294,8 +303,8 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
 }
 
 /** True for an unmanaged address: it stays here whatever becomes of the agent. */
-export function isKept({ kept }: Guard, { address }: AddressPlace): boolean {
-  return kept.includes(address);
+export function isKept({ kept, ahead }: Guard, { address }: AddressPlace): boolean {
+  return kept.includes(address) && ahead.every((one) => one.address !== address);
 }
 
 /** True for an unmanaged address that already has an unlimited lifetime in the kernel. */

@@ -1,4 +1,5 @@
 export {
+  AHEAD_REQUEST_ID,
   type Guard,
   type GuardEffect,
   type GuardEvent,

@@ -46,6 +46,7 @@ import {
 } from "./renew-leases.ts";
 import {
   askLease,
+  endAhead,
   endTask,
   extendLease,
   refuseTurn,
@@ -92,6 +93,8 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
       const { requestId, place } = event;
       return releasePlace(state, place, { kind: "asked", requestId });
     }
+    case "aheadEnded":
+      return endAhead(state);
     case "kernelAnswered":
       return acceptAnswer(state, event, now);
     case "agentAnswered":
@@ -236,12 +239,13 @@ function leaveReleasing(state: Guard, as: Farewell["as"]): GuardStep {
 function leaveHolding(state: Guard, forSec: number, as: Farewell["as"]): GuardStep {
   if (state.isLeaving) return unchanged(state);
   const farewell = { as, keepsAddresses: true };
-  const leaving = { ...shortenLeases(state), isLeaving: true, farewell };
-  return inTurn(
-    leaving,
-    leaving.holdings
-      .filter((holding) => !needsNoRenewal(state, holding))
-      .map((holding) => (next: Guard) => extendLease(next, holding, forSec)),
+  return andThen(endAhead({ ...shortenLeases(state), isLeaving: true, farewell }), (leaving) =>
+    inTurn(
+      leaving,
+      leaving.holdings
+        .filter((holding) => !needsNoRenewal(state, holding))
+        .map((holding) => (next: Guard) => extendLease(next, holding, forSec)),
+    ),
   );
 }
 

@@ -7,6 +7,7 @@
 import { type Instant, inTurn, unchanged } from "../../../base/index.ts";
 import type { AddressPlace, KernelAnswer, KernelTask } from "../model/index.ts";
 import {
+  AHEAD_REQUEST_ID,
   type Guard,
   type GuardEffect,
   type GuardEvent,
@@ -30,7 +31,24 @@ type Asked = GuardEvent & { readonly kind: "leaseAsked" };
 
 /** Queues the addition of an address. */
 export function askLease(state: Guard, asked: Asked): GuardStep {
-  return takeTurn(state, asked.place, { kind: "add", asked, refusal: null, isFresh: false });
+  const { place, requestId } = asked;
+  const others = state.ahead.filter(({ name }) => name !== place.name);
+  const ahead = requestId === AHEAD_REQUEST_ID ? [...others, place] : others;
+  return takeTurn({ ...state, ahead }, place, {
+    kind: "add",
+    asked,
+    refusal: null,
+    isFresh: false,
+  });
+}
+
+/** Releases the addresses that were held ahead of the agent, and that it has not asked for. */
+export function endAhead(state: Guard): GuardStep {
+  const cause = { kind: "all", reason: null } as const;
+  return inTurn(
+    { ...state, ahead: [] },
+    state.ahead.map((place) => (next: Guard) => releasePlace(next, place, cause)),
+  );
 }
 
 /** Ends the lease at once, and queues the removal of the address. */
@@ -222,7 +240,8 @@ function endAdding(
   // The agent stopped answering, or this node left or gave way, while the address was added.
   const refusal = refuseUse(state, "renew", FRESH);
   if (refusal !== null) return goOn(state, held, inVain(requestId, refusal));
-  return finish(state, held, tellHeld(requestId, null));
+  const isAhead = requestId === AHEAD_REQUEST_ID;
+  return finish(state, held, isAhead ? [{ kind: "announce", request }] : tellHeld(requestId, null));
 }
 
 function leaseOf(request: Lease["request"], writtenAt: Instant): Lease {

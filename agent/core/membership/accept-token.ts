@@ -18,6 +18,7 @@ import {
   suspicionMs,
   tokenIntervalMs,
 } from "./membership.ts";
+import { noteLostToken } from "./take-ahead.ts";
 
 /**
  * Takes in one token. It proves life of the peer only if it echoes this incarnation and a round
@@ -56,7 +57,9 @@ function noteHeard(state: Membership, token: Token, now: Instant): Membership {
   const before = state.links[token.link]?.heard.find((heard) => heard.incarnation === incarnation);
   // After a silence, an immediate answer lets the ring form within a few round trips.
   const isNews = before === undefined || now - before.at >= suspicionMs(state.settings);
-  return isNews ? hurryToken({ ...state, links }, now) : { ...state, links };
+  const isAfterGap = before !== undefined && sequence > before.sequence + 1;
+  const noted = { ...(isAfterGap ? noteLostToken(state, now) : state), links };
+  return isNews ? hurryToken(noted, now) : noted;
 }
 
 function noteSequence(link: LinkLife, fresh: Heard, peer: Peer | null): readonly Heard[] {

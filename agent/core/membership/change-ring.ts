@@ -1,6 +1,12 @@
 import { assert, type Instant } from "../../../base/index.ts";
 import type { RingId, RingReason } from "../model/index.ts";
-import { hurryToken, type Membership, type MembershipStep, reporting } from "./membership.ts";
+import {
+  hearingMs,
+  hurryToken,
+  type Membership,
+  type MembershipStep,
+  reporting,
+} from "./membership.ts";
 
 /** Reason why this node stands alone, and whether the peer has released its addresses. */
 export interface Separation {
@@ -29,6 +35,17 @@ export function standAlone(
   const { word } = state;
   const silentFor = reason === "tokenLost" && word !== null ? { silentForMs: now - word.at } : {};
   return reportRing(hurryToken(alone, now), { reason, hasPeerReleased, ...silentFor });
+}
+
+/** Ends the wait for a silent peer before the token timeout, as if that had passed. */
+export function giveUpOnPeer(state: Membership, now: Instant): MembershipStep {
+  const { peer, word, settings } = state;
+  // No ring is proposed to it before it shows life again.
+  const past = peer && { ...peer, lifeAt: now - settings.tokenTimeoutMs };
+  const alone = { reason: "tokenLost", hasPeerReleased: false } as const;
+  const parted = standAlone({ ...state, peer: past }, alone, now);
+  const unheard = word && { ...word, at: Math.min(word.at, now - hearingMs(settings)) };
+  return { ...parted, state: { ...parted.state, word: unheard } };
 }
 
 /** Installs a ring of both nodes. */

@@ -3,7 +3,6 @@ import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import {
   HELD_FOR_AGENT_MAX_MS,
   INSTANT_MS,
-  isQuick,
   isSameRing,
   leaseEndMaxMs,
   type PeerVoice,
@@ -11,19 +10,18 @@ import {
 } from "../model/index.ts";
 import { joinPeer, standAlone } from "./change-ring.ts";
 import {
+  hearingMs,
   hurryToken,
   isPaired,
   isPeerLive,
-  isSudden,
   latenessMs,
   type Membership,
   type MembershipEffect,
-  type MembershipSettings,
   type MembershipStep,
   missedMs,
   type Peer,
   reporting,
-  suspectedFromMs,
+  suspicionMs,
   type Word,
 } from "./membership.ts";
 
@@ -78,12 +76,12 @@ function isLeftOut(state: Membership, peer: Peer): boolean {
 }
 
 function judgeSilence(state: Membership, silentForMs: number): MembershipStep {
-  const isSuspected = silentForMs >= suspectedFromMs(state);
+  const isSuspected = silentForMs >= suspicionMs(state.settings);
   if (isSuspected === state.isSuspected) return unchanged(state);
-  if (!isSuspected) return reporting({ ...state, isSuspected }, { kind: "peerHeard" });
-  const wasSudden = isSudden(state);
-  const report = { kind: "peerSuspected", ...(wasSudden && { isSudden: true }) } as const;
-  return reporting({ ...state, isSuspected, wasSudden }, report);
+  return reporting(
+    { ...state, isSuspected },
+    { kind: isSuspected ? "peerSuspected" : "peerHeard" },
+  );
 }
 
 /**
@@ -144,15 +142,6 @@ function judgeLinks(state: Membership, now: Instant): MembershipStep {
 // A token proves two separate things: its arrival shows that this node hears the peer, and its echo
 // shows that the peer hears this node. This file handles the first alone (docs/decisions/0021).
 
-/**
- * Silence for this long means that the peer cannot be heard. It is shorter than the wait for a lost
- * peer, which may end before a short token timeout does: a crashed peer's last tokens must not hold
- * back the takeover.
- */
-export function hearingMs({ tokenTimeoutMs }: MembershipSettings): number {
-  return Math.floor(isQuick(tokenTimeoutMs) ? tokenTimeoutMs / 2 : (3 * tokenTimeoutMs) / 4);
-}
-
 /** Remembers a token that is newer than all that came from the same incarnation. */
 export function noteWord(state: Membership, token: Token, now: Instant): Membership {
   // Another incarnation is a replay while the peer is heard. Later it may be its deaf successor.
@@ -201,7 +190,7 @@ function mustGiveWay(state: Membership, now: Instant): boolean {
   if (state.word?.isClaim !== true || state.hasGivenWay || state.standing !== "well") return false;
   // A member may be in its short wait: only it knows what its link has lost.
   const isShort = state.settings.isInstant === true && isPaired(state);
-  const deafMs = isShort ? INSTANT_MS.hearing : undefined;
+  const deafMs = isShort ? INSTANT_MS.suspicion : undefined;
   return listen(state, now, deafMs) === "deaf";
 }
 

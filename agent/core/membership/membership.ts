@@ -1,11 +1,14 @@
 import type { Instant, Step } from "../../../base/index.ts";
 import {
+  type AgentEffect,
   type ClusterNode,
   compareCibVersion,
   type HeartbeatReport,
   INSTANT_MS,
   isQuick,
+  type LeaseRequest,
   type PeerVoice,
+  type ProbeAnswer,
   type RingId,
   TOKEN_TIMEOUT_MIN_MS,
   TOKENS_PER_TIMEOUT,
@@ -56,6 +59,17 @@ export type MembershipEvent =
   | { readonly kind: "agentWell" }
   /** Nothing answers for the peer's addresses either: it need not be waited for any longer. */
   | { readonly kind: "peerSilent" }
+  /** See `HeartbeatCommand`. */
+  | {
+      readonly kind: "takeoverPrepared";
+      readonly ring: RingId;
+      readonly requests: readonly LeaseRequest[];
+    }
+  | {
+      readonly kind: "addressesProbed";
+      readonly probeId: number;
+      readonly answers: readonly ProbeAnswer[];
+    }
   /** Announce it in a few last tokens, then `finished`. */
   | {
       readonly kind: "leave";
@@ -87,6 +101,11 @@ export type MembershipEffect =
    * from the peer.
    */
   | { readonly kind: "tokenRefused"; readonly cause: "stale" | "malformed" }
+  | (AgentEffect & { readonly kind: "probeAddresses" })
+  /** Hold these addresses although the agent has not asked yet. */
+  | { readonly kind: "holdAhead"; readonly requests: readonly LeaseRequest[] }
+  /** Release those that it has still not asked for. */
+  | { readonly kind: "aheadEnded" }
   /** The last farewell was sent: the process may end. */
   | { readonly kind: "finished" };
 
@@ -130,6 +149,32 @@ export interface Word {
   readonly isClaim: boolean;
 }
 
+/** The takeover ahead of the agent; see take-ahead.ts for its arrows. */
+export interface Ahead {
+  /** The addresses that the agent would start first if the peer were lost now. */
+  readonly requests: readonly LeaseRequest[];
+  /** All of them have answered a probe in the short time that it gives. */
+  readonly isProven: boolean;
+  /** A silence after an earlier token gets the wait of `fast`. */
+  readonly trustedFromAt: Instant;
+  readonly silence: Silence | null;
+  readonly openProbeId: number | null;
+  readonly nextProbeId: number;
+  /** Time until which the addresses are held without the agent; null: they are not. */
+  readonly takenUntilAt: Instant | null;
+}
+
+/** A silence of the peer's tokens and addresses. */
+export interface Silence {
+  /** Time of the last token before it. */
+  readonly heardAt: Instant;
+  /** False in its first stage; in the second this node's tokens claim the takeover. */
+  readonly isClaim: boolean;
+  /** Beginning and unanswered probes of the stage. */
+  readonly sinceAt: Instant;
+  readonly probes: number;
+}
+
 /** A round of tokens that may still be echoed. */
 export interface SentRound {
   readonly sequence: number;
@@ -152,8 +197,7 @@ export interface Membership {
   /** Highest sequence number of all rings and proposals, made here or shown by live tokens. */
   readonly seqSeen: number;
   readonly isSuspected: boolean;
-  /** The last suspicion came out of calm, with the profile `instant`. */
-  readonly wasSudden: boolean;
+  readonly ahead: Ahead;
   readonly peer: Peer | null;
   readonly pastIncarnations: readonly string[];
   readonly word: Word | null;
@@ -192,7 +236,7 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     proposal: state.proposal,
     seqSeen: state.seqSeen,
     isSuspected: state.isSuspected,
-    wasSudden: state.wasSudden,
+    ahead: state.ahead,
     peer: state.peer,
     pastIncarnations: state.pastIncarnations,
     word: state.word,
@@ -279,19 +323,12 @@ export function suspicionMs({ tokenTimeoutMs }: MembershipSettings): number {
 }
 
 /**
- * True when a short silence says enough: with the profile `instant`, if no token was missed for a
- * long time before it. A link that loses packets gets the wait of `fast`.
+ * Silence for this long means that the peer cannot be heard. It is shorter than the wait for a lost
+ * peer, which may end before a short token timeout does: a crashed peer's last tokens must not hold
+ * back the takeover.
  */
-export function isSudden(state: Membership): boolean {
-  if (state.settings.isInstant !== true || state.peer === null) return false;
-  // A peer with another file may take longer to give way.
-  if (state.peer.facts.configHash !== state.facts.configHash) return false;
-  return state.isSuspected ? state.wasSudden : isCalm(state, state.peer.lifeAt);
-}
-
-/** The silence from which the peer is suspected this time. */
-export function suspectedFromMs(state: Membership): number {
-  return isSudden(state) ? INSTANT_MS.suspicion : suspicionMs(state.settings);
+export function hearingMs({ tokenTimeoutMs }: MembershipSettings): number {
+  return Math.floor(isQuick(tokenTimeoutMs) ? tokenTimeoutMs / 2 : (3 * tokenTimeoutMs) / 4);
 }
 
 export function isPaired(state: Membership): boolean {

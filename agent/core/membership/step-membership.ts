@@ -7,23 +7,16 @@
 // Only a node whose standing is `well` is ever paired.
 
 import { andThen, assertNever, earlier, type Instant, unchanged } from "../../../base/index.ts";
-import {
-  INSTANT_MS,
-  leaseLifetimeSec,
-  type Token,
-  type TokenEcho,
-  type TokenFacts,
-} from "../model/index.ts";
+import { leaseLifetimeSec, type Token, type TokenEcho, type TokenFacts } from "../model/index.ts";
 import { acceptToken } from "./accept-token.ts";
-import { standAlone } from "./change-ring.ts";
-import { hearingMs, judgePeer, listen, silenceDueAt } from "./judge-peer.ts";
+import { giveUpOnPeer, standAlone } from "./change-ring.ts";
+import { judgePeer, listen, silenceDueAt } from "./judge-peer.ts";
 import {
   atStep,
   FAREWELL_ROUNDS,
   hurryToken,
   isPaired,
   isSameFacts,
-  isSudden,
   type LinkLife,
   latenessMs,
   type Membership,
@@ -32,10 +25,11 @@ import {
   type MembershipSettings,
   type MembershipStep,
   reporting,
-  suspectedFromMs,
+  suspicionMs,
   TOKEN_GAP_MIN_MS,
   tokenIntervalMs,
 } from "./membership.ts";
+import { aheadDueAt, judgeAhead, notePrepared, noteProbedAhead } from "./take-ahead.ts";
 
 /** The first state, alone, with the report of that ring. Its first tokens are due at once. */
 export function initialMembership(settings: MembershipSettings, now: Instant): MembershipStep {
@@ -54,7 +48,15 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
     proposal: null,
     seqSeen: settings.ringSeqFloor,
     isSuspected: false,
-    wasSudden: false,
+    ahead: {
+      requests: [],
+      isProven: false,
+      trustedFromAt: now,
+      silence: null,
+      openProbeId: null,
+      nextProbeId: 1,
+      takenUntilAt: null,
+    },
     peer: null,
     pastIncarnations: [],
     word: null,
@@ -81,7 +83,8 @@ export function stepMembership(
   const noticed = noticePause(state, now);
   const reacted = andThen(noticed, (next) => react(next, event, now));
   const judged = andThen(reacted, (next) => judgePeer(next, now));
-  return andThen(judged, (next) => sendDueTokens(next, now));
+  const ahead = andThen(judged, (next) => judgeAhead(next, now));
+  return andThen(ahead, (next) => sendDueTokens(next, now));
 }
 
 /** The latest time to step with `timePassed`; null: the last farewell was sent. */
@@ -93,10 +96,10 @@ export function nextDeadline(state: Membership): Instant | null {
 export function nextJudgement(state: Membership): Instant | null {
   const { peer, settings } = state;
   // Called after every step, so it avoids allocating lists.
-  let judgement: Instant | null = null;
+  let judgement = aheadDueAt(state);
   if (isPaired(state) && peer !== null) {
-    const waitMs = state.isSuspected ? settings.tokenTimeoutMs : suspectedFromMs(state);
-    judgement = peer.lifeAt + waitMs;
+    const waitMs = state.isSuspected ? settings.tokenTimeoutMs : suspicionMs(settings);
+    judgement = earlier(judgement, peer.lifeAt + waitMs);
   }
   judgement = earlier(judgement, silenceDueAt(state));
   const linkWaitMs = state.wellSince === null ? settings.tokenTimeoutMs : latenessMs(settings);
@@ -135,6 +138,10 @@ function react(state: Membership, event: MembershipEvent, now: Instant): Members
       return takeStanding(state, { standing: "unwell", holds: event.holds }, now);
     case "peerSilent":
       return giveUpWaiting(state, now);
+    case "takeoverPrepared":
+      return notePrepared(state, event);
+    case "addressesProbed":
+      return unchanged(noteProbedAhead(state, event, now));
     case "agentWell":
       return takeStanding(state, { standing: "well", holds: [] }, now);
     case "leave": {
@@ -150,17 +157,10 @@ function react(state: Membership, event: MembershipEvent, now: Instant): Members
 /** The wait for a peer that is suspected ends before the token timeout does. */
 function giveUpWaiting(state: Membership, now: Instant): MembershipStep {
   const { peer, settings } = state;
-  const isSilent = peer !== null && now - peer.lifeAt >= suspectedFromMs(state);
-  const isOver = isSudden(state) && now - (state.word?.at ?? now) >= INSTANT_MS.hearing;
-  const word = isOver && state.word ? { ...state.word, at: now - hearingMs(settings) } : state.word;
+  const isSilent = peer !== null && now - peer.lifeAt >= suspicionMs(settings);
   // A peer that is heard but does not hear this node cannot answer probes either.
-  const isHeard = listen({ ...state, word }, now) !== "silent";
-  if (!isPaired(state) || !isSilent || isHeard) return unchanged(state);
-  // No ring is proposed to it before it shows life again.
-  const past = { ...peer, lifeAt: now - settings.tokenTimeoutMs };
-  const alone = { reason: "tokenLost", hasPeerReleased: false } as const;
-  const parted = standAlone({ ...state, peer: past }, alone, now);
-  return { ...parted, state: { ...parted.state, word } };
+  const isHeard = listen(state, now) !== "silent";
+  return isPaired(state) && isSilent && !isHeard ? giveUpOnPeer(state, now) : unchanged(state);
 }
 
 function takeStanding(
@@ -205,7 +205,7 @@ function tokenOf(
   { link, life }: { readonly link: number; readonly life: LinkLife },
   now: Instant,
 ): Token {
-  const { settings, sequence, ring, memberIds, hasWithdrawn, proposal, claims } = state;
+  const { settings, sequence, ring, memberIds, hasWithdrawn, proposal, claims, ahead } = state;
   return {
     from: settings.localId,
     link,
@@ -216,7 +216,7 @@ function tokenOf(
     memberIds,
     hasWithdrawn,
     proposal,
-    claims,
+    claims: claims || ahead.silence?.isClaim === true,
     facts: factsOf(state),
   };
 }

@@ -4,6 +4,7 @@ import type { Cib, CibNotes } from "./configuration/cib.ts";
 import type { FenceOrder, FenceOutcome } from "./fence-order.ts";
 import type { HeartbeatReport, OwnersView, TokenFacts } from "./heartbeat/heartbeat-protocol.ts";
 import type { MessagePacket } from "./heartbeat/packet.ts";
+import type { RingId } from "./heartbeat/ring.ts";
 import type { WatchdogFeeding } from "./heartbeat/watchdog.ts";
 import type { WitnessAnswer, WitnessQuestion } from "./heartbeat/witness-record.ts";
 import type { OperationOutcome } from "./history.ts";
@@ -152,6 +153,12 @@ export type AgentEffect =
   | { readonly kind: "advertise"; readonly facts: TokenFacts; readonly claims: boolean }
   /** Ends the wait for a suspected peer; see `HeartbeatCommand`. */
   | { readonly kind: "peerSilent" }
+  /** Tell the heartbeat process the addresses that these starts would hold; see there. */
+  | {
+      readonly kind: "prepareTakeover";
+      readonly ring: RingId;
+      readonly starts: readonly OperationRequest[];
+    }
   /** The full list of addresses that stay here without an agent; see `HeartbeatCommand`. */
   | { readonly kind: "keepAddresses"; readonly ips: readonly string[] }
   /** Time that leases last without a further command; see `HeartbeatCommand`. */

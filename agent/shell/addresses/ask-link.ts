@@ -76,8 +76,6 @@ interface AskableNeighbours extends NeighbourTable {
 export interface Asking {
   readonly waitMs: number;
   readonly questions: number;
-  /** The wait of a start that a silence spares; by default `waitMs`. */
-  readonly countsAsMs?: number;
 }
 
 /** Starts the long-lived children that probe and announce addresses without a fork. */
@@ -110,7 +108,7 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
   };
   const askAgain: LinkQuestions["askAgain"] = async (place, how) => {
     const mac = await ask(place, how);
-    silences.note(place, mac === null ? (how.countsAsMs ?? how.waitMs) : null);
+    silences.note(place, mac === null ? how.waitMs : null);
     return mac;
   };
   return {

@@ -49,6 +49,7 @@ const START_AGAIN_MIN_MS = 40_000;
 /** Resources remembered; idle ones beyond it are forgotten, the oldest first. */
 const LANES_MAX = 512;
 
+/** What the executor needs of its node. */
 export interface ExecutorPorts extends ActionPorts {
   /** The agent of a full name such as `ocf:heartbeat:IPaddr2`; null when there is none. */
   readonly findResourceAgent: (

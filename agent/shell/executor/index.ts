@@ -1,4 +1,4 @@
-export { Executor } from "./executor.ts";
+export { Executor, type ExecutorPorts } from "./executor.ts";
 export {
   type ActionPorts,
   findAction,

@@ -25,6 +25,8 @@ export interface HeartbeatOptions {
   readonly scriptPath: string;
   /** Put in front of Node.js, such as `ip netns exec a`; usually empty. */
   readonly launcher?: readonly string[];
+  /** Compiles all code at the start: that costs memory, and spares a takeover about 5 ms. */
+  readonly isEager?: boolean;
   /**
    * Every report but `ping`, which is answered here from the main loop, so that an agent that hangs
    * is noticed. The death of the process comes as `fatal`, once, unless it was told to leave.
@@ -104,8 +106,8 @@ const WORK_TOLD_EVERY_MS = 200;
 const V8_FLAGS = ["--single-threaded", "--no-flush-bytecode", "--always-sparkplug"];
 
 /** The program and its arguments. */
-export function heartbeatCommand(scriptPath: string): readonly string[] {
-  return [process.execPath, ...V8_FLAGS, scriptPath];
+export function heartbeatCommand(scriptPath: string, isEager = false): readonly string[] {
+  return [process.execPath, ...V8_FLAGS, ...(isEager ? ["--no-lazy"] : []), scriptPath];
 }
 
 interface Client {
@@ -156,7 +158,7 @@ export function startHeartbeat(options: HeartbeatOptions): Heartbeat {
 function startClient(options: HeartbeatOptions): Client {
   const [program, ...words] = [
     ...(options.launcher ?? []),
-    ...heartbeatCommand(options.scriptPath),
+    ...heartbeatCommand(options.scriptPath, options.isEager),
   ];
   const child = spawn(program ?? process.execPath, words, { stdio: ["pipe", "pipe", "pipe"] });
   const ended = new Promise<void>((resolve) => {

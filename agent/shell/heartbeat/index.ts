@@ -1,5 +1,5 @@
 export { ArpNotices } from "./hold-notices.ts";
-export { openKernelAddresses, PeerNeighbours, placeOf } from "./kernel-addresses.ts";
+export { openAheadLink, openKernelAddresses, PeerNeighbours, placeOf } from "./kernel-addresses.ts";
 export { LeaseBatch } from "./lease-batch.ts";
 export {
   hostMonotonicMs,

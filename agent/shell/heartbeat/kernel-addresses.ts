@@ -2,14 +2,23 @@
 import { isIPv6 } from "node:net";
 import { canonicalAddress } from "../../../base/index.ts";
 import { runCommand } from "../../../resource-agents/child-process.ts";
-import { readArpTable } from "../../../resource-agents/network/neighbours.ts";
+import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { announceAddress, solicitArp } from "../../../resource-agents/network/announce-address.ts";
+import { type Announcer, openAnnouncer } from "../../../resource-agents/network/announcer.ts";
+import {
+  type NeighbourTable,
+  readArpTable,
+  whoHas,
+} from "../../../resource-agents/network/neighbours.ts";
 import type {
   AddressPlace,
   KernelAnswer,
   KernelTask,
   LeaseRequest,
+  ProbeAnswer,
+  ProbeTarget,
 } from "../../core/model/index.ts";
-import type { KernelAddresses, KernelTalk } from "../../ports/index.ts";
+import type { AheadLink, KernelAddresses, KernelTalk } from "../../ports/index.ts";
 import type { IpAnswer, LeaseBatch } from "./lease-batch.ts";
 
 /** The addresses of this host, changed and read through one long-lived `ip`. */
@@ -98,6 +107,41 @@ function replaceLine(request: LeaseRequest, lifetimeSec: number): string {
 export function placeOf(ip: string, nic: string): AddressPlace {
   const address = canonicalAddress(ip);
   return { name: `${address} ${nic}`, address, ip, nic };
+}
+
+/** Probes and announces IPv4 addresses for the takeover ahead of the agent, without a fork. */
+export function openAheadLink(
+  batch: Pick<LeaseBatch, "run">,
+  onProbed: (probeId: number, answers: readonly ProbeAnswer[]) => void,
+): AheadLink {
+  let announcer: Announcer | null = null;
+  const neighbours: NeighbourTable = {
+    forget: async (ip, nic) => {
+      const answer = await batch.run([`neigh replace ${ip} dev ${nic} nud failed`]);
+      // With its old entry the kernel would send no question.
+      if (answer.kind !== "answered" || answer.problem !== null) throw new Error("not forgotten");
+    },
+    list: async () => [],
+  };
+  const ask = async ({ ip, nic }: ProbeTarget, waitMs: number): Promise<ProbeAnswer> => {
+    const answeredBy = await whoHas({ ip, nic, waitMs }, neighbours);
+    return { ip, answeredBy, couldAsk: Number(readText(`/sys/class/net/${nic}/carrier`)) === 1 };
+  };
+  return {
+    probe: ({ probeId, targets, waitMs }) => {
+      // The first probe is that of a living peer: there is time for a fork.
+      announcer ??= openAnnouncer();
+      const answers = targets.map((target) =>
+        ask(target, waitMs).catch(() => ({ ip: target.ip, answeredBy: null, couldAsk: false })),
+      );
+      void Promise.all(answers).then((all) => onProbed(probeId, all));
+    },
+    announce: (request) => {
+      // The kernel's request is out before arping has started. The agent announces again, and logs.
+      const once = { count: 1, intervalMs: 0, announcer, neighbours, log: () => {} };
+      void solicitArp(request).then(() => announceAddress(request, once));
+    },
+  };
 }
 
 /**

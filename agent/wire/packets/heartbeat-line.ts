@@ -9,6 +9,7 @@ const COMMANDS: readonly HeartbeatCommand["kind"][] = [
   "alive",
   "advertise",
   "peerSilent",
+  "takeoverPrepared",
   "holdLease",
   "releaseLease",
   "keepAddresses",

@@ -37,9 +37,9 @@ import type { Dice } from "../dice.ts";
 import { Violation } from "../judge/violation.ts";
 import { AgentRecordings, NO_RECORDER } from "./agent-recordings.ts";
 import type { FenceDevice } from "./fence-device.ts";
-import { HeartbeatProcess } from "./heartbeat-process.ts";
+import { HeartbeatProcess, type Probed, type ProbeOrder } from "./heartbeat-process.ts";
 import type { Host } from "./host.ts";
-import { LeaseClient } from "./lease-client.ts";
+import { LeaseClient, requestOf } from "./lease-client.ts";
 import { Life } from "./life.ts";
 import type { Network } from "./network.ts";
 import { findDeepTrouble, SimulatedRunner, standsStill } from "./runner.ts";
@@ -61,8 +61,6 @@ const HEARTBEAT_START_MOST_MS = 80;
 /** So long addresses stay over a restart, and so long one waits for operations under way. */
 const RESTART_HOLD_SEC = 10;
 const RESTART_WAIT_MAX_MS = 5000;
-
-type ProbeOrder = AgentEffect & { readonly kind: "probeAddresses" };
 
 /** What agent processes tell the simulation. */
 export interface AgentEvents {
@@ -280,6 +278,11 @@ export class AgentProcess {
         network.sendToken(host.side, token);
       },
       sendNotice: (notice) => network.sendNotice(host.side, notice),
+      probe: (order, life, then) => this.#probe(order, life, then),
+      announce: (ip) => {
+        const held = [...host.active.values()].find((active) => active.ip === ip);
+        if (held !== undefined) network.announced.set(held.resource, host.side);
+      },
       report: (report) => this.#takeReport(report),
     });
   }
@@ -349,6 +352,12 @@ export class AgentProcess {
     return openDriver(initial, {
       clock: this.#clock(),
       heartbeat: { send: (command) => host.heartbeat?.send(command) },
+      takeovers: {
+        prepare: ({ ring, starts }) => {
+          const requests = starts.map(({ parameters }) => requestOf(parameters["ip"] ?? ""));
+          host.heartbeat?.send({ kind: "takeoverPrepared", ring, requests });
+        },
+      },
       transport: { send: (packet) => network.sendPacket(host.side, packet) },
       runner: this.#runner,
       disk: host.disk.open(this.life, host.kernel),
@@ -379,7 +388,10 @@ export class AgentProcess {
       strays: { removeStray: () => {} },
       witness: { ask: (order) => this.#askWitness(order) },
       prober: {
-        probe: (order) => this.#probe(order),
+        probe: (order) =>
+          this.#probe(order, this.life, (answers) =>
+            this.#take({ kind: "addressesProbed", probeId: order.probeId, answers }),
+          ),
       },
       replies: {
         reply: (requestId, reply) => {
@@ -452,7 +464,7 @@ export class AgentProcess {
   }
 
   /** Somebody answers at once, or nobody does until the wait is over. */
-  #probe({ probeId, targets, waitMs, questions }: ProbeOrder): void {
+  #probe({ targets, waitMs, questions }: ProbeOrder, life: Life, then: Probed): void {
     const { network, peerHost, host } = this.#ports;
     const peer = peerHost();
     const isLinkUp = (): boolean => network.cuts.serviceLink[host.side] === 0;
@@ -463,13 +475,13 @@ export class AgentProcess {
       (peer.answersFor(ip) && network.isAnswered(Math.ceil(questions / 2)));
     const atOnce = targets.map(isAnswered);
     const areAll = atOnce.every((isSeen) => isSeen);
-    this.life.after(areAll ? 1 : waitMs, () => {
+    life.after(areAll ? 1 : waitMs, () => {
       const answers = targets.map((target, index) => {
         const isSeen = atOnce[index] === true || isAnswered(target);
         const answeredBy = isSeen ? `02:00:00:00:00:0${peer.id}` : null;
         return { ip: target.ip, answeredBy, couldAsk: wasLinkUp && isLinkUp() };
       });
-      this.#take({ kind: "addressesProbed", probeId, answers });
+      then(answers);
     });
   }
 

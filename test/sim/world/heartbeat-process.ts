@@ -3,10 +3,12 @@
 import { ADDRESSES_OF_SECOND, type Guard } from "../../../agent/core/guard/index.ts";
 import type { Membership } from "../../../agent/core/membership/index.ts";
 import type {
+  AgentEffect,
   ClusterConfig,
   HeartbeatCommand,
   HeartbeatReport,
   HoldNotice,
+  ProbeAnswer,
   Token,
   TokenFacts,
 } from "../../../agent/core/model/index.ts";
@@ -22,6 +24,9 @@ import type { Appointment, Timeline } from "./timeline.ts";
 /** The process ends after this time even if a farewell cannot be sent. */
 const LEAVE_TIMEOUT_MS = 2000;
 
+export type ProbeOrder = AgentEffect & { readonly kind: "probeAddresses" };
+export type Probed = (answers: readonly ProbeAnswer[]) => void;
+
 /** What the process needs of its surroundings. */
 export interface HeartbeatSurroundings {
   readonly host: Host;
@@ -33,6 +38,8 @@ export interface HeartbeatSurroundings {
   readonly ringSeqFloor: number;
   readonly sendToken: (token: Token) => void;
   readonly sendNotice: (notice: HoldNotice) => void;
+  readonly probe: (order: ProbeOrder, life: Life, then: Probed) => void;
+  readonly announce: (ip: string) => void;
   readonly report: (report: HeartbeatReport) => void;
 }
 
@@ -102,7 +109,7 @@ export class HeartbeatProcess {
   }
 
   #openPorts(): HeartbeatPorts {
-    const { host, dice, sendToken, report } = this.#around;
+    const { host, dice, sendToken, probe, announce, report } = this.#around;
     return {
       now: () => host.clockMs(),
       wakeAt: (at) => this.#wakeAt(at),
@@ -117,6 +124,11 @@ export class HeartbeatProcess {
       placeOf: (ip, nic) => ({ name: `${ip} ${nic}`, address: ip, ip, nic }),
       kernel: new SimulatedIp(host, this.life, dice.split("ip")),
       notices: this.notices,
+      link: {
+        probe: (order) =>
+          probe(order, this.life, (answers) => this.#driver.noteProbed(order.probeId, answers)),
+        announce: ({ ip }) => announce(ip),
+      },
       watchdog: {
         feed: () => {
           host.watchdog.feed();

@@ -56,7 +56,7 @@ export class LeaseClient {
 
   hold(ip: string, then: Told): void {
     this.#leased.add(ip);
-    const request = { ip, prefixLength: 24, nic: "eth0", broadcast: null, label: null };
+    const request = requestOf(ip);
     const ring = this.#rings.present;
     const writtenAtMs = this.#ports.clockMs();
     this.#ask(request, { ring, writtenAtMs }, (problem) => {
@@ -87,4 +87,9 @@ export class LeaseClient {
     this.#requests.set(requestId, then);
     return requestId;
   }
+}
+
+/** Every address of the simulation is in the same place. */
+export function requestOf(ip: string): LeaseRequest {
+  return { ip, prefixLength: 24, nic: "eth0", broadcast: null, label: null };
 }

@@ -203,7 +203,7 @@ export function acceptHeartbeat(
     case "ringChanged":
       return changeRing(state, report, now);
     case "peerSuspected":
-      return withoutEffects(notePeerSuspected(state, now, report.isSudden));
+      return withoutEffects(notePeerSuspected(state, now));
     case "peerHeard":
       return withoutEffects(notePeerHeard(state));
     case "peerVoice":

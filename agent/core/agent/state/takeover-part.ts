@@ -32,6 +32,8 @@ export interface TakeoverPart {
   readonly unmanagedAtLoss: ReadonlySet<ResourceId> | null;
   /** Unmanaged addresses that this agent has not found here, and has not asked the peer about. */
   readonly unplaced: readonly ResourceId[];
+  /** The takeover that is worked out beforehand: when that is due, and whether one stands. */
+  readonly prepared: { readonly dueAt: Instant | null; readonly isTold: boolean };
   /** What the guard was told last. */
   readonly ownersView: OwnersView;
   /** Addresses that the guard has left to the peer, and whether the peer still holds them. */
@@ -85,6 +87,7 @@ export function initialTakeover(
     ownAtLoss: { started: [], promoted: [] },
     unmanagedAtLoss: null,
     unplaced: [],
+    prepared: { dueAt: null, isTold: false },
     ownersView: { agreedIn: null, handed: [], tookOver: false },
     ceded: [],
     lastRelease: null,

@@ -3,6 +3,8 @@
  * (docs/develop/ownership.md):
  *
  *   1. suspected ──token timeout──▶ 2. lost ──3. quorum, 4. evidence──▶ 5. gone, or 6. withheld
+ *
+ * The end of the file steps through all that beforehand, for the profile `instant`.
  */
 
 import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
@@ -19,6 +21,7 @@ import {
   noteSuspicion,
   noteTargets,
   noteVoice,
+  SILENT_PROBES_NEEDED,
   stepArbitration,
   type Veto,
 } from "../../arbitration/index.ts";
@@ -26,7 +29,10 @@ import { listDevices } from "../../fencing/index.ts";
 import { isFoundActive } from "../../history/index.ts";
 import {
   type AgentEffect,
+  type AgentEvent,
   HELD_FOR_AGENT_MAX_MS,
+  isAddressAgent,
+  isInstant,
   type LeftToOthers,
   type PeerVoice,
   type ProbeAnswer,
@@ -68,6 +74,7 @@ import {
   weighAnswers,
   witnessInForce,
 } from "../queries/fencing-due.ts";
+import { isWorkUnderWay } from "../queries/inspected.ts";
 import { markLeftThere } from "../queries/left-at-loss.ts";
 import {
   countVotes,
@@ -77,7 +84,7 @@ import {
   isMeetingOver,
   isRingOfTwo,
 } from "../queries/ring-members.ts";
-import { isLinkFlapping } from "../queries/watched-service.ts";
+import { hasSameWatchContext, isLinkFlapping } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";
 import type { Release, TakeoverPart } from "../state/takeover-part.ts";
@@ -90,8 +97,8 @@ import { overruleWitness } from "./witness-events.ts";
 // 1. The peer is suspected.
 
 /** Half of the token timeout has passed in silence: the peer's addresses are probed. */
-export function notePeerSuspected(state: AgentState, now: Instant, isSudden = false): AgentState {
-  const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now, isSudden);
+export function notePeerSuspected(state: AgentState, now: Instant): AgentState {
+  const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now);
   return { ...state, arbitration, witness: state.witness && noteSuspected(state.witness) };
 }
 
@@ -387,4 +394,76 @@ export function settleWithheld(state: AgentState, now: Instant): AgentStep {
   const noted = { ...state, withheld: { sinceAt, said: { kind, at: now } } };
   const fields = { peer, isOver: false, forMs: now - sinceAt, ...words };
   return perform(noted, log("warning", "takeoverWithheld", fields));
+}
+
+// With the profile `instant`, the heartbeat process holds the addresses before this agent gets to
+// them (docs/decisions/0038). It may hold only what the steps above would start first.
+
+/** Time for which the premises must have held; and at most, because rules may depend on time. */
+const PREPARED_AFTER_MS = 200;
+const PREPARED_FOR_MS = 10_000;
+/** With more resources the steps would hold up this process, and the starts take longer anyway. */
+const PREPARED_RESOURCES_MAX = 24;
+const PREPARED_STARTS_MAX = 4;
+
+type StepAgent = (state: AgentState, event: AgentEvent, now: Instant) => AgentStep;
+
+/** Prepares the takeover, and withdraws it in the very step that changes one of its premises. */
+export function settlePrepared(
+  state: AgentState,
+  before: AgentState,
+  now: Instant,
+  step: StepAgent,
+): AgentStep {
+  const { ring, prepared } = state;
+  if (ring === null || !isInstant(state.identity.config)) return withoutEffects(state);
+  const isSame = hasSameWatchContext(state, before) && state.downNics === before.downNics;
+  if (isSame && now < (prepared.dueAt ?? now + 1)) return withoutEffects(state);
+  const isAtRest = isSame && isMeetingOver(state) && !isWorkUnderWay(state);
+  const isPrepared = isAtRest && !state.arbitration.isProbing;
+  const starts = isPrepared ? listFirstStarts(state, now, step) : [];
+  const dueAt = ring.hasPeer ? now + (isPrepared ? PREPARED_FOR_MS : PREPARED_AFTER_MS) : null;
+  const next = { ...state, prepared: { dueAt, isTold: starts.length > 0 } };
+  if (starts.length === 0 && !prepared.isTold) return withoutEffects(next);
+  return perform(next, { kind: "prepareTakeover", ring: ring.ring, starts });
+}
+
+function listFirstStarts(state: AgentState, now: Instant, step: StepAgent) {
+  const isMany = state.localHistory.resources.length > PREPARED_RESOURCES_MAX;
+  if (isMany || lacksArpEvidence(state, now)) return [];
+  return foreseeLoss(state, now, step)
+    .flatMap((effect) => (effect.kind === "runOperation" ? [effect.order] : []))
+    .filter(({ operation, agent }) => operation === "start" && isAddressAgent(agent))
+    .slice(0, PREPARED_STARTS_MAX);
+}
+
+/** The effects that a crash of the peer would have now, up to the first ones of the takeover. */
+export function foreseeLoss(
+  given: AgentState,
+  from: Instant,
+  step: StepAgent,
+): readonly AgentEffect[] {
+  if (given.ring?.hasPeer !== true) return [];
+  const report = {
+    kind: "ringChanged",
+    ring: { ...given.ring.ring, seq: given.ring.ring.seq + 1 },
+    members: [given.identity.local.name],
+    reason: "tokenLost",
+    peerIncarnation: null,
+    hasPeerReleased: false,
+  } as const;
+  let now = from;
+  let { state, effects } = step(given, { kind: "heartbeat", report }, now);
+  for (let turn = 0; turn < SILENT_PROBES_NEEDED; turn++) {
+    const probe = effects.find((effect) => effect.kind === "probeAddresses");
+    if (probe === undefined) break;
+    const answers = probe.targets.map(({ ip }) => ({ ip, answeredBy: null, couldAsk: true }));
+    now += probe.waitMs;
+    ({ state, effects } = step(
+      state,
+      { kind: "addressesProbed", probeId: probe.probeId, answers },
+      now,
+    ));
+  }
+  return effects;
 }

@@ -68,20 +68,17 @@ export function isQuick(tokenTimeoutMs: number): boolean {
 
 /**
  * The times of the profile `instant`, in milliseconds. It is `fast` with more tokens, and a shorter
- * wait for a peer that falls silent all of a sudden, on a link that has lost nothing before
- * (docs/decisions/0022).
+ * wait for a peer that falls silent on a link that has lost nothing (docs/decisions/0038).
  */
 export const INSTANT_MS = {
   /** Between two tokens while all is well; half of it otherwise. */
   token: 16,
-  /** Silence after which the peer's addresses are asked for. */
+  /** Silence after which the peer's addresses are probed, and their owner gives way to a claim. */
   suspicion: 19,
-  /** Each of the three probes. */
-  probe: 3,
-  /** From an answer to the first of them until `fast` would begin to ask. */
-  again: 40,
-  /** Silence that frees the addresses, and after which their owner gives way to a claim. */
-  hearing: 25,
+  /** The wait of each probe. An answer that comes later still counts for the next one. */
+  probe: 1,
+  /** From the first probe to the claim, and from the claim to the takeover. */
+  claim: 4,
 } as const;
 
 /** True when the profile `instant` is in force. */

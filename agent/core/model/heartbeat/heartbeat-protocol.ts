@@ -64,6 +64,15 @@ export type HeartbeatCommand =
   | { readonly kind: "advertise"; readonly facts: TokenFacts; readonly claims: boolean }
   /** Nothing answers for the addresses of a peer that is suspected: the wait for it ends. */
   | { readonly kind: "peerSilent" }
+  /**
+   * With the profile `instant`: the addresses to hold at once if the peer of this ring falls
+   * silent. The list replaces the previous one.
+   */
+  | {
+      readonly kind: "takeoverPrepared";
+      readonly ring: RingId;
+      readonly requests: readonly LeaseRequest[];
+    }
   // The request carries its ring and time, because it may no longer be valid if it is read late.
   | {
       readonly kind: "holdLease";
@@ -192,7 +201,7 @@ export type HeartbeatReport =
       readonly silentForMs?: number;
     }
   /** Nothing heard for half of the token timeout or so: time to probe the addresses. */
-  | { readonly kind: "peerSuspected"; readonly isSudden?: boolean }
+  | { readonly kind: "peerSuspected" }
   | { readonly kind: "peerHeard" } // Ends a suspicion without a ring change.
   /**
    * The peer is not a member, but its tokens come; `deaf`: it has not heard this node for most of
