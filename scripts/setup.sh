@@ -75,10 +75,6 @@ quietly() {
   fi
 }
 
-# Two calls in one checkout take turns.
-exec 9<.
-flock 9 2>/dev/null || true
-
 check_node() {
   local found=none
   if command -v node >/dev/null; then found=$(node --version); fi
@@ -259,9 +255,13 @@ install_packages() {
   disable_new_units
 }
 
+# npm writes that file last.
+lacks_npm_packages() {
+  [ ! -e node_modules/.package-lock.json ] || [ package-lock.json -nt node_modules/.package-lock.json ]
+}
+
 install_npm_packages() {
-  if [ ! -e node_modules/.package-lock.json ] ||
-    [ package-lock.json -nt node_modules/.package-lock.json ]; then
+  if lacks_npm_packages; then
     # Without scripts: what is built is built below, by who needs it.
     quietly "npm ci" npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error
   fi
@@ -280,6 +280,10 @@ build_programs() {
 }
 
 check_node
+if [ "$purpose" = sim ] && ! lacks_npm_packages; then exit 0; fi
+# Two calls in one checkout take turns.
+exec 9<.
+flock 9 2>/dev/null || true
 if [ "$purpose" != sim ]; then install_packages; fi
 install_npm_packages
 case $purpose in sim | planner | export) ;; *) build_programs ;; esac
