@@ -26,13 +26,13 @@ export function openFenceDevices({ onEnded, log, folder }: FenceDeviceParts): Fe
   };
   return {
     fence: (callId, order) => {
-      const wish = { ...order, agentType: order.agent.type, node: order.target };
+      const request = { ...order, agentType: order.agent.type, node: order.target };
       const onLeftOff = (text: string): void => {
         const { target, device } = order;
         const reason = hideSecrets(text, order);
         log({ level: "warning", event: "nodeLeftOff", fields: { target, device, reason } });
       };
-      void fenceNode(wish, { ...ports, onLeftOff }).then((result) =>
+      void fenceNode(request, { ...ports, onLeftOff }).then((result) =>
         onEnded(callId, outcomeOf(result, order)),
       );
     },

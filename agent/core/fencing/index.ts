@@ -124,15 +124,15 @@ export interface FencingStep {
 export const NO_FENCING: Fencing = { open: null, records: [] };
 
 /** Begins a fencing, or joins one of the same node that is under way and may speed it up. */
-export function beginFencing(fencing: Fencing, wish: FencingRequest, now: Instant): Fencing {
+export function beginFencing(fencing: Fencing, request: FencingRequest, now: Instant): Fencing {
   const { open } = fencing;
-  if (open !== null && open.target === wish.target) {
-    const isHurried = open.phase === "waiting" && !wish.isDelayed;
+  if (open !== null && open.target === request.target) {
+    const isHurried = open.phase === "waiting" && !request.isDelayed;
     return isHurried ? { ...fencing, open: { ...open, until: now, isDelayed: false } } : fencing;
   }
   const fresh = { steps: [], levels: [], usedDevices: [], callId: null, life: null } as const;
-  const begun = { beganAt: now, phase: "waiting", until: now + wish.delayMs } as const;
-  return { ...fencing, open: { ...wish, ...begun, ...fresh, failedAttempts: 0, problem: "" } };
+  const begun = { beganAt: now, phase: "waiting", until: now + request.delayMs } as const;
+  return { ...fencing, open: { ...request, ...begun, ...fresh, failedAttempts: 0, problem: "" } };
 }
 
 /** The fencing is no longer needed. What a device has already begun cannot be undone. */

@@ -258,7 +258,7 @@ export interface PlaceCause {
   readonly text: string;
 }
 
-/** Standing of one node for one primitive, after everything has been taken into account. */
+/** Rating of one node for one primitive, after everything has been taken into account. */
 export interface PlaceExplanation {
   readonly node: NodeName;
   /** False: it cannot run there as things stand. */
@@ -275,7 +275,7 @@ export interface PromotionScore {
   readonly score: number;
 }
 
-/** Standing of an instance of a promotable clone for the promoted role, on the node it gets. */
+/** Rating of an instance of a promotable clone for the promoted role, on the node it gets. */
 export interface PromotionExplanation {
   readonly node: NodeName;
   /** Score by which instances were compared; below zero: it cannot be promoted there. */

@@ -6,7 +6,7 @@ proxy_set_header Host $http_host;
 proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
 proxy_set_header X-Forwarded-Proto $scheme;
 
-# A member that does not answer, or answers like this, is left for fail_timeout.
+# A backend that does not answer, or answers like this, is left for fail_timeout.
 proxy_connect_timeout 5s;
 proxy_next_upstream error timeout http_502 http_503 http_504;
 

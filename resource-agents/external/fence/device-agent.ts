@@ -270,37 +270,37 @@ export interface FencePorts {
 }
 
 /** Fences the node. Never rejects. */
-export async function fenceNode(wish: FenceRequest, ports: FencePorts): Promise<FenceResult> {
+export async function fenceNode(request: FenceRequest, ports: FencePorts): Promise<FenceResult> {
   const { run, folder } = ports;
-  const agent = await findFenceAgent(wish.agentType, run, folder);
+  const agent = await findFenceAgent(request.agentType, run, folder);
   if (typeof agent === "string")
-    return { kind: "failed", reason: `agent "${wish.agentType}": ${agent}` };
-  if (wish.endsReboot === true && leavesOff(agent, wish.parameters)) return { kind: "done" };
-  const isForNode = await canFence({ ...wish, agent }, run);
+    return { kind: "failed", reason: `agent "${request.agentType}": ${agent}` };
+  if (request.endsReboot === true && leavesOff(agent, request.parameters)) return { kind: "done" };
+  const isForNode = await canFence({ ...request, agent }, run);
   if (isForNode !== true) {
     return isForNode === false ? { kind: "otherNodes" } : { kind: "failed", reason: isForNode };
   }
   const [, asked] = await Promise.all([
-    wish.isDelayed ? ports.wait(delayOf(wish, ports.random)) : null,
-    wish.letsTargetWin ? letTargetWin({ ...wish, agent }, run) : null,
+    request.isDelayed ? ports.wait(delayOf(request, ports.random)) : null,
+    request.letsTargetWin ? letTargetWin({ ...request, agent }, run) : null,
   ]);
   // An early level has used its time on that question, and the next level waits.
-  const offMs = timeoutOf({ ...wish, agent, action: "off" });
-  const isEarly = offMs <= GIVING_TIME_MAX_MS && wish.timeoutMs < (wish.onTimeoutMs ?? 0);
+  const offMs = timeoutOf({ ...request, agent, action: "off" });
+  const isEarly = offMs <= GIVING_TIME_MAX_MS && request.timeoutMs < (request.onTimeoutMs ?? 0);
   if (isEarly && asked?.status === NO_STATUS) return resultOf(asked.reason);
-  const tell = (action: DeviceAction, timeoutMs = wish.timeoutMs) =>
-    callDevice({ ...wish, agent, action, timeoutMs }, run).then(({ status, reason }) =>
+  const tell = (action: DeviceAction, timeoutMs = request.timeoutMs) =>
+    callDevice({ ...request, agent, action, timeoutMs }, run).then(({ status, reason }) =>
       status === 0 ? null : reason,
     );
-  if (wish.method !== "reboot") return resultOf(await tell(wish.method));
-  const way = chooseReboot(agent, wish.parameters);
+  if (request.method !== "reboot") return resultOf(await tell(request.method));
+  const way = chooseReboot(agent, request.parameters);
   if (way === "reboot") return resultOf(await tell("reboot"));
   const failure = await tell(
-    way === "offThenOn" && rebootsSafely(agent, wish.parameters) ? "reboot" : "off",
+    way === "offThenOn" && rebootsSafely(agent, request.parameters) ? "reboot" : "off",
   );
   // It is off, which is what counts: there is no need to wait until it is on again.
   if (failure === null && way === "offThenOn") {
-    void tell("on", wish.onTimeoutMs).then((reason) =>
+    void tell("on", request.onTimeoutMs).then((reason) =>
       reason === null ? undefined : ports.onLeftOff(reason),
     );
   }

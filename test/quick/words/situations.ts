@@ -291,7 +291,7 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   "a host resets itself": [WATCHDOGS, within("selfFencing", { peerResetsSince: 0 })],
 
-  "an agent keeps ending": [set({ peerEnds: [1, 2, 3, 4, 5] })],
+  "an agent keeps crashing": [set({ peerEnds: [1, 2, 3, 4, 5] })],
   "no agreement": [within("meeting", { peerHello: null, problem: "its agent does not answer" })],
   "messages are lost": [set({ channel: UNHEARD })],
   "large packets are lost": [

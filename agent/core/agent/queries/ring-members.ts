@@ -184,9 +184,9 @@ export function avoidedUntil({ peerEnds }: Pick<AgentState, "peerEnds">): Instan
 export function explainUnsteadyPeer(state: AgentState): readonly Finding[] {
   if (avoidedUntil(state) === null || !hasPeer(state)) return [];
   const { name } = state.identity.peer;
-  const summary = `the agent of ${name} keeps ending`;
+  const summary = `the agent of ${name} keeps crashing`;
   const seconds = AVOIDED_FOR_MS / 1000;
-  const text = `The agent of ${name} keeps ending. Resources avoid it until it lasts ${seconds} s`;
+  const text = `The agent of ${name} keeps crashing. Resources avoid it until it runs ${seconds} s`;
   return [
     findingOf("agent-unsteady", {
       node: name,

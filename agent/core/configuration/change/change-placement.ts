@@ -47,12 +47,12 @@ export function moveResource(
   const location = { resource: id, node, score: INFINITY_SCORE, ...roleOf(change) };
   const added = addCommanded(cleared.cib, `cli-prefer-${id}`, location, change.until);
   const isRole = change.isPromoted === true;
-  const wish = isRole ? `It will prefer to be promoted on ${node}` : `It will prefer ${node}`;
+  const preference = isRole ? `It will prefer to be promoted on ${node}` : `It will prefer ${node}`;
   const where = isRole ? `${id} promoted on ${node}` : `${id} on ${node}`;
   return edited(added.cib, [
     ...cleared.notes,
     `Warning: adding constraint ${added.id} with score INFINITY: ${where}`,
-    `${wish} until ${endOf(change)}`,
+    `${preference} until ${endOf(change)}`,
   ]);
 }
 

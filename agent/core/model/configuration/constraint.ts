@@ -218,11 +218,11 @@ const CAUSES = {
   },
   hanging: { mark: "-hangs-on-", words: ["the server hangs on ", ""] },
   starting: { mark: "-starts-slowly-on-", words: ["the server is still being started on ", ""] },
-  ending: { mark: "-keeps-ending-on-", words: ["the server keeps ending on ", ""] },
+  ending: { mark: "-keeps-ending-on-", words: ["the server keeps crashing on ", ""] },
   unserved: { mark: "-serves-badly-on-", words: ["clients were not served on ", ""] },
   unreached: { mark: "-has-no-path-to-", words: ["the network does not lead clients to ", ""] },
   aside: { mark: "-steps-aside-from-", words: ["", " has stepped aside"] },
-  unsteady: { mark: "-leaves-unsteady-", words: ["the agent of ", " keeps ending"] },
+  unsteady: { mark: "-leaves-unsteady-", words: ["the agent of ", " keeps crashing"] },
 } as const satisfies Readonly<Record<string, Cause>>;
 
 const ALL: readonly Cause[] = Object.values(CAUSES);

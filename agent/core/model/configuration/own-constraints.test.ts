@@ -7,7 +7,7 @@ suite("constraints that an agent adds for itself", () => {
     ["unasked", "ip2 asks the network first whether another host has the address"],
     ["hanging", "the server hangs on ip2"],
     ["starting", "the server is still being started on ip2"],
-    ["unsteady", "the agent of ip2 keeps ending"],
+    ["unsteady", "the agent of ip2 keeps crashing"],
   ] as const) {
     test(`"${cause}" is told in words`, () => {
       const id = ownConstraintId("vip", cause, "ip2");

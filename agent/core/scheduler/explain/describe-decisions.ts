@@ -442,8 +442,8 @@ export function causesFor({ assignment }: Assigned, copy: Copy): readonly PlaceC
 export function causesAgainst(state: Assigned, copy: Copy): readonly PlaceCause[] {
   const { resource, node } = copy;
   const { name } = node;
-  const standing = describeStanding(node);
-  if (standing !== "") return [cause("node", `${name} ${standing}`, name)];
+  const unavailable = describeUnavailable(node);
+  if (unavailable !== "") return [cause("node", `${name} ${unavailable}`, name)];
   const score = scoreOn(state.assignment.of(resource).scores, node);
   if (score === null) {
     const text = `symmetric-cluster is off and no location constraint names ${name}`;
@@ -490,7 +490,7 @@ function siblingOn({ assignment }: Assigned, { resource, node }: Copy): Resource
   return siblings.find((each) => each !== instance && placesOf(assignment, each).includes(node));
 }
 
-function describeStanding(node: Node): string {
+function describeUnavailable(node: Node): string {
   if (node.isUnclean) return `has to be fenced (${node.uncleanReason})`;
   if (node.isHeld && !node.hasLeftActive) return "cannot be reached and may still run resources";
   if (node.isPending) return "has joined but is not ready yet";

@@ -18,7 +18,7 @@ import {
   beginOrdering,
   type Ordering,
   resourceAt,
-  standingOf,
+  flagsOf,
   taskAt,
 } from "./ordering.ts";
 import { blockDependents, propagate } from "./propagate.ts";
@@ -49,7 +49,7 @@ export function orderActions(operations: Operations): Plan {
   // Monitors are updated again, because their start may have become impossible since.
   for (const action of actions) if (action.intervalMs > 0) propagate(ordering, action);
   for (const clone of facts.resources.filter(({ kind }) => kind === "clone")) {
-    for (const action of operations.actionsOf(clone)) standingOf(ordering, action, null);
+    for (const action of operations.actionsOf(clone)) flagsOf(ordering, action, null);
     addNotifications(ordering, clone);
   }
   const { assignment, actionsOf } = ordering;

@@ -106,27 +106,27 @@ function orderMigrations(ordering: Ordering, first: End, next: End): void {
   }
 }
 
-/** The marks of an action; those of a group or clone follow from the actions inside. */
-export type Standing = Pick<Action, "isOptional" | "isRunnable">;
+/** The flags of an action; those of a group or clone follow from the actions inside. */
+export type ActionFlags = Pick<Action, "isOptional" | "isRunnable">;
 
-/** The standing of an action for an edge whose other end is on `node`; only clones look at it. */
-export function standingFor(operations: Operations, action: Action, node: Node | null): Standing {
-  const standing = standingOf(operations, action, null);
-  if (node === null || action.resource?.kind !== "clone") return standing;
-  const { isOptional, isRunnable } = standingOf(operations, action, node);
+/** The flags of an action for an edge whose other end is on `node`; only clones look at it. */
+export function flagsFor(operations: Operations, action: Action, node: Node | null): ActionFlags {
+  const flags = flagsOf(operations, action, null);
+  if (node === null || action.resource?.kind !== "clone") return flags;
+  const { isOptional, isRunnable } = flagsOf(operations, action, node);
   // It is enough that any instance can do it, whichever node it is on.
-  return { isOptional, isRunnable: isRunnable || standing.isRunnable };
+  return { isOptional, isRunnable: isRunnable || flags.isRunnable };
 }
 
 /**
- * The standing of an action on a node; null: anywhere. A point of a group or clone learns here that
+ * The flags of an action on a node; null: anywhere. A point of a group or clone learns here that
  * something inside needs it, or that nothing inside can do it.
  */
-export function standingOf(operations: Operations, action: Action, node: Node | null): Standing {
+export function flagsOf(operations: Operations, action: Action, node: Node | null): ActionFlags {
   const { resource } = action;
   if (resource === null || resource.kind === "primitive") return action;
   const isGroup = resource.kind === "group";
-  const standing = { isOptional: true, isRunnable: isGroup };
+  const flags = { isOptional: true, isRunnable: isGroup };
   for (const child of resource.children) {
     const task = taskInside(child, action);
     const place = child.kind === "primitive" ? node : null;
@@ -135,20 +135,20 @@ export function standingOf(operations: Operations, action: Action, node: Node | 
       .findLast((x) => x.task === task && (!place || x.node === place));
     if (own === undefined) {
       // A group starts only as a whole; it can stop even if members are missing.
-      if (isGroup && task !== "stop" && task !== "demote") standing.isRunnable = false;
+      if (isGroup && task !== "stop" && task !== "demote") flags.isRunnable = false;
       continue;
     }
-    const { isOptional, isRunnable } = standingOf(operations, own, node);
-    standing.isOptional &&= isOptional;
-    if (!isGroup) standing.isRunnable ||= isRunnable;
-    else if (task !== action.task && !isRunnable && standing.isRunnable) {
+    const { isOptional, isRunnable } = flagsOf(operations, own, node);
+    flags.isOptional &&= isOptional;
+    if (!isGroup) flags.isRunnable ||= isRunnable;
+    else if (task !== action.task && !isRunnable && flags.isRunnable) {
       action.isRunnable = false;
-      standing.isRunnable = false;
+      flags.isRunnable = false;
     }
   }
-  action.isOptional &&= standing.isOptional;
-  if (!isGroup && node === null) action.isRunnable &&= standing.isRunnable;
-  return standing;
+  action.isOptional &&= flags.isOptional;
+  if (!isGroup && node === null) action.isRunnable &&= flags.isRunnable;
+  return flags;
 }
 
 /** The task of a child behind a point of its parent, or behind a notification about that point. */

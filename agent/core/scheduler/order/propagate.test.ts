@@ -6,11 +6,11 @@ import { assignResources } from "../assign/assign-resources.ts";
 import { type Binding, DEPENDS, ORDER } from "../binding.ts";
 import { type Action, beginOperations, link } from "../operations.ts";
 import { completeFacts, readPresent } from "../read/read-input.ts";
-import { beginOrdering, type Standing } from "./ordering.ts";
+import { beginOrdering, type ActionFlags } from "./ordering.ts";
 import { propagate } from "./propagate.ts";
 
 /** Two optional starts on one node, of which the second waits for the first. */
-function bind(binding: Binding, marks: Partial<Standing> = {}): readonly [Action, Action] {
+function bind(binding: Binding, marks: Partial<ActionFlags> = {}): readonly [Action, Action] {
   const facts = completeFacts(readPresent(smallInput({ resources: [dummy("a"), dummy("b")] })));
   const ordering = beginOrdering(beginOperations(facts, assignResources(facts)));
   const [node = null] = facts.nodes;

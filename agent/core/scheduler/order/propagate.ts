@@ -15,7 +15,7 @@ import {
   link,
 } from "../operations.ts";
 import { goesUp, ROLE } from "../score.ts";
-import { type Ordering, type Standing, standingFor, standingOf, taskInside } from "./ordering.ts";
+import { type Ordering, type ActionFlags, flagsFor, flagsOf, taskInside } from "./ordering.ts";
 
 /**
  * Applies the edges into an action to both their ends. Actions that change are updated in turn,
@@ -29,20 +29,20 @@ export function propagate(ordering: Ordering, next: Action): void {
     next.isRunnable = false;
   }
   let isChanged = false;
-  // Cached: the standing of a group or clone visits every child, and each child has an edge to it.
-  let known: Map<Node | null, Standing> | null = null;
-  const standingOfNext = (node: Node | null): Standing => {
+  // Cached: the flags of a group or clone depend on every child, and each has an edge to it.
+  let known: Map<Node | null, ActionFlags> | null = null;
+  const flagsOfNext = (node: Node | null): ActionFlags => {
     if (next.resource?.kind === "primitive") return next;
     known ??= new Map();
-    const standing = known.get(node) ?? standingFor(ordering, next, node);
-    known.set(node, standing);
-    return standing;
+    const flags = known.get(node) ?? flagsFor(ordering, next, node);
+    known.set(node, flags);
+    return flags;
   };
   // Edges that are added meanwhile are at the end: the next update of the action looks at them.
   for (let index = next.before.length - 1; index >= 0; index--) {
     const edge = next.before[index];
     if (edge === undefined || edge.isVoid) continue;
-    const changed = followEdge(ordering, edge, standingOfNext);
+    const changed = followEdge(ordering, edge, flagsOfNext);
     if (changed.first || changed.next) known = null;
     isChanged ||= changed.next;
     if (!changed.first) continue;
@@ -81,7 +81,7 @@ export function blockDependents(ordering: Ordering, action: Action): void {
 function followEdge(
   ordering: Ordering,
   edge: Edge,
-  standingOfNext: (node: Node | null) => Standing,
+  flagsOfNext: (node: Node | null) => ActionFlags,
 ): Changed {
   const { first, next, binding } = edge;
   // Finding the place of a group means asking each member.
@@ -97,10 +97,10 @@ function followEdge(
     edge.isVoid = link(meant, next, binding);
     return { first: false, next: edge.isVoid };
   }
-  const standing = standingFor(ordering, first, to);
-  const isNextRequired = !standingOfNext(from).isOptional;
-  const changed = applyEdge({ ordering, first, next, binding, standing, revisit: propagate });
-  if (binding.shows === "next" && !standing.isOptional && first.isRunnable) next.isShown = true;
+  const flags = flagsFor(ordering, first, to);
+  const isNextRequired = !flagsOfNext(from).isOptional;
+  const changed = applyEdge({ ordering, first, next, binding, flags, revisit: propagate });
+  if (binding.shows === "next" && !flags.isOptional && first.isRunnable) next.isShown = true;
   if (binding.shows === "first" && isNextRequired) first.isShown = true;
   return changed;
 }
@@ -127,7 +127,7 @@ interface Effect {
   readonly first: Action;
   readonly next: Action;
   readonly binding: Binding;
-  readonly standing: Standing;
+  readonly flags: ActionFlags;
   /** Looks at an action again, with all that comes before it. */
   readonly revisit: (ordering: Ordering, action: Action) => void;
 }
@@ -139,37 +139,37 @@ interface Changed {
 }
 
 /** Two actions while an edge has its effect on them. */
-interface Pair extends Pick<Effect, "first" | "next" | "standing"> {
+interface Pair extends Pick<Effect, "first" | "next" | "flags"> {
   readonly changed: Changed;
 }
 
 /** Applies an edge to its ends and, where `next` is of a group or clone, to the actions inside. */
 function applyEdge(effect: Effect): Changed {
-  const { first, next, standing, binding } = effect;
+  const { first, next, flags, binding } = effect;
   const changed = spreadEdge(effect);
   if (binding.requires === undefined || binding.requires === "demotion") return changed;
-  const pair = { first, next, standing, changed };
+  const pair = { first, next, flags, changed };
   if (binding.requires === "realStop") keepFromMigrating(pair);
   blockAfterStuckStop(pair);
   return changed;
 }
 
 function spreadEdge(effect: Effect): Changed {
-  const { ordering, first, next, standing, revisit } = effect;
+  const { ordering, first, next, flags, revisit } = effect;
   const [a, b] = [first.resource, next.resource];
   const goesDown = next.about === "stop" || next.about === "demote";
   if (a !== b && a?.clone && b?.clone && (goesDown ? a.clone : b.clone).isInterleaved) {
     return applyNodeByNode(effect, a);
   }
   const changed = { first: false, next: false };
-  applyToEnds({ first, next, standing, changed }, effect.binding);
+  applyToEnds({ first, next, flags, changed }, effect.binding);
   if (changed.next && b?.parent) revisit(ordering, next);
   // No primitive has the like of the point at which its parent is done.
   const isEnd = begunBy(next.task) !== next.task;
   if (b === null || (isEnd && b.children[0]?.kind === "primitive")) return changed;
   for (const child of b.children) {
     const own = findAction(ordering, child, next.task);
-    if (own === undefined || (b.clone && !standingOf(ordering, own, null).isRunnable)) continue;
+    if (own === undefined || (b.clone && !flagsOf(ordering, own, null).isRunnable)) continue;
     const more = spreadEdge({ ...effect, next: own });
     changed.first ||= more.first;
     changed.next ||= more.next;
@@ -197,8 +197,8 @@ function applyNodeByNode(effect: Effect, clone: Resource): Changed {
     const later = findAction(ordering, instance, next.task);
     if (own === undefined || later === undefined) continue;
     const isNew = link(own, later, binding);
-    const standing = standingOf(ordering, own, null);
-    const more = spreadEdge({ ...effect, first: own, next: later, standing });
+    const flags = flagsOf(ordering, own, null);
+    const more = spreadEdge({ ...effect, first: own, next: later, flags });
     changed.first ||= isNew || more.first;
     changed.next ||= isNew || more.next;
   }
@@ -219,15 +219,15 @@ function drop(ordering: Ordering, instance: Resource): boolean {
 }
 
 function applyToEnds(pair: Pair, { requires, blocks, migrates }: Binding): void {
-  const { first, next, standing } = pair;
+  const { first, next, flags } = pair;
   const isForcing = requires === "next" || requires === "restart";
-  if (isForcing && !standing.isOptional && !first.isMigratable) clear(pair, "next", "isOptional");
+  if (isForcing && !flags.isOptional && !first.isMigratable) clear(pair, "next", "isOptional");
   if (requires === "restart" || requires === "stop") requireStop(pair);
   if (requires === "demotion" && next.resource?.role === ROLE.promoted && !next.isOptional) {
     clear(pair, "first", "isOptional");
     keepFromMigrating(pair);
   }
-  if (blocks === "next" && !standing.isRunnable && next.isRunnable) {
+  if (blocks === "next" && !flags.isRunnable && next.isRunnable) {
     clear(pair, "next", "isRunnable");
     clear(pair, "next", "isMigratable");
   }
@@ -235,7 +235,7 @@ function applyToEnds(pair: Pair, { requires, blocks, migrates }: Binding): void 
     clear(pair, "next", "isOptional");
     clear(pair, "next", "isRunnable");
   }
-  if (blocks === "few" && standing.isRunnable && next.few !== null) {
+  if (blocks === "few" && flags.isRunnable && next.few !== null) {
     next.few.found++;
     next.isRunnable ||= next.few.found >= next.few.needed;
   }
@@ -245,7 +245,7 @@ function applyToEnds(pair: Pair, { requires, blocks, migrates }: Binding): void 
 const NOUNS: Readonly<Record<string, string>> = { promote: "promotion", demote: "demotion" };
 
 /** Takes a mark off one end; the other is the reason, where it is another resource's. */
-function clear(pair: Pair, end: keyof Changed, mark: keyof Standing | "isMigratable"): void {
+function clear(pair: Pair, end: keyof Changed, mark: keyof ActionFlags | "isMigratable"): void {
   const action = pair[end];
   if (!action[mark]) return;
   const { resource, task } = pair[end === "first" ? "next" : "first"];
