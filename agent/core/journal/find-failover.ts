@@ -1,6 +1,6 @@
 /** The causes of events, and the failover or drill that they belong to. */
 import type { ClusterEvent, EventCode, NodeName, ResourceId } from "../model/index.ts";
-import { joinSpans, type Outage, type Span, sureFromMs } from "./outage.ts";
+import { joinSpans, type Outage, type Span, sureFromMs } from "./find-outages.ts";
 import { numberOf, readOperation } from "./read-facts.ts";
 
 // One interruption of the service with all that belongs to it.

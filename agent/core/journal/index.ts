@@ -21,9 +21,15 @@ export {
   listMissed,
   type PastDrill,
 } from "./find-failover.ts";
-export { findOutages, type OutageFacts, outageFacts } from "./find-outages.ts";
+export {
+  findOutages,
+  joinSpans,
+  type Outage,
+  type OutageFacts,
+  outageFacts,
+  renderLength,
+} from "./find-outages.ts";
 export { orderEvents } from "./order-events.ts";
-export { joinSpans, type Outage, renderLength } from "./outage.ts";
 export {
   type AlertFacts,
   isFoundStopped,

@@ -11,7 +11,7 @@ import {
 import { currentNode, isPromotable, quorumPolicy, withChildren } from "../fact-questions.ts";
 import type { Colocation, Facts, Node, Resource } from "../facts.ts";
 import { isInfinite, memo, ROLE } from "../score.ts";
-import { assignInstances } from "./assign-instances.ts";
+import { addPromotionScores, assignInstances, chooseRoles } from "./assign-instances.ts";
 import { type Assigning, beginAssigning, forbid, giveUp, put, setRole } from "./assigning.ts";
 import {
   addDependentScores,
@@ -21,7 +21,6 @@ import {
   type Pairing,
   scoresWithPrimaries,
 } from "./colocation.ts";
-import { addPromotionScores, chooseRoles } from "./promotion.ts";
 
 /** Chooses the node of every resource, and the role of every promotable instance. */
 export function assignResources(facts: Facts): Assignment {

@@ -17,8 +17,8 @@ import {
   type ResourceId,
   renderScore,
 } from "../../model/index.ts";
+import { promotedLocations, promotionAttribute } from "../assign/assign-instances.ts";
 import { companyOf, listLacking } from "../assign/assign-resources.ts";
-import { promotedLocations, promotionAttribute } from "../assign/promotion.ts";
 import {
   type Assigned,
   type Assignment,

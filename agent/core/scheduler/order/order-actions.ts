@@ -16,9 +16,9 @@ import { addConfiguredOrders, addInnerOrders } from "./configured-orders.ts";
 import {
   actionsAt,
   beginOrdering,
+  flagsOf,
   type Ordering,
   resourceAt,
-  flagsOf,
   taskAt,
 } from "./ordering.ts";
 import { blockDependents, propagate } from "./propagate.ts";

@@ -6,7 +6,7 @@ import { assignResources } from "../assign/assign-resources.ts";
 import { type Binding, DEPENDS, ORDER } from "../binding.ts";
 import { type Action, beginOperations, link } from "../operations.ts";
 import { completeFacts, readPresent } from "../read/read-input.ts";
-import { beginOrdering, type ActionFlags } from "./ordering.ts";
+import { type ActionFlags, beginOrdering } from "./ordering.ts";
 import { propagate } from "./propagate.ts";
 
 /** Two optional starts on one node, of which the second waits for the first. */

@@ -15,7 +15,7 @@ import {
   link,
 } from "../operations.ts";
 import { goesUp, ROLE } from "../score.ts";
-import { type Ordering, type ActionFlags, flagsFor, flagsOf, taskInside } from "./ordering.ts";
+import { type ActionFlags, flagsFor, flagsOf, type Ordering, taskInside } from "./ordering.ts";
 
 /**
  * Applies the edges into an action to both their ends. Actions that change are updated in turn,

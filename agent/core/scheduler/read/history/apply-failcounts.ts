@@ -5,8 +5,7 @@ import { countFailures, sumFailures, topOf, twinsOf } from "../../fact-questions
 import type { Copy, Entry, Facts, Resource } from "../../facts.ts";
 import { addScores } from "../../score.ts";
 import { ban, blamedFor, demand, type Replay } from "../reading.ts";
-import { EXECUTION } from "./entries.ts";
-import { renderFailure, renderMs } from "./judge-entry.ts";
+import { EXECUTION, renderFailure, renderMs } from "./judge-entry.ts";
 
 /**
  * True when a result is older than the failure-timeout, and no newer failure counts. A failcount

@@ -39,8 +39,7 @@ import {
   unmanage,
 } from "../reading.ts";
 import { listStandingFailures } from "./apply-failcounts.ts";
-import { findActiveSpan, listEntries } from "./entries.ts";
-import { judgeEntry, renderMs } from "./judge-entry.ts";
+import { findActiveSpan, judgeEntry, listEntries, renderMs } from "./judge-entry.ts";
 import { addActive, replayResult, settleCopy, worsen } from "./replay-results.ts";
 
 /**

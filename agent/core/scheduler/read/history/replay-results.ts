@@ -23,8 +23,7 @@ import {
   unmanage,
 } from "../reading.ts";
 import { checkExpiry } from "./apply-failcounts.ts";
-import { compareAge, listEntries } from "./entries.ts";
-import { type Result, renderFailure } from "./judge-entry.ts";
+import { compareAge, listEntries, type Result, renderFailure } from "./judge-entry.ts";
 
 // States of a resource on a node while its results are replayed, oldest first:
 //   unknown, Stopped --start, monitor, migrate_from--> Started or Unpromoted

@@ -3,7 +3,7 @@ import { smallInput } from "../../../../../test/quick/scheduler/small-input.ts";
 import type { OperationRecord } from "../../../model/index.ts";
 import type { Entry } from "../../facts.ts";
 import { readPresent } from "../read-input.ts";
-import { compareAge, findActiveSpan, listEntries } from "./entries.ts";
+import { compareAge, findActiveSpan, listEntries } from "./judge-entry.ts";
 
 function records(lines: readonly string[], isForeign = false): readonly OperationRecord[] {
   const input = smallInput({ history: { alpha: { a: lines } }, isForeign });
