@@ -104,7 +104,6 @@ function explainPeer(state: AgentState, now: Instant): readonly Finding[] {
     ...unseen,
     findingOf("peer-away", away),
     ...explainLeft(state),
-    ...explainUnplaced(state),
     ...explainRefused(state),
   ];
 }
@@ -180,38 +179,27 @@ function explainProspect({ identity, arbitration }: AgentState, hold: TakeoverHo
   return `${name} has no standby`;
 }
 
-function explainLeft({ peerHistory, identity }: AgentState): readonly Finding[] {
+/** Unmanaged resources that are, or may be, active on the peer that is away. */
+function explainLeft({ peerHistory, unplaced, identity }: AgentState): readonly Finding[] {
   const peer = identity.peer.name;
-  return peerHistory.resources
-    .filter(({ wasLeftActive }) => wasLeftActive === true)
-    .map(({ resource }) =>
-      findingOf("left-active", {
-        node: peer,
-        resource,
-        summary: `left active on ${peer}: ${resource}`,
-        text: inSentences(
-          `${resource} was left active on ${peer}, unmanaged`,
-          `It starts nowhere else until ${peer} is back`,
-          `If you know that it is stopped there, run "lbctl resource refresh ${resource}"`,
-        ),
-      }),
-    );
-}
-
-function explainUnplaced({ unplaced, identity }: AgentState): readonly Finding[] {
-  const peer = identity.peer.name;
-  return unplaced.map((resource) =>
+  const left = peerHistory.resources.filter(({ wasLeftActive }) => wasLeftActive === true);
+  const explain = (resource: string, state: string, why: string): Finding =>
     findingOf("left-active", {
       node: peer,
       resource,
-      summary: `may be active on ${peer}: ${resource}`,
+      summary: `${state} on ${peer}: ${resource}`,
       text: inSentences(
-        `${resource} was unmanaged when this agent started, and may be active on ${peer}`,
+        `${resource} ${why}`,
         `It starts nowhere else until ${peer} is back`,
         `If you know that it is stopped there, run "lbctl resource refresh ${resource}"`,
       ),
-    }),
-  );
+    });
+  const known = `was left active on ${peer}, unmanaged`;
+  const possible = `was unmanaged when this agent started, and may be active on ${peer}`;
+  return [
+    ...left.map(({ resource }) => explain(resource, "left active", known)),
+    ...unplaced.map((resource) => explain(resource, "may be active", possible)),
+  ];
 }
 
 /** A host whose cable is out must not blame the other one. */
