@@ -19,6 +19,8 @@ const MISSING = { answers: 4, leastMs: 900, forMs: 20_000 } as const;
 const STEADY_MS = 1900;
 const TRICKLE_PER_SEC = 2;
 const PAUSE_MAX_MS = 120_000;
+/** After this long without a pause, clients are no longer expected to make a long one. */
+const UNBROKEN_MS = 15_000;
 /**
  * Errors in a row that are a failure: where there have been none, and where there are often some.
  */
@@ -46,8 +48,9 @@ export interface Meter {
   readonly usual: number;
   /** The end of the last interval with more than a trickle of good answers; null: none had. */
   readonly goodAt: Instant | null;
-  /** The longest recent silence that ended by itself. */
+  /** The longest recent silence that ended by itself, and the end of the last one. */
   readonly pauseMs: number;
+  readonly pausedAt: Instant;
   /** The end of the last outage. Its errors say nothing about what is usual. */
   readonly clearedAt: Instant;
   readonly countedAt: Instant;
@@ -57,7 +60,15 @@ export interface Meter {
 export function startMeter(usual: number, now: Instant): Meter {
   // Clients need a moment to find the new host.
   const goodAt = usual > 0 ? now + 2 * MISSING.leastMs : null;
-  return { intervals: [], usual, goodAt, pauseMs: 0, clearedAt: now, countedAt: now };
+  return {
+    intervals: [],
+    usual,
+    goodAt,
+    pauseMs: 0,
+    pausedAt: now,
+    clearedAt: now,
+    countedAt: now,
+  };
 }
 
 /** Adds an interval. `isExplained`: a silence that ends here had a fault for its cause. */
@@ -79,7 +90,15 @@ export function addCount(meter: Meter, count: Count, now: Instant, isExplained =
   const silentMs = isExplained ? 0 : Math.min(PAUSE_MAX_MS, now - spanMs - (meter.goodAt ?? now));
   const usual = steadyMs < STEADY_MS ? former : rate;
   const clearedAt = stateOf(meter) === "failing" && isExplained ? now : meter.clearedAt;
-  return { ...noted, usual, clearedAt, goodAt: now, pauseMs: Math.max(pauseMs, silentMs) };
+  const pausedAt = silentMs >= MISSING.leastMs ? now : meter.pausedAt;
+  return {
+    ...noted,
+    usual,
+    clearedAt,
+    pausedAt,
+    goodAt: now,
+    pauseMs: Math.max(pauseMs, silentMs),
+  };
 }
 
 /** What the clients of a meter get at its last count. */
@@ -107,23 +126,28 @@ export function missingAt(meter: Meter): Instant {
   return (meter.goodAt ?? Number.POSITIVE_INFINITY) + missingAfterMs(meter);
 }
 
-function surelyMissingAt(meter: Meter): Instant {
-  const afterMs = Math.max(missingAfterMs(meter), Math.ceil((3 * meter.pauseMs) / 2));
+function surelyMissingAt(meter: Meter, pauseMs = meter.pauseMs): Instant {
+  const afterMs = Math.max(missingAfterMs(meter), Math.ceil((3 * pauseMs) / 2));
   return (meter.goodAt ?? Number.POSITIVE_INFINITY) + afterMs;
 }
 
 /** True when clients have stayed away for longer than they do by themselves. */
-export function isSurelyMissing(meter: Meter): boolean {
-  return meter.countedAt >= surelyMissingAt(meter) && !isForgotten(meter, meter.countedAt);
+export function isSurelyMissing(meter: Meter, pauseMs = likelyPauseMs(meter)): boolean {
+  return meter.countedAt >= surelyMissingAt(meter, pauseMs) && !isForgotten(meter, meter.countedAt);
+}
+
+function likelyPauseMs(meter: Meter): number {
+  const isUnbroken = (meter.goodAt ?? 0) - meter.pausedAt >= UNBROKEN_MS;
+  return isUnbroken ? Math.min(meter.pauseMs, 2 * missingAfterMs(meter)) : meter.pauseMs;
 }
 
 /** True when errors have taken the place of many good answers, and not come on top of them. */
 export function hasNewErrors(meter: Meter): boolean {
   const { countedAt: now, usual } = meter;
-  const [present, before] = [
-    presentOf(meter),
-    listUsual(meter).filter(({ at }) => now - at > PRESENT_MS),
-  ];
+  const present = presentOf(meter);
+  const olderThan = (ms: number) => listUsual(meter).filter(({ at }) => now - at > ms);
+  // Soon after an outage or a move, only the last seconds tell what is usual.
+  const before = olderThan(olderThan(PRESENT_MS).length > 0 ? PRESENT_MS : present.spanMs);
   const isMore = percentBad(present) >= percentBad(sum(before)) + 30;
   const isFewer = 3 * present.good * 1_000_000 < 2 * usual * present.spanMs;
   // After a silence, good answers are fewer for that reason alone.

@@ -181,6 +181,12 @@ suite("who meets a page that fails", () => {
     });
   }
 
+  test("errors that have been as frequent since the first clients are not new", () => {
+    const host = new Host(contextOf([{}])).run(6000, { "/": [20, 30] }, ofPages("serverError"));
+    host.focus("page", 1000).run(3000, { "/": [8, 12] });
+    assert.equal(host.last("page"), "serverError none");
+  });
+
   test("a fault that begins long after the clients have gone is met by no known one", () => {
     const host = served().run(10_000).run(60_000, {}, ofPages("serverError"));
     assert.ok(host.answers.some(({ impact }) => impact === "unknown"));

@@ -252,7 +252,7 @@ export function isStuck(traffic: Traffic, resource: ResourceId): boolean {
   const areComing = judge(kernel) === "served" && 4 * kernel.meter.pauseMs >= 3 * meter.pauseMs;
   return (
     !isWorking &&
-    (areComing || isSurelyMissing(meter)) &&
+    (areComing || isSurelyMissing(meter, meter.pauseMs)) &&
     !isPeak(kernel.meter, (meter.goodAt ?? 0) - 2000)
   );
 }

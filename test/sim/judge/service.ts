@@ -157,6 +157,7 @@ export class ServiceJudge {
     const worse = others.find(
       ({ fault, fromMs, untilMs }) =>
         !isHidden(fault) &&
+        listProbed(this.#peerOf(left)).includes(fault) &&
         fromMs <= nowMs - NOTICE_MS &&
         untilMs > nowMs &&
         own.every((one) => showsAs(one.fault) !== showsAs(fault)),
@@ -174,16 +175,11 @@ export class ServiceJudge {
     if (timeline.nowMs - this.#movedAtMs < waitMs) return;
     if (this.#since(this.#peerOf(holder), waitMs).length > 0 || this.#futile.size > 0) return;
     if (this.#since(holder, WELL_MS + MOVED_WITHIN_MS, BLURRING).length > 0) return;
-    // Where the server follows the address, the standby has no page to compare.
-    const hasTwin = this.#peerOf(holder).active.has("copy");
-    const kinds = HOST_FAULTS.filter(
-      (kind) => hasTwin || (kind !== "errors" && kind !== "workers"),
-    );
     // A server that has paused before is given the whole time of a probe.
     const hasPaused = this.#since(holder, DAMPING.mostMs, ["slow", "peak", "workers"]).length > 1;
     const withinMs = (kind: ServiceFault): number =>
       MOVED_WITHIN_MS + (kind === "workers" && hasPaused ? PAGE_MS : 0);
-    const fault = kinds.find((kind) =>
+    const fault = listProbed(this.#peerOf(holder)).find((kind) =>
       this.#since(holder, 0).some(
         (one) => one.fault === kind && one.fromMs <= timeline.nowMs - withinMs(kind),
       ),
@@ -218,6 +214,11 @@ export class ServiceJudge {
   #fail(rule: string): never {
     throw new Violation(rule, this.#sim.timeline.nowMs);
   }
+}
+
+/** Where the server follows the address, the standby has no page: service-watch.md, Limits. */
+function listProbed({ active }: Host): readonly ServiceFault[] {
+  return HOST_FAULTS.filter((kind) => active.has("copy") || !["errors", "workers"].includes(kind));
 }
 
 /** Faults that the same probe finds are the same to the watch. */

@@ -54,6 +54,8 @@ const MONITORS_FIRST_MS = 3000;
 /** Before clients were first seen to fail they may have done so for this long: most, or some. */
 const SAMPLE_MS = 1000;
 const UNNOTICED_MS = 3000;
+/** A fault that is so much older than the first failure of a client had spared them until then. */
+const UNMET_MS = 10_000;
 /** A doubt about clients is logged once it has lasted, and the same one not again for a while. */
 const DOUBT = { afterMs: 5000, againMs: 3_600_000, mostKept: 16 } as const;
 /** A link counts as dead a moment after the peer would have been lost over it. */
@@ -242,7 +244,9 @@ function logClients(state: AgentState, now: Instant): AgentStep {
     const { here, there, turnedAt } = serviceWatch;
     const isSilent = [here, there].some(({ clients }) => (clients?.silentMs ?? 0) > 0);
     // Probes are rare, so the last good answer to a client tells better when it began.
-    const failedAt = isSilent ? Math.min(turnedAt, found.cause.sinceAt) : found.cause.sinceAt;
+    const seenAt = isSilent ? turnedAt : now;
+    const { sinceAt } = found.cause;
+    const failedAt = seenAt - sinceAt > UNMET_MS ? seenAt : Math.min(seenAt, sinceAt);
     const line = log("error", "clientsUnserved", {
       node: found.node,
       ...serviceCauseFields(found.cause),

@@ -6,6 +6,7 @@ import { type Cib, type Constraint, emptyCib, type NameValues } from "../../mode
 import { NOT_WATCHED, noteLinkDown } from "../../service-watch/index.ts";
 import { settleServiceWatch } from "../checks/watch-service.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import { explainService } from "../status/describe-service.ts";
 import { placementsOf } from "./ask-scheduler.ts";
 import { describeWatched, isLinkFlapping } from "./watched-service.ts";
 
@@ -71,6 +72,22 @@ suite("the verdict of the service watch", () => {
     };
     const { serviceWatch } = settleServiceWatch(alone, NOW + 60_000).state;
     assert.equal(serviceWatch.departure?.hold, null);
+  });
+
+  test("a server that keeps failing on both hosts is a finding between two crashes", () => {
+    const state = stateOf([]);
+    const withCrashes = (count: number) => {
+      const times = { intervalMs: 30_000, lastFailureAt: NOW, lastFailureAtWallMs: 0 };
+      const failcounts = [{ resource: "web", operation: "monitor", count, ...times }];
+      return { ...state.localHistory, failcounts };
+    };
+    const tell = (there: number, afterMs: number) =>
+      explainService(
+        { ...state, localHistory: withCrashes(9), peerHistory: withCrashes(there) },
+        NOW + afterMs,
+      ).map(({ text }) => text);
+    assert.deepEqual(tell(3, 900), ["web keeps failing on both nodes"]);
+    assert.deepEqual([tell(1, 900), tell(9, 10_000)], [[], []]);
   });
 
   test("two VLANs that go down with one cable are no flapping link", () => {

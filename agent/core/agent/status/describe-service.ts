@@ -39,11 +39,14 @@ import type { AgentState } from "../state/agent-state.ts";
 
 /** Most degraded parts that are reported. */
 const DEGRADED_MAX = 3;
+/** A resource keeps failing if it has done so this often on each host, and this lately. */
+const LOOP = { failures: 3, withinMs: 10_000 } as const;
 
 /** Says what clients get, that the service has moved, and what cannot be probed. */
 export function explainService(state: AgentState, now: Instant): readonly Finding[] {
   return [
     ...[true, false].flatMap((isHere) => explainClients(state, isHere, now)),
+    ...explainCrashLoops(state, now),
     ...explainDeparture(state),
     ...state.asides.filter(isInForce).map(explainAside),
     ...[true, false].flatMap((isHere) => explainBlindSpot(state, isHere)),
@@ -130,6 +133,21 @@ function explainClients(state: AgentState, isHere: boolean, now: Instant): reado
         fix: wouldMove ? "lbctl property set service-watch=move" : "",
       });
     });
+}
+
+/** Between two crashes all looks well, and a server that is restarted is not probed. */
+function explainCrashLoops(state: AgentState, now: Instant): readonly Finding[] {
+  const [here = [], there = []] = [true, false].map((isHere) =>
+    historyOf(state, isHere)
+      .failcounts.filter(
+        ({ count, operation }) => operation === "monitor" && count >= LOOP.failures,
+      )
+      .flatMap((one) => (now - one.lastFailureAt < LOOP.withinMs ? one.resource : [])),
+  );
+  return [...new Set(here.filter((id) => there.includes(id)))].map((resource) => {
+    const text = `${resource} keeps failing on both nodes`;
+    return findingOf("failed-resource", { resource, text, lookAt: `lbctl explain ${resource}` });
+  });
 }
 
 /** Some causes show only while a host has the clients, so the last one is kept in sight. */
