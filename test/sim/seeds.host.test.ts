@@ -57,7 +57,7 @@ suite("seeds", () => {
     [10006, "a port that closes on both hosts right after a good probe"],
     [10039, "a route that comes and goes on both hosts"],
     [10054, "an error right after backends have become slow"],
-    [10060, "the first answers of slow backends at a peak"],
+    [10060, "slow backends at a peak, or a lost route after a silent gateway"],
     [20010, "a gateway that ignores probes, beside slow backends"],
     [20037, "a night right after a peak"],
   ] as const) {

@@ -117,7 +117,10 @@ export function addAnswer(known: Track | undefined, answer: ServiceAnswer, now: 
     // A fault keeps its first description, unless the answers have settled on another.
     const agreed = { ...noted, agreed: track.agreed + 1 };
     const isSettled = run.count >= run.needed || known === undefined;
-    return proof(isSettled ? { ...agreed, outcome, detail, best } : agreed);
+    // Harm after a harmless fault is a new fault, which the other host may just have got too.
+    const isNew = outcome !== track.outcome && before.impact === "none" && track.impact === "most";
+    const sinceAt = isNew ? now - answer.askedMsAgo : track.sinceAt;
+    return proof(isSettled ? { ...agreed, outcome, detail, best, sinceAt } : agreed);
   }
   // Clients come and go, and their counts are no probe that could be repeated.
   const isCount = subject.kind === "answers" || (subject.kind === "clients" && run.grade < 2);
