@@ -33,8 +33,7 @@ import {
 import { refuseForFile } from "./commands/configuration/file-agent.ts";
 import { DRILL_COMMAND } from "./commands/drill-commands.ts";
 import { refuseElsewhere } from "./commands/known-elsewhere.ts";
-import { METRICS_COMMAND } from "./commands/metrics-commands.ts";
-import { MON_COMMAND } from "./commands/mon-commands.ts";
+import { METRICS_COMMAND, MON_COMMAND } from "./commands/mon-commands.ts";
 import { NODE_COMMAND } from "./commands/node-commands.ts";
 import { PROPERTY_COMMAND } from "./commands/property-commands.ts";
 import { CONSTRAINT_COMMAND } from "./commands/resources/constraint-commands.ts";

@@ -12,7 +12,7 @@ import {
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
-import { listHelp } from "../ctl/describe/list-help.ts";
+import { listHelp } from "../ctl/describe/described-program.ts";
 import { compileMessages } from "../proto/compile-messages.ts";
 import { loadLazily } from "./load-lazily.ts";
 

@@ -19,8 +19,7 @@ import {
 } from "../core/model/index.ts";
 import type { StepRecorder } from "../driver/index.ts";
 import { GraphWriter } from "../wire/index.ts";
-import type { RecordedStep } from "./recorded-step.ts";
-import { ArrivedTexts, ShownDigests, StandIns, showText } from "./stand-ins.ts";
+import { ArrivedTexts, type RecordedStep, ShownDigests, StandIns, showText } from "./stand-ins.ts";
 import {
   EventShortener,
   markEffect,

@@ -4,6 +4,8 @@ import type { AgentState } from "../core/agent/index.ts";
 import { stampOf } from "../core/configuration/index.ts";
 import { WINDOW_PACKETS } from "../core/messaging/index.ts";
 import {
+  type AgentEffect,
+  type AgentEvent,
   type ApiReply,
   type Cib,
   type CibStamp,
@@ -22,7 +24,16 @@ import {
   digestRestart,
   planOperation,
 } from "../core/scheduler/index.ts";
-import type { RecordedStep } from "./recorded-step.ts";
+
+/** One step of the driver. It is immutable, so it can be written later. */
+export interface RecordedStep {
+  readonly at: Instant;
+  readonly event: AgentEvent;
+  readonly effects: readonly AgentEffect[];
+  readonly state: AgentState;
+  /** Set when this event ended the agent: the reason. The step then has no effects. */
+  readonly failed?: string;
+}
 
 /** A digest in the form of `digestText`. */
 const DIGEST_CHARACTERS = 14;

@@ -1,3 +1,4 @@
+export type { ApiMessage } from "./api-messages.ts";
 export {
   API_PROTOCOL,
   checkProtocol,
@@ -78,7 +79,6 @@ export {
   parseAuthkeys,
   parseJoinToken,
 } from "./files/join-token.ts";
-export type { ApiMessage } from "./message-codec.ts";
 export {
   encodeHeartbeatLine,
   HEARTBEAT_LINE_MAX,

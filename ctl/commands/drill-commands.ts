@@ -103,11 +103,11 @@ async function probe(call: Call, words: readonly string[]): Promise<void> {
   const forMs = given === undefined ? null : parseTime("--for", given, PROBE_BOUNDS_MS);
   // With JSON, progress goes to standard error: a person may watch while a program waits.
   const tell = call.isJson() ? call.terminal.err : call.terminal.out;
-  const { probePage, shownPage } = await import("../drill/probe-page.ts");
+  const { probePage, renderProbe, shownPage } = await import("../drill/probe-page.ts");
   const until = forMs === null ? "; Ctrl-C ends it" : "";
   tell(`Requesting ${shownPage(url)} every ${renderReadable(intervalMs)}${until}`);
   endWhenUnread();
-  const { renderProbe } = await import("../drill/render-probe.ts");
+
   const summary = await probePage({ url, intervalMs, tell }, untilInterrupted(forMs));
   call.show(summary, renderProbe);
   if (summary.lostRequests > 0) throw new CtlError(EXIT.amiss);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { COMMAND_EXAMPLES } from "../help/command-examples.ts";
-import { listHelp } from "./list-help.ts";
+import { listHelp } from "./described-program.ts";
 
 suite("layout of --help", () => {
   const texts = listHelp();

@@ -12,7 +12,7 @@ import { exampleInput, nodeStatus } from "../../test/support/what-if/example.ts"
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed, refusedBy } from "../ctl-error.ts";
 import { openTerminal } from "../terminal/terminal.ts";
-import { announceCommand } from "./index.ts";
+import { announceCommand } from "./forecasting-agent.ts";
 import { judgeCommand, renderAskedFor } from "./judge-impact.ts";
 
 const NODES = ["ip1", "ip2"];

@@ -10,8 +10,13 @@ import {
 } from "../../agent/core/model/index.ts";
 import type { Happening } from "./carry-out-transition.ts";
 import { type NodeSupposition, renderFault } from "./change-input.ts";
-import { type Picture, pictureBefore } from "./picture.ts";
-import { hasWork, type SimulatedStep, type Simulation } from "./run-steps.ts";
+import {
+  hasWork,
+  type Picture,
+  pictureBefore,
+  type SimulatedStep,
+  type Simulation,
+} from "./run-steps.ts";
 
 /** The parameters of the simulation, which the answer repeats. */
 export interface SimulationQuestion {

@@ -25,14 +25,22 @@ export type {
   Explanation,
   Remedy,
 } from "./explain/explanation.ts";
-export { type Picture, type PicturedResource, pictureBefore } from "./picture.ts";
-export { type Effect, type PlannedEffects, planEffects, simulateChange } from "./plan-effects.ts";
+export {
+  type Effect,
+  type PlannedEffects,
+  planEffects,
+  simulateChange,
+  supposeCommand,
+  tellCommand,
+} from "./plan-effects.ts";
 export {
   explainUnused,
+  type Picture,
+  type PicturedResource,
+  pictureBefore,
   runSteps,
   type SimulatedStep,
   type Simulation,
   STEPS_MAX,
 } from "./run-steps.ts";
-export { supposeCommand, tellCommand } from "./suppose-command.ts";
 export { verifyInput } from "./verify/verify-input.ts";

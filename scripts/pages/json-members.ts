@@ -8,8 +8,8 @@ import type { ClusterEvent } from "../../agent/core/model/index.ts";
 import type { printedFinding } from "../../ctl/commands/asking/simulate-commands.ts";
 import type { ReportedFinding } from "../../ctl/doctor/doctor-finding.ts";
 import type { Examination } from "../../ctl/doctor/render-doctor.ts";
+import type { Interruption, ProbeSummary } from "../../ctl/drill/probe-page.ts";
 import type { PastFailover } from "../../ctl/drill/render-drill.ts";
-import type { Interruption, ProbeSummary } from "../../ctl/drill/render-probe.ts";
 import type { DrillReport } from "../../ctl/drill/run-drill.ts";
 import type {
   DescribedSimulation,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { suite, test } from "mocha";
 import { serverNamed } from "../../base/index.ts";
-import { listHelp } from "../../ctl/describe/list-help.ts";
+import { listHelp } from "../../ctl/describe/described-program.ts";
 import { COMMAND_EXAMPLES } from "../../ctl/help/command-examples.ts";
 import { type Addition, planAddresses, planServer } from "../../ctl/init/plan-steps.ts";
 import { readCommandTree, type TreeCommand } from "../../packaging/generate/command-tree.ts";

@@ -43,11 +43,9 @@ import {
 import { renderLocalTime } from "../clock.ts";
 import { hideSecrets } from "../event-log.ts";
 import { metadataName, VALIDATE_TIMEOUT_MS } from "./agent-catalogue.ts";
-import type { ApiServerParts, Refusals } from "./api-parts.ts";
-import type { CallTally } from "./call-tally.ts";
+import type { ApiServerParts, CallTally, Refusals, StatusWatch } from "./api-parts.ts";
 import { checkResourceChanges } from "./check-resource.ts";
 import { checkWithResourceAgents } from "./check-with-agents.ts";
-import type { StatusWatch } from "./status-watch.ts";
 
 const CHANGES_MAX = 1000;
 const FILES_MAX = 8;

@@ -1,9 +1,21 @@
-import type { AlertTest, ApiReply, ApiRequest, NodeName } from "../../core/model/index.ts";
-import type { ApiMessage } from "../../wire/index.ts";
+/** The parts of the API's server: what it is given, its records of refusals, and its watchers. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { status as GRPC, type ServerWritableStream } from "@grpc/grpc-js";
+import { canonicalJson } from "../../../base/index.ts";
+import {
+  type AlertTest,
+  type ApiReply,
+  type ApiRequest,
+  type ClusterStatus,
+  findingOf,
+  type NodeName,
+  renderFinding,
+} from "../../core/model/index.ts";
+import { type ApiMessage, encodeStatus } from "../../wire/index.ts";
 import { hideSecrets, type WriteLog } from "../event-log.ts";
 import type { EventPage, EventQuery } from "../journal.ts";
 import type { ResourceAgentCatalogue } from "./agent-catalogue.ts";
-import type { StatusWatch } from "./status-watch.ts";
 
 export interface ReaderParts {
   /** Like the server's `handle`, with secrets removed. */
@@ -73,5 +85,137 @@ export class Refusals {
     const leftOut = this.#leftOut === 0 ? {} : { leftOut: this.#leftOut };
     this.#leftOut = 0;
     this.#log({ level: "warning", event: "commandRefused", fields: { ...fields, ...leftOut } });
+  }
+}
+
+// Clients that watch the status: each gets it at once, and again when it has changed.
+
+interface StatusSource {
+  readonly handle: (request: ApiRequest) => Promise<ApiReply>;
+  readonly countEvents?: () => number;
+  readonly refused: CallTally;
+}
+
+/** Each client costs one status computation after every change. Further clients are refused. */
+const WATCHERS_MAX = 16;
+/** A status is computed once nothing has changed for this long and no work is under way. */
+const QUIET_MS = 100;
+/** During continuous work, a status is sent after this time anyway. */
+const PATIENCE_MS = 700;
+const INTERVAL_MAX_MS = 60_000;
+
+type Call = ServerWritableStream<ApiMessage, ApiMessage>;
+
+/** Notices of changes, for the clients that wait for them. Without clients, nothing is done. */
+export class StatusWatch {
+  readonly #calls = new Set<Call>();
+  readonly #isBusy: () => boolean;
+  #waiting: (() => void)[] = [];
+  #changeCount = 0;
+  #changedAtMs = 0;
+
+  /** `isBusy`: whether work is under way that computing a status might delay. */
+  constructor(isBusy = (): boolean => false) {
+    this.#isBusy = isBusy;
+  }
+
+  /** True while a client is watching. */
+  get isWatched(): boolean {
+    return this.#calls.size > 0;
+  }
+
+  /** The status may have changed, or an event was kept. */
+  noteChange(): void {
+    this.#changeCount += 1;
+    this.#changedAtMs = performance.now();
+    for (const goOn of this.#waiting) goOn();
+    this.#waiting = [];
+  }
+
+  /** Serves one client until it hangs up. Never rejects. */
+  async serve(call: Call, parts: StatusSource): Promise<void> {
+    if (this.#calls.size >= WATCHERS_MAX) {
+      const details = `${WATCHERS_MAX} clients are already watching the status`;
+      call.emit("error", { code: GRPC.FAILED_PRECONDITION, details });
+      return;
+    }
+    this.#calls.add(call);
+    const ended = new Promise<void>((resolve) => call.once("cancelled", resolve));
+    void ended.then(() => this.#calls.delete(call));
+    const intervalMs = Math.min(Number(call.request["intervalMs"]) || 0, INTERVAL_MAX_MS);
+    let last = "";
+    while (!call.cancelled) {
+      const seenCount = this.#changeCount;
+      const reply = await parts.handle({ kind: "getStatus" });
+      const eventsKept = parts.countEvents?.() ?? 0;
+      if (reply.kind === "status" && !call.cancelled) {
+        const told = parts.refused.addTo(reply.status);
+        const text = canonicalJson({ ...told, nowWallMs: 0, counters: {}, eventsKept });
+        const status = encodeStatus({ ...told, nowWallMs: Date.now() });
+        const isTaken = text === last || call.write({ status, eventsKept });
+        last = text;
+        // A client that does not read gets the newest status once it does, and nothing piles up.
+        if (!isTaken) await Promise.race([new Promise((done) => call.once("drain", done)), ended]);
+      }
+      await Promise.race([Promise.all([this.#settled(seenCount), sleep(intervalMs)]), ended]);
+    }
+  }
+
+  /** Resolves at a quiet moment after something has changed since that count. */
+  async #settled(seenCount: number): Promise<void> {
+    if (this.#changeCount === seenCount) {
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    }
+    const sinceMs = performance.now();
+    for (;;) {
+      const now = performance.now();
+      const isQuiet = now - this.#changedAtMs >= QUIET_MS && !this.#isBusy();
+      if (isQuiet || now - sinceMs >= PATIENCE_MS) return;
+      await sleep(QUIET_MS);
+    }
+  }
+}
+
+/** An hour: long enough to be found, and so short that a time of day needs no date. */
+const SHOWN_FOR_MS = 3_600_000;
+
+/** Causes for refusing a call on the agent's socket, with the words for people. */
+const CAUSES = {
+  wrongVersion: "from an lbctl that speaks another protocol",
+  notGrpc: "not in the format of lbctl",
+} as const;
+
+/** Counts the calls on the agent's socket that are refused, and reports them in the status. */
+export class CallTally {
+  readonly #socketPath: string;
+  readonly #counts = new Map<keyof typeof CAUSES, number>();
+  #lastAtWallMs = 0;
+
+  constructor(socketPath: string) {
+    this.#socketPath = socketPath;
+  }
+
+  noteRefused(cause: keyof typeof CAUSES): void {
+    this.#counts.set(cause, (this.#counts.get(cause) ?? 0) + 1);
+    this.#lastAtWallMs = Date.now();
+  }
+
+  /** Adds the counters to the status, and a finding for an hour after the last refusal. */
+  addTo(status: ClusterStatus): ClusterStatus {
+    if (this.#counts.size === 0) return status;
+    const counts = [...this.#counts];
+    const counters = Object.fromEntries(counts.map(([cause, count]) => [`calls.${cause}`, count]));
+    const told = { ...status, counters: { ...status.counters, ...counters } };
+    if (Date.now() - this.#lastAtWallMs >= SHOWN_FOR_MS) return told;
+    const kinds = counts.map(([cause, count]) => `${count} ${CAUSES[cause]}`).join(", ");
+    const last = new Date(this.#lastAtWallMs).toTimeString().slice(0, 8);
+    const finding = findingOf("refused-calls", {
+      text: `Calls on ${this.#socketPath} were refused, the last one at ${last}: ${kinds}`,
+    });
+    return {
+      ...told,
+      warnings: [...status.warnings, renderFinding(finding)],
+      findings: [...status.findings, finding],
+    };
   }
 }

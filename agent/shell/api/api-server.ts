@@ -17,9 +17,7 @@ import {
   readingSocket,
 } from "../../../proto/sockets.ts";
 import { apiHandlers } from "./api-handlers.ts";
-import { type ApiServerParts, Refusals } from "./api-parts.ts";
-import { CallTally } from "./call-tally.ts";
-import { StatusWatch } from "./status-watch.ts";
+import { type ApiServerParts, CallTally, Refusals, StatusWatch } from "./api-parts.ts";
 
 const SOCKET_MODE = 0o660;
 /**

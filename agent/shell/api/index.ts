@@ -1,5 +1,3 @@
 export { openResourceAgentCatalogue, type ResourceAgentCatalogue } from "./agent-catalogue.ts";
-
+export { CallTally, StatusWatch } from "./api-parts.ts";
 export { type ApiServer, openApiServer } from "./api-server.ts";
-export { CallTally } from "./call-tally.ts";
-export { StatusWatch } from "./status-watch.ts";

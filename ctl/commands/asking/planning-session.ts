@@ -15,7 +15,7 @@ import { hideSecrets } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import type { Note } from "../../cib-xml/index.ts";
 import { CtlError, EXIT, failed, refusedBy, unreachable } from "../../ctl-error.ts";
-import { type Audience, forecastingAgent } from "../../forecast/index.ts";
+import { type Audience, forecastingAgent } from "../../forecast/forecasting-agent.ts";
 import type { Session } from "../../session.ts";
 import { renderJson } from "../../shown-facts.ts";
 import type { PlannedEffects } from "../../what-if/index.ts";

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { probeSocket } from "../../../proto/sockets.ts";
 import { findAgent, noAgent } from "../../agent-client/find-agent.ts";
 import { AgentEndedError, CtlError, failed, orError, unreachable } from "../../ctl-error.ts";
-import { announceCommand } from "../../forecast/index.ts";
+import { announceCommand } from "../../forecast/forecasting-agent.ts";
 import {
   hasSystemd,
   hasUnit,

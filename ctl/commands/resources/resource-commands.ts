@@ -34,12 +34,13 @@ import {
 import { CHECK_COMMAND, RESOURCE_AGENT_COMMANDS } from "./agent-commands.ts";
 import { DEBUG_COMMANDS } from "./debug-commands.ts";
 import { DEPLOY_COMMANDS } from "./deploy-commands.ts";
-import { expectPlaces, placeOf } from "./expect-places.ts";
 import { FAILURE_COMMANDS } from "./failure-commands.ts";
 import {
   deleteResources,
   enableResources,
+  expectPlaces,
   manageResources,
+  placeOf,
   unmanageResources,
 } from "./manage-resources.ts";
 import { PLACEMENT_COMMANDS, RELOCATE_COMMAND } from "./placement-commands.ts";

@@ -33,7 +33,7 @@ import {
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
 import { renderSimply } from "../../parse/parse-rule.ts";
 import { describeDecisions } from "../describe-simulation.ts";
-import { isSwitchedOn } from "../picture.ts";
+import { isSwitchedOn } from "../run-steps.ts";
 import { type CausePlace, type Remedy, remedy } from "./explanation.ts";
 
 const MOVE_PREFIX = "cli-prefer-";

@@ -19,7 +19,7 @@ import {
 import { scheduleTransition } from "../../../agent/core/scheduler/index.ts";
 import { listWords } from "../../list-words.ts";
 import { moveTimeTo } from "../change-input.ts";
-import { primitiveIdsOf } from "../picture.ts";
+import { primitiveIdsOf } from "../run-steps.ts";
 import {
   arrangeRemedies,
   explainCause,

@@ -4,8 +4,12 @@
  */
 import { type CommandResult, parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
-import { type DeviceAction, isClusterParameter } from "./cluster-parameters.ts";
-import { type FenceAgent, parameterOf } from "./describe-agent.ts";
+import {
+  type DeviceAction,
+  type FenceAgent,
+  isClusterParameter,
+  parameterOf,
+} from "./describe-agent.ts";
 
 const ATTEMPTS_DEFAULT = 2;
 const ATTEMPTS_MAX = 10;

@@ -29,9 +29,9 @@ import {
   readNodeMap,
   timeoutOf,
 } from "./call-device.ts";
-import type { DeviceAction } from "./cluster-parameters.ts";
 import {
   chooseReboot,
+  type DeviceAction,
   type FenceAgent,
   findFenceAgent,
   leavesOff,

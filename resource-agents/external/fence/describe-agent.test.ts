@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { CLUSTER_PARAMETERS } from "./cluster-parameters.ts";
+import { CLUSTER_PARAMETERS } from "./describe-agent.ts";
 
 test("fence devices: the long text of a parameter says what it is", () => {
   const list = CLUSTER_PARAMETERS.find(({ name }) => name === "pcmk_host_list");

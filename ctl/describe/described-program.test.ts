@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { ownPaths } from "../../test/support/ctl/own-paths.ts";
 import { buildProgram, runProgram } from "../program.ts";
 import { openSession } from "../session.ts";
-import { listHelp } from "./list-help.ts";
+import { listHelp } from "./described-program.ts";
 
 suite("help that the build keeps", () => {
   test("is what the tree of commands says, under each name of each command", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { emptyHistory, type OperationRecord } from "../../agent/core/model/index.ts";
 import { exampleInput } from "../../test/support/what-if/example.ts";
-import { supposeCommand } from "./suppose-command.ts";
+import { supposeCommand } from "./plan-effects.ts";
 
 suite("the plan of a cleanup", () => {
   test("a refresh forgets nothing of a node that is away, as in the agent", () => {

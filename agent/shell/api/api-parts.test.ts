@@ -7,8 +7,8 @@ import { Client, credentials, Metadata } from "@grpc/grpc-js";
 import { setup, suite, teardown, test } from "mocha";
 import { loadApiDefinition } from "../../../proto/api-definition.ts";
 import { type ApiMessage, decodeStatus, PROTOCOL_METADATA } from "../../wire/index.ts";
+import { StatusWatch } from "./api-parts.ts";
 import { type ApiServer, openApiServer } from "./api-server.ts";
-import { StatusWatch } from "./status-watch.ts";
 
 suite("clients that watch the status", () => {
   let folder: string;

@@ -1,1 +1,0 @@
-export { type Audience, announceCommand, forecastingAgent } from "./forecasting-agent.ts";
