@@ -49,7 +49,6 @@ export {
   parseClusterFile,
   quorumTimeoutDefaultMs,
   readYaml,
-  renderDevice,
   witnessPair,
 } from "./files/cluster-file.ts";
 export {

@@ -11,7 +11,6 @@ export {
   isResourceAgentStandard,
   type KnownResourceAgents,
   knownResourceAgents,
-  metadataName,
   nearestResourceAgent,
   type ResourceAgentSummary,
   runCommand,

@@ -2,7 +2,6 @@
 export {
   type Answer,
   askSocket,
-  type Failure,
   failureOf,
   readServedCertificate,
 } from "./ask-socket.ts";
@@ -21,7 +20,6 @@ export {
   fetchOptions,
   fetchPage,
   originOf,
-  type Page,
   portOf,
   REQUEST_TIMEOUT_MAX_MS,
   tryConnect,

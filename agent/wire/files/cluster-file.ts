@@ -148,7 +148,7 @@ function refuseMore(check: FileCheck, fields: Readonly<Record<string, unknown>>)
 }
 
 /** The device's lines below `quorum:`. */
-export function renderDevice(witness: WitnessConfig): readonly string[] {
+function renderDevice(witness: WitnessConfig): readonly string[] {
   const { model, hosts, caFile, certFile, keyFile, user, passwordFile } = witness;
   const more = {
     cafile: caFile,

@@ -163,8 +163,7 @@ interface Work extends Pick<ReportRequest, "period" | "isHere"> {
 async function addLocal(session: Session, local: string, work: Work): Promise<void> {
   const { folder, period, isHere } = work;
   if (!isHere && (await fetchAndUnpack(session, local, work)) === "") return;
-  const { collectHost } = await import("../../report/collect-host.ts");
-  const { runForReport } = await import("../../report/collect-host.ts");
+  const { collectHost, runForReport } = await import("../../report/collect-host.ts");
   const whole = { ...period, untilMs: period.untilMs === 0 ? Date.now() : period.untilMs };
   const problems = await collectHost(session, join(folder, FOLDER, local), whole, runForReport);
   for (const problem of problems) session.terminal.err(`Warning: ${local}: ${problem}`);
