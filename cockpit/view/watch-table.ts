@@ -6,7 +6,7 @@ import {
   describeSubject,
   type WatchedPath,
 } from "../../agent/core/model/index.ts";
-import { groupBy } from "../../base/index.ts";
+import { compareText, groupBy } from "../../base/index.ts";
 import type { HostClock, PairFacts, PairStatus } from "../live/follow-pair.ts";
 
 const LEVELS = {
@@ -19,7 +19,7 @@ const LEVELS = {
 /** The plot of answers, in pixels. It fits a phone. */
 const PLOT = { minutes: 15, bar: 18, gap: 3, height: 48, label: 16 } as const;
 
-/** One column for each host. A listener has one row, and its paths have theirs while they fail. */
+/** What clients got, and the probes with one column for each host. */
 export function renderWatch(
   { watched = [], nodes, clients }: PairStatus,
   certificates: PairFacts["certificates"],
@@ -29,22 +29,12 @@ export function renderWatch(
   const head = ["Checked", ...nodes.map(({ name }) => name)].map((x) =>
     h("th", { scope: "col" }, x),
   );
-  const failing = watched
-    .filter(({ isFault }) => isFault)
-    .map((one) => describeSubject(one.subject));
-  const nameOf = ({ subject }: WatchedPath): string => {
-    const name = describeSubject(subject);
-    const isFolded = subject.port > 0 && !failing.includes(name);
-    return isFolded ? `${subject.resource || "listener"} on port ${subject.port}` : name;
-  };
-  const rows = [...groupBy(watched, nameOf)]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, all]) =>
-      h("tr", { key: name }, [
-        h("th", { scope: "row" }, name),
-        nodes.map((one) => renderCell(all.filter(({ node }) => node === one.name))),
-      ]),
-    );
+  const rows = foldRows(watched).map(([name, all]) =>
+    h("tr", { key: name }, [
+      h("th", { scope: "row" }, breakable(name)),
+      nodes.map((one) => renderCell(all.filter(({ node }) => node === one.name))),
+    ]),
+  );
   const [tone, words] = clients ? LEVELS[clients.level] : [];
   const { good = 0, bad = 0 } = clients ?? {};
   const numbers = good + bad === 0 ? "" : `. Last minute: ${good} good answers, ${bad} errors`;
@@ -63,6 +53,30 @@ export function renderWatch(
       ]),
     ),
   ]);
+}
+
+/**
+ * The rows, sorted by their names. A listener has one, and so have all backends of a server. A path
+ * or a group of backends gets its own while it fails on either host.
+ */
+export function foldRows(watched: readonly WatchedPath[]): [string, readonly WatchedPath[]][] {
+  const faults = watched.filter(({ isFault }) => isFault);
+  const failing = new Set(faults.map(({ subject }) => describeSubject(subject)));
+  const nameOf = ({ subject }: WatchedPath): string => {
+    const { kind, resource, port } = subject;
+    const name = describeSubject(subject);
+    if (failing.has(name)) return name;
+    if (port > 0) return `${resource || "listener"} on port ${port}`;
+    const isPart = kind === "members" || kind === "answers";
+    return isPart ? describeSubject({ ...subject, name: resource }) : name;
+  };
+  return [...groupBy(watched, nameOf)].sort(([a], [b]) => compareText(a, b));
+}
+
+/** Lets a line break between the parts of a URL, which a browser takes for one word. */
+function breakable(text: string): readonly (string | JSX.Element)[] {
+  const parts = text.split(/(?<=\w[./])(?=[a-z])/i);
+  return parts.flatMap((part, at) => (at === 0 ? [part] : [h("wbr", {}), part]));
 }
 
 /** A bar for each minute: errors at its top, above the good answers. */
@@ -101,6 +115,6 @@ function renderCell(paths: readonly WatchedPath[]): JSX.Element {
   if (paths.length === 0) return h("td", { class: "quiet" }, "not probed");
   if (worst === undefined) return h("td", { class: "sign good" }, "● works");
   const words = describeServiceCause(worst, worst.node);
-  if (worst.isFault) return h("td", { class: "sign bad" }, `✕ ${words}`);
-  return h("td", { class: "quiet" }, `${words} (not counted)`);
+  if (worst.isFault) return h("td", { class: "sign bad" }, breakable(`✕\u00a0${words}`));
+  return h("td", { class: "quiet" }, breakable(`${words} (not counted)`));
 }
