@@ -17,6 +17,7 @@ suite("lines of one host", () => {
     ["ServerName west.example.com", "ServerName EAST.example.com", "ServerName EAST.example.com"],
     ["", "ServerAlias east.example.com", "ServerAlias east.example.com"],
     ["Header set X-Host west", "Header set X-Host east", "Header"],
+    ["", "server_name www.example east.example;", "server_name east.example"],
     ["", both, undefined],
     [both, "", undefined],
     [both, `${both}\ntimeout client 1m`, undefined],

@@ -92,7 +92,8 @@ export function findOwnLine(texts: readonly ChangedText[], hosts: Identities): D
     [];
   if (found === undefined) return null;
   // Any other line may have a secret.
-  const [directive = "", place = ""] = found.line.split(" ");
+  const [directive = "", ...words] = found.line.split(" ");
+  const place = words.find((word) => word.search(own) >= 0 || word.search(other) >= 0) ?? words[0];
   const detail = OWN_DIRECTIVE.test(found.line) ? `${directive} ${place}` : directive;
   return { code: "ownLine", node: hosts.node, subject: found.path, detail };
 }
