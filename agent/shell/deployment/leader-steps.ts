@@ -122,7 +122,9 @@ export class Leader {
     // What was accepted on the first host is not tried again.
     this.#former = former.filter(({ page }) => !blamed.includes(page));
     const checked = await awaitChecks(host, node, resource, own.needs === undefined ? [] : added);
-    await this.#judge(request.isForced, checked.down);
+    const known = plan.sparesLeader ? await ask(host, host.node, { kind: "checks", resource }) : {};
+    const down = checked.down.filter(({ subject }) => known[subject] !== "down");
+    await this.#judge(request.isForced, down);
     for (const name of checked.up) this.#seen.add(name);
     const missed = new Set(unseen.map(({ page }) => keyOf(page)));
     for (const { page } of former) if (!missed.has(keyOf(page))) this.#seen.add(keyOf(page));

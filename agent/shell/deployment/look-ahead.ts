@@ -102,9 +102,11 @@ export async function tryAhead(host: Host, plan: Plan) {
     Promise.all(hosts.map((one) => findDown(host, one, added))),
     Promise.all(hosts.map(test)),
   ]);
+  // A backend is not new to a server that runs these files: what it lacks too is no objection.
+  const known = new Set(plan.sparesLeader ? down[0]?.map(({ subject }) => subject) : []);
   return {
     unseen: [...unseen, ...listUntried(added)],
-    down: down.flat(),
+    down: down.flat().filter(({ subject }) => !known.has(subject)),
     failed: failed.flat()[0],
   };
 }
