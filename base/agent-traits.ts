@@ -168,3 +168,7 @@ export function findServerVariant(name: string): ServerTraits | null {
 function typeOf(name: string): string {
   return name.slice(name.lastIndexOf(":") + 1);
 }
+
+/** Folders that belong to the system or to many programs. No deployment takes them. */
+export const NOT_OF_A_SERVER =
+  /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:(?:usr|home)\/[^/]+|usr\/local\/etc|var\/lib|etc\/opt)$/;

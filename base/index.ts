@@ -7,6 +7,7 @@ export {
   findServer,
   findServerVariant,
   isAddressName,
+  NOT_OF_A_SERVER,
   PATH_NAMES,
   PATHS,
   type PathName,

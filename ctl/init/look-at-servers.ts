@@ -3,7 +3,13 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, join, resolve } from "node:path";
 import type { NameValues } from "../../agent/core/model/index.ts";
-import { assert, isSameAddress, OCF_STATUS, serverNamed } from "../../base/index.ts";
+import {
+  assert,
+  isSameAddress,
+  NOT_OF_A_SERVER,
+  OCF_STATUS,
+  serverNamed,
+} from "../../base/index.ts";
 import type { ServedListener } from "../../resource-agents/contract.ts";
 import { findPackages, isDebian } from "../../resource-agents/find-packages.ts";
 import {
@@ -127,7 +133,7 @@ export async function describeNew(given: NamedServer, request: ServerRequest, pa
   const notes: readonly Note[] = [
     ...noteListeners(found, request.addresses),
     ...tooLarge.map((path) => ({
-      text: `${path} is too large for a deployment; copy it to the other host`,
+      text: `${path} is too large, or not the server's own; copy it to the other host`,
       command: "",
     })),
     ...noteUnit(name, pid),
@@ -237,7 +243,7 @@ function chooseIncluded(found: FoundServer, given: readonly string[] | null) {
   );
   const packaged = findPackages([...read, ...content]);
   const wanted = [...read, ...content].filter((one) => !packaged[one] && isOfBalancer(one));
-  const tooLarge = wanted.filter(isTooLarge);
+  const tooLarge = wanted.filter((one) => NOT_OF_A_SERVER.test(one) || isTooLarge(one));
   const all = [...new Set([...wanted.filter((one) => !tooLarge.includes(one)), ...given])];
   const included = all.filter((path) => !all.some((other) => path.startsWith(`${other}/`)));
   return { included: included.sort(), tooLarge };

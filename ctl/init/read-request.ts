@@ -11,6 +11,7 @@ import {
   isHostAddress,
   isMulticast,
   isSameAddress,
+  NOT_OF_A_SERVER,
   PATHS,
   type PathName,
 } from "../../base/index.ts";
@@ -118,6 +119,8 @@ export function parseServerRequest(call: Call, addresses: readonly string[]): Se
   if (bad !== undefined) {
     throw refused(`--include '${bad}': expected a full path without blanks that exists, or none`);
   }
+  const shared = includes?.find((path) => NOT_OF_A_SERVER.test(resolve(path)));
+  if (shared) throw refused(`--include ${shared}: others use it too; expected a path below it`);
   return {
     config: call.text("config"),
     statusPort: port === undefined ? undefined : parseWhole("--status-port", port, [1, 65_535]),
@@ -142,6 +145,8 @@ export async function parsePeer(call: Call): Promise<readonly PeerLink[]> {
   if (peers.some((one) => [hostname(), ownName()].includes(one))) {
     throw refused(`--peer ${call.text("peer")}: is this host; expected the other one`);
   }
+  const network = peers.find(isNetwork);
+  if (network) throw refused(`--peer ${network}: stands for a whole network; expected one host`);
   return linksTo(peers);
 }
 

@@ -6,7 +6,12 @@ import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isSameAddress, secretValues, withoutSecrets } from "../../../base/index.ts";
+import {
+  isSameAddress,
+  NOT_OF_A_SERVER,
+  secretValues,
+  withoutSecrets,
+} from "../../../base/index.ts";
 import type {
   ServedGroup,
   ServedListener,
@@ -44,9 +49,6 @@ const NEVER_TAKEN = [
   // The authorities that the whole host trusts. A rollback must not bring withdrawn ones back.
   ...["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted"],
 ];
-/** Folders that belong to the system or to many programs. */
-const NOT_OF_A_SERVER =
-  /^\/[^/]*$|^\/(?:proc|sys|dev)\/|^\/(?:(?:usr|home)\/[^/]+|usr\/local\/etc|var\/lib|etc\/opt)$/;
 const TEST_MAX_MS = 60_000;
 const ANSWER_MAX_MS = 5000;
 /** Pages that are still open after this time count as not probed. */

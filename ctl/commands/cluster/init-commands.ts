@@ -38,6 +38,9 @@ export const INIT_COMMAND: CommandSpec = {
 export const JOIN_COMMAND: CommandSpec = {
   name: "join -",
   summary: "make this host the second of a pair, with the secret line that init has printed",
-  options: [...SHOWING, ["--force", "go on even if pages or backends answer worse on this host"]],
+  options: [
+    ...SHOWING,
+    ["--force", "go on despite what stops a deployment, except a failing test"],
+  ],
   run: async (call, words) => (await import("../../init/run-join.ts")).runJoin(call, words),
 };

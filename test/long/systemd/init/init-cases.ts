@@ -117,6 +117,8 @@ async function tryBadInput(hosts: Hosts): Promise<string> {
     [withAddress("192.168.33.0"), /whole network/],
     [withAddress(`${VIRTUAL_IP}/24`), /without a length/],
     [withPeer(FIRST), /an address of this host/],
+    [withPeer("192.168.33.0"), /whole network/],
+    [`${INIT} --server nginx --include /var/lib`, /others use it too/],
     [withPeer("ip1"), /is this host/],
     [INIT, /httpd, nginx and haproxy are installed; choose one with --server/],
     [`${INIT} --server none --nic eth9`, /no such interface/],
@@ -131,6 +133,9 @@ async function tryBadInput(hosts: Hosts): Promise<string> {
   const unit = unitOf("httpd", isEl);
   await assertRefused(hosts, ip1, [`${INIT.replace("--yes", "")} --server ${unit}`, /add --yes/]);
   await must(hosts, ip1, `${INIT} --server httpd --plan`);
+  const home = `mkdir /home/anna; sed -i 's,${FIRST}:80;,80; root /home/anna;,' ${own}`;
+  const { said } = await must(hosts, ip1, `${home}; ${INIT} --server nginx --config ${own} --plan`);
+  assert.match(said, /Note: \/home\/anna .* not the server's own/);
   await assertAsBefore(hosts, before);
   return `${rows.length} refusals`;
 }
