@@ -104,7 +104,8 @@ export async function runProgram(args: readonly string[], given: Session): Promi
     const { file, others } = takeFile(args);
     refuseElsewhere(others);
     const words = arrangeWords(modernWords(others), OPTIONS_WITH_VALUE);
-    await buildProgram({ ...session, file }, words[0]).parseAsync([...words], { from: "user" });
+    const program = buildProgram({ ...session, file, runProgram }, words[0]);
+    await program.parseAsync([...words], { from: "user" });
     return EXIT.done;
   } catch (error) {
     return report(error, session);

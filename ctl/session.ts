@@ -38,12 +38,14 @@ export interface Session {
   readonly file?: string | undefined;
   readonly paths: Paths;
   readonly terminal: Terminal;
+  /** Runs another command line of `lbctl` in this process, and returns its exit code. */
+  readonly runProgram?: ((args: readonly string[], given: Session) => Promise<number>) | undefined;
   /** Connects to the agent of this host for as long as `use` runs. Throws `CtlError`. */
   withAgent<Result>(use: (agent: AgentClient) => Promise<Result>): Promise<Result>;
 }
 
 /** The session of this process. gRPC is loaded by the first command that needs the agent. */
-export function openSession(terminal: Terminal): Session {
+export function openSession(terminal: Terminal, typed = TYPED_WORDS): Session {
   const paths = readPaths(process.env);
   return {
     paths,
@@ -53,7 +55,7 @@ export function openSession(terminal: Terminal): Session {
       const finding = findAgent(paths.socket);
       const { connectAgent } = await import("./agent-client/connect.ts");
       const by = whoAsks();
-      const command = commandLine(TYPED_WORDS.map(withoutSecret));
+      const command = commandLine(typed.map(withoutSecret));
       const person = { by, command, terminal: terminalName() };
       const agent = await connectAgent(paths, person, await finding);
       try {

@@ -38,6 +38,7 @@ export class Call implements Session {
   readonly file: Session["file"];
   readonly paths: Session["paths"];
   readonly terminal: Session["terminal"];
+  readonly runProgram: Session["runProgram"];
   readonly withAgent: Session["withAgent"];
   readonly options: Options;
 
@@ -45,6 +46,7 @@ export class Call implements Session {
     this.file = session.file;
     this.paths = session.paths;
     this.terminal = session.terminal;
+    this.runProgram = session.runProgram;
     this.withAgent = session.withAgent;
     this.options = options;
   }

@@ -172,7 +172,7 @@ async function prepare(session: Session, hostName: string): Promise<void> {
     const hold = `${HOLD}${id}-on-${local.name}`;
     if (listHolds(cib).includes(hold)) continue;
     const rule = [`constraint-id=${hold}`, "score=-INFINITY", "#uname", "ne", local.name];
-    await runStep(command("lbctl", "constraint", "location", id, "rule", ...rule));
+    await runStep(command("lbctl", "constraint", "location", id, "rule", ...rule), session);
   }
   const provisional = provisionalName(peer.addresses[0] ?? "");
   // Only systemd can restart the agent without a stop of its resources.

@@ -79,7 +79,7 @@ export async function carryOut(session: Session, steps: readonly InitStep[]): Pr
 
 async function perform(session: Session, { run, awaits }: InitStep): Promise<void> {
   const work = async (): Promise<void> => {
-    for (const one of run) await runStep(one);
+    for (const one of run) await runStep(one, session);
   };
   if (awaits === "agent") {
     // The start of a node that is alone ends only after a wait for its peer.

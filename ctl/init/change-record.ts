@@ -25,7 +25,7 @@ import { CtlError, failed, orError } from "../ctl-error.ts";
 import { replaceFile } from "../host/cluster-texts.ts";
 import { runHost } from "../host/run-host.ts";
 import type { Paths } from "../paths.ts";
-import type { Session } from "../session.ts";
+import { openSession, type Session } from "../session.ts";
 import type { InitStep } from "./plan-steps.ts";
 
 /** In the state folder: the files that `cluster destroy` took off the host. They outlive it. */
@@ -158,8 +158,16 @@ export function removeRecord(paths: Paths): void {
 }
 
 /** Runs one command without a shell; `lbctl` is this very program. Throws what it said last. */
-export async function runStep({ words, input }: FixStep): Promise<void> {
+export async function runStep({ words, input }: FixStep, within?: Session): Promise<void> {
   const [program, ...args] = words;
+  const failure = (why = "") => failed(`${commandLine(words.slice(0, 4))}: ${why}`);
+  // A start of Node.js costs more than most commands. A deployment takes over the signals.
+  if (within?.runProgram && program === "lbctl" && input === undefined && args[1] !== "deploy") {
+    const errors: string[] = [];
+    const quiet = { out() {}, data() {}, err() {}, fail: (line: string) => void errors.push(line) };
+    if ((await within.runProgram(args, openSession(quiet, words))) === 0) return;
+    throw failure(errors[0]);
+  }
   const [file, first] = program === "lbctl" ? [process.execPath, ownArguments()] : [program, []];
   // In this process group, so that Ctrl-C ends it too.
   const options = { timeout: COMMAND_MAX_MS, reject: false, input: input ?? "" };
@@ -172,7 +180,7 @@ export async function runStep({ words, input }: FixStep): Promise<void> {
   const lines = stderr.split("\n").filter((line) => line.trim() !== "");
   const why =
     lines.find((line) => line.startsWith("Error: ")) ?? lines.at(-1) ?? shortMessage ?? "";
-  throw failed(`${commandLine(words.slice(0, 4))}: ${why.replace(/^Error: /, "")}`);
+  throw failure(why.replace(/^Error: /, ""));
 }
 
 /** The arguments with which Node.js runs this program again. */

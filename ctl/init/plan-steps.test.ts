@@ -7,9 +7,9 @@ import {
   type HostLook,
   type InitStep,
   planAddresses,
+  planBoot,
   planFirewall,
   planHost,
-  planUnits,
   type ServerState,
 } from "./plan-steps.ts";
 
@@ -35,7 +35,12 @@ const PREPARED: HostLook = {
 
 const linesOf = (steps: readonly InitStep[], part: "run" | "undo" = "run") =>
   steps.flatMap((step) => step[part] ?? []).map(({ words }) => renderStep({ words }));
-const planAll = (look: HostLook) => [...planHost(look), ...planFirewall(look), ...planUnits(look)];
+const planAll = (look: HostLook) =>
+  [
+    planHost(look),
+    planFirewall(look),
+    planBoot({ isRunning: true, isDisabled: false }, look),
+  ].flat();
 const closed = (needs: readonly string[], ...when: string[]) => [
   { zone: "dmz", when, needs, isByRule: false },
 ];

@@ -102,8 +102,9 @@ export function planHost(look: HostLook): readonly InitStep[] {
 }
 
 /** Comes after the cluster has the server, so that one of the two starts it after any reboot. */
-export function planUnits({ servers }: HostLook): readonly InitStep[] {
-  return servers
+export function planBoot(agent: AgentLook, { servers }: HostLook): readonly InitStep[] {
+  const text = agent.isRunning ? "start lb-agent at boot" : "";
+  const disabling = servers
     .flatMap(({ enabledUnits }) => enabledUnits)
     .map((unit) => ({
       key: `unit ${unit}`,
@@ -111,6 +112,8 @@ export function planUnits({ servers }: HostLook): readonly InitStep[] {
       run: [command("systemctl", "disable", unit)],
       undo: [command("systemctl", "enable", unit)],
     }));
+  const run = [command("lbctl", "cluster", "enable")];
+  return [...(agent.isDisabled ? [{ text, run }] : []), ...disabling];
 }
 
 /** Changes both configurations of firewalld, because a reload would drop runtime rules. */
@@ -227,14 +230,10 @@ export interface AgentLook {
  * reason to wait for it.
  */
 export function planAgent(agent: AgentLook, isAlone: boolean): readonly InitStep[] {
-  const { isRunning, isDisabled } = agent;
-  const enable = `start lb-agent ${isRunning ? "" : "now and "}at boot`;
-  const start = [command("lbctl", "cluster", "start")];
+  const text = `start lb-agent${agent.isDisabled ? " now and at boot" : ""}`;
+  const run = [command("lbctl", "cluster", "start")];
   return [
-    ...(isDisabled ? [{ text: enable, run: [command("lbctl", "cluster", "enable")] }] : []),
-    ...(isRunning
-      ? []
-      : [{ text: isDisabled ? "" : "start lb-agent", run: start, awaits: "agent" as const }]),
+    ...(agent.isRunning ? [] : [{ text, run, awaits: "agent" as const }]),
     ...(isAlone ? [{ text: "", run: [command("lbctl", "quorum", "unblock")] }] : []),
   ];
 }

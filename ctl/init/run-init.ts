@@ -39,10 +39,10 @@ import {
   type InitStep,
   planAddresses,
   planAgent,
+  planBoot,
   planFirewall,
   planHost,
   planServer,
-  planUnits,
   planWitnessCa,
 } from "./plan-steps.ts";
 import { noteNetwork, parseNetwork } from "./read-network.ts";
@@ -249,7 +249,7 @@ async function makePlan(call: Call, work: Work) {
     ...planCluster(call, work, agent.isRunning),
     ...(work.isFirstRun ? planAgent(agent, isEmpty && !isWhole) : []),
     ...(isAdding ? planServer(addition, cib) : []),
-    ...planUnits(look),
+    ...planBoot({ ...agent, isDisabled: agent.isDisabled && work.isFirstRun }, look),
     ...(server !== null && isWhole ? [planDeployment(server.id, pair)] : []),
     ...planAddresses(addition, cib),
   ];

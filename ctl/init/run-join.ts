@@ -41,9 +41,9 @@ import {
   type InitStep,
   type Note,
   planAgent,
+  planBoot,
   planFirewall,
   planHost,
-  planUnits,
   planWitnessCa,
   reloadIfRunning,
 } from "./plan-steps.ts";
@@ -101,7 +101,8 @@ async function joinPair(call: Call, texts: ClusterTexts, recipe: Recipe): Promis
   const preparing = [...planHost(look), ...ca];
   const text = describeFiles(paths);
   const joining = isMember ? [] : [{ text, run: [JOIN] }];
-  const starting = [...planAgent(agent, false), ...planUnits(look)];
+  const starting = planAgent(agent, false);
+  const atBoot = planBoot(agent, look);
   const folders = recipe.servers.flatMap((one) => [folderOf(one), ...listIncluded(one.parameters)]);
   const certificates = recipe.servers.flatMap((one) => one.certificates);
   const all = [...folders, ...certificates].join(", ");
@@ -111,7 +112,7 @@ async function joinPair(call: Call, texts: ClusterTexts, recipe: Recipe): Promis
       : [{ text: `take from ${first}, and keep what is replaced: ${all}`, run: [] }];
   const plan = {
     title: `Plan for ${hostname()}, with ${first} as the other host`,
-    steps: [...opening, ...preparing, ...joining, ...starting, ...bringing],
+    steps: [...opening, ...preparing, ...joining, ...starting, ...atBoot, ...bringing],
     notes: [...notes, ...ofNics],
     sequel: recipe.servers.map(({ id }) => `on ${first}: lbctl resource deploy ${id}`),
   };
@@ -126,14 +127,13 @@ async function joinPair(call: Call, texts: ClusterTexts, recipe: Recipe): Promis
   await carryOut(call, starting);
   const status = await awaitMember(call, pair);
   const files = [...new Set([...folders, ...certificates].map(topOf))];
-  await takeFiles(call, status, {
-    files,
-    reload: states.flatMap(({ unit }) => reloadIfRunning(unit)),
-  });
+  const reload = states.flatMap(({ unit }) => reloadIfRunning(unit));
+  // Each change of a unit has systemd reload for a second, in which the first host can work.
+  await takeFiles(call, status, { files, reload }, () => carryOut(call, atBoot));
   // The server of this host may have failed with the files that it had.
   const { failures, localNode } = await call.getStatus();
   if (!isWhole && failures.some(({ node }) => node === localNode)) {
-    await runStep(command("lbctl", "resource", "cleanup", `node=${localNode}`));
+    await runStep(command("lbctl", "resource", "cleanup", `node=${localNode}`), call);
   }
   await finish(call, first, recipe);
 }
@@ -210,6 +210,7 @@ async function takeFiles(
   call: Call,
   status: ClusterStatus,
   undo: Pick<InitStep, "files" | "reload">,
+  meanwhile: () => Promise<void>,
 ) {
   const { paths, terminal } = call;
   const first = status.nodes.find(({ name }) => name !== status.localNode)?.name ?? "";
@@ -219,6 +220,7 @@ async function takeFiles(
     noteBegun(paths, { key: BROUGHT, ...undo });
     const id = randomUUID();
     await tellPeer(call, status, call.has("force") ? `${id} force` : id);
+    await meanwhile();
     const hears = (isEnough: () => boolean) => async (): Promise<boolean> => {
       const now = await call.getStatus();
       if (isAlone(now)) throw failed(`contact with ${first} was lost; ${notWaiting(first)}`);
@@ -237,7 +239,7 @@ async function takeFiles(
         DEPLOYMENT_MAX_MS,
       );
     }
-  }
+  } else await meanwhile();
   if (readAttributes(await call.getStatus()).own !== "") await tellPeer(call, status, "");
   const changed = noteEnded(paths, BROUGHT);
   if (await isHeld()) {
@@ -261,6 +263,9 @@ async function finish(call: Call, first: string, { addresses }: Recipe): Promise
     findings.every(({ affects }) => affects !== "service");
   let status = await call.getStatus();
   const isSettled = async (): Promise<boolean> => {
+    // The hosts are known to be equal only after an inspection of the new files.
+    const isEqual = status.drift.differenceCount === 0;
+    if (isEqual && isReady(status) && judgeStatus(status).tone === "good") return true;
     await call.withAgent((agent) => inspectNodes(agent, { ...terminal, err: () => {} }));
     status =
       (await untilStatus(call, isReady, AbortSignal.timeout(1000))) ?? (await call.getStatus());

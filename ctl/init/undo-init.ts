@@ -26,7 +26,7 @@ export async function stopKeepingServers(call: Call, stop: () => Promise<void>):
   );
   if (kept.length === 0) return stop();
   const node = status.localNode;
-  const lbctl = (...words: readonly string[]) => orError(runStep(command("lbctl", ...words)));
+  const lbctl = (...words: readonly string[]) => orError(runStep(command("lbctl", ...words), call));
   // The other host goes on with the configuration, so nothing of this may be written into it.
   const setMaintenance = (value: string) =>
     lbctl("node", "attribute", node, `maintenance=${value}`, "--transient");

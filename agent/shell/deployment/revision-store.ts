@@ -27,7 +27,7 @@ import {
 import { Stopped } from "./stopped.ts";
 
 /** From this many files on, one flush of their file systems is faster than one for each. */
-const FLUSHED_SINGLY_MAX = 400;
+const FLUSHED_SINGLY_MAX = 40;
 /** Files are read in parts of this size, so that a large one takes no more memory. */
 const PART = Buffer.allocUnsafe(256 * 1024);
 
