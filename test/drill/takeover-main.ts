@@ -28,8 +28,6 @@ const READY_LIMIT_MS = 120_000;
 const HEALTHY_MS = 1000;
 /** The processes of one host are stopped for this long, once a second. */
 const STOPPED_MS = 50;
-/** A crashed host is torn down only after the takeovers that are compared most closely. */
-const FROZEN_MS = 400;
 /** By name: the seconds between keepalived's advertisements, or null for a profile of ours. */
 const ENTRANTS = {
   instant: null,
@@ -155,7 +153,7 @@ async function strike(row: Contestant & { readonly watch: Watch }, fault: "crash
   const servers = active.processes().filter((one) => one.name === "nginx");
   const struckAt =
     fault === "crash"
-      ? await active.crash({ frozenMs: FROZEN_MS })
+      ? await active.crash(listManagers(active))
       : active.kill(servers.map((one) => one.insidePid));
   await pause(HEALTHY_MS);
   await untilServed();
@@ -175,9 +173,7 @@ async function countFalseMoves(all: readonly Contestant[], { seconds, loads }: S
   for (let turn = 0; performance.now() < endsAt; turn++) {
     await pause(1000);
     const pids = (loads.includes("stops") ? all : []).flatMap(({ lab }) =>
-      (lab.hosts[turn % 2]?.processes() ?? [])
-        .filter(({ command }) => /lb-agent|lb-heartbeat|^keepalived/.test(command.join(" ")))
-        .map(({ pid }) => pid),
+      listManagers(lab.hosts[turn % 2]),
     );
     for (const pid of pids) killQuietly(pid, "SIGSTOP");
     await pause(STOPPED_MS);
@@ -187,6 +183,13 @@ async function countFalseMoves(all: readonly Contestant[], { seconds, loads }: S
     const moves = counts.reduce((sum, count) => sum + count(), 0);
     console.log(`false moves: ${name.padEnd(16)} ${moves} in ${seconds} s`);
   }
+}
+
+/** The pids of the programs that are compared. */
+function listManagers(host: Host | undefined): number[] {
+  return (host?.processes() ?? [])
+    .filter(({ command }) => /lb-agent|lb-heartbeat|^keepalived/.test(command.join(" ")))
+    .map(({ pid }) => pid);
 }
 
 /** Counts from now on, by the kernel's events. A renewal is shown like a new address. */

@@ -40,6 +40,8 @@ export interface HostPlan {
 
 /** So long `ip` needs at most to start. */
 const IP_START_MS = 100;
+/** Longer than the takeovers that are compared most closely. */
+const FROZEN_MS = 400;
 
 /** A host: down (as made), or up, with all its namespaces. `boot` and `crash` go to and fro. */
 export class Host {
@@ -114,16 +116,15 @@ export class Host {
    * kills all the rest, about a millisecond later. Resolves, with the instant just before, when
    * nothing of the host is left.
    *
-   * With `frozenMs` the processes are stopped, and killed that much later. Tearing down a host
-   * keeps the kernel busy that it shares with the survivor, which no real crash does.
+   * Processes that are `frozen` stop at once, and the host is killed only a while later. Tearing it
+   * down keeps the kernel busy that it shares with the survivor, which no real crash does.
    */
-  async crash({ frozenMs = 0 } = {}): Promise<number> {
+  async crash(frozen: readonly number[] = []): Promise<number> {
     const namespaces = this.#up();
-    const frozen = frozenMs > 0 ? this.processes() : [];
     const at = monotonicMs();
     this.#wires.switchOffNow(this.#plan.ports.map(({ port }) => port));
-    for (const { pid } of frozen) killQuietly(pid, "SIGSTOP");
-    await pause(frozenMs);
+    for (const pid of frozen) killQuietly(pid, "SIGSTOP");
+    if (frozen.length > 0) await pause(FROZEN_MS);
     this.#namespaces = undefined;
     await endNamespaces(namespaces);
     for (const { port } of this.#plan.ports) await this.#wires.unplug(port);
