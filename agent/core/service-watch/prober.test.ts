@@ -183,7 +183,7 @@ suite("who meets a page that fails", () => {
 
   test("errors that have been as frequent since the first clients are not new", () => {
     const host = new Host(contextOf([{}])).run(6000, { "/": [20, 30] }, ofPages("serverError"));
-    host.focus("page", 1000).run(3000, { "/": [8, 12] });
+    host.focus("page", 1000).run(4000, { "/": [8, 12] });
     assert.equal(host.last("page"), "serverError none");
   });
 
