@@ -251,14 +251,13 @@ for (const server of SERVERS) {
 
     test("a new member that is down can be overruled, and does not stop a first copy", async () => {
       const [active] = await byRole(site);
-      const { inForce } = await revisionsOf(active);
       const slip = `echo 'ProxyPass /t9/ http://${MEMBER}:8089/' >>${t1}`;
       await refused(active, `${slip}; ${DEPLOY}`, { status: 1, says: [":8089", "--force"] });
       await change(0, `${DEPLOY} --force`);
       assert.match(site.second.readFile(t1) ?? "", /t9/);
       await must(active, `rm -r /var/lib/lb-cluster/revisions/*; sed -i /t9/d ${t1}`);
       await change(0, DEPLOY);
-      await change(1, `lbctl resource rollback webserver ${inForce} --yes`);
+      await change(1, `sed -i /t9/d ${t1}; ${DEPLOY}`);
     });
 
     test("files that are left out are not removed, and are named if they differ", async () => {
