@@ -70,7 +70,8 @@ export function verdictDeadline(departure: Departure | null, now: Instant): Inst
 }
 
 function dampedUntil({ at, count }: Departure): Instant {
-  return at + Math.min(DAMPING_FIRST_MS * 2 ** Math.min(count - 1, 10), DAMPING_MAX_MS);
+  const ms = Math.min(DAMPING_FIRST_MS * 2 ** Math.min(count - 1, 10), DAMPING_MAX_MS);
+  return at + ms + ms / 100; // This host's clock may be a little fast.
 }
 
 function depart(
@@ -106,7 +107,8 @@ function checkMove(
   );
   const faults = listFaults(left.view, other.view);
   const isGood = after !== null && (after >= 50 || after > (before ?? 100) + BETTER_PERCENT);
-  const isWorse = before !== null && after !== null && after <= before - WORSE_PERCENT;
+  const lost = before === null || after === null ? 0 : before - after;
+  const isWorse = lost >= WORSE_PERCENT || (after === 0 && lost > BETTER_PERCENT);
   if (isGood && !isMet && !isWorse) return { ...departure, result: "better" };
   const stillServes = faults.every((one) => one.isShared || isSame(one.probeState));
   const isFailing = other.view.clients?.counts.some(({ state }) => state === "failing") === true;

@@ -181,6 +181,17 @@ suite("who meets a page that fails", () => {
     });
   }
 
+  test("a page that clients failed at is probed again once they are served", () => {
+    const host = served().run(20_000, { "/": [0, 20], "/api/": [0, 5] }, ofPages("serverError"));
+    assert.equal(host.last("page"), "serverError most");
+    host.run(15_000, { "/": [20, 0], "/api/": [5, 0] }, ofPages("ok"));
+    const told = [...host.prober.turns.values()].filter((one) => one.probe.means.kind === "page");
+    assert.deepEqual(
+      told.map((one) => one.told?.impact),
+      ["none", "none"],
+    );
+  });
+
   test("errors that have been as frequent since the first clients are not new", () => {
     const host = new Host(contextOf([{}])).run(6000, { "/": [20, 30] }, ofPages("serverError"));
     host.focus("page", 1000).run(4000, { "/": [8, 12] });

@@ -18,7 +18,7 @@ import {
 } from "../model/index.ts";
 import { type PortCount, UNANSWERED } from "./client-meters.ts";
 import { LANES, type Probe, type ProbeContext, planProbes } from "./plan-probes.ts";
-import { BURST_MS, RUN_UNSEEN } from "./tracks.ts";
+import { BURST_MS, isMet, RUN_UNSEEN } from "./tracks.ts";
 import {
   addPorts,
   addSample,
@@ -442,7 +442,13 @@ function isDueClosely({ focus, traffic }: Prober, turn: Turn, now: Instant): boo
   );
   const leastMs = isTimed(probe) ? 0 : 2 * BURST_MS;
   if (ms < UNWANTED_MS && now - askedAt >= Math.max(leastMs, ms) - EARLY_MS) return true;
-  return traffic !== null && hasSign(traffic, probe, askedAt);
+  return traffic !== null && (hasSign(traffic, probe, askedAt) || isOutdated(traffic, turn, now));
+}
+
+/** True when clients no longer meet a fault, while the last report says that they do. */
+function isOutdated(traffic: Traffic, { probe, bad, told, askedAt }: Turn, now: Instant): boolean {
+  if (bad === null || told === null || !isMet(told) || now - askedAt < FRESH_MS) return false;
+  return impactOf(traffic, probe, { ...bad, isAnswered: false, isLossSeen: true }) === "none";
 }
 
 /** The probes whose lane has its turn, and the main ones that were never sent. */

@@ -367,6 +367,7 @@ suite("service watch: a move is an experiment", () => {
     [[0, 0], "same", 1],
     [[40, 40], "same", 1],
     [[40, 0], "worse", 2],
+    [[20, 0], "worse", 2],
     [[null, null], "unknown", 1],
   ] as const) {
     test(`${clients[0]} % of the clients served before, ${clients[1]} % after: ${result}`, () => {
