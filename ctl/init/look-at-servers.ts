@@ -118,6 +118,9 @@ export async function describeNew(given: NamedServer, request: ServerRequest, pa
   const problem = obstacles?.find(({ severity }) => severity === "blocks")?.problem;
   if (problem !== undefined) throw refused(`${name} could not start: ${problem}`);
   const found = await readServer(plain, paths);
+  if (name !== "httpd" && request.statusPort !== undefined) {
+    throw refused(`--status-port ${request.statusPort}: only for httpd, and this is ${name}`);
+  }
   const port = name === "httpd" ? chooseStatusPort(found, request.statusPort) : null;
   // A status page is asked once it is there.
   const pid = await findPid(plain, paths);

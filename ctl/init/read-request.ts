@@ -78,6 +78,7 @@ export async function placeAddress(
   const nic = wanted ?? route.nic;
   const { isArpEvidence, isOnLoopback } = PATHS[path];
   if (!isArpEvidence) return wanted ?? (isOnLoopback ? null : nic) ?? "lo";
+  if (nic === "lo") throw refused("--nic lo: no client reaches it; expected the link of clients");
   if (nic === null) {
     const router = await explainRouter(pair.peer.addresses, "--network ");
     throw router

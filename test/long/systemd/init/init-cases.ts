@@ -122,6 +122,8 @@ async function tryBadInput(hosts: Hosts): Promise<string> {
     [withPeer("ip1"), /is this host/],
     [INIT, /httpd, nginx and haproxy are installed; choose one with --server/],
     [`${INIT} --server none --nic eth9`, /no such interface/],
+    [`${INIT} --server none --nic lo`, /no client reaches it/],
+    [`${INIT} --server nginx --status-port 8099`, /only for httpd/],
     [`${INIT} --server none --witness ftp://x`, /--witness/],
     [`${INIT} --server nginx --config ${own}`, /only this host has; to fix: sed -i/],
     ["lbctl join -", /not a join line/, "hello\n"],
