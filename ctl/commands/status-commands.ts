@@ -101,7 +101,8 @@ async function showStatus(call: Call): Promise<void> {
   const isFull = call.has("full");
   const hidesInactive = call.has("hideInactive");
   const daemon: DaemonState = { isActive: true, isEnabled: existsSync(UNIT_LINK) };
-  const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
+  // Only JSON has it, and loading the data of locales takes a seventh of the command's time.
+  const timeZone = call.isJson() ? Intl.DateTimeFormat().resolvedOptions().timeZone : "";
   const present = (status: ReadStatus) => {
     const verdictParts = judgeStatus(status);
     return { ...status, verdict: verdictParts.state, verdictParts, timeZone };
