@@ -421,8 +421,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "the service watch does not undo a move that made things worse",
     file: "service-watch/decide-move.ts",
-    right: "const WORSE_PERCENT = 30;",
-    wrong: "const WORSE_PERCENT = 300;",
+    right: "if (isWorse && stillServes &&",
+    wrong: "if (isWorse && !stillServes &&",
     by: "serves-badly",
   },
   {

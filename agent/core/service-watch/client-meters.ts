@@ -165,7 +165,15 @@ export function isPeak({ intervals, countedAt: now }: Meter, sinceAt: Instant): 
 
 /** The share of good answers in the last seconds. */
 export function percentGood(meter: Meter): number {
-  return ["failing", "missing"].includes(stateOf(meter)) ? 0 : 100 - percentBad(presentOf(meter));
+  const state = stateOf(meter);
+  const isNone = state === "missing" || (state === "failing" && !isBadLuck(meter));
+  return isNone ? 0 : 100 - percentBad(presentOf(meter));
+}
+
+/** Where most answers have been errors anyway, a moment without a good one is chance. */
+function isBadLuck({ intervals, goodAt, countedAt }: Meter): boolean {
+  if (goodAt === null || countedAt - goodAt >= MISSING.leastMs) return false;
+  return percentBad(sum(intervals.filter(({ at }) => at < goodAt && goodAt - at < 3000))) > 50;
 }
 
 /** The answers of the last minute, as far as they came after `afterAt`. */

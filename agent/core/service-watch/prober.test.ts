@@ -2,7 +2,15 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ServedListener, ServedPage } from "../../../base/index.ts";
 import type { ServiceAnswer } from "../model/index.ts";
-import { addPortCount, judgePort, type PortMeter } from "./client-meters.ts";
+import {
+  addCount,
+  addPortCount,
+  judgePort,
+  type PortMeter,
+  percentGood,
+  startMeter,
+  stateOf,
+} from "./client-meters.ts";
 import { type Probe, type ProbeContext, planProbes, SUBJECTS_MAX } from "./plan-probes.ts";
 import { beatMs, NO_PROBES, type ProberEvent, type Reply, stepProber } from "./prober.ts";
 
@@ -251,6 +259,23 @@ suite("who meets a page that fails", () => {
     const last = answers.findLast(({ subject }) => subject.kind === "answers");
     assert.deepEqual([last?.subject.name, last?.detail], ["/api/", "20"]);
   });
+});
+
+suite("the share of good answers", () => {
+  for (const [name, good, silentMs, percent] of [
+    ["is gone as soon as a host that served fails", 20, 250, 0],
+    ["outlasts a moment without one where most have been errors", 4, 250, 18],
+    ["is gone there too when none comes any more", 4, 1000, 0],
+  ] as const) {
+    test(name, () => {
+      let meter = startMeter(0, 0);
+      for (let now = 250; now <= 20_000 + silentMs; now += 250) {
+        const count = now > 20_000 ? { good: 0, bad: 20 } : { good, bad: 20 - good };
+        meter = addCount(meter, count, now);
+      }
+      assert.deepEqual([stateOf(meter), percentGood(meter)], ["failing", percent]);
+    });
+  }
 });
 
 suite("the kernel's counts of a port", () => {
