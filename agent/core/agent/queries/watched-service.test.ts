@@ -2,7 +2,15 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
-import { type Cib, type Constraint, emptyCib, type NameValues } from "../../model/index.ts";
+import {
+  type Cib,
+  type Constraint,
+  emptyCib,
+  type NameValues,
+  type OperationRecord,
+  type ProbeState,
+  subjectKey,
+} from "../../model/index.ts";
 import { NOT_WATCHED, noteLinkDown } from "../../service-watch/index.ts";
 import { settleServiceWatch } from "../checks/watch-service.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
@@ -88,6 +96,33 @@ suite("the verdict of the service watch", () => {
       ).map(({ text }) => text);
     assert.deepEqual(tell(3, 900), ["web keeps failing on both nodes"]);
     assert.deepEqual([tell(1, 900), tell(9, 10_000)], [[], []]);
+  });
+
+  test("a fault is not said to harm nobody beside one that clients meet", () => {
+    const started: OperationRecord = {
+      ...{ operation: "start", intervalMs: 0, callId: 1, expectedStatus: 0, digest: "d" },
+      ...{ outcome: { kind: "exited", status: 0 }, changedAt: 0, changedAtWallMs: 0 },
+      ...{ ranForMs: 1, reason: "" },
+    };
+    const page: ProbeState = {
+      subject: { kind: "page", resource: "web", name: "http://www/", port: 80 },
+      ...{ outcome: "serverError", detail: "503", certainty: "proven", impact: "none" },
+      ...{ wasBetter: true, sinceAt: NOW, goodAt: null, provenAt: NOW, heardAt: NOW },
+    };
+    const answers = { kind: "answers", resource: "web", name: "*", port: 0 } as const;
+    const areHarmless = (faults: readonly ProbeState[]): readonly boolean[] => {
+      const state = stateOf([]);
+      const resources = [{ resource: "vip", records: [started], repairs: 0 }];
+      const probeStates = new Map(faults.map((one) => [subjectKey(one.subject), one]));
+      const serviceWatch = { ...NOT_WATCHED, here: { probeStates, clients: null } };
+      const localHistory = { ...state.localHistory, resources };
+      return explainService({ ...state, localHistory, serviceWatch }, NOW).map(({ text }) =>
+        text.includes("No client was seen to fail"),
+      );
+    };
+    assert.deepEqual(areHarmless([page]), [true]);
+    const met: ProbeState = { ...page, subject: answers, detail: "40", impact: "some" };
+    assert.deepEqual(areHarmless([page, met]), [false, false]);
   });
 
   test("two VLANs that go down with one cable are no flapping link", () => {

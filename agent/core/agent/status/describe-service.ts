@@ -112,6 +112,9 @@ function explainClients(state: AgentState, isHere: boolean, now: Instant): reado
   if (worst === null) return [];
   const { level, faults } = worst;
   const node = nameOf(state, isHere);
+  // Where clients fail, nothing tells which of several faults is to blame.
+  const isMet = faults.some(({ probeState }) => probeState.impact === "some");
+  const unmet = isMet ? "" : ". No client was seen to fail by it";
   return faults
     .slice(0, level === "degraded" ? DEGRADED_MAX : 1)
     .map(({ probeState, isShared }) => {
@@ -120,7 +123,6 @@ function explainClients(state: AgentState, isHere: boolean, now: Instant): reado
       const lookAt = `on ${node}: ${lookAtServiceCause(probeState)}`;
       const about = { node, resource: probeState.subject.resource, summary: cause, lookAt };
       if (level === "degraded") {
-        const unmet = probeState.impact === "some" ? "" : ". No client was seen to fail by it";
         return findingOf("service-degraded", { ...about, text: `Degraded: ${cause}${unmet}` });
       }
       const age = renderAge(now - Math.min(...faults.map((one) => one.probeState.sinceAt)));
