@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 
-import { type BatchResult, runBatch } from "./batch.ts";
+import { runBatch, type SeedOrder } from "./batch.ts";
 import { DENSE_SEED_FIRST, hasWatchdogs, PROTECTIONS } from "./faults/protection.ts";
 import { ADDRESSES, CLONES, LAYOUTS, WARM } from "./faults/workload.ts";
-import { bundleSimulator } from "./find-defects.ts";
+import { bundleSimulator, SeedRunner } from "./find-defects.ts";
 import { FAULT_NAMES, runSeed } from "./random-run.ts";
 
 /** Seeds with faults close together: the fewest that have every layout. `npm run sim` runs more. */
@@ -25,14 +25,15 @@ suite("seeds", () => {
   const program = join(folder, "worker.cjs");
   // As one file the sources are a third faster than module by module.
   suiteSetup(() => bundleSimulator(program, null));
-  suiteTeardown(() => rmSync(folder, { recursive: true, force: true }));
+  // One process for all single seeds: a new one compiles for as long as a seed takes.
+  const runner = new SeedRunner(program);
+  suiteTeardown(() => {
+    runner.end();
+    rmSync(folder, { recursive: true, force: true });
+  });
 
-  /** Runs these seeds, and fails with all that they broke. */
-  async function runSeeds(first: number, last: number): Promise<BatchResult> {
-    const order = { first, last, hours: null, tokenTimeoutMs: null, focus: null, workers: 1 };
-    const batch = await runBatch(order, program);
-    assert.deepEqual(batch.failures, []);
-    return batch;
+  async function keepsRules(order: SeedOrder): Promise<void> {
+    assert.equal(await runner.run(order), null, `seed ${order.seed}`);
   }
 
   test("the same seed twice gives the same trace, and another seed another one", () => {
@@ -44,13 +45,13 @@ suite("seeds", () => {
 
   test("seeds with calm times between faults keep every rule, with watchdogs too", async () => {
     assert.deepEqual(new Set(SPARSE_SEEDS.map(hasWatchdogs)), new Set([true, false]));
-    for (const seed of SPARSE_SEEDS) await runSeeds(seed, seed);
+    for (const seed of SPARSE_SEEDS) await keepsRules({ seed, tokenTimeoutMs: null, focus: null });
   }).timeout(BUSY_MAX_MS);
 
   test("seeds in which hosts only serve badly keep the rules of the service watch", async () => {
-    const seeds = { first: DENSE_SEED_FIRST, last: DENSE_SEED_FIRST + 2, hours: null };
-    const order = { ...seeds, tokenTimeoutMs: 5000, focus: "serves-badly", workers: 1 };
-    assert.deepEqual((await runBatch(order, program)).failures, []);
+    for (let seed = DENSE_SEED_FIRST; seed <= DENSE_SEED_FIRST + 2; seed++) {
+      await keepsRules({ seed, tokenTimeoutMs: 5000, focus: "serves-badly" });
+    }
   }).timeout(BUSY_MAX_MS);
 
   for (const [seed, what] of [
@@ -60,16 +61,22 @@ suite("seeds", () => {
     [10060, "slow backends at a peak, or a lost route after a silent gateway"],
     [20010, "a gateway that ignores probes, beside slow backends"],
     [20037, "a night right after a peak"],
+    [30009, "a moment without a good answer right before a move that does harm"],
   ] as const) {
     test(`seed ${seed}: the watch is not misled by ${what}`, async () => {
-      const seeds = { first: seed, last: seed, hours: null };
-      const order = { ...seeds, tokenTimeoutMs: null, focus: "serves-badly", workers: 1 };
-      assert.deepEqual((await runBatch(order, program)).failures, []);
+      await keepsRules({ seed, tokenTimeoutMs: null, focus: "serves-badly" });
     }).timeout(BUSY_MAX_MS);
   }
 
   test("seeds with every kind of fault, layout and protection keep every rule", async () => {
-    const batch = await runSeeds(DENSE_SEED_FIRST, DENSE_SEED_FIRST + DENSE_SEEDS - 1);
+    const seeds = {
+      first: DENSE_SEED_FIRST,
+      last: DENSE_SEED_FIRST + DENSE_SEEDS - 1,
+      hours: null,
+    };
+    const order = { ...seeds, tokenTimeoutMs: null, focus: null, workers: 1 };
+    const batch = await runBatch(order, program);
+    assert.deepEqual(batch.failures, []);
     assert.deepEqual(new Set(batch.faults.keys()), new Set(FAULT_NAMES));
     const layouts = [...LAYOUTS, ADDRESSES, CLONES, WARM].map(({ name }) => name);
     assert.deepEqual(batch.layouts, new Set(layouts));

@@ -10,10 +10,10 @@ import {
   type RunResult,
   VIRTUAL_IP,
 } from "../index.ts";
-import { watchForStatus } from "./watch-status.ts";
+import { askStatus, watchForStatus } from "./watch-status.ts";
 
 const COMMAND_LIMIT_MS = 120_000;
-/** Most questions start `lbctl`: a long wait asks less often, to spare the processor. */
+/** Many questions start a program: a long wait asks less often, to spare the processor. */
 const POLL_LEAST_MS = 100;
 const POLL_MOST_MS = 1000;
 const POLL_SHARE = 0.1;
@@ -166,7 +166,7 @@ export function untilStatus(
   const probe = async () => {
     if (wasAsked) await watchForStatus(host, holds);
     wasAsked = true;
-    const { value, why } = await readStatus(host);
+    const { value, why } = await askStatus(host);
     if (value === undefined) return { why };
     return holds(value) ? { value, why: "" } : { why: describe(value) };
   };

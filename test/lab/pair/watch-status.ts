@@ -1,5 +1,6 @@
 /** Waiting for a status without starting `lbctl` again and again, which is costly. */
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
+import { messageOf } from "../../../base/index.ts";
 import { type AgentClient, connectAgent } from "../../../ctl/agent-client/connect.ts";
 import { findAgent } from "../../../ctl/agent-client/find-agent.ts";
 import { readPaths } from "../../../ctl/paths.ts";
@@ -15,9 +16,24 @@ export async function connectTo(host: Host): Promise<AgentClient | null> {
   return found.state === "answers" ? connectAgent(paths, PERSON, found) : null;
 }
 
+/** The status that the agent of a host tells, or why it tells none. */
+export async function askStatus(
+  host: Host,
+): Promise<{ readonly value?: ClusterStatus; readonly why: string }> {
+  const agent = await connectTo(host);
+  if (agent === null) return { why: "no agent answers" };
+  try {
+    return { value: await agent.getStatus(), why: "" };
+  } catch (error) {
+    return { why: messageOf(error) };
+  } finally {
+    agent.close();
+  }
+}
+
 /**
  * Returns when the agent of a host tells a status that satisfies the condition, when it cannot be
- * watched, or after a few seconds. That is only a hint: the caller asks `lbctl`, and judges by it.
+ * watched, or after a few seconds. That is only a hint: the caller asks again, and judges by that.
  */
 export async function watchForStatus(
   host: Host,
@@ -31,10 +47,10 @@ export async function watchForStatus(
     try {
       if (holds(status)) ending.abort();
     } catch {
-      ending.abort(); // It throws again in the test, with the status of `lbctl`.
+      ending.abort(); // It throws again in the test.
     }
   };
-  // An agent that ends meanwhile is for `lbctl` to report.
+  // An agent that ends meanwhile is for the next question to report.
   await agent.watchStatus(look, ending.signal).catch(() => {});
   clearTimeout(timer);
   agent.close();
