@@ -186,7 +186,7 @@ const LINES_MAX = 200;
 
 export const DRIFT_COMMAND: CommandSpec = {
   name: "drift",
-  summary: `show unintended differences between the hosts; exits with ${EXIT.amiss} if it finds any`,
+  summary: `show unintended differences between the hosts; exits with ${EXIT.amiss} if any exist`,
   options: [
     ["--names-only", "do not print differences within files"],
     ["--now", "make both nodes check again first"],
