@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
 import { test } from "mocha";
 
@@ -34,4 +34,11 @@ test("a secret typed at a terminal is not shown, and may be longer than its line
   const shown = await typeAtTerminal(`${SECRET}\r`);
   assert.match(shown, /read 5005 789/);
   assert.ok(!shown.includes("0123456789"), shown);
+});
+
+test("blank lines that were copied along with it are passed over", async () => {
+  assert.match(await typeAtTerminal(`\r  \r${SECRET}\r`), /read 5005 789/);
+  const input = `\r\n  \n${SECRET}\nmore\n`;
+  const piped = spawnSync(process.execPath, ["--import=tsx", "--eval", PROGRAM], { input });
+  assert.match(String(piped.stdout), /read 5005 789/);
 });

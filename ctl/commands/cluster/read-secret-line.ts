@@ -4,8 +4,9 @@ import { Writable } from "node:stream";
 const LINE_MAX_CHARACTERS = 65_536;
 
 /**
- * The first line of standard input, cut at a limit. A terminal shows none of it, and takes lines
- * longer than the 4095 characters that its own editing does. Control-C ends the process.
+ * The first line of standard input that is not blank, cut at a limit. A terminal shows none of it,
+ * and takes lines longer than the 4095 characters that its own editing does. Control-C ends the
+ * process.
  */
 export async function readSecretLine(input: NodeJS.ReadStream): Promise<string> {
   return input.isTTY ? readHidden(input) : readPlain(input);
@@ -15,7 +16,8 @@ function readHidden(input: NodeJS.ReadStream): Promise<string> {
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   const reader = createInterface({ input, output: nowhere, terminal: true, historySize: 0 });
   return new Promise((resolve) => {
-    reader.once("line", (line) => {
+    reader.on("line", (line) => {
+      if (line.trim() === "") return;
       resolve(line);
       reader.close();
     });
@@ -31,7 +33,7 @@ async function readPlain(input: NodeJS.ReadStream): Promise<string> {
   let text = "";
   for await (const chunk of input) {
     text += String(chunk);
-    if (text.includes("\n") || text.length > LINE_MAX_CHARACTERS) break;
+    if (text.trimStart().includes("\n") || text.length > LINE_MAX_CHARACTERS) break;
   }
-  return text.split("\n")[0] ?? "";
+  return text.trimStart().split("\n")[0] ?? "";
 }
