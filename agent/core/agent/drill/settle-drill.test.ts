@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import {
+  DRILL_LEASE_MS,
   type DrillOrder,
   emptyHistory,
   type NodeHistory,
@@ -101,6 +102,7 @@ suite("orders of a drill", () => {
     return told.kind === "done" ? told.notes.join() : told.kind;
   };
   const begin = { kind: "begin", id: "n", scenario: "switchover", by: "", promisedMs: 0 } as const;
+  const strike = { kind: "strike", id: "n", scenario: "host-crash" } as const;
   const free = inStandby(null, { hasPeer: true, there: null });
   const serving = { ...free, localHistory: historyOf("ip1", ["start", 0]) };
 
@@ -109,6 +111,9 @@ suite("orders of a drill", () => {
     ["the one that serves does not measure", serving, begin, "ip1 runs web: a drill is measured"],
     ["two at once are refused", { ...free, drill: AWAY }, begin, "a drill is already under way"],
     ["what is over cannot go on", free, { kind: "goOn", id: "d" }, "over"],
+    ["a node alone has nothing to test", { ...free, ring: null }, begin, "ip2 is away"],
+    ["the passive node is not struck", free, strike, "ip1 runs nothing"],
+    ["nor is one whose peer has not been met", serving, strike, "ip2 is away"],
     [
       "an agent that nobody starts again is not killed",
       serving,
@@ -121,6 +126,17 @@ suite("orders of a drill", () => {
       assert.ok(told.startsWith(expected), told);
     });
   }
+
+  test("each word of lbctl gives a drill more time, until its end keeps the result", () => {
+    const asker = { from: "here", requestId: 1 } as const;
+    const open: AgentState = { ...free, drill: { ...AWAY, phase: "open" } };
+    const going = acceptDrillOrder(open, asker, { kind: "goOn", id: "d" }, NOW + 500).state;
+    assert.equal(going.drill?.endsAt, NOW + 500 + DRILL_LEASE_MS);
+    const end = { kind: "end", id: "d", result: { outageMs: "0" } } as const;
+    const ended = acceptDrillOrder(going, asker, end, NOW + 600).state;
+    assert.deepEqual(ended.drill?.phase === "returning" && ended.drill.result, end.result);
+    assert.equal(give(ended, { kind: "goOn", id: "d" }), "returning");
+  });
 
   test("an order is read as it was given, and one of a newer release is none", () => {
     assert.deepEqual(parseDrillOrder(JSON.stringify(begin)), begin);

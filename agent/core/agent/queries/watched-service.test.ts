@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
+import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import {
   type Cib,
   type Constraint,
   emptyCib,
   type NameValues,
-  type OperationRecord,
   type ProbeState,
   subjectKey,
 } from "../../model/index.ts";
@@ -99,11 +99,6 @@ suite("the verdict of the service watch", () => {
   });
 
   test("a fault is not said to harm nobody beside one that clients meet", () => {
-    const started: OperationRecord = {
-      ...{ operation: "start", intervalMs: 0, callId: 1, expectedStatus: 0, digest: "d" },
-      ...{ outcome: { kind: "exited", status: 0 }, changedAt: 0, changedAtWallMs: 0 },
-      ...{ ranForMs: 1, reason: "" },
-    };
     const page: ProbeState = {
       subject: { kind: "page", resource: "web", name: "http://www/", port: 80 },
       ...{ outcome: "serverError", detail: "503", certainty: "proven", impact: "none" },
@@ -112,7 +107,7 @@ suite("the verdict of the service watch", () => {
     const answers = { kind: "answers", resource: "web", name: "*", port: 0 } as const;
     const areHarmless = (faults: readonly ProbeState[]): readonly boolean[] => {
       const state = stateOf([]);
-      const resources = [{ resource: "vip", records: [started], repairs: 0 }];
+      const resources = [{ resource: "vip", records: [EXAMPLE_RECORD], repairs: 0 }];
       const probeStates = new Map(faults.map((one) => [subjectKey(one.subject), one]));
       const serviceWatch = { ...NOT_WATCHED, here: { probeStates, clients: null } };
       const localHistory = { ...state.localHistory, resources };
