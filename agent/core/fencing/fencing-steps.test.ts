@@ -13,7 +13,7 @@ import {
   stepFencing,
 } from "./index.ts";
 
-const WISH: FencingRequest = {
+const REQUEST: FencingRequest = {
   target: "ip2",
   method: "reboot",
   client: "the cluster",
@@ -40,9 +40,9 @@ class Play {
   readonly #levels: readonly FencingLevel[];
   #callId = 1;
 
-  constructor(levels: readonly FencingLevel[], wish: Partial<FencingRequest> = {}) {
+  constructor(levels: readonly FencingLevel[], request: Partial<FencingRequest> = {}) {
     this.#levels = levels;
-    this.fencing = beginFencing(NO_FENCING, { ...WISH, ...wish }, 0);
+    this.fencing = beginFencing(NO_FENCING, { ...REQUEST, ...request }, 0);
   }
 
   facts(): FencingFacts {
@@ -157,7 +157,7 @@ suite("fencing", () => {
   test("others get their time first, unless a person wants it at once", () => {
     const play = new Play([level("a")], { delayMs: 300 }).run(DONE);
     assert.deepEqual([play.told, fencingDeadline(play.fencing)], [[], 300]);
-    play.fencing = beginFencing(play.fencing, { ...WISH, isDelayed: false }, 10);
+    play.fencing = beginFencing(play.fencing, { ...REQUEST, isDelayed: false }, 10);
     play.now = 10;
     assert.deepEqual(play.run(DONE).told, ["reboot by a", "fenced"]);
   });

@@ -28,7 +28,7 @@ suite("a peer that is heard and does not hear this node", () => {
     assert.ok(!world.said(2).some((each) => each.startsWith("peer ")), "node 2 hears nothing");
   });
 
-  test("is left in peace while it holds back", () => {
+  test("is left alone while it holds back", () => {
     const world = oneWay();
     world.run(10 * TIMEOUT_MS);
     assert.ok(!world.said(1).includes("evicted n1"));

@@ -108,7 +108,7 @@ function formRing(state: Membership, now: Instant): MembershipStep {
 
 function mayJoin(state: Membership, peer: Peer): boolean {
   const isPeerWell = peer.facts.state === "joining" || peer.facts.state === "member";
-  return state.standing === "well" && isPeerWell;
+  return state.condition === "well" && isPeerWell;
 }
 
 /** A missing token triggers an immediate one, and both nodes then send more often. */
@@ -119,7 +119,7 @@ function judgeCalm(state: Membership, now: Instant): Membership {
 }
 
 function isAllWell(state: Membership, now: Instant): boolean {
-  if (!isPaired(state) || state.standing !== "well" || state.proposal !== null) return false;
+  if (!isPaired(state) || state.condition !== "well" || state.proposal !== null) return false;
   const limitMs = latenessMs(state.settings);
   return state.links.every(({ isUp, lifeAt }) => !isUp || now - (lifeAt ?? 0) < limitMs);
 }
@@ -187,7 +187,7 @@ function judgeHearing(state: Membership, now: Instant): MembershipStep {
  * peer waits for the whole timeout, so this node drops its resources first.
  */
 function mustGiveWay(state: Membership, now: Instant): boolean {
-  if (state.word?.isClaim !== true || state.hasGivenWay || state.standing !== "well") return false;
+  if (state.word?.isClaim !== true || state.hasGivenWay || state.condition !== "well") return false;
   // A member may be in its short wait: only it knows what its link has lost.
   const isShort = state.settings.isInstant === true && isPaired(state);
   const deafMs = isShort ? INSTANT_MS.suspicion : undefined;

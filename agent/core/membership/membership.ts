@@ -185,8 +185,8 @@ export interface SentRound {
 export interface Membership {
   readonly settings: MembershipSettings;
   readonly facts: TokenFacts;
-  readonly standing: "well" | "unwell" | "leaving";
-  /** Addresses held here in any standing but `well`; then the agent's own facts do not count. */
+  readonly condition: "well" | "unwell" | "leaving";
+  /** Addresses held here in any condition but `well`; then the agent's own facts do not count. */
   readonly holds: readonly string[];
   /** Rounds of farewell still to send; null: not leaving. */
   readonly farewellsLeft: number | null;
@@ -227,7 +227,7 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
   return {
     settings: state.settings,
     facts: state.facts,
-    standing: state.standing,
+    condition: state.condition,
     holds: state.holds,
     farewellsLeft: state.farewellsLeft,
     ring: state.ring,

@@ -1,10 +1,10 @@
 // The ring of one node, by who is in it:
 //
 //   alone ──the representative's proposal, installed by both──▶ paired
-//   paired ──silence, goodbye, unwell, restart, eviction, own pause or standing──▶ alone
+//   paired ──silence, goodbye, unwell, restart, eviction, own pause or condition──▶ alone
 //
-// and its standing: well ◀─the agent answers or not─▶ unwell; either ──leave──▶ gone.
-// Only a node whose standing is `well` is ever paired.
+// and its condition: well ◀─the agent answers or not─▶ unwell; either ──leave──▶ gone.
+// Only a node whose condition is `well` is ever paired.
 
 import { andThen, assertNever, earlier, type Instant, unchanged } from "../../../base/index.ts";
 import { leaseLifetimeSec, type Token, type TokenEcho, type TokenFacts } from "../model/index.ts";
@@ -39,7 +39,7 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
   const unborn: Membership = {
     settings,
     facts: settings.facts,
-    standing: "well",
+    condition: "well",
     holds: [],
     farewellsLeft: null,
     ring: { representative: settings.localId, seq: settings.ringSeqFloor },
@@ -135,7 +135,7 @@ function react(state: Membership, event: MembershipEvent, now: Instant): Members
       return unchanged(isSame ? state : hurryToken({ ...state, facts, claims }, now));
     }
     case "agentUnwell":
-      return takeStanding(state, { standing: "unwell", holds: event.holds }, now);
+      return takeCondition(state, { condition: "unwell", holds: event.holds }, now);
     case "peerSilent":
       return giveUpWaiting(state, now);
     case "takeoverPrepared":
@@ -143,11 +143,11 @@ function react(state: Membership, event: MembershipEvent, now: Instant): Members
     case "addressesProbed":
       return unchanged(noteProbedAhead(state, event, now));
     case "agentWell":
-      return takeStanding(state, { standing: "well", holds: [] }, now);
+      return takeCondition(state, { condition: "well", holds: [] }, now);
     case "leave": {
-      const { as: standing, holds } = event;
+      const { as: condition, holds } = event;
       const leaving = { ...state, farewellsLeft: state.farewellsLeft ?? FAREWELL_ROUNDS };
-      return takeStanding(leaving, { standing, holds }, now);
+      return takeCondition(leaving, { condition, holds }, now);
     }
     default:
       return assertNever(event);
@@ -163,15 +163,15 @@ function giveUpWaiting(state: Membership, now: Instant): MembershipStep {
   return isPaired(state) && isSilent && !isHeard ? giveUpOnPeer(state, now) : unchanged(state);
 }
 
-function takeStanding(
+function takeCondition(
   state: Membership,
-  change: Pick<Membership, "standing" | "holds">,
+  change: Pick<Membership, "condition" | "holds">,
   now: Instant,
 ): MembershipStep {
   // A node that has begun to say goodbye goes on with it.
-  if (state.standing === "leaving" && change.standing !== "leaving") return unchanged(state);
+  if (state.condition === "leaving" && change.condition !== "leaving") return unchanged(state);
   const next = hurryToken({ ...state, ...change }, now);
-  return change.standing === "well" ? unchanged(next) : withdraw(next, now);
+  return change.condition === "well" ? unchanged(next) : withdraw(next, now);
 }
 
 function withdraw(state: Membership, now: Instant): MembershipStep {
@@ -227,7 +227,7 @@ function echoesOf(state: Membership, life: LinkLife, now: Instant): readonly Tok
     .map(({ incarnation, sequence, at }) => ({ incarnation, sequence, agoMs: now - at }));
 }
 
-function factsOf({ facts, standing, holds }: Membership): TokenFacts {
-  if (standing === "well") return facts;
-  return { ...facts, state: standing, holds };
+function factsOf({ facts, condition, holds }: Membership): TokenFacts {
+  if (condition === "well") return facts;
+  return { ...facts, state: condition, holds };
 }

@@ -204,7 +204,7 @@ export interface Departure {
   readonly node: NodeName;
   readonly cause: ServiceCause;
   readonly at: Instant;
-  /** Number of moves in a row without an hour of peace, this one included. */
+  /** Number of moves less than an hour apart, this one included. */
   readonly count: number;
   /** The service is `leaving` the node, or is kept `away` from it. Null: it is free again. */
   readonly hold: "leaving" | "away" | null;

@@ -154,7 +154,7 @@ function judgeOwn(probeState: ProbeState, own: View, other: View): readonly Faul
     const isProven = probeState.certainty === "proven" && twin.certainty === "proven";
     return [{ probeState, isShared: false, isProven, impact }];
   }
-  // An answer that neither host has ever bettered is how the service was set up.
+  // An error that both hosts have always returned is how the service was set up.
   const isNews = probeState.wasBetter || twin?.wasBetter === true || isAllDown(probeState, own);
   // A probe that is still open says "slow", unless the other host has long answered its own.
   const isSeen = impact === "most" && subject.resource !== "";

@@ -313,9 +313,9 @@ suite("API over a unix socket", () => {
     const unknown = [encodeChange(create({}, "Wab"))];
     const answer = await call("Apply", { changes: unknown, isForced: true });
     assert.match(String(answer["notes"]), /^Warning: .*agent "ocf:test:Wab"/);
-    const wish = create({}, "Wab");
-    assert.ok(wish.kind === "createResource");
-    const nameless = { ...wish, agent: { standard: "", provider: null, type: "Wab" } };
+    const change = create({}, "Wab");
+    assert.ok(change.kind === "createResource");
+    const nameless = { ...change, agent: { standard: "", provider: null, type: "Wab" } };
     const [problem] = await problemsOf([nameless], { isForced: true });
     assert.equal(problem?.code, "unknown-agent");
   });

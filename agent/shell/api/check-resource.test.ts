@@ -202,9 +202,9 @@ suite("a new address for a resource that runs", () => {
 test("an unknown fence agent leads to the list of these", async () => {
   const agent = { standard: "stonith", provider: null, type: "fence_web" } as const;
   const places = { defaultOperations: [], group: null, before: null, after: null };
-  const wish = { kind: "createResource", id: "new", ...BODY, ...places, agent } as const;
+  const change = { kind: "createResource", id: "new", ...BODY, ...places, agent } as const;
   const unknown = async () => "not found";
-  const checked = await checkResourceChanges([wish], {
+  const checked = await checkResourceChanges([change], {
     agents: {
       list: async () => [],
       find: unknown,
@@ -223,8 +223,8 @@ test("an unknown fence agent leads to the list of these", async () => {
 
 test("what a start would meet on this host is told, and refuses nothing", async () => {
   const places = { defaultOperations: [], group: null, before: null, after: null };
-  const wish = { kind: "createResource", id: "new", ...BODY, ...places, parameters: {} } as const;
-  const checked = await checkResourceChanges([wish], {
+  const change = { kind: "createResource", id: "new", ...BODY, ...places, parameters: {} } as const;
+  const checked = await checkResourceChanges([change], {
     agents: {
       list: async () => [],
       find: async () => AGENT,

@@ -65,9 +65,9 @@ suite("changes that a split has cost", () => {
   });
 
   test("what the cluster took back, because nobody confirmed it, is not made again", () => {
-    const wish = { kind: "awaitConfirmation", withinMs: 60_000, until: "" } as const;
+    const change = { kind: "awaitConfirmation", withinMs: 60_000, until: "" } as const;
     const asker = { from: "gone", requestId: 0 } as const;
-    const commit = { asker, changes: [wish, standby("")], by: BY, atWallMs: 1 };
+    const commit = { asker, changes: [change, standby("")], by: BY, atWallMs: 1 };
     const next = changed(inStandby.cib, standby(""));
     const unshared = withUnshared(inStandby, commit, next);
     assert.equal(unshared.length, 1);
@@ -78,9 +78,9 @@ suite("changes that a split has cost", () => {
   });
 
   test("a change that was confirmed on the same side is made again without a new wait", () => {
-    const wish = { kind: "awaitConfirmation", withinMs: 60_000, until: "" } as const;
+    const change = { kind: "awaitConfirmation", withinMs: 60_000, until: "" } as const;
     const asker = { from: "gone", requestId: 0 } as const;
-    const commit = { asker, changes: [wish, standby("")], by: BY, atWallMs: 1 };
+    const commit = { asker, changes: [change, standby("")], by: BY, atWallMs: 1 };
     const cib = changed(inStandby.cib, standby(""));
     const waiting = { cib, unshared: withUnshared(inStandby, commit, cib) };
     const confirmation = { ...commit, changes: [{ kind: "confirmChanges" }] } as const;

@@ -63,7 +63,7 @@ suite("location constraints", () => {
     });
   });
 
-  test("a ban wins over every wish", () => {
+  test("a ban wins over every preference", () => {
     const constraints = [on("a", "alpha", 1_000_000, "one"), on("a", "alpha", BANNED, "two")];
     assert.deepEqual(scores({ resources, constraints }), { alpha: BANNED, beta: 0 });
   });
