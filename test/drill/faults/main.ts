@@ -81,7 +81,7 @@ async function runSeed({ seed, form, options, printer }: Run): Promise<readonly 
     await untilReady(lab, READY_LIMIT_MS);
     const intervals = { intervalMs: PROBE_EVERY_MS, timeoutMs: ANSWER_MAX_MS };
     watch = new Watch(lab, { address: VIRTUAL_IP, ...intervals });
-    watch6 = new Watch(lab, { address: VIRTUAL_IP6, ...intervals, intervalMs: ANSWER_MAX_MS });
+    watch6 = new Watch(lab, { address: VIRTUAL_IP6, ...intervals });
     await watch.untilHealthy({ forMs: 1_000, limitMs: READY_LIMIT_MS });
     await untilTrue(`one owner of ${VIRTUAL_IP6}`, async () => watch6?.ownersNow().length === 1);
     const place = { lab, address: VIRTUAL_IP, revive };
