@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { type Host, killGroup, warmCommands } from "../index.ts";
+import { type Host, killGroup, VIRTUAL_IP, warmCommands } from "../index.ts";
 import {
   formPair,
   holds,
@@ -46,12 +46,14 @@ const SERVE = "require('http').createServer((_, one) => one.end()).listen(80)";
 const PUBLISH = `nft 'add table ip published
   add chain ip published arriving { type nat hook prerouting priority -100; }
   add rule ip published arriving fib daddr type local tcp dport 80 dnat to 172.17.0.2'`;
-/** A server in a network namespace of its own, reached as podman and Docker arrange it. */
-const CONTAINER = `sysctl -w net.ipv4.ip_forward=1; ${PUBLISH}
+/** A server in a network namespace of its own, to which its host is the gateway. */
+const BEHIND = `sysctl -w net.ipv4.ip_forward=1
   unshare --net sh -ec "ip link add eth0 type veth peer name pod0 netns $$
     ip address add 172.17.0.2/24 dev eth0; ip link set eth0 up; ip route add default via 172.17.0.1
     nsenter --net --target $$ sh -c 'ip address add 172.17.0.1/24 dev pod0; ip link set pod0 up'
     exec node -e \\"${SERVE}\\""`;
+/** The same, reached as podman and Docker arrange it. */
+const CONTAINER = `${PUBLISH}; ${BEHIND}`;
 const tell = (command: string): string =>
   `node -e 'require("net").connect("/run/admin.sock").end("${command}\\n").resume()'`;
 
@@ -66,12 +68,15 @@ suite("pair: the service watch believes real clients", function () {
     const isFirst = await holds(pair.first);
     return isFirst ? [pair.first, pair.second] : [pair.second, pair.first];
   };
-  /** Forgets earlier moves, and waits until the watch knows that clients come. */
-  const untilServed = async (): Promise<readonly [active: Host, standby: Host]> => {
+  const forgetMoves = async (): Promise<void> => {
     for (const mode of ["off", "move"]) {
       await must(pair.first, `lbctl property set service-watch=${mode}`);
     }
     await untilQuiet(pair);
+  };
+  /** Forgets earlier moves, and waits until the watch knows that clients come. */
+  const untilServed = async (): Promise<readonly [active: Host, standby: Host]> => {
+    await forgetMoves();
     await site.untilMore("200", 50);
     await untilStatus(
       pair.first,
@@ -136,6 +141,28 @@ suite("pair: the service watch believes real clients", function () {
 
   suite("without a server among the resources", () => {
     suiteSetup(() => must(pair.first, "lbctl resource delete webserver --wait"));
+
+    test("a pair that is a gateway leaves a host that has lost its route", async () => {
+      const { client, hosts } = pair.lab;
+      const servers = hosts.map((host) => host.spawn("sh", ["-ec", BEHIND]));
+      const fetch = ["-sS", "--max-time", "1", "--interface", FAR_CLIENT, "http://172.17.0.2/"];
+      const isRouted = async () => (await client.run("curl", fetch)).status === 0;
+      try {
+        await client.run("ip", ["route", "add", "172.17.0.2", "via", VIRTUAL_IP]);
+        await forgetMoves();
+        await untilTrue("clients are routed", isRouted);
+        await untilStatus(pair.first, "ready", isReady);
+        const [active] = await roles();
+        await must(active, "ip route del default");
+        await untilTrue("the address leaves", async () => !(await holds(active)));
+        await untilTrue("clients are routed again", isRouted);
+      } finally {
+        for (const server of servers) killGroup(server);
+        for (const host of hosts) {
+          await run(host, `ip link del pod0; ip route replace default via ${GATEWAY}`);
+        }
+      }
+    });
 
     test("a port that a container has published is watched on the way in", async () => {
       const containers = pair.lab.hosts.map((host) => host.spawn("sh", ["-ec", CONTAINER]));
