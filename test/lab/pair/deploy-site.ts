@@ -14,14 +14,16 @@ export const PEM = "/etc/ssl/site/site.pem";
 /** Members that answer with their port, and a request on a new connection every 20 ms. */
 const OUTSIDE = `
   const [http, https] = [require("node:http"), require("node:https")];
+  // httpd answers 502 where a member closes an idle connection at the moment of its next use.
+  const patient = { keepAliveTimeout: 0 };
   for (const port of [8081, 8082, 8083]) {
-    const server = http.createServer((_, answer) => answer.end(String(port))).listen(port);
+    const server = http.createServer(patient, (_, answer) => answer.end(String(port))).listen(port);
     server.on("clientError", (_, socket) => socket.destroy());
   }
   // A database counts its connections, and one path fails for every fifth request.
   let [logins, sides] = [0, 0];
   require("node:net").createServer((socket) => socket.destroy(void logins++)).listen(3306);
-  http.createServer((request, answer) => {
+  http.createServer(patient, (request, answer) => {
     if (request.url === "/uneven/" && ++sides % 5 === 0) answer.statusCode = 500;
     if (request.url === "/logout") logins++;
     answer.end(String(logins));

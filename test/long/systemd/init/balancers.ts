@@ -120,7 +120,9 @@ export async function giveSites(machine: Machine, balancer: Balancer, isEl: bool
 export function startBackend(): ChildProcess {
   const [host, port] = BACKEND.split(":");
   const answer = `(_, response) => response.end(${JSON.stringify(SITES["shop.example"])})`;
-  const program = `require("node:http").createServer(${answer}).listen(${port}, "${host}")`;
+  // httpd answers 502 where a backend closes an idle connection at the moment of its next use.
+  const server = `require("node:http").createServer({ keepAliveTimeout: 0 }, ${answer})`;
+  const program = `${server}.listen(${port}, "${host}")`;
   return startCommand([process.execPath, "-e", program], { stdio: "ignore" });
 }
 
