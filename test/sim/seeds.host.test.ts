@@ -55,7 +55,9 @@ suite("seeds", () => {
   }).timeout(BUSY_MAX_MS);
 
   for (const [seed, what] of [
+    [10001, "a route that both hosts have lacked for a moment, as a night begins"],
     [10006, "a port that closes on both hosts right after a good probe"],
+    [10010, "backends that become slow soon after they were down"],
     [10039, "a route that comes and goes on both hosts"],
     [10054, "an error right after backends have become slow"],
     [10060, "slow backends at a peak, or a lost route after a silent gateway"],

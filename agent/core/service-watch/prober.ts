@@ -22,6 +22,7 @@ import { BURST_MS, isMet, RUN_UNSEEN } from "./tracks.ts";
 import {
   addPorts,
   addSample,
+  forgetUnanswered,
   hasSign,
   impactOf,
   isStuck,
@@ -323,7 +324,7 @@ function noteReply(
   { id, reply }: { readonly id: number; readonly reply: Reply | null },
   now: Instant,
 ): ProberStep {
-  const { open, turns, stoodStillAt } = step.prober;
+  const { open, turns, traffic, stoodStillAt } = step.prober;
   const one = open.find((other) => other.id === id);
   const turn = turns.get(one?.key ?? "");
   const closed = change(step, { open: open.filter((other) => other !== one) });
@@ -352,7 +353,11 @@ function noteReply(
     streak: outcome === "slow" || isSlow ? 0 : isGood ? (one.isClose ? streak : 0) : -streak,
   };
   const isLoss = probe.means.kind !== "gateway" && (outcome === "noAnswer" || outcome === "lossy");
-  const next = isLoss ? change(closed, { lossAt: now }) : closed;
+  const isRouteBack = outcome === "ok" && turn.told?.outcome === "noRoute";
+  const next = change(closed, {
+    ...(isLoss && { lossAt: now }),
+    ...(isRouteBack && traffic !== null && { traffic: forgetUnanswered(traffic) }),
+  });
   const isAlone = outcome === "noAnswer" && !isLoss && now - step.prober.lossAt >= LOSS_MS;
   const isUnsure = isSlow || (isAlone && -noted.streak <= ROUTER_SILENCES);
   return tell(next, noted, { ...one, ...reply, outcome: isUnsure ? "slow" : outcome }, now);

@@ -97,8 +97,10 @@ export function gradeOf({ outcome }: { readonly outcome: ServiceOutcome }): numb
 export function addAnswer(known: Track | undefined, answer: ServiceAnswer, now: Instant): Track {
   const before = known ?? firstTrack(answer, now);
   const heardAt = answer.outcome === "late" ? before.heardAt : now;
-  const track = { ...before, impact: answer.impact, heardAt };
   const { outcome, detail } = answer;
+  // Clients that wait beside an open probe have not met the errors that were confirmed before.
+  const isOfOther = before.outcome === "serverError" && ["late", "waiting"].includes(outcome);
+  const track = { ...before, impact: isOfOther ? before.impact : answer.impact, heardAt };
   if (outcome === "late" || outcome === "slow" || outcome === "gone") {
     // A probe that is still open may yet join a run of faults.
     const count = outcome === "late" && track.run.grade === 2 ? track.run.count : 0;

@@ -206,6 +206,11 @@ export function addPorts(
   return { ...next, otherPorts: otherPorts.slice(-OTHER_PORTS_MAX) };
 }
 
+/** Requests that got no answer for want of a route say nothing about their port. */
+export function forgetUnanswered(traffic: Traffic): Traffic {
+  return { ...traffic, ports: traffic.ports.map((one) => ({ ...one, open: null })) };
+}
+
 /** What the connection requests at a port get; `quiet` also while they are not counted. */
 export function judgePortAt(traffic: Traffic, place: Port, resource: ResourceId): ServiceOutcome {
   const meter = traffic.ports.find(isAt(place));
