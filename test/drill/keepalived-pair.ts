@@ -5,9 +5,9 @@ const CONFIG_FILE = "/etc/keepalived.conf";
 
 /**
  * `vrrp_track_process` needs the kernel's process events, which no namespace gets. In its place a
- * script looks for the server this often.
+ * script looks for the server this often: keepalived 2.2 takes no less.
  */
-const LOOK_SEC = 0.1;
+export const LOOK_SEC = 1;
 
 /** Starts the server and keepalived on a host that has just been switched on. */
 export function startKeepalived({ hosts }: Lab, host: Host, how: KeepalivedSettings): void {
@@ -27,7 +27,7 @@ export interface KeepalivedSettings {
 /** Who comes back takes nothing, as with this project. */
 function configOf(priority: number, { advertSec, tracksServer }: KeepalivedSettings): string {
   const script = `vrrp_script server {
-  script "/bin/pidof nginx"
+  script "/usr/bin/pgrep -x nginx"
   user root
   interval ${LOOK_SEC}
   timeout 5

@@ -17,15 +17,17 @@ import { findOutages, Watch } from "../lab/watch/index.ts";
 import { buildCluster } from "./cluster.ts";
 import { DrillError } from "./drill-error.ts";
 import { LAB_PLACE } from "./drill-pair.ts";
-import { startKeepalived } from "./keepalived-pair.ts";
+import { LOOK_SEC, startKeepalived } from "./keepalived-pair.ts";
 import { spreadOf } from "./measure.ts";
 import { parseOptions } from "./options.ts";
 import { makePrinter } from "./printer.ts";
+import { costOf, sampleCost } from "./scenarios/process-cost.ts";
 import { untilReady } from "./status.ts";
 import { showSpread } from "./table.ts";
 
 const READY_LIMIT_MS = 120_000;
 const HEALTHY_MS = 1000;
+const SETTLED_MS = 20_000;
 /** The processes of one host are stopped for this long, once a second. */
 const STOPPED_MS = 50;
 /** By name: the seconds between keepalived's advertisements, or null for a profile of ours. */
@@ -36,7 +38,7 @@ const ENTRANTS = {
   "keepalived-50": 0.05,
   "keepalived-1000": 1,
 } as const;
-const PARTS = ["crash", "server", "false-moves"] as const;
+const PARTS = ["crash", "server", "false-moves", "memory"] as const;
 const LOADS = ["cores", "wrk", "stops"] as const;
 
 type Name = keyof typeof ENTRANTS;
@@ -78,6 +80,7 @@ async function main(): Promise<void> {
       if (part === "false-moves" || "loaded" in settings)
         loads.push(...load(contestants, settings));
       if (part === "false-moves") await countFalseMoves(contestants, settings);
+      else if (part === "memory") await measureMemory(contestants);
       else await measureFaults(contestants, part, settings.runs);
       console.log(`load of the machine: ${loadavg()[0]?.toFixed(1)}`);
     } finally {
@@ -95,7 +98,7 @@ async function open(name: Name, tracksServer: boolean): Promise<Contestant> {
     for (const host of lab.hosts) start(host);
     const revive: Contestant["revive"] = async (host, fault) => {
       await (fault === "crash" ? start(host) : host.run("nginx"));
-      await pause(4000 * advertSec);
+      await pause(4000 * advertSec + (tracksServer ? 1000 * LOOK_SEC : 0));
     };
     return { name, lab, revive };
   }
@@ -182,6 +185,18 @@ async function countFalseMoves(all: readonly Contestant[], { seconds, loads }: S
   for (const { name, counts } of rows) {
     const moves = counts.reduce((sum, count) => sum + count(), 0);
     console.log(`false moves: ${name.padEnd(16)} ${moves} in ${seconds} s`);
+  }
+}
+
+/** The first host, with all helpers. Shared pages count in part, so one pair alone gives more. */
+async function measureMemory(all: readonly Contestant[]): Promise<void> {
+  await pause(SETTLED_MS);
+  for (const { name, lab } of all) {
+    const [host] = lab.hosts;
+    const agentPids = () => listManagers(host).map((pid) => ({ pid }));
+    const processes = () => host.processes().filter((one) => one.name !== "nginx");
+    const sample = sampleCost({ processes, agentPids });
+    console.log(`memory: ${name.padEnd(16)} ${costOf(sample, sample).pss_mib} MiB`);
   }
 }
 
