@@ -3,13 +3,16 @@ import { hostname, networkInterfaces } from "node:os";
 import type { Finding } from "../../agent/core/model/index.ts";
 import { asList, isObject, parseJson } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/child-process.ts";
-import { adviseCloudPath, explainAnsweringAll } from "../../resource-agents/host-checks/index.ts";
+import {
+  adviseCloudPath,
+  explainAnsweringAll,
+  parseArping,
+} from "../../resource-agents/host-checks/index.ts";
 import { askTool } from "./doctor-facts.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 import type { PeerLink } from "./find-ways.ts";
 
 const ARPING_MAX_MS = 5000;
-const ANSWER = /reply from \S+ \[([0-9a-f:]+)\]/gi;
 
 /** The kernel's route to an address. `nic` is null unless the address is on one of the links. */
 export async function askRoute(ip: string) {
@@ -19,7 +22,7 @@ export async function askRoute(ip: string) {
   return { type: String(type), nic, gateway: typeof gateway === "string" ? gateway : null };
 }
 
-/** The hardware addresses that answer ARP for an address; `how` are options of arping. */
+/** The hardware addresses that send ARP from an address; `how` are options of arping. */
 export async function askArp(
   ip: string,
   nic: string,
@@ -28,7 +31,7 @@ export async function askArp(
   const words = [...how, "-I", nic, ip];
   const result = await runCommand("arping", words, { timeoutMs: ARPING_MAX_MS });
   if (result.kind === "notSpawned") return [];
-  return [...new Set([...result.stdout.matchAll(ANSWER)].map(([, mac = ""]) => mac.toLowerCase()))];
+  return [...new Set(parseArping(result.stdout).map(({ mac }) => mac))];
 }
 
 /** The words for a network around `ip` that answers every ARP request; null: it does not. */

@@ -38,6 +38,7 @@ export {
   showHostPort,
   withoutBrackets,
 } from "./local-addresses.ts";
+export { parseArping } from "./parse-arping.ts";
 export {
   areUnchanged,
   type FileStamps,
@@ -51,7 +52,6 @@ export {
   statOf,
 } from "./read-files.ts";
 export { checkFolders, type DiskSpace, readDiskSpace, readMemory } from "./resources-left.ts";
-
 export {
   activeLinkOf,
   checkUnitDisabled,

@@ -7,6 +7,9 @@ const PEER = "02:00:00:00:00:02";
 const STRANGER = "02:00:00:00:00:99";
 const OWN: KernelAddress = { ip: "192.0.2.2", prefixLength: 24, nic: "eth0", remainingMs: null };
 const VIP: KernelAddress = { ...OWN, ip: "192.0.2.10" };
+const ANNOUNCED =
+  "ARPING 192.0.2.10 from 0.0.0.0 eth0\n" +
+  `Broadcast request from 192.0.2.10 [${PEER}] for 192.0.2.10 [FF:FF:FF:FF:FF:FF] 427.380ms\n`;
 
 /** What `arping -c 1` of iputils writes, as far as it comes within the time. */
 function arping(macs: readonly string[], ip = "192.0.2.10"): string {
@@ -130,6 +133,23 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
       assert.deepEqual(await askTogether(context, { ...place, isHeld }), [STRANGER]);
     }
   });
+
+  for (const [name, written, macs] of [
+    ["an announcement hides no answer", [ANNOUNCED, ANNOUNCED, arping([PEER])], [PEER]],
+    ["the silent source of a drain is no owner", Array.from({ length: 9 }, () => ANNOUNCED), []],
+  ] as const) {
+    test(`arping -D ends with any packet from the address: ${name}`, async () => {
+      const left = [...written];
+      const context: ResourceAgentContext = {
+        ...contextOf({ answers: [] }),
+        run: async () => {
+          const stdout = left.shift() ?? assert.fail("asked without end");
+          return { kind: "exited", status: 1, stdout, stderr: "" };
+        },
+      };
+      assert.deepEqual(await askTogether(context, { ...VIP, isHeld: true }), macs);
+    });
+  }
 
   for (const [name, link, status] of [
     [

@@ -8,7 +8,7 @@ import {
   type Obstacle,
   type ResourceAgentContext,
 } from "../contract.ts";
-import { adviseCloudPath, explainAnsweringAll } from "../host-checks/index.ts";
+import { adviseCloudPath, explainAnsweringAll, parseArping } from "../host-checks/index.ts";
 import { listOwnMacs } from "../host-checks/local-addresses.ts";
 
 /** IPv6: longest wait for the first answer. */
@@ -32,7 +32,8 @@ const ARPING_EACH =
   "command -v arping >/dev/null || exit 127; nic=$1 option=$2; shift 2; " +
   'for ip; do arping $option -c 1 -I "$nic" "$ip" & done; wait';
 const NOT_FOUND = 127;
-const ANSWER = /^\w+ reply from (\S+) \[([0-9a-f:]+)\]/gim;
+/** Most questions for one address, while packets that are no answers end them. */
+const QUESTIONS_MAX = 4;
 
 /** The address that is asked for. `isHeld`: this host has it, too. */
 interface Asked extends Pick<AddressRequest, "ip" | "nic"> {
@@ -167,6 +168,7 @@ export async function listAnswering(
 export async function askTogether(
   context: ResourceAgentContext,
   place: Asked,
+  questionsLeft = QUESTIONS_MAX,
 ): Promise<readonly string[] | null> {
   const open = [...gathering].find(({ places }) => {
     const [{ nic, isHeld }] = places;
@@ -174,7 +176,13 @@ export async function askTogether(
   });
   open?.places.push(place);
   const written = await (open ?? beginBatch(context, place)).written;
-  return written === null ? null : macsIn(written, place.ip);
+  if (written === null) return null;
+  const heard = parseArping(written).filter(({ ip }) => ip === place.ip);
+  // A request proves no owner: the silent source of a drain sends them too.
+  const macs = heard.filter(({ isReply }) => isReply).map(({ mac }) => mac);
+  const isCutShort = heard.length > 0 && macs.length === 0;
+  if (isCutShort && questionsLeft > 1) return askTogether(context, place, questionsLeft - 1);
+  return [...new Set(macs)];
 }
 
 function beginBatch(context: ResourceAgentContext, first: Asked): Batch {
@@ -204,9 +212,4 @@ async function arping(
   const result = await context.run(program, args, { timeoutMs: ARPING_MAX_MS });
   const isMissing = result.kind === "exited" && result.status === NOT_FOUND;
   return result.kind === "notSpawned" || isMissing ? null : result.stdout;
-}
-
-function macsIn(written: string, ip: string): readonly string[] {
-  const answers = [...written.matchAll(ANSWER)].filter(([, from]) => from === ip);
-  return [...new Set(answers.map(([, , mac = ""]) => mac.toLowerCase()))];
 }

@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { parseArpTable, parseNeighbours, whoHas } from "./neighbours.ts";
 
 suite("neighbours", () => {
@@ -68,5 +71,24 @@ suite("neighbours", () => {
     const owners = await Promise.all(["2001:DB8:0::1", "2001:db8::2", "2001:db8::3"].map(ask));
     assert.deepEqual(owners, [null, null, null]);
     assert.deepEqual(forgotten, ["2001:db8::1"]);
+  });
+
+  test("an announcement that ends arping, here a mock, is no silence", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "arping-"));
+    const path = process.env["PATH"];
+    const heard = "Broadcast request from 203.0.113.9 [AA:00:00:00:00:01] for 203.0.113.9";
+    const mock = (name: string, script: string): void =>
+      writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    mock("arping", `echo '${heard}'; echo 'Sent 1 probes'`);
+    mock("timeout", 'shift 3; exec "$@"');
+    process.env["PATH"] = `${folder}:${path}`;
+    try {
+      const table = { forget: async () => {}, list: async () => [] };
+      const owner = await whoHas({ ip: "203.0.113.9", nic: "none0", waitMs: 1 }, table);
+      assert.equal(owner, "aa:00:00:00:00:01");
+    } finally {
+      process.env["PATH"] = path;
+      rmSync(folder, { recursive: true });
+    }
   });
 });

@@ -7,7 +7,7 @@ import { isIPv6, SocketAddress } from "node:net";
 import { runCommand, waitMs } from "../child-process.ts";
 import { isDone, parseJsonRecords } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
-import { isInSubnet } from "../host-checks/index.ts";
+import { isInSubnet, parseArping } from "../host-checks/index.ts";
 import { readInterfaces } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
 
@@ -249,8 +249,8 @@ async function askByArping(ip: string, nic: string, waitMs: number): Promise<str
     const options = { timeoutMs: COMMAND_TIMEOUT_MS, environment: { LC_ALL: "C" } };
     const result = await runCommand("timeout", words, options);
     const said = result.kind === "exited" ? result.stdout + result.stderr : "";
-    const mac = /reply from \S+ \[([0-9a-f:]+)\]/i.exec(said)?.[1];
-    if (mac !== undefined || NO_LINK.test(said)) return mac?.toLowerCase() ?? null;
+    const [heard] = parseArping(said);
+    if (heard !== undefined || NO_LINK.test(said)) return heard?.mac ?? null;
     // On a busy host it may be ended before it has asked.
     if (/^Sent [1-9]/m.test(said)) silences += 1;
     else roundMs *= 2;

@@ -7,6 +7,7 @@ import { parseDefaultRoute, probeGateway, probeLargePackets } from "./send-probe
 
 const ROUTE = { ip: "192.0.2.1", nic: "eth0" };
 const REPLY = "echo 'Unicast reply from 192.0.2.1 [02:00:00:00:00:0A]'; echo 'Sent 1 probes'";
+const REQUEST = REPLY.replace("reply", "request");
 const SILENT = "echo 'Sent 1 probes'";
 
 suite("the probes of the gateway, with mocks that send nothing", () => {
@@ -44,6 +45,7 @@ suite("the probes of the gateway, with mocks that send nothing", () => {
 
   for (const [name, arping, answers, isLossSeen, outcome] of [
     ["one that limits ARP and answers a ping", SILENT, "1", false, "ok"],
+    ["one that ignores pings, and whose own request has ended arping", REQUEST, "0", false, "ok"],
     ["one that answers neither", SILENT, "0", false, "noAnswer"],
     ["the same where arping has not got to send", "true", "0", false, undefined],
     ["lost pings alone", REPLY, "count / 2", false, "ok"],

@@ -3,7 +3,7 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { canonicalAddress, type ServedGroup } from "../../../base/index.ts";
-import { readText } from "../../../resource-agents/host-checks/index.ts";
+import { parseArping, readText } from "../../../resource-agents/host-checks/index.ts";
 import { readArpTable, runCommand } from "../../../resource-agents/index.ts";
 import { askSocket, fetchPage, originOf } from "../../../resource-agents/web-checks/index.ts";
 import { ADDRESS_ONLY } from "../../core/model/index.ts";
@@ -367,7 +367,7 @@ export async function probeGateway(
   const many = isLossSeen ? await ping(route, PINGS.sent) : null;
   if (many) return many < PINGS.whole ? { outcome: "lossy", detail } : { outcome: "ok" };
   const said = (await arp) ?? "Sent 1";
-  const mac = /reply from \S+ \[([\da-f:]+)\]/i.exec(said)?.[1]?.toLowerCase();
+  const mac = parseArping(said)[0]?.mac;
   // An entry that was set by hand may send packets elsewhere. Others fix themselves.
   const entry = arpTable().find(({ ip, nic: own }) => ip === detail && own === nic);
   if (mac !== undefined && (entry?.isPermanent !== true || entry.mac === mac))

@@ -28,9 +28,9 @@ const WATCH_MOVES_WITHIN_MS = 6000;
 async function findingsOf(pair: Pair): Promise<ReadonlyMap<string, string>> {
   await run(pair.first, "lbctl resource check"); // Its status says whether all is well.
   const { readiness } = await statusOf(pair.first);
-  const texts = readiness.map(({ node, state, findings }): readonly [string, string] => {
+  const texts = readiness.map(({ node, state, reason, findings }): readonly [string, string] => {
     const own = findings.filter(({ resource }) => resource === "virtual_ip");
-    return [node, [state, ...own.map(({ text }) => text)].join("; ")];
+    return [node, [state, reason, ...own.map(({ text }) => text)].join("; ")];
   });
   return new Map(texts);
 }
