@@ -20,6 +20,7 @@ import type {
 } from "../../core/model/index.ts";
 import type { AheadLink, KernelAddresses, KernelTalk } from "../../ports/index.ts";
 import type { IpAnswer, LeaseBatch } from "./lease-batch.ts";
+import { pauseOptimizer } from "./own-process.ts";
 
 /** The addresses of this host, changed and read through one long-lived `ip`. */
 export function openKernelAddresses(batch: Pick<LeaseBatch, "run">): KernelAddresses {
@@ -129,6 +130,7 @@ export function openAheadLink(
   };
   return {
     probe: ({ probeId, targets, waitMs }) => {
+      pauseOptimizer();
       // The first probe is that of a living peer: there is time for a fork.
       announcer ??= openAnnouncer();
       const answers = targets.map((target) =>
@@ -137,7 +139,8 @@ export function openAheadLink(
       void Promise.all(answers).then((all) => onProbed(probeId, all));
     },
     announce: (request) => {
-      // The kernel's request is out before arping has started. The agent announces again, and logs.
+      // The kernel's request is out before arping has started, but Linux ignores it for an entry
+      // that has changed in the last second. The agent announces again, and logs.
       const once = { count: 1, intervalMs: 0, announcer, neighbours, log: () => {} };
       void solicitArp(request).then(() => announceAddress(request, once));
     },

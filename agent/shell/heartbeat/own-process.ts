@@ -1,6 +1,7 @@
-/** The heartbeat process itself: its priority, its clock and its output. */
+/** The heartbeat process itself: its priority, its compiler, its clock and its output. */
 import { existsSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
+import { setFlagsFromString } from "node:v8";
 import { runAtOnce } from "../../../resource-agents/helper-process.ts";
 
 const PRIORITY = "10";
@@ -39,6 +40,23 @@ function moveToRootGroup(): boolean {
   } catch {
     return false; // Read-only, or not permitted: the refusal stands.
   }
+}
+
+/** Longer than a takeover of the profile `instant`, with the agent's part. */
+const UNOPTIMIZED_MS = 250;
+let optimizesAgain: NodeJS.Timeout | undefined;
+
+/**
+ * Keeps V8 from optimizing for a moment. It does so on this thread, for up to 15 ms at a time, and
+ * just when a takeover runs code that is seldom run.
+ */
+export function pauseOptimizer(): void {
+  if (optimizesAgain === undefined) setFlagsFromString("--no-opt");
+  clearTimeout(optimizesAgain);
+  optimizesAgain = setTimeout(() => {
+    optimizesAgain = undefined;
+    setFlagsFromString("--opt");
+  }, UNOPTIMIZED_MS).unref();
 }
 
 /** The time of day on this host `agoMs` ago, as people read it: `10:41:07`. */
