@@ -1,9 +1,12 @@
 // Many seeds, shared among worker processes.
 
 import { type ChildProcess, fork } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { messageOf } from "../../base/index.ts";
 import type { Protection } from "./faults/protection.ts";
 import type { TwoOwners } from "./judge/owners.ts";
 import { RunFailure, type RunResult, runSeed } from "./random-run.ts";
+import { playScenario } from "./scenario-script.ts";
 import { type SearchOrder, searchPart } from "./search.ts";
 
 const MS_IN_HOUR = 3_600_000;
@@ -178,28 +181,42 @@ export function runBatch(
   return Promise.all(workers).then(() => batch);
 }
 
-/** The worker's side: a seed or a part of the search comes, its report goes back. */
+/** The worker's side: a seed, a scenario or a part of the search comes, its report goes back. */
 export function serveAsWorker(parent: NodeJS.Process | ChildProcess): void {
   parent.on("message", (message: unknown) => {
     const order = readOrder(message);
     const before = process.cpuUsage();
-    const report =
-      "search" in order
-        ? { broken: searchPart(order.search) }
-        : reportSeed(order.seed, order.tokenTimeoutMs, order.focus);
+    const report = carryOut(order);
     const { user, system } = process.cpuUsage(before);
     process.send?.({ ...report, cpuMs: Math.round((user + system) / 1000) });
   });
 }
 
-/** What a worker is sent. */
+function carryOut(order: WorkerOrder) {
+  if ("search" in order) return { broken: searchPart(order.search) };
+  if ("seed" in order) return reportSeed(order.seed, order.tokenTimeoutMs, order.focus);
+  const text = readFileSync(`test/quick/scenarios/${order.scenario}.txt`, "utf8");
+  try {
+    playScenario(text);
+    return { kind: "played" };
+  } catch (error) {
+    return { kind: "failed", text: messageOf(error) };
+  }
+}
+
+/** One run. A scenario fails by a rule or an expectation, not by another trace. */
+export type RunOrder = SeedOrder | { readonly scenario: string };
+
+type WorkerOrder = RunOrder | { readonly search: SearchOrder };
+
+/** What a worker is sent for a seed. */
 export interface SeedOrder {
   readonly seed: number;
   readonly tokenTimeoutMs: number | null;
   readonly focus: string | null;
 }
 
-function readOrder(message: unknown): SeedOrder | { readonly search: SearchOrder } {
+function readOrder(message: unknown): WorkerOrder {
   const text = JSON.stringify(message);
   return JSON.parse(text);
 }

@@ -14,6 +14,8 @@ export interface Defect {
   readonly in?: Protection;
   /** The kind of fault that shows it, which is made to happen often; left out: all of them do. */
   readonly by?: string;
+  /** Where seeds seldom reach its moment: the file in `test/quick/scenarios/` that does. */
+  readonly scenario?: string;
 }
 
 /** The list, by module. */
@@ -67,7 +69,7 @@ export const DEFECTS: readonly Defect[] = [
     file: "arbitration/arbitration.ts",
     right: "if (silentProbes === 0 || now <= countsUntilAt) return state;",
     wrong: "if (silentProbes >= 0 || now <= countsUntilAt) return state;",
-    by: "host-pause",
+    scenario: "old-silence",
   },
   {
     name: "a lost peer counts as gone at once",
@@ -102,7 +104,7 @@ export const DEFECTS: readonly Defect[] = [
     file: "witness/witness.ts",
     right: "leaseMs: Math.ceil(withDrift(holdMs + goneMs) / 100) * 100,",
     wrong: "leaseMs: Math.floor(holdMs / 2),",
-    in: "witness",
+    scenario: "witness-lease-ends",
   },
   {
     name: "a node without a lease keeps what it has",
@@ -190,14 +192,14 @@ export const DEFECTS: readonly Defect[] = [
     file: "agent/queries/addresses-elsewhere.ts",
     right: "return hasPeer(state) || hasLeft;",
     wrong: "return hasPeer(state) || !hasLeft;",
-    by: "service-loss",
+    scenario: "address-ran-out",
   },
   {
     name: "an address whose monitor failed counts as here",
     file: "agent/queries/addresses-elsewhere.ts",
     right: "(entry) => !hasFailed(entry) && !isBeingProbed(entry)",
     wrong: "(entry) => !isBeingProbed(entry)",
-    by: "host-pause",
+    scenario: "address-ran-out-stop-hangs",
   },
   {
     name: "a lone node says that a change is on both disks",
@@ -238,43 +240,49 @@ export const DEFECTS: readonly Defect[] = [
     file: "agent/takeover/give-way.ts",
     right: "return cancelRecurring(doubted, resource, () => true, now);",
     wrong: "return withoutEffects(doubted);",
+    scenario: "address-ran-out-server-hangs",
   },
   {
     name: "an address that could not be started is not asked for",
     file: "agent/takeover/give-way.ts",
     right: 'return operation === "start" || (operation',
     wrong: "return (operation",
+    scenario: "start-fails-while-cut",
   },
   {
     name: "a hanging agent keeps what the witness no longer allows",
     file: "guard/step-guard.ts",
     right: "now + forMs + BOUND_SLACK_MS",
     wrong: "now + forMs + 100 * BOUND_SLACK_MS",
+    scenario: "witness-lease-ends-agent-hangs",
   },
   {
     name: "silence counts although the peer has no address",
     file: "agent/takeover/peer-lost.ts",
     right: "isSilentEarly(arbitration, now) && hasPeerAddress(state)",
     wrong: "isSilentEarly(arbitration, now)",
+    scenario: "pause-without-address",
   },
   {
     name: "a node takes over as soon as its own link is back",
     file: "arbitration/arbitration.ts",
     right: "const hasLinkAgain = couldAsk && !state.couldAsk;",
     wrong: "const hasLinkAgain = couldAsk && state.openProbeId === null;",
+    scenario: "link-back-and-deaf",
   },
   {
     name: "an address that an agent left behind a dead link is taken over",
     file: "arbitration/arbitration.ts",
     right: "leftUntilAt !== null && now < leftUntilAt",
     wrong: "leftUntilAt !== null && now < 0",
+    scenario: "restart-and-unplugged",
   },
   {
     name: "a node that leaves says that it holds nothing",
     file: "guard/guard.ts",
     right: "return holdings.filter(mayBeHere).map(({ place }) => place.ip);",
     wrong: 'return holdings.length < 0 ? [""] : [];',
-    by: "agent-kill",
+    scenario: "agent-kill",
   },
   {
     name: "a node that stood still does not notice",
@@ -296,7 +304,7 @@ export const DEFECTS: readonly Defect[] = [
     file: "membership/judge-peer.ts",
     right: "const hasPeerReleased = peer.facts.holds.length === 0;",
     wrong: "const hasPeerReleased = true;",
-    by: "agent-kill",
+    scenario: "agent-kill",
   },
   {
     name: "a ring of two counts before both have it",
@@ -332,7 +340,7 @@ export const DEFECTS: readonly Defect[] = [
     file: "witness/witness.ts",
     right: 'if (records.peer === null || records.peer.right === "sole") return null;',
     wrong: "if (records.peer === null) return null;",
-    in: "witness",
+    scenario: "witness-right-without-end",
   },
   {
     name: "a lost record of the peer counts as no right",
@@ -346,14 +354,14 @@ export const DEFECTS: readonly Defect[] = [
     file: "witness/step-witness.ts",
     right: "return { expected: records, write: { own: write(right)",
     wrong: "return { expected: {}, write: { own: write(right)",
-    in: "witness",
+    scenario: "witness-both-want-to-win",
   },
   {
     name: "a gateway gives a right without an end",
     file: "agent/state/takeover-part.ts",
     right: 'const keepsRecords = witness.model !== "gateway";',
     wrong: "const keepsRecords = true;",
-    in: "gateway",
+    scenario: "witness-gateway-keeps-no-right",
   },
   {
     name: "a plan goes on after a failure",

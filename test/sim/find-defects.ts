@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { build } from "esbuild";
 
-import { readReport, type SeedOrder, WORKER_FLAGS } from "./batch.ts";
+import { type RunOrder, readReport, WORKER_FLAGS } from "./batch.ts";
 import type { Defect } from "./defects.ts";
 import { DENSE_SEED_FIRST, protectionOf } from "./faults/protection.ts";
 
@@ -17,9 +17,8 @@ const LOOK_MS = 5000;
 /** How the search for a defect ended. */
 export interface DefectResult {
   readonly name: string;
-  /** The seed that shows it, and no defect without it; null: none was found in time. */
-  readonly seed: number | null;
-  readonly focus: string | null;
+  /** The run that shows it, and no defect without it; null: none was found in time. */
+  readonly order: RunOrder | null;
   /** What was broken. */
   readonly rule: string;
   /** Processor time of all seeds that were run. */
@@ -82,18 +81,19 @@ export async function findDefect(
       const rule = await planted.run(order);
       // A seed that fails without the defect as well says nothing about it.
       const isFound = rule !== null && (await well.run(order)) === null;
-      if (isFound) return { name, ...order, rule, tookMs: planted.tookMs };
+      if (isFound) return { name, order, rule, tookMs: planted.tookMs };
     }
-    return { name, seed: null, focus: null, rule: "", tookMs: planted.tookMs };
+    return { name, order: null, rule: "", tookMs: planted.tookMs };
   } finally {
     planted.end();
   }
 }
 
-/** What is run for a defect, without an end. */
-function* listOrders(defect: Defect): Generator<SeedOrder> {
-  const { in: protection, by: focus = null } = defect;
-  for (let seed = DENSE_SEED_FIRST; ; seed += 1) {
+/** What is run for a defect: its scenario, or seeds without an end. */
+function* listOrders(defect: Defect): Generator<RunOrder> {
+  const { in: protection, by: focus = null, scenario } = defect;
+  if (scenario !== undefined) yield { scenario };
+  for (let seed = DENSE_SEED_FIRST; scenario === undefined; seed += 1) {
     const isConcerned = protection === undefined || protectionOf(seed) === protection;
     if (isConcerned) yield { seed, tokenTimeoutMs: null, focus };
   }
@@ -113,8 +113,8 @@ export class SeedRunner {
   }
 
   /** The rule that a seed breaks; null: none. */
-  run(order: SeedOrder): Promise<string | null> {
-    const name = `${order.seed} ${order.focus}`;
+  run(order: RunOrder): Promise<string | null> {
+    const name = JSON.stringify(order);
     const known = this.#rules.get(name);
     if (known !== undefined) return known;
     // One at a time: the process answers in order, and answers do not say to what.
@@ -124,7 +124,7 @@ export class SeedRunner {
     return rule;
   }
 
-  #run(order: SeedOrder): Promise<string | null> {
+  #run(order: RunOrder): Promise<string | null> {
     const worker = this.#worker ?? fork(this.#path, { execArgv: WORKER_FLAGS });
     this.#worker = worker;
     return new Promise((resolve) => {

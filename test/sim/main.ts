@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { PATH_NAMES } from "../../base/index.ts";
 
-import { type BatchResult, runBatch } from "./batch.ts";
+import { type BatchResult, type RunOrder, runBatch } from "./batch.ts";
 import { DEFECTS } from "./defects.ts";
 import { DENSE_SEED_FIRST } from "./faults/protection.ts";
 import { bundleSimulator, type DefectResult, findDefect, SeedRunner } from "./find-defects.ts";
@@ -119,7 +119,7 @@ async function findAll(words: string, { workers, minutes }: Options): Promise<vo
     const work = async (): Promise<void> => {
       for (let defect = left.shift(); defect !== undefined; defect = left.shift()) {
         const result = await findDefect(defect, { folder, well, limitMs: minutes * 60_000 });
-        if (result.seed !== null) found += 1;
+        if (result.order !== null) found += 1;
         console.log(renderDefect(result));
       }
     };
@@ -132,11 +132,15 @@ async function findAll(words: string, { workers, minutes }: Options): Promise<vo
   }
 }
 
-function renderDefect({ name, seed, focus, rule, tookMs }: DefectResult): string {
+function renderDefect({ name, order, rule, tookMs }: DefectResult): string {
   const took = `${Math.round(tookMs / 1000)} s`.padStart(6);
-  if (seed === null) return `not found ${took}  ${name}`;
-  const often = focus === null ? "" : `, focus ${focus}`;
-  return `found     ${took}  ${name}\n                  seed ${seed}${often}: ${rule}`;
+  if (order === null) return `not found ${took}  ${name}`;
+  return `found     ${took}  ${name}\n                  ${renderOrder(order)}: ${rule}`;
+}
+
+function renderOrder(order: RunOrder): string {
+  if ("scenario" in order) return `scenario ${order.scenario}`;
+  return `seed ${order.seed}${order.focus === null ? "" : `, focus ${order.focus}`}`;
 }
 
 function repeat(seed: number, { token, focus, trace }: Options): void {

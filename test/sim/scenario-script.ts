@@ -43,7 +43,7 @@ const AWAITED_MAX_MS = 60_000;
 
 const CLUSTER = new RegExp(
   "^cluster of token (\\d+) ms(, supervised|, without supervisor)" +
-    "(, started alone at once)?(, with a witness)?(, with watchdogs)?" +
+    "(, started alone at once)?(?:, with a (witness|gateway))?(, with watchdogs)?" +
     "(, with a fence device)?$",
 );
 
@@ -358,12 +358,13 @@ function recover(sim: Simulation, ids: readonly string[]): void {
 function begin(command: string, onLine: (line: string) => void): Simulation {
   const [, token, supervision, alone, witness, watchdogs, device] = CLUSTER.exec(command) ?? [];
   if (token === undefined) throw new ScenarioError(`"${command}": expected a cluster first`);
+  const model = witness === "gateway" ? "gateway" : "etcd";
   const sim = new Simulation({
     seed: 1,
     tokenTimeoutMs: Number(token),
     isSupervised: supervision === ", supervised",
     quorum: alone === undefined ? TWO_NODE : { ...TWO_NODE, aloneAfterMs: 0 },
-    witness: witness === undefined ? null : "etcd",
+    witness: witness === undefined ? null : model,
     hasWatchdogs: watchdogs !== undefined,
     onLine,
   });
