@@ -11,6 +11,7 @@ export interface HeardArp {
 
 const HEARD = /^\w+ (reply|request) from (\S+) \[([0-9A-Fa-f:]+)\]/gm;
 
+/** The packets in its output, in the order in which they came. */
 export function parseArping(text: string): readonly HeardArp[] {
   return [...text.matchAll(HEARD)].map(([, kind, ip = "", mac = ""]) => ({
     ip,
