@@ -63,7 +63,7 @@ export function acceptAnswer(
   const hasWritten = wasWritten && open.question.write.own !== undefined;
   const heard: Witness = {
     ...state,
-    separation: notePassed(state, records),
+    separation: notePassed(state, records, now),
     open: null,
     trouble: null,
     answeredAt: now,
@@ -137,11 +137,12 @@ function isOutOfSight({ keepsRecords, answeredAt, times }: Witness, now: Instant
 }
 
 /** The peer has written the record of this node since they saw each other last: it has won. */
-function notePassed(state: Witness, { own }: WitnessRecords): Witness["separation"] {
+function notePassed(state: Witness, { own }: WitnessRecords, now: Instant): Witness["separation"] {
   const { separation, peer } = state;
-  if (separation === null || own?.by !== peer || own.ring <= separation.afterRing) {
-    return separation;
-  }
+  if (separation === null || own?.by !== peer) return separation;
+  // The winner wrote this record itself. A peer that has lost its disk counts rings from 1 again.
+  const isAfterVictory = separation.won !== null && !mayKeep(state, now);
+  if (own.ring <= separation.afterRing && !isAfterVictory) return separation;
   return { ...withoutGoodbye(separation), isPassed: true, won: null };
 }
 

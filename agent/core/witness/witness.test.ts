@@ -139,6 +139,20 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     assert.deepEqual([pair.keeps("a"), pair.keeps("b")], [true, true]);
   });
 
+  test("a winner whose lease has run out is passed by a peer that counts rings from 1", () => {
+    const pair = whole();
+    pair.facts.a = { ...SERVES, ringSeq: 5, isPeerSilent: true };
+    pair.part("tokenLost");
+    pair.run(10_000);
+    assert.deepEqual([pair.takes("a"), pair.rights()], [true, ["lease", "none"]]);
+    pair.cut.add("a");
+    pair.facts.b = { ...WANTS, life: "33", ringSeq: 1, hasOwn: true };
+    pair.run(10_000);
+    pair.cut.clear();
+    pair.run(1000);
+    assert.deepEqual([pair.keeps("a"), pair.takes("b")], [false, true]);
+  });
+
   test("an idle pair writes nothing, and puts lost records back", () => {
     const pair = whole();
     pair.writes = 0;
