@@ -174,7 +174,7 @@ export class Doubles {
     if (host.putBack.has(resource)) return "a renewal of what was gone";
     const isAlone = !checks.areMet();
     const isOutOfReach = ip === null || !network.isServiceOpen || this.#wasApart || other.isPaused;
-    if (isAlone && isOutOfReach && this.#isSaidOff(host, resource)) return "said to be off";
+    if (isAlone && isOutOfReach && this.#isSaidOff(resource)) return "said to be off";
     // A witness behind a device decides when that fails, with the limits of a witness.
     if (fenceDevice.isInForce && witness === null) return null;
     if ([host, other].some((each) => this.#isUnaware(each))) return "a host stood still";
@@ -217,10 +217,11 @@ export class Doubles {
     return this.#now - other.heartbeatEndedAtMs <= 2 * tokenTimeoutMs;
   }
 
-  #isSaidOff({ agent }: Host, resource: ResourceId): boolean {
-    const { fenceDevice } = this.#sim;
+  #isSaidOff(resource: ResourceId): boolean {
+    const { fenceDevice, hosts } = this.#sim;
     // A fencing overrules the witness too, and is no false word.
-    const isByPerson = !fenceDevice.isInForce || agent?.state().wasUnblocked === true;
+    const isByPerson =
+      !fenceDevice.isInForce || hosts.some(({ agent }) => agent?.state().wasUnblocked === true);
     const isUnblocked = this.wasOverruled && isByPerson;
     return fenceDevice.hasLied || isUnblocked || this.#saidStopped.has(resource);
   }
