@@ -71,6 +71,15 @@ suite("seeds", () => {
     }).timeout(BUSY_MAX_MS);
   }
 
+  for (const [seed, what] of [
+    [900099, "a host stands still with its clock while two owners are ended"],
+    [900256, "a host that has lost its ring number wins after the other one's lease"],
+  ] as const) {
+    test(`seed ${seed}: one owner is left when ${what}`, async () => {
+      await keepsRules({ seed, tokenTimeoutMs: null, focus: null });
+    }).timeout(BUSY_MAX_MS);
+  }
+
   // A change of the core can move a scenario past its moment, and then it passes whatever happens.
   for (const defect of DEFECTS.filter(({ scenario }) => scenario !== undefined)) {
     test(`scenario ${defect.scenario} fails if ${defect.name}`, async () => {

@@ -82,6 +82,20 @@ suite("guard: one owner", () => {
     });
   }
 
+  test("a notice after a gap is no proof that the peer is deaf: it may have stood still", () => {
+    const holder = new Holder(1);
+    const notices = [{ nic: "e0", addresses: ADDRESS, tookOver: false }];
+    for (const [says, ms] of [
+      [notices, 300],
+      [[], 1000],
+      [notices, 500],
+    ] as const) {
+      holder.peerSays = says;
+      assert.equal(holder.run(ms), 1);
+    }
+    assert.equal(holder.run(1500), 0);
+  });
+
   test("the same address on another link is no double", () => {
     const holder = new Holder(2);
     holder.peerSays = [{ nic: "e1", addresses: ADDRESS, tookOver: true }];

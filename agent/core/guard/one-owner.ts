@@ -139,7 +139,10 @@ function judge(state: Guard, holding: Holding, word: Word | undefined, now: Inst
   if (word === undefined || word.at <= sinceAt || now - word.at > FRESH_MS) {
     if (contest === null) return { verdict: "none", contest };
     const { namedAt, heardAt } = contest;
-    return { verdict: "stays", contest: now - namedAt < CONTEST_MS ? { namedAt, heardAt } : null };
+    // A peer that has missed a round may stand still with its clock, and give way when it goes on.
+    const isSilent = word === undefined || owning.saidAt - word.at > FRESH_MS;
+    const isOver = now - namedAt >= CONTEST_MS || (isSilent && owning.hearsManyAt === null);
+    return { verdict: "stays", contest: isOver ? null : { namedAt, heardAt } };
   }
   const here = { nodeId: settings.localId, recency: Number(owning.tookOver) };
   const there = { nodeId: settings.peerId, recency: Number(word.tookOver) };

@@ -48,7 +48,7 @@ inline judge(me) {
   :: holds[me] && answersIn[me] == 1 ->
     if
     :: word[me] > FRESH || word[me] >= heard[me] ->
-      contests[me] = contests[me] && named[me] < CONTEST;
+      contests[me] = contests[me] && word[me] <= FRESH && named[me] < CONTEST;
       heard[me] = (contests[me] -> heard[me] : OLD)
     :: word[me] <= FRESH && word[me] < heard[me] ->
       if
