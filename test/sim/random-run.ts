@@ -339,7 +339,8 @@ class RandomRun {
       this.sim.unhangAgent(side);
       // A stop that a failed resource holds up is given up.
       if (host.agent !== null && host.agent.state().stopping !== null) this.sim.killAgent(side);
-      if (host.agent === null) this.sim.startNode(side);
+      // An agent that stood still while its heartbeat process died ends only now.
+      if (host.agent === null || host.heartbeat === null) this.sim.startNode(side);
     }
     this.sim.write("world", "all faults are over");
   }
