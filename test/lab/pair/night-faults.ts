@@ -45,7 +45,8 @@ const cut = (path: string): string => `head -c -20 ${path} >/tmp/cut && cat /tmp
 
 /** The disk with the configuration and the journal has no room left, until `fill` is deleted. */
 export async function fillStateFolder(host: Host): Promise<void> {
-  const mount = `mount -t tmpfs -o size=1200k none ${STATE_FOLDER}`;
+  // With less than 1 MiB free a disk counts as full, and the folder grows with each event.
+  const mount = `mount -t tmpfs -o size=16m none ${STATE_FOLDER}`;
   await must(host, `cp -a ${STATE_FOLDER} /tmp/kept && ${mount}`);
   await must(host, `cp -a /tmp/kept/. ${STATE_FOLDER}/`);
   await run(host, `dd if=/dev/zero of=${STATE_FOLDER}/fill`);
