@@ -26,7 +26,7 @@ export function standAlone(
   { reason, hasPeerReleased }: Separation,
   now: Instant,
 ): MembershipStep {
-  const seq = Math.max(state.ring.seq, state.proposal?.seq ?? 0) + 1;
+  const seq = Math.max(state.ring.seq, state.seqProposed) + 1;
   const ring = { representative: state.settings.localId, seq };
   const alone: Membership = {
     ...install(state, ring, [state.settings.localId]),

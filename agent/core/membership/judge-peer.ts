@@ -103,7 +103,7 @@ function formRing(state: Membership, now: Instant): MembershipStep {
   if (proposal !== null && proposal.seq > peer.ring.seq) return unchanged(state);
   const seq = state.seqSeen + 1;
   const next = { representative: settings.localId, seq };
-  return unchanged(hurryToken({ ...state, proposal: next, seqSeen: seq }, now));
+  return unchanged(hurryToken({ ...state, proposal: next, seqProposed: seq, seqSeen: seq }, now));
 }
 
 function mayJoin(state: Membership, peer: Peer): boolean {

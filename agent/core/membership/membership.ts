@@ -194,6 +194,8 @@ export interface Membership {
   readonly memberIds: readonly number[];
   readonly hasWithdrawn: boolean;
   readonly proposal: RingId | null;
+  /** Sequence number of the last proposal, even if it is withdrawn: it may still be on its way. */
+  readonly seqProposed: number;
   /** Highest sequence number of all rings and proposals, made here or shown by live tokens. */
   readonly seqSeen: number;
   readonly isSuspected: boolean;
@@ -234,6 +236,7 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     memberIds: state.memberIds,
     hasWithdrawn: state.hasWithdrawn,
     proposal: state.proposal,
+    seqProposed: state.seqProposed,
     seqSeen: state.seqSeen,
     isSuspected: state.isSuspected,
     ahead: state.ahead,

@@ -68,8 +68,7 @@ test("a proposal to a former incarnation, installed late by the next one, ends i
 });
 
 test("a lone ring has a number above the node's own proposal, which may be installed late", () => {
-  const proposal = { representative: 1, seq: 50 };
-  const proposing = { ...start(1, "1".repeat(16), 0), proposal };
+  const proposing = { ...start(1, "1".repeat(16), 0), seqProposed: 50 };
   const { state } = standAlone(proposing, { reason: "evicted", hasPeerReleased: false }, 10);
   assert.equal(state.ring.seq, 51);
 });

@@ -46,6 +46,7 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
     memberIds: [],
     hasWithdrawn: true,
     proposal: null,
+    seqProposed: 0,
     seqSeen: settings.ringSeqFloor,
     isSuspected: false,
     ahead: {
