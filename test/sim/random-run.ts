@@ -358,7 +358,9 @@ class RandomRun {
     const explain = (): string | null => {
       return explainUnstable(sim, runsAll ? this.#layout.resources : []);
     };
-    const limitMs = LIVENESS_MS + OPERATION_TIMEOUT_MS;
+    // A fencing that hangs already is the longest operation: `stonith-timeout` is its promise.
+    const hangsForMs = sim.fenceDevice.hangsUntilMs - sim.timeline.nowMs;
+    const limitMs = LIVENESS_MS + Math.max(OPERATION_TIMEOUT_MS, hangsForMs);
     const endMs = sim.timeline.nowMs + limitMs;
     let sinceMs: number | null = null;
     while (sim.timeline.nowMs < endMs) {

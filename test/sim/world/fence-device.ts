@@ -28,6 +28,8 @@ export class FenceDevice {
   hasLied = false;
   /** By how much the program is slower than usual, as on busy hosts. */
   slowness = 1;
+  /** When the last command that it has left without an answer runs into its timeout. */
+  hangsUntilMs = 0;
   /** How often it has switched a host off. */
   fenced = 0;
   readonly #sim: Simulation;
@@ -45,6 +47,7 @@ export class FenceDevice {
     const { kernel } = asker;
     if (mood === "hangs") {
       const late = { kind: "failed", reason: "no answer" } as const;
+      this.hangsUntilMs = timeline.nowMs + order.timeoutMs;
       timeline.after(order.timeoutMs, () => done(late));
       return;
     }
