@@ -60,9 +60,16 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a lone ring has the number of the node's own proposal",
     file: "membership/change-ring.ts",
-    right: "Math.max(state.ring.seq, state.proposal?.seq ?? 0) + 1",
+    right: "Math.max(state.ring.seq, state.seqProposed) + 1",
     wrong: "state.ring.seq + 1",
     by: "one-way",
+  },
+  {
+    name: "the nodes agree although one has forgotten an address",
+    file: "agent/takeover/give-way.ts",
+    right: "(told.agreedIn === ring?.ring || !awaitsProbes(state));",
+    wrong: "(told.agreedIn === ring?.ring || !awaitsProbes(state) || true);",
+    scenario: "two-owners-one-forgotten",
   },
   {
     name: "a silence from before a standstill counts",

@@ -106,9 +106,9 @@ const COMMANDS: readonly Command[] = [
     },
   },
   {
-    form: /^disk of (a|b) is (failing|well)$/,
+    form: /^disk of (a|b) is (failing|slow|well)$/,
     run: ({ hosts }, [node, mood]) => {
-      hosts[sideOf(node)].disk.mood = mood === "well" ? "well" : "failing";
+      hosts[sideOf(node)].disk.mood = mood === "well" || mood === "slow" ? mood : "failing";
     },
   },
   { form: /^kill heartbeat of (a|b)$/, run: (sim, [node]) => sim.killHeartbeat(sideOf(node)) },

@@ -80,6 +80,15 @@ suite("seeds", () => {
     }).timeout(BUSY_MAX_MS);
   }
 
+  for (const [seed, what] of [
+    [920363, "a fence device has hung until its timeout"],
+    [920616, "the peer's new process leaves with its first sign of life"],
+  ] as const) {
+    test(`seed ${seed}: the nodes meet again after ${what}`, async () => {
+      await keepsRules({ seed, tokenTimeoutMs: null, focus: null });
+    }).timeout(BUSY_MAX_MS);
+  }
+
   // A change of the core can move a scenario past its moment, and then it passes whatever happens.
   for (const defect of DEFECTS.filter(({ scenario }) => scenario !== undefined)) {
     test(`scenario ${defect.scenario} fails if ${defect.name}`, async () => {

@@ -2,7 +2,9 @@
 
 import { earliest, type Instant, isSameAddress } from "../../../../base/index.ts";
 import { noteElsewhere } from "../../arbitration/index.ts";
+import { readBoolean } from "../../configuration/index.ts";
 import {
+  type Constraint,
   type HeartbeatReport,
   isAddressAgent,
   type OperationRequest,
@@ -24,6 +26,7 @@ import { findNic, listDeadNics } from "../queries/dead-nics.ts";
 import { viewOf } from "../queries/effective-values.ts";
 import { listEvidence } from "../queries/fencing-due.ts";
 import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import { listWatchedIds } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { OpenOrder } from "../state/operations-part.ts";
 import { inTurn, perform, withoutEffects } from "../updates/effects.ts";
@@ -50,7 +53,11 @@ function tellOwners(state: AgentState): AgentStep {
   const open = new Set(hasPeer(state) ? listOpenHandovers(localHistory) : []);
   const addresses = localHistory.resources.filter((entry) => ipOf(entry) !== null);
   const handed = addresses.filter(({ resource }) => open.has(resource)).flatMap(ipsOf);
-  const isAgreed = hasPeer(state) && isMeetingOver(state) && !isAnyOnBoth(state, addresses, open);
+  const isAgreed =
+    hasPeer(state) &&
+    isMeetingOver(state) &&
+    !isAnyOnBoth(state, addresses, open) &&
+    (told.agreedIn === ring?.ring || !awaitsProbes(state));
   const isStarting = ({ order }: OpenOrder): boolean =>
     order.operation === "start" && isAddressAgent(order.agent);
   const tookOver = !isAgreed && (told.tookOver || [...orders.values()].some(isStarting));
@@ -74,6 +81,19 @@ function isAnyOnBoth(
   if (both.length === 0) return false;
   const moving = new Set([...handed, ...listOpenHandovers(peerHistory)]);
   return both.some(({ resource }) => !moving.has(resource));
+}
+
+/** A node that has forgotten an address in a cleanup may still hold it: only its probe tells. */
+function awaitsProbes(state: AgentState): boolean {
+  const { cib, localHistory, peerHistory } = state;
+  const isChosen = (one: Constraint) => "discovery" in one && one.discovery !== "always";
+  const areAllProbed = readBoolean(cib.properties, "enable-startup-probes", true);
+  if (!areAllProbed || cib.constraints.some(isChosen)) return false;
+  const known = [localHistory, peerHistory].map(
+    ({ resources }) =>
+      new Set(resources.flatMap(({ resource, records }) => (records.length > 0 ? [resource] : []))),
+  );
+  return [...listWatchedIds(state)].some((id) => known.some((ids) => !ids.has(id)));
 }
 
 function ipOf({ lastCall }: ResourceHistory): string | null {
