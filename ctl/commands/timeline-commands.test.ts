@@ -91,7 +91,7 @@ suite("lbctl timeline, and explain of the past", () => {
     const { out } = await runWithAgent(["timeline", "--since", "1970-01-01"], agent);
     assert.deepEqual(withoutTimes(out).slice(1), [
       "…  ip1      3 times since …: web leaves clients waiting",
-      "…  ip1      3 times since …: web serves its clients again",
+      "…  ip1      3 times since …: no more clients wait for web",
       "…  ip1      leaves the cluster",
     ]);
   });

@@ -89,7 +89,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   restarting: () => "agent restarts, and its resources keep running",
   ringChanged: tellRing,
   serverSlow: ({ resource = "" }) => `${resource} leaves clients waiting`,
-  serverTakesConnections: ({ resource = "" }) => `${resource} serves its clients again`,
+  serverTakesConnections: ({ resource = "" }) => `no more clients wait for ${resource}`,
   serviceLeaves: (fields) => `the service is to move: ${causeOf(fields)}`,
   stepsAside: ({ node = "", cause = "" }) => `${node} ${tellAside(cause)}`,
   stopping: () => "leaves the cluster",
