@@ -136,7 +136,7 @@ export function findOutages(
     ({ resource, untilWallMs }) => untilWallMs !== null || facts.topLevelOf(resource) !== null,
   );
   const unserved = findUnserved(events, facts.address ?? null);
-  const joined = joinOverlapping([...known, ...unserved]);
+  const joined = joinOverlapping(blameFailures(known, unserved, events));
   return joined.toSorted((a, b) => a.fromWallMs - b.fromWallMs);
 }
 
@@ -434,6 +434,33 @@ function findUnserved(
     }
   }
   return all.map((one) => toOutage(one, address));
+}
+
+/**
+ * The watch may see a closed port before a monitor finds the server failed. That is one outage, and
+ * the failure is its cause, if it ends with the recovery.
+ */
+function blameFailures(
+  known: readonly Outage[],
+  unserved: readonly Outage[],
+  events: readonly ClusterEvent[],
+): readonly Outage[] {
+  if (unserved.length === 0) return known;
+  const failed = new Set(events.flatMap((one) => (readState(one)?.isFailure ? [one.id] : [])));
+  const explains = (outage: Outage, seen: Outage): boolean => {
+    if (outage.untilWallMs === null || seen.untilWallMs === null) return false;
+    const isDuring =
+      outage.fromWallMs <= sureFromMs(seen) &&
+      seen.fromWallMs < outage.untilWallMs &&
+      sureFromMs(outage) <= seen.untilWallMs;
+    const isCured = Math.abs(seen.untilWallMs - outage.untilWallMs) <= UNNOTICED_MS;
+    return failed.has(outage.shownBy) && outage.node === seen.node && isDuring && isCured;
+  };
+  const narrowed = known.map((outage) => {
+    const sure = [outage, ...unserved.filter((seen) => explains(outage, seen))].map(sureFromMs);
+    return { ...outage, unsureMs: Math.min(...sure) - outage.fromWallMs };
+  });
+  return [...narrowed, ...unserved.filter((seen) => !known.some((one) => explains(one, seen)))];
 }
 
 /** True when a fault had begun before the former one was over. */

@@ -96,6 +96,51 @@ suite("an outage has its own cause", () => {
   });
 });
 
+suite("a failure that the watch notices before the monitor does", () => {
+  const closed = unserved(10_000, "cause=wayIn outcome=noAnswer");
+  const hang = [
+    "10500 ip1 serverSlow resource=web forMs=3000",
+    `12000 ip1 ${ended("monitor/30000", "web", 'outcome="exited 1" lastGoodMsAgo=11000')}`,
+    `12100 ip1 ${ended("stop", "web")}`,
+    `12300 ip1 ${ended("start", "web")}`,
+  ];
+  const servedAt = (atMs: number) => `${atMs} ip2 clientsServed node=ip1 servedMsAgo=0`;
+
+  test("is one outage, which the failure has caused", () => {
+    const found = interruptionsOf(closed, ...hang, servedAt(13_000));
+    assert.deepEqual(found, [["ip1-12000", 7500, 12_300, 0]]);
+  });
+
+  test("has surely begun once the watch has seen it", () => {
+    const found = interruptionsOf(closed, ...hang.slice(1), servedAt(13_000));
+    assert.deepEqual(found, [["ip1-12000", 1000, 12_300, 9500]]);
+  });
+
+  test("does not explain a fault that outlasts the restart", () => {
+    assert.deepEqual(interruptionsOf(closed, ...hang)[0]?.slice(0, 3), ["ip2-10000", 7500, null]);
+    const found = interruptionsOf(closed, ...hang, servedAt(30_000));
+    assert.deepEqual(found[0]?.slice(0, 3), ["ip2-10000", 7500, 30_000]);
+  });
+
+  test("nor a later one, while the resource stays down", () => {
+    const events = exampleEvents(...hang.slice(0, 3), unserved(60_000), servedAt(63_000));
+    assert.deepEqual(
+      findOutages(events, FACTS).map(({ shownBy }) => shownBy),
+      ["ip1-12000", "ip2-60000"],
+    );
+  });
+
+  test("nor one that had ended before, nor one of the other host", () => {
+    const over = interruptionsOf(closed, servedAt(10_800), ...hang.slice(1));
+    assert.deepEqual(
+      over.map(([cause]) => cause),
+      ["ip2-10000", "ip1-12000"],
+    );
+    const there = closed.replace("node=ip1", "node=ip2");
+    assert.equal(interruptionsOf(there, ...hang, servedAt(13_000))[0]?.[0], "ip2-10000");
+  });
+});
+
 suite("a beginning that is not known gives a range", () => {
   test("an address that lapsed at some time while its agent restarted", () => {
     const found = interruptionsOf(
