@@ -174,7 +174,10 @@ export class Doubles {
     if (host.putBack.has(resource)) return "a renewal of what was gone";
     const isAlone = !checks.areMet();
     const isOutOfReach = ip === null || !network.isServiceOpen || this.#wasApart || other.isPaused;
-    if (isAlone && isOutOfReach && this.#isSaidOff(resource)) return "said to be off";
+    // A host that was said to be off while it stood still carries out what it had begun.
+    const isWaking = this.#now - host.resumedAtMs <= WAKING_MS;
+    const isUnasked = isOutOfReach || isWaking;
+    if (isAlone && isUnasked && this.#isSaidOff(resource)) return "said to be off";
     // A witness behind a device decides when that fails, with the limits of a witness.
     if (fenceDevice.isInForce && witness === null) return null;
     if ([host, other].some((each) => this.#isUnaware(each))) return "a host stood still";
