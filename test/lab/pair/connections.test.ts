@@ -14,6 +14,7 @@ import {
   type Pair,
   pidsOf,
   run,
+  until,
   untilQuiet,
   untilTrue,
 } from "./pair.ts";
@@ -159,8 +160,11 @@ suite("pair: the connections and sessions of clients", function () {
 
   test("after a crash idle clients are reset, and keep member and TLS session", async () => {
     const other = pair.lab.peerOf(active);
+    // So the list comes in one piece: a first part that is sent twice would count as all of it.
+    await must(active, "lbctl property set reset-connections=false --wait");
     await must(other, "nft -f -", LISTED);
     outside.push(await openIdle(pair.lab, { [VIRTUAL_IP]: 1000, [VIRTUAL_IP6]: 10 }));
+    await must(active, "lbctl property set reset-connections= --wait");
     const clients = ["192.168.33.1", "192.168.33.2"];
     const members = [await memberOf("192.168.33.1"), await memberOf("192.168.33.2")];
     assert.deepEqual(members.toSorted(), MEMBERS);
@@ -176,7 +180,12 @@ suite("pair: the connections and sessions of clients", function () {
     });
     assert.equal(await countIdle(pair.lab), 1010);
     await active.crash();
-    await untilTrue("all are reset", async () => (await countIdle(pair.lab)) === 0, 20_000);
+    const areReset = async () => {
+      const left = await countIdle(pair.lab);
+      const said = logOf(other).match(/connections(Reset|Unkept).*/g);
+      return left === 0 ? { value: true, why: "" } : { why: `${left} are open; ${said}` };
+    };
+    await until("all are reset", areReset, 20_000);
     // In the other order, a host that had not learnt the table would swap the two.
     for (const at of [1, 0]) assert.equal(await memberOf(clients[at] ?? ""), members[at]);
     assert.match(await shake("-sess_in"), /^Reused, /m);
