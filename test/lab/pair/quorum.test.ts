@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import type { ClusterEvent } from "../../../agent/core/model/index.ts";
 import {
   formPair,
   must,
@@ -18,6 +19,7 @@ import {
 
 /** Longer than any test waits: the lone node has to be released by something else. */
 const LONG_WAIT_MS = 300_000;
+const SHORT_WAIT_MS = 3000;
 
 suite("pair: votes, and nodes that start alone", function () {
   this.timeout(300_000);
@@ -97,10 +99,16 @@ suite("pair: votes, and nodes that start alone", function () {
   });
 
   test("a short --quorum-timeout ends by itself", async () => {
-    await prepare("--quorum-timeout 3000");
+    await prepare(`--quorum-timeout ${SHORT_WAIT_MS}`);
+    const askedAtMs = Date.now();
     await must(pair.first, "lbctl cluster start");
-    await untilStatus(pair.first, "waits", ({ quorum }) => quorum.isWaiting);
     await untilRuns(pair.first, "dummy", "ip1");
+    // On a busy machine the wait is over before a status can show it.
+    const timeline = await must(pair.first, "lbctl timeline --output-format json");
+    const events: readonly ClusterEvent[] = JSON.parse(timeline).events;
+    const end = events.findLast(({ code }) => code === "quorumChanged");
+    assert.equal(end?.fields["isQuorate"], "true");
+    assert.ok(end.atWallMs - askedAtMs >= SHORT_WAIT_MS, `${end.atWallMs - askedAtMs} ms`);
     await stopBoth(pair);
   });
 

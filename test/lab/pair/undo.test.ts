@@ -57,7 +57,7 @@ suite("pair: taking changes back", function () {
   });
 
   test("a confirmed change stays", async () => {
-    await must(pair.first, "lbctl resource update web fake=7 --confirm-within 10s");
+    await must(pair.first, "lbctl resource update web fake=7 --confirm-within 10min");
     assert.equal(await isWaiting(), true);
     assert.match(await must(pair.second, "lbctl config confirm"), /^Confirmed: lbctl resource/);
     assert.equal(await isWaiting(), false);
