@@ -72,6 +72,13 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "two-owners-one-forgotten",
   },
   {
+    name: "a silence from before a failed probe counts",
+    file: "agent/takeover/give-way.ts",
+    right: "return intervalMs > 0 || listActiveIds(localHistory).includes(resource);",
+    wrong: "return intervalMs > 0;",
+    scenario: "probe-fails-while-cut",
+  },
+  {
     name: "a silence from before a standstill counts",
     file: "arbitration/arbitration.ts",
     right: "if (silentProbes === 0 || now <= countsUntilAt) return state;",

@@ -74,6 +74,7 @@ suite("seeds", () => {
   for (const [seed, what] of [
     [900099, "a host stands still with its clock while two owners are ended"],
     [900256, "a host that has lost its ring number wins after the other one's lease"],
+    [930284, "a device has lied about a host that stood still with a command under way"],
   ] as const) {
     test(`seed ${seed}: one owner is left when ${what}`, async () => {
       await keepsRules({ seed, tokenTimeoutMs: null, focus: null });

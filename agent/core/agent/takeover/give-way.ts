@@ -244,7 +244,7 @@ export function reprobeAfterFailure(
 ): AgentStep {
   const { order } = open ?? {};
   if (order === undefined || !isAddressAgent(order.agent)) return withoutEffects(state);
-  if (!isTelling(order) || hasPeer(state)) return withoutEffects(state);
+  if (!isTelling(state, order) || hasPeer(state)) return withoutEffects(state);
   const { resource } = order;
   if (!hasFailedHere(state, resource)) return withoutEffects(state);
   const doubted = state.arbitration.peerVoice === "silent" ? askAgain(state, resource, now) : state;
@@ -253,6 +253,9 @@ export function reprobeAfterFailure(
   return cancelRecurring(doubted, resource, () => true, now);
 }
 
-function isTelling({ operation, intervalMs }: OperationRequest): boolean {
-  return operation === "start" || (operation === "monitor" && intervalMs > 0);
+/** A probe that finds the address stopped has not failed; one that ends in doubt has. */
+function isTelling({ localHistory }: AgentState, order: OperationRequest): boolean {
+  const { operation, intervalMs, resource } = order;
+  if (operation !== "monitor") return operation === "start";
+  return intervalMs > 0 || listActiveIds(localHistory).includes(resource);
 }
