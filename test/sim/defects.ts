@@ -259,8 +259,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "an address that could not be started is not asked for",
     file: "agent/takeover/give-way.ts",
-    right: 'return operation === "start" || (operation',
-    wrong: "return (operation",
+    right: 'if (operation !== "monitor") return operation === "start";',
+    wrong: 'if (operation !== "monitor") return false;',
     scenario: "start-fails-while-cut",
   },
   {
