@@ -208,14 +208,16 @@ function changeRing(
   const { ring, hasGivenWay, isEvicted } = event;
   const changed = { ...state, ring, hasGivenWay };
   if (state.isLeaving) return unchanged(changed);
+  // An unmanaged address stays, and is named in notices only once its handover is over.
+  const parted = { ...changed, owning: { ...changed.owning, handed: [] } };
   if (hasGivenWay && !state.hasGivenWay) {
-    return releaseAll(changed, "the peer takes over, and does not hear this node");
+    return releaseAll(parted, "the peer takes over, and does not hear this node");
   }
   if (!isEvicted) return endHandovers(changed);
   // After a pause the leases have ended as well, which is the more telling reason.
   const oldest = changed.holdings.map(({ lease }) => lease && refuseRenewal(changed, lease, now));
   const refusal = oldest.find((text) => text !== null) ?? null;
-  return releaseAll(changed, refusal ?? "the peer went on without this node");
+  return releaseAll(parted, refusal ?? "the peer went on without this node");
 }
 
 function releaseAll(state: Guard, lostFor: string | null): GuardStep {
