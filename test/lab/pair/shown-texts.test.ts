@@ -43,7 +43,11 @@ suite("pair: texts of an agent that says too much", function () {
     await formPair(pair);
     const secrets = `passwd=${PASSWORD} "login=${PAGE_PASSWORD}"`;
     await must(pair.first, `lbctl resource create db ocf:test:Loud ${secrets}`);
-    await untilStatus(pair.second, "a failed start", ({ failures }) => failures.length > 0);
+    for (const host of pair.lab.hosts) {
+      await untilStatus(host, "a failed start", ({ failures }) =>
+        failures.some(({ node }) => node === host.name),
+      );
+    }
   });
   suiteTeardown(async () => {
     await pair?.lab.close();

@@ -5,6 +5,7 @@ import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { recordResult } from "../../history/index.ts";
 import { type Cib, emptyCib, type NameValues, type OperationOutcome } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
+import { describeStatus } from "../status/describe-status.ts";
 import { retryFailed } from "./retry-failed.ts";
 
 const OK = { kind: "exited", status: 0 } as const;
@@ -82,6 +83,20 @@ suite("a resource that runs nowhere because its start has failed", () => {
   test("is tried rarely while the readiness check finds a cause, but still", () => {
     const gaps = gapsOf(attempts({ isBlocked: true }, 3000));
     assert.deepEqual([gaps[0], gaps.at(-1)], [30, 600]);
+  });
+
+  test("has its failure in the status until the next attempt has ended", () => {
+    const first = initialAgent({ ...EXAMPLE_START, cib: cibOf({}) }, 0, 0);
+    const { state: forgotten } = retryFailed(fail({ ...first, survey: "done" }, {}, 0), 1000);
+    const shownAfter = (outcome: OperationOutcome): readonly number[] => {
+      const start = { ...EXAMPLE_RECORD, operation: "start", intervalMs: 0, callId: 3, outcome };
+      const options = { isStartFailureFatal: true, onFail: "restart" } as const;
+      const localHistory = recordResult(forgotten.localHistory, "web", start, options);
+      const { failures } = describeStatus({ ...forgotten, localHistory }, 2000);
+      return failures.map(({ callId }) => callId);
+    };
+    assert.deepEqual(forgotten.localHistory.failcounts, []);
+    assert.deepEqual([{ kind: "pending" } as const, ERROR, OK].map(shownAfter), [[1], [3], []]);
   });
 
   const left: readonly (readonly [string, Setting])[] = [

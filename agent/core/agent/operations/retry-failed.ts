@@ -17,6 +17,7 @@ import {
 import { isAutoRecovering } from "../queries/effective-values.ts";
 import { isWorkUnderWay } from "../queries/inspected.ts";
 import { isMeetingOver } from "../queries/ring-members.ts";
+import { listFailures } from "../queries/shown-history.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Retry } from "../state/operations-part.ts";
 import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
@@ -71,12 +72,13 @@ export function retryFailed(state: AgentState, now: Instant): AgentStep {
     ...cases.map((one): Retry => {
       const { resource, sinceAt, triedAt, wasBlocked } = one;
       if (allowed.includes(one)) {
-        return { resource, sinceAt, triedAt: now, wasBlocked: false, putOff: null };
+        const forgotten = listFailures(state.localHistory).filter((x) => x.resource === resource);
+        return { resource, sinceAt, triedAt: now, forgotten, wasBlocked: false, putOff: null };
       }
       const putOff = due.includes(one)
         ? { at: now, wasDown: isDown, wasCauseGone: isCauseGone(one) }
         : one.putOff;
-      return { resource, sinceAt, triedAt, wasBlocked, putOff };
+      return { resource, sinceAt, triedAt, forgotten: [], wasBlocked, putOff };
     }),
   ];
   // A step that changes nothing is not recorded, and a standby may be barred for weeks.
@@ -95,6 +97,7 @@ function continueSeries({ retries }: AgentState, { resource, failedAt, readiness
     resource,
     sinceAt: failedAt,
     triedAt: null,
+    forgotten: [],
     wasBlocked: false,
     putOff: null,
   };

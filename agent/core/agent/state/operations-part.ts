@@ -4,6 +4,7 @@ import type { Instant } from "../../../../base/index.ts";
 import {
   type Cib,
   emptyHistory,
+  type FailureStatus,
   type NodeHistory,
   type OperationRequest,
   type ResourceId,
@@ -61,6 +62,8 @@ export interface Retry {
   readonly sinceAt: Instant;
   /** The last time that the failures were forgotten; null: not yet. */
   readonly triedAt: Instant | null;
+  /** The failures that were forgotten for the latest attempt; none once that has failed too. */
+  readonly forgotten: readonly FailureStatus[];
   /** True when a readiness check has found a cause since then. */
   readonly wasBlocked: boolean;
   /** The last time that an attempt was put off, and the facts of that time. */

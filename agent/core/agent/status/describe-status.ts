@@ -4,7 +4,7 @@ import { compareText, groupBy, type Instant, sortedText } from "../../../../base
 import { decidePresence, describeCoverage, isUndecided } from "../../arbitration/index.ts";
 import { findGroupOf, readBoolean } from "../../configuration/index.ts";
 import { EARLY_LEVEL_MS } from "../../fencing/index.ts";
-import { isFailure, isProbe } from "../../history/index.ts";
+import { isProbe } from "../../history/index.ts";
 import {
   describeStop,
   listFindings,
@@ -14,7 +14,6 @@ import {
 import {
   type Cib,
   type ClusterStatus,
-  describeOutcome,
   type FailcountStatus,
   type FailureStatus,
   INFINITY_SCORE,
@@ -23,7 +22,6 @@ import {
   type NodeHistory,
   type NodeStatus,
   type OperationRecord,
-  type OperationStatus,
   type Primitive,
   type ResourcePlace,
   type ResourceState,
@@ -36,6 +34,7 @@ import {
 } from "../../model/index.ts";
 import { scheduleTransition } from "../../scheduler/index.ts";
 import { actionsUnderWay } from "../../transition/index.ts";
+import { hasSucceeded } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import {
   cloneOf,
@@ -46,6 +45,7 @@ import {
 } from "../queries/effective-values.ts";
 import { isStonithEnabled, usesWatchdog } from "../queries/fencing-due.ts";
 import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
+import { listFailures, listOperations } from "../queries/shown-history.ts";
 import { hasSpareLevels, listUnfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { explainUnmonitored } from "./describe-configuration.ts";
@@ -81,6 +81,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     .map((one) => withSlow(state, one, now));
   const nodes = config.nodes.map((node) => describeNode(state, node.name, now));
   const isFenced = isStonithEnabled(state.cib) && !usesWatchdog(state);
+  const pending = describePending(state, plan, now);
   const facts: StatusFacts = {
     clusterName: config.clusterName,
     localNode: local.name,
@@ -99,12 +100,15 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     lastChangeBy: state.cib.lastChange.by,
     nodes,
     resources,
-    failures: histories(state).flatMap(listFailures),
+    failures: [
+      ...histories(state).flatMap(listFailures),
+      ...(pending.length > 0 ? listRetried(state) : []),
+    ],
     operations: histories(state).flatMap(listOperations),
     failcounts: listFailcounts(state, now),
     links: describeLinks(state),
     counters: { ...state.heartbeat.counters, eventsDropped: state.droppedEvents },
-    pending: describePending(state, plan, now),
+    pending,
     heartbeatScheduling: state.heartbeat.scheduling,
     isStonithEnabled: isStonithEnabled(state.cib),
     isMaintenance: readBoolean(propertiesOf(state, now), "maintenance-mode", false),
@@ -331,69 +335,14 @@ function placesOf(found: ResourceState | undefined): readonly ResourcePlace[] {
     .sort((a, b) => compareText(a.node, b.node));
 }
 
-/** Failures until they are cleaned up: those that are counted, then those of the last results. */
-function listFailures(history: NodeHistory): readonly FailureStatus[] {
-  const counted = history.failcounts.flatMap((failcount) => {
-    const { resource, last, operation, intervalMs, lastFailureAtWallMs } = failcount;
-    if (last === undefined) return [];
-    const record = { ...last, operation, intervalMs, changedAtWallMs: lastFailureAtWallMs };
-    return [describeFailure(record, { resource, node: history.node })];
-  });
-  const isCounted = (resource: string, record: Shown): boolean =>
-    history.failcounts.some(
-      (entry) =>
-        entry.resource === resource &&
-        entry.operation === nameOf(record) &&
-        entry.intervalMs === record.intervalMs,
-    );
-  const uncounted = history.resources.flatMap(({ resource, records }) =>
-    records
-      .filter((record) => isFailure(record) && !isCounted(resource, record))
-      .map((record) => describeFailure(record, { resource, node: history.node })),
-  );
-  return [...counted, ...uncounted];
-}
-
-function describeFailure(
-  record: Shown & Pick<OperationRecord, "reason">,
-  where: { readonly resource: string; readonly node: string },
-): FailureStatus {
-  const { outcome } = record;
-  const reason = outcome.kind === "notSpawned" ? outcome.reason : record.reason;
-  return { ...describeRecord(record, where), reason };
-}
-
-function listOperations(history: NodeHistory): readonly OperationStatus[] {
-  return history.resources.flatMap(({ resource, records }) =>
-    records.map((record) => describeRecord(record, { resource, node: history.node })),
-  );
-}
-
-type Shown = Pick<
-  OperationRecord,
-  "operation" | "intervalMs" | "callId" | "outcome" | "changedAtWallMs" | "ranForMs" | "ranAs"
->;
-
-/** A reload is shown as a reload, although it counts as a start. */
-function nameOf({ operation, ranAs }: Shown): string {
-  return ranAs ?? operation;
-}
-
-function describeRecord(
-  record: Shown,
-  where: { readonly resource: string; readonly node: string },
-): OperationStatus {
-  const { outcome } = record;
-  return {
-    ...where,
-    operation: nameOf(record),
-    intervalMs: record.intervalMs,
-    outcome: describeOutcome(outcome),
-    status: outcome.kind === "exited" ? outcome.status : -1,
-    callId: record.callId,
-    atWallMs: record.changedAtWallMs,
-    ranForMs: record.ranForMs,
-  };
+/** What this node has forgotten for another attempt is the best reason until that one has ended. */
+function listRetried(state: AgentState): readonly FailureStatus[] {
+  const { retries, localHistory } = state;
+  const started = histories(state)
+    .flatMap(({ resources }) => resources)
+    .filter(({ records }) => records.some((one) => one.operation === "start" && hasSucceeded(one)));
+  const ended = new Set([...started, ...listFailures(localHistory)].map((one) => one.resource));
+  return retries.flatMap(({ resource, forgotten }) => (ended.has(resource) ? [] : forgotten));
 }
 
 function listFailcounts(state: AgentState, now: Instant): readonly FailcountStatus[] {
