@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -11,6 +12,7 @@ import {
   pause,
   repositoryRoot,
 } from "./index.ts";
+import { untilTrue } from "./pair/pair.ts";
 import { endChild, runCommand, startCommand } from "./run-command.ts";
 import { longestDoubleOwnerMs, Watch } from "./watch/index.ts";
 
@@ -23,30 +25,25 @@ async function pings(from: Host, to: string): Promise<boolean> {
   return (await from.run("ping", ["-c", "1", "-W", "0.3", to])).status === 0;
 }
 
-/** Whether a UDP packet to this port arrives at the other host. */
+/** Whether a UDP packet to this port arrives at the other host, before one that it sends itself. */
 async function udpPasses(from: Host, to: Host, port: number): Promise<boolean> {
-  const listen = `const s = require("dgram").createSocket("udp4"); s.on("message", () => {
-    console.log("got"); process.exit(0); }); s.bind(${port}, () => console.log("bound"));
-    setTimeout(() => process.exit(1), 700);`;
+  const listen = `const s = require("dgram").createSocket("udp4");
+    s.on("message", (text) => console.log(String(text))); s.bind(${port}, () => console.log())`;
   const listener = to.spawn("node", ["-e", listen], { stdio: ["ignore", "pipe", "inherit"] });
-  const heard = await new Promise<boolean>((resolve) => {
-    listener.once("exit", () => resolve(false));
-    listener.stdout?.on("data", (text: Buffer) => {
-      if (text.includes("got")) resolve(true);
-      else from.run("bash", ["-c", `echo hello >/dev/udp/${to.name}/${port}`]).catch(() => {});
-    });
-  });
+  const output = listener.stdout ?? assert.fail("no output");
+  await once(output, "data");
+  const heard = once(output, "data");
+  await from.run("bash", ["-c", `echo far >/dev/udp/${to.name}/${port}`]);
+  await to.run("bash", ["-c", `echo near >/dev/udp/127.0.0.1/${port}`]);
+  const [text] = await heard;
   await endChild(listener);
-  return heard;
+  return String(text).startsWith("far");
 }
 
-/** Waits, a second at most, until nothing but PID 1 is left in a host; returns what else is. */
-async function othersIn(host: Host): Promise<string[]> {
-  for (let waitedMs = 0; ; waitedMs += 50) {
-    const others = host.processes().filter(({ insidePid }) => insidePid !== 1);
-    if (others.length === 0 || waitedMs >= 1_000) return others.map(({ name }) => name);
-    await pause(50);
-  }
+/** Waits until nothing but PID 1 is left in a host; for less than a `sleep 60` would last. */
+function untilEmpty(host: Host): Promise<void> {
+  const isEmpty = () => host.processes().every(({ insidePid }) => insidePid === 1);
+  return untilTrue(`only PID 1 is left in ${host.name}`, isEmpty, 30_000);
 }
 
 suite("lab: two hosts and a client on one switch", function () {
@@ -87,15 +84,14 @@ suite("lab: two hosts and a client on one switch", function () {
   test("PID 1 of a host reaps what is orphaned", async () => {
     const [first] = lab.hosts;
     await first.run("sh", ["-c", "for i in 1 2 3; do (sleep 0.05 &); done"]);
-    await pause(100);
-    assert.deepEqual(await othersIn(first), []);
+    await untilEmpty(first);
   });
 
   test("a command that outlasts its time is ended with all that it started", async () => {
     const [first] = lab.hosts;
     const result = await first.run("sh", ["-c", "sleep 60 & sleep 60"], { timeoutMs: 200 });
     assert.equal(result.timedOut, true);
-    assert.deepEqual(await othersIn(first), []);
+    await untilEmpty(first);
   });
 
   test("a command that was frozen with its host comes to its end", async () => {
@@ -155,18 +151,20 @@ suite("lab: two hosts and a client on one switch", function () {
       assert.deepEqual(watch.ownersNow(), ["ip1"]);
       const startAt = monotonicMs();
       await second.run("ip", ["addr", "add", `${VIRTUAL_IP}/32`, "dev", "eth0"]);
+      await untilTrue("both are seen", () => watch.ownersNow().length === 2);
       await pause(200);
       const faultAt = await first.crash();
       second.spawn("arping", ["-A", "-c", "1", "-I", "eth0", VIRTUAL_IP], { stdio: "ignore" });
-      await pause(200); // Until the first failures have had their 100 ms.
-      assert.equal(await watch.untilHealthy({ forMs: 300, limitMs: 60_000 }), true);
-      const endAt = monotonicMs();
+      await untilTrue("one is left", () => watch.ownersNow().join() === "ip2");
+      await untilTrue("its announcement is seen", () =>
+        watch.announcementsSince(faultAt).some(({ host }) => host === "ip2"),
+      );
+      await untilTrue("it serves", () => watch.probes.at(-1)?.host === "ip2");
+      const endAt = monotonicMs() + 500;
       const doubleMs = longestDoubleOwnerMs(watch.owners, { fromAt: startAt, toAt: endAt });
-      // The crash ended it: since then at least half a second has passed.
+      // The crash has ended it.
       const isEnded = doubleMs < endAt - startAt - 400;
       assert.ok(doubleMs > 150 && isEnded, `${doubleMs} ms with two owners`);
-      assert.equal(watch.probes.at(-1)?.host, "ip2");
-      assert.ok(watch.announcementsSince(faultAt).some(({ host }) => host === "ip2"));
     } finally {
       await watch.close();
     }
@@ -252,8 +250,7 @@ suite("lab: nothing is left behind", function () {
     });
     const [folder, pids]: [string, number[]] = JSON.parse(line);
     await endChild(child);
-    await pause(300);
-    for (const pid of pids) assert.equal(existsSync(`/proc/${pid}`), false, `${pid} lives`);
+    await untilTrue("its hosts are gone", () => pids.every((pid) => !existsSync(`/proc/${pid}`)));
     const lab = await openLab();
     await lab.close();
     assert.equal(

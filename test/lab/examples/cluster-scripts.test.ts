@@ -101,7 +101,6 @@ for (const { kind, example, files, port, processes, prepare } of SERVERS) {
       assert.equal(await must(pair.first, "lbctl config"), before);
       await untilTrue("the client is answered", () => answers(pair, port));
       const passive = pair.lab.peerOf(active);
-      // A test of the server's configuration runs there now and then.
       const isIdle = () => pidsOf(passive, ...processes).length === 0;
       await untilTrue("no server on the other node", isIdle);
       await must(active, `lbctl node standby ${active.name}`);

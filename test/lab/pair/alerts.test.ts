@@ -102,13 +102,14 @@ suite("pair: alerts", function () {
     const other = pair.lab.peerOf(serving);
     const before = posts().length;
     await serving.crash();
-    const isTold = () =>
+    const findTitle = () =>
       posts()
         .slice(before)
-        .some(({ title }) => /clients were/.test(`${title}`));
-    await untilTrue("the webhook tells of the interruption", isTold);
+        .map(({ title }) => `${title}`)
+        .find((title) => /clients were/.test(title));
+    await untilTrue("the webhook tells of the interruption", () => findTitle() !== undefined);
     const text = "clients were without virtual_ip, webserver for";
-    assert.match(`${posts().at(-1)?.["title"]}`, new RegExp(`^webcluster: ${text} [\\d.]+ s$`));
+    assert.match(findTitle() ?? "", new RegExp(`^webcluster: ${text} [\\d.]+ s$`));
     await untilTrue("a mail tells it", () => (receivers?.mails() ?? "").includes(text));
     const lost = `Node '${serving.name}' is now 'lost'`;
     await untilTrue("a sample of Pacemaker", () => told(other, "file.log").includes(lost));

@@ -68,6 +68,7 @@ suite("pair: clones", function () {
     const before = lastStart(await statusOf(pair.first), "ip1");
     await must(pair.second, `rm ${stateFile("web")}`);
     await untilTrue("it runs again", () => pair.second.readFile(stateFile("web")) !== undefined);
+    await untilStatus(pair.first, "it is counted", ({ failcounts }) => failcounts.length > 0);
     const status = await untilRoles(pair.first, "web", BOTH);
     assert.deepEqual(
       status.failcounts.map(({ resource, node, count }) => [resource, node, count]),
@@ -78,8 +79,11 @@ suite("pair: clones", function () {
 
   test("cleanup takes the id of the clone or of what is in it", async () => {
     for (const id of ["web", "web-clone"]) {
+      const before = (await statusOf(pair.first)).failcounts[0]?.count ?? 0;
       await must(pair.second, `rm ${stateFile("web")}`);
-      await untilStatus(pair.first, "it has failed", ({ failcounts }) => failcounts.length > 0);
+      await untilStatus(pair.first, "it has failed", ({ failcounts }) =>
+        failcounts.some(({ count }) => count > before),
+      );
       await must(pair.first, `lbctl resource cleanup ${id}`);
       await untilStatus(pair.first, "no failure", ({ failcounts }) => failcounts.length === 0);
       await untilRoles(pair.first, "web", BOTH);

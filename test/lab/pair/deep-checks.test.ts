@@ -9,6 +9,7 @@ import {
   must,
   openPair,
   type Pair,
+  pidsOf,
   placeOf,
   resourceIn,
   untilServedBy,
@@ -85,17 +86,9 @@ class Members {
   }
 }
 
-/**
- * The process that started the server's others, which come and go; undefined: it does not run.
- * Tests of its configuration, which the agent makes often, do not count.
- */
+/** The process that started the server's others, which come and go; undefined: it does not run. */
 function mainPid(host: Host, server: ServerName): number | undefined {
-  const isTest = (words: readonly string[]) => words.some((word) => /^-[tTc]$/.test(word));
-  return host
-    .processes()
-    .filter(({ name, command }) => name === BALANCERS[server].process && !isTest(command))
-    .map(({ pid }) => pid)
-    .sort((a, b) => a - b)[0];
+  return pidsOf(host, BALANCERS[server].process).sort((a, b) => a - b)[0];
 }
 
 /** From now on a host reaches the members no more, or does again. */

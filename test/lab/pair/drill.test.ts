@@ -98,8 +98,9 @@ suite("pair: lbctl drill", function () {
       const last = events.findLast(({ code }: { code: string }) => code.startsWith("drill"));
       return last.code === "drillEnded" ? { value: last, why: "" } : { why: last.code };
     });
-    const exitCode = passive.readFile("/tmp/end")?.trim() ?? "none";
-    return { exitCode, problem: ended.fields.problem };
+    const readEnd = () => passive.readFile("/tmp/end")?.trim() ?? "";
+    await untilTrue("lbctl has ended", () => readEnd() !== "");
+    return { exitCode: readEnd(), problem: ended.fields.problem };
   }
 
   teardown(async () => {

@@ -14,6 +14,7 @@ import {
   untilServedBy,
   untilServing,
   untilStatus,
+  untilTrue,
 } from "./pair.ts";
 
 /** Each is to be named within a minute. */
@@ -59,7 +60,10 @@ suite("pair: findings are the same everywhere, and no longer there than they las
     }
     await must(active, fix);
     await gone(active, "node-standby");
-    assert.equal(await must(active, "lbctl mon -s || true"), await must(standby, "lbctl mon -s"));
+    await untilTrue("monitoring is content on both", async () => {
+      const [here, there] = [await run(active, "lbctl mon -s"), await run(standby, "lbctl mon -s")];
+      return there.status === 0 && here.stdout === there.stdout;
+    });
   });
 
   test("one forged packet during an outage is no reason to update anything", async () => {

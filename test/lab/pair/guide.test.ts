@@ -13,12 +13,17 @@ import {
   setUp,
   startBoth,
   statusOf,
+  until,
   untilRuns,
   untilServedBy,
   untilServing,
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+
+function withoutTimes(status: string): string {
+  return status.replace(/(Last interruption|.*Last updated).*\n/g, "").replace(/\d+ s ago/g, "ago");
+}
 
 suite("pair: the vendor's guide, word for word", function () {
   this.timeout(300_000);
@@ -64,7 +69,12 @@ suite("pair: the vendor's guide, word for word", function () {
   });
 
   test("status says the same from both nodes, and complains of nothing", async () => {
-    const texts = await Promise.all(pair.lab.hosts.map((host) => must(host, "lbctl status")));
+    // What a node finds out between the two questions is in one answer only.
+    const texts = await until("both say the same", async () => {
+      const both = await Promise.all(pair.lab.hosts.map((host) => must(host, "lbctl status")));
+      const [one, other] = both.map(withoutTimes);
+      return one === other ? { value: both, why: "" } : { why: both.join("\n") };
+    });
     for (const text of texts) {
       assert.match(text, /^Cluster name: webcluster$/m);
       assert.match(text, /Current DC: ip[12] .*partition with quorum/);
@@ -73,10 +83,6 @@ suite("pair: the vendor's guide, word for word", function () {
       assert.match(text, /^ {2}\* webserver\t\(ocf:heartbeat:apache\):\t Started ip[12]$/m);
       assert.doesNotMatch(text, /WARNING/i);
     }
-    const untimed = texts.map((text) =>
-      text.replace(/(Last interruption|.*Last updated).*\n/g, "").replace(/\d+ s ago/g, "N s ago"),
-    );
-    assert.equal(untimed[0], untimed[1]);
   });
 
   test("mon -1 -o shows the operations, with the guide's intervals and thresholds", async () => {

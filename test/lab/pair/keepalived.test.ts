@@ -89,7 +89,6 @@ suite("pair: taken over from keepalived, as docs/migrate/from-keepalived.md says
       ({ lastGoodAt, recoveredAt = Number.NaN }) => Math.round(recoveredAt - lastGoodAt),
     );
     console.log(`      outages of the client, in ms: [${missedMs.join(", ")}]`);
-    // A check of the configuration may be running beside them.
     const kept = servers().filter((pid) => before.includes(pid));
     assert.deepEqual(kept, before);
     assert.ok(watch.owners.every(({ owners }) => !owners.includes("ip2")));

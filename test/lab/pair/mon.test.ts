@@ -11,12 +11,14 @@ const LEAVE = "\u001b[?7h\u001b[?25h\u001b[?1049l";
 /** A real terminal of 80 by 24 on a host, in which `lbctl mon` runs. */
 class Terminal {
   readonly #child: ChildProcess;
+  readonly #closed: Promise<unknown>;
   output = "";
 
   constructor({ first }: Pair, environment = "TERM=xterm") {
     const command = `${environment} lbctl mon; printf "\nstatus %s\n" $?`;
     const line = `stty rows 24 cols 80; stty -g; ${command}; stty -g`;
     this.#child = first.spawn("script", ["-qec", line, "/dev/null"]);
+    this.#closed = once(this.#child, "close");
     this.#child.stdout?.setEncoding("utf8").on("data", (text: string) => {
       this.output += text;
     });
@@ -32,9 +34,10 @@ class Terminal {
   async shows(wanted: RegExp): Promise<void> {
     await until(`the screen shows ${wanted}`, async () => {
       const text = this.rows.join("\n");
-      return wanted.test(text) ? { value: true, why: "" } : { why: text };
+      // A page may arrive in pieces.
+      const isWhole = this.rows.length === 24;
+      return isWhole && wanted.test(text) ? { value: true, why: "" } : { why: text };
     });
-    assert.equal(this.rows.length, 24);
     assert.ok(this.rows.every((row) => row.length <= 80));
   }
 
@@ -44,7 +47,7 @@ class Terminal {
 
   /** Waits for the end; returns the status of `lbctl mon`. */
   async ended(): Promise<string> {
-    if (this.#child.exitCode === null) await once(this.#child, "exit");
+    await this.#closed;
     const [before] = this.output.split("\r\n");
     const [after, status] = this.output.trimEnd().split("\r\n").toReversed();
     assert.equal(after, before, "the terminal is set as before");

@@ -10,7 +10,7 @@ import {
   untilCalm,
   untilReached,
 } from "./network-pair.ts";
-import { must, setUp, startBoth, untilStatus, untilTrue } from "./pair.ts";
+import { must, setUp, startBoth, untilStatus } from "./pair.ts";
 
 /** A model of an agent such as awsvip, which also says "not running" when the API fails. */
 const MODEL_AGENT = `#!/bin/sh
@@ -58,8 +58,7 @@ suite("pair: an address that a model of a provider moves", function () {
     assert.deepEqual(status.resources.find(({ id }) => id === "virtual_ip")?.nodes, [owner.name]);
     await untilReached(pair, owner);
     await tell("fail?false");
-    await tell("assign?nobody");
-    await untilTrue("it is taken away", async () => (await tell("owner")).trim() === "nobody");
+    assert.equal((await tell("withdraw")).trim(), "nobody");
     await untilReached(pair, owner);
   });
 

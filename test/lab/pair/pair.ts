@@ -10,6 +10,7 @@ import {
   type RunResult,
   VIRTUAL_IP,
 } from "../index.ts";
+import type { HostProcess } from "../processes.ts";
 import { askStatus, watchForStatus } from "./watch-status.ts";
 
 const COMMAND_LIMIT_MS = 120_000;
@@ -252,11 +253,18 @@ export async function holds(host: Host, address = VIRTUAL_IP): Promise<boolean> 
   return shown.stdout.includes(` ${address}/`);
 }
 
-/** Processes of a host with one of these names, by their pids outside. */
+/**
+ * The servers of a host with one of these names, by their pids outside. Not those that have ended,
+ * nor those that test a configuration or tell their version: the agent runs them at any time.
+ */
 export function pidsOf(host: Host, ...names: readonly string[]): number[] {
+  const serves = ({ name, command }: HostProcess): boolean => {
+    const asking = name === "haproxy" ? /^-(c|vv)$/ : /^-[tTvV]$/;
+    return command.length > 0 && !command.some((word) => asking.test(word));
+  };
   return host
     .processes()
-    .filter(({ name }) => names.includes(name))
+    .filter((one) => names.includes(one.name) && serves(one))
     .map(({ pid }) => pid);
 }
 

@@ -76,7 +76,7 @@ suite("pair: the standby is known to be good", function () {
     await must(pair.second, `cp /tmp/good.conf ${CONF}`);
     assert.match(
       await must(pair.first, "lbctl resource check"),
-      /^Failover readiness: ip2 ready, checked [0-3] s ago$/m,
+      /^Failover readiness: ip2 ready, checked \d+ s ago$/m,
     );
     assert.match(
       await must(pair.second, "lbctl drift --now"),

@@ -20,6 +20,8 @@ import { beginRequest } from "./slow-request.ts";
 import { connectTo } from "./watch-status.ts";
 
 const RESENT = "nstat -asz TcpExtTCPSynRetrans | awk '/^Tcp/ { printf $2 }'";
+/** A lost connection request is sent again after a second. */
+const AFTER_MS = 1200;
 const ignore = (): void => {};
 
 suite("pair: the server on both hosts, the address alone moves", function () {
@@ -38,51 +40,52 @@ suite("pair: the server on both hosts, the address alone moves", function () {
 
   suiteTeardown(() => pair?.lab.close());
 
-  test("standby of the active node loses no request of a client", async () => {
-    const watch = new Watch(pair.lab, { address: VIRTUAL_IP });
+  /** Does the work under a client's requests, none of which may be lost; gives who has answered. */
+  async function withoutLoss(work: () => Promise<unknown>): Promise<readonly string[]> {
+    const watch = new Watch(pair.lab, { address: VIRTUAL_IP, timeoutMs: PATIENCE_MS });
     try {
       assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
-      watch.forgetBefore(0);
-      await must(first, "lbctl node standby ip1");
-      await untilRuns(second, "virtual_ip", "ip2");
-      await untilTrue("ip1 lets go", async () => !(await holds(first)));
-      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
-      const failed = watch.probes.filter(({ ok }) => !ok);
-      assert.deepEqual(failed, []);
-      const hosts = new Set(watch.probes.map(({ host }) => host));
-      assert.deepEqual([...hosts].sort(), ["ip1", "ip2"]);
+      const countResent = async () => (await pair.lab.client.run("sh", ["-c", RESENT])).stdout;
+      const [resent, fromAt] = [await countResent(), monotonicMs()];
+      assert.match(resent, /^\d+$/);
+      await work();
+      const toAt = monotonicMs() + AFTER_MS;
+      await untilTrue("later answers", () => watch.probes.some(({ startAt }) => startAt > toAt));
+      const probes = watch.probesSince(fromAt);
+      assert.deepEqual(
+        probes.filter(({ ok }) => !ok),
+        [],
+      );
+      // A late answer may be the machine's fault; a connection request that was sent twice is not.
+      assert.equal(await countResent(), resent);
+      return [...new Set(probes.map(({ host }) => host))].sort();
     } finally {
       await watch.close();
     }
+  }
+
+  test("standby of the active node loses no request of a client", async () => {
+    const hosts = await withoutLoss(async () => {
+      await must(first, "lbctl node standby ip1");
+      await untilRuns(second, "virtual_ip", "ip2");
+      await untilTrue("ip1 lets go", async () => !(await holds(first)));
+    });
+    assert.deepEqual(hosts, ["ip1", "ip2"]);
     await must(first, "lbctl node unstandby ip1");
   });
 
   test("neither does a handover from a host that still announces the address", async () => {
     await must(first, "lbctl resource update virtual_ip arp_count=20 --wait");
+    await untilQuiet(pair);
     const agent = (await connectTo(first)) ?? assert.fail("ip1 does not answer");
-    const watch = new Watch(pair.lab, { address: VIRTUAL_IP, timeoutMs: PATIENCE_MS });
-    try {
-      await untilQuiet(pair);
-      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
-      const fromAt = monotonicMs();
+    await withoutLoss(async () => {
       // The pauses shift the announcements of the two hosts against each other.
       for (let turn = 0; turn < 8; turn++) {
         const node = turn % 2 === 0 ? "ip2" : "ip1";
         const order = { node, cause: "rolling-restart", drainMs: 0 } as const;
         await whileAside(agent, order, ignore, () => pause(turn * 25));
       }
-      assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
-      const probes = watch.probes.filter(({ startAt }) => startAt >= fromAt);
-      assert.deepEqual(
-        probes.filter(({ ok }) => !ok),
-        [],
-      );
-      // A late answer may be the machine's fault; a connection request that was sent twice is not.
-      assert.equal((await pair.lab.client.run("sh", ["-c", RESENT])).stdout, "0");
-    } finally {
-      agent.close();
-      await watch.close();
-    }
+    }).finally(() => agent.close());
   });
 
   test("a request that was begun at the former node ends there", async () => {

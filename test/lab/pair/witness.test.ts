@@ -9,7 +9,6 @@ import {
   openPair,
   type Pair,
   refused,
-  statusOf,
   stopBoth,
   untilQuiet,
   untilServedBy,
@@ -148,6 +147,6 @@ suite("pair: a witness decides between nodes that do not hear each other", funct
     await peer.boot();
     await must(peer, "lbctl cluster start");
     await untilQuiet(pair);
-    assert.equal((await statusOf(active)).quorum.device?.state, "answers");
+    await answers(active);
   });
 });

@@ -69,12 +69,13 @@ suite("pair: programs made for Pacemaker", function () {
       const { status, stderr } = await clusterMon(operation);
       assert.equal(status, 0, `${operation}: ${stderr}`);
     }
-    await failSpare(first, call);
     const untilIn = (file: string, ...parts: readonly string[]) =>
       untilTrue(`${file} has it`, () => {
         const text = first.readFile(file) ?? "";
         return parts.every((part) => text.includes(part));
       });
+    await untilIn(page, "spare");
+    await failSpare(first, call);
     await untilIn(told, "me spare monitor not running\n", "me spare start ok\n");
     await untilIn(page, "spare 1s-interval monitor on ip");
     await clusterMon("stop");
@@ -96,6 +97,8 @@ suite("pair: programs made for Pacemaker", function () {
     const good = await check("virtual_ip");
     assert.match(good.stdout, /^OK: Cluster is ok/);
     assert.equal(good.status, 0);
+    // The plugin may look at any moment, so nothing must be tried again.
+    await must(first, "lbctl property set auto-recovery=false");
     const create = "pcs resource create broken ocf:pacemaker:Dummy fail_start_on=ip1 --disabled";
     await must(first, call(create));
     await must(first, call("pcs constraint location broken avoids ip2"));
