@@ -21,10 +21,10 @@ export function withServerChecks(
   if (server === undefined || parameters === undefined || !isUnit) return own;
   const ask = async <Result>(
     context: ResourceAgentContext,
-    question: ((context: ResourceAgentContext) => Promise<Result>) | undefined,
+    query: ((context: ResourceAgentContext) => Promise<Result>) | undefined,
   ): Promise<Result | undefined> => {
     const asked = { ...context, parameters };
-    return (await server.findUnit?.(asked)) === unit ? question?.(asked) : undefined;
+    return (await server.findUnit?.(asked)) === unit ? query?.(asked) : undefined;
   };
   const { backends } = server;
   return {

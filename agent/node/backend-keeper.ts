@@ -27,7 +27,7 @@ import {
   withoutNumber,
 } from "../core/model/index.ts";
 import { withinMs } from "../shell/clock.ts";
-import { type ActionPorts, questionContext } from "../shell/executor/index.ts";
+import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
 
 const FILE = "backend-orders.json";
 const LOOK_EVERY_MS = 1000;
@@ -126,7 +126,7 @@ export class BackendKeeper {
     for (const order of (restingResources(state, Date.now()) ?? []).filter(takesOrders)) {
       const agent = await this.#ports.findResourceAgent(renderResourceAgentName(order.agent));
       const signal = AbortSignal.timeout(4 * LOOK_MAX_MS);
-      const context = questionContext({ ...order, timeoutMs: LOOK_MAX_MS }, this.#ports, signal);
+      const context = queryContext({ ...order, timeoutMs: LOOK_MAX_MS }, this.#ports, signal);
       if (agent !== null) await this.#look(agent, context);
     }
     const pauseMs = Math.max(LOOK_EVERY_MS, (performance.now() - beganAtMs) * PAUSE_TIMES);

@@ -26,7 +26,7 @@ import {
   tickle,
 } from "../shell/client-connections.ts";
 import { untilAborted } from "../shell/clock.ts";
-import { type ActionPorts, questionContext } from "../shell/executor/index.ts";
+import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
 import { countConnections } from "../shell/service-probes/index.ts";
 import { SideChannel } from "./side-channel.ts";
 
@@ -155,7 +155,7 @@ export class ConnectionKeeper {
       const agent = await this.#ports.findResourceAgent(renderResourceAgentName(order.agent));
       if (agent?.describeServed === undefined) continue;
       const signal = AbortSignal.timeout(FILES_MAX_MS);
-      const context = questionContext(order, this.#ports, signal);
+      const context = queryContext(order, this.#ports, signal);
       const served = await untilAborted(agent.describeServed(context), signal);
       // A server whose files are broken still runs as they were.
       if (served !== null) this.#listeners.set(order.resource, served.listeners);

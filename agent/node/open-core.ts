@@ -28,7 +28,7 @@ import { type Driver, openDriver } from "../driver/index.ts";
 import type { Clock } from "../ports/index.ts";
 import { areSilent, openProber } from "../shell/address-prober.ts";
 import {
-  type LinkQuestions,
+  type LinkQueries,
   type OpenAddressTable,
   openAddressTable,
   StrayAddresses,
@@ -60,7 +60,7 @@ const STATUS_EVERY_MS = 500;
 const ECHO_WAIT_MS = 100;
 
 /** Opens the table of this host's addresses, whose leases the heartbeat process renews. */
-export function openAddresses(parts: NodeParts, link: LinkQuestions): OpenAddressTable {
+export function openAddresses(parts: NodeParts, link: LinkQueries): OpenAddressTable {
   const log = parts.settings.log.write;
   const problem = "the heartbeat process, which renews addresses, is not running";
   const notYet = { problem, isLate: false };
@@ -97,7 +97,7 @@ export function openCore(
   parts: NodeParts,
   addresses: OpenAddressTable,
   agents: ResourceAgentCatalogue,
-  link: LinkQuestions,
+  link: LinkQueries,
 ): void {
   const { settings, requests } = parts;
   const log = settings.log.write;
@@ -317,14 +317,14 @@ function operationPorts(parts: NodeParts, addresses: AddressTable, agents: Resou
   };
 }
 
-/** The answer of the core to a question about a resource; null before there is a core. */
+/** The answer of the core to a query about a resource; null before there is a core. */
 function askCore<Answer>(
   { driver }: NodeParts,
-  question: (state: AgentState, resource: string, now: number) => Answer,
+  query: (state: AgentState, resource: string, now: number) => Answer,
   resource: string,
 ): Answer | null {
   const state = driver?.state();
-  return state === undefined ? null : question(state, resource, Date.now() - state.wallAheadMs);
+  return state === undefined ? null : query(state, resource, Date.now() - state.wallAheadMs);
 }
 
 /** The first turn after which this node is settled makes the unit ready. */
@@ -353,10 +353,10 @@ function noteTurn(parts: NodeParts, now: number): void {
 interface ProbeParts {
   readonly driver: Driver;
   readonly given: Pick<ServiceProbePorts, keyof ActionPorts | "findResourceAgent" | "peerMacs">;
-  readonly link: LinkQuestions;
+  readonly link: LinkQueries;
 }
 
-/** Starts the questions of the service watch. They follow the core, and cost its steps nothing. */
+/** Starts the queries of the service watch. They follow the core, and cost its steps nothing. */
 function openProbes(parts: NodeParts, { driver, given, link }: ProbeParts) {
   let described = driver.state();
   let service = describeWatched(described, Date.now());

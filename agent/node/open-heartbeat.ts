@@ -25,7 +25,7 @@ import type { Driver } from "../driver/index.ts";
 import type { OutsidePorts } from "../ports/index.ts";
 import { untilBeatMs } from "../shell/clock.ts";
 import type { WriteLog } from "../shell/event-log.ts";
-import { type ActionPorts, type ExecutorPorts, questionContext } from "../shell/executor/index.ts";
+import { type ActionPorts, type ExecutorPorts, queryContext } from "../shell/executor/index.ts";
 import {
   type Heartbeat,
   markWatchdog,
@@ -132,7 +132,7 @@ export function openTakeovers(
   let latest: unknown;
   const foresee = async (order: OperationRequest) => {
     const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
-    const context = questionContext(order, ports, AbortSignal.timeout(FORESEE_MAX_MS));
+    const context = queryContext(order, ports, AbortSignal.timeout(FORESEE_MAX_MS));
     return (await agent?.foreseeHold?.(context)) ?? [];
   };
   return {

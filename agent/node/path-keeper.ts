@@ -24,7 +24,7 @@ import {
   type TendedPath,
 } from "../core/agent/index.ts";
 import { renderResourceAgentName } from "../core/model/index.ts";
-import { type ActionPorts, questionContext } from "../shell/executor/index.ts";
+import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
 
 /** A provider gets this long to act on a call before the next one. */
 const ATTRACT_GAP_MS = 5000;
@@ -129,7 +129,7 @@ export class PathKeeper {
     const found = await this.#ports.findResourceAgent(renderResourceAgentName(order.agent));
     const agent = found && this.wrap(found);
     const ports = { ...this.#ports, network: () => this.network() };
-    const context = questionContext(order, ports, cancel);
+    const context = queryContext(order, ports, cancel);
     let attractAtMs = 0;
     const attract = async (path: ClientPath): Promise<string | null> => {
       const isDue = role === "owner" && performance.now() >= attractAtMs;

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { messageOf } from "../../base/index.ts";
 import { type AgentState, looksTheSame } from "../core/agent/index.ts";
 import type { MessagePacket } from "../core/model/index.ts";
-import { openLinkQuestions } from "../shell/addresses/index.ts";
+import { openLinkQueries } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { openRequests } from "../shell/open-requests.ts";
 import { raisePriority, SignsOfLife, Supervisor } from "../shell/supervisor.ts";
@@ -63,7 +63,7 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
   const { settings, requests } = parts;
   const { runFolder, release, log, events } = settings;
   events.connect({ ...requests, state: () => parts.driver?.state() });
-  const link = openLinkQuestions(log.write, {
+  const link = openLinkQueries(log.write, {
     peerMacs: () => parts.driver?.state().inspections.peerMacs ?? [],
     isPeerHere: () => parts.driver?.state().ring?.hasPeer === true,
   });

@@ -117,7 +117,7 @@ interface Lifecycle {
 }
 
 /**
- * The store that both nodes reach. A question is carried out atomically, and ends in one
+ * The store that both nodes reach. A query is carried out atomically, and ends in one
  * `witnessAnswered` event within its time limit.
  */
 export interface WitnessStore {

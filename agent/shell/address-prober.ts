@@ -17,7 +17,7 @@ export interface ProberPorts {
   readonly onProbed: (probeId: number, answers: readonly ProbeAnswer[]) => void;
 }
 
-const QUESTIONS = 3;
+const REQUESTS = 3;
 const GAP_MS = 20;
 /** Time that `ping` may take to start and to end, beyond the time for the answer. */
 const SLACK_MS = 500;
@@ -49,7 +49,7 @@ export async function areSilent(ips: readonly string[], waitMs: number): Promise
 }
 
 /**
- * Silence is evidence only when the question went out: with its link down, or without a route to
+ * Silence is evidence only when the request went out: with its link down, or without a route to
  * the address, this node could not ask, and must not take anything over.
  */
 async function ask(ports: ProberPorts, target: ProbeTarget, how: Asking): Promise<ProbeAnswer> {
@@ -86,15 +86,15 @@ async function findRoutedNic(ip: string): Promise<string | null> {
  * itself.
  */
 async function askHost(ip: string, waitMs: number): Promise<string | null> {
-  const answerMs = Math.max(GAP_MS, waitMs - QUESTIONS * GAP_MS);
+  const answerMs = Math.max(GAP_MS, waitMs - REQUESTS * GAP_MS);
   const seconds = (ms: number): string => (ms / 1000).toFixed(3);
-  const words = ["-n", "-O", "-c", String(QUESTIONS), "-i", seconds(GAP_MS)];
+  const words = ["-n", "-O", "-c", String(REQUESTS), "-i", seconds(GAP_MS)];
   const result = await runCommand("ping", [...words, "-W", seconds(answerMs), ip], {
     timeoutMs: waitMs + SLACK_MS,
     environment: { LC_ALL: "C" },
   });
   const found = readPing(result);
-  if (found === "notAsked") throw new Error(`ping ${ip}: no question was sent`);
+  if (found === "notAsked") throw new Error(`ping ${ip}: no request was sent`);
   return found === "answered" ? ip : null;
 }
 

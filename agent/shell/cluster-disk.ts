@@ -176,7 +176,7 @@ export class ClusterDisk implements Disk {
     try {
       names = readdirSync(this.#folder);
     } catch {
-      // A question for the status must not end the agent because of a broken disk.
+      // A query for the status must not end the agent because of a broken disk.
       return [...this.#copies, ...this.#unwritten.values()];
     }
     this.#copies = names

@@ -18,7 +18,7 @@ interface Said {
   readonly token: string | undefined;
 }
 
-suite("a question to etcd ends in one answer", () => {
+suite("a query to etcd ends in one answer", () => {
   let folder = "";
   let server: Server;
   let said: Said[] = [];
@@ -79,7 +79,7 @@ suite("a question to etcd ends in one answer", () => {
     return (askId: number, limitMs = 30_000): Promise<WitnessAnswer> =>
       new Promise((resolve) => {
         waiting.set(askId, resolve);
-        store.ask({ kind: "askWitness", askId, question: { expected: {}, write: {} }, limitMs });
+        store.ask({ kind: "askWitness", askId, query: { expected: {}, write: {} }, limitMs });
       });
   }
 

@@ -14,8 +14,8 @@ function ask(said: string, limitMs: number): Promise<WitnessAnswer> {
       onAnswered: (_askId, answer) => resolve(answer),
       ping: () => ["echo", said],
     });
-    const question = { expected: { own: null }, write: { own: OWN } };
-    store.ask({ kind: "askWitness", askId: 1, question, limitMs });
+    const query = { expected: { own: null }, write: { own: OWN } };
+    store.ask({ kind: "askWitness", askId: 1, query, limitMs });
   });
 }
 
@@ -27,7 +27,7 @@ suite("a gateway as a witness", () => {
     assert.deepEqual(answer, { kind: "answered", wasWritten: true, records });
   });
 
-  test("without a reply the question ends at its limit", async () => {
+  test("without a reply the query ends at its limit", async () => {
     const problem = "192.0.2.1: no answer to a ping within 20 ms";
     assert.deepEqual(await ask("no answer yet for icmp_seq=1", 20), { kind: "failed", problem });
   });

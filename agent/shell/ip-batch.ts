@@ -1,9 +1,9 @@
-/** A running `ip -json -force -batch -`: a change or a question takes 0.1 ms and no fork. */
+/** A running `ip -json -force -batch -`: a change or a query takes 0.1 ms and no fork. */
 import { Helper } from "../../resource-agents/helper-process.ts";
 
 /** The output of `ip` for one of its lines. */
 export type BatchOutputLine =
-  /** The answer to a question: questions are answered in the order in which they were asked. */
+  /** The answer to a query: queries are answered in the order in which they were asked. */
   | { readonly kind: "shown"; readonly json: string }
   /** `line` counts from 1 among all lines that this `ip` was given. */
   | { readonly kind: "failed"; readonly line: number; readonly reason: string };

@@ -106,21 +106,21 @@ suite("journal", () => {
     there.note(LINK);
     await there.close();
     const tell = openEventTeller(there, "ip2");
-    let questions = 0;
+    let queries = 0;
     let hasEnded = (): void => {};
     const ended = new Promise<void>((resolve) => {
       hasEnded = resolve;
     });
     const ask = async (request: ApiRequest): Promise<ApiReply> => {
-      questions += 1;
+      queries += 1;
       const [name = ""] = request.kind === "readFiles" ? request.names : [];
-      if (questions === 3) {
+      if (queries === 3) {
         hasEnded();
         return { kind: "failed", text: "ip2 was lost" };
       }
       const after = Number(name.split(" ").at(-1));
       const told = tell(name, after);
-      if (questions === 2) {
+      if (queries === 2) {
         there.note({ event: "restarting", fields: {} });
         await there.close();
       }
@@ -143,12 +143,12 @@ suite("journal", () => {
     const rejections: unknown[] = [];
     const note = (reason: unknown): void => void rejections.push(reason);
     process.on("unhandledRejection", note);
-    let questions = 0;
+    let queries = 0;
     const events = openPeerEvents(here, "ip2", async () => {
-      questions += 1;
+      queries += 1;
       return { kind: "files", files: [{ name: "events", text: '{"askedAt', problem: "" }] };
     });
-    while (questions < 2) {
+    while (queries < 2) {
       events.begin();
       await sleep(5);
     }
@@ -157,7 +157,7 @@ suite("journal", () => {
     assert.deepEqual((await here.read("ip2", ALL)).events, []);
   });
 
-  test("a clock that is set while a question waits moves no event by half of that", async () => {
+  test("a clock that is set while a query waits moves no event by half of that", async () => {
     const there = open("ip2");
     let aheadMs = 0;
     const tell = openEventTeller(there, "ip2", () => Date.now() + aheadMs);

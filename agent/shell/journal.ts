@@ -229,7 +229,7 @@ export interface EventFileLimits {
   readonly oneMax: number;
 }
 
-/** A question for events of one node. */
+/** A query for events of one node. */
 export interface EventQuery {
   /** Number of the last event that is known already; 0: none. */
   readonly after: number;
@@ -405,24 +405,24 @@ async function pack(path: string): Promise<void> {
 
 // The events of the other node, so that they are known here when it is gone. This node asks for
 // those after the last one it has, and the other one answers as soon as there are any: each event
-// is here a moment after it was written there, and an idle pair exchanges one question a minute.
+// is here a moment after it was written there, and an idle pair exchanges one query a minute.
 
-/** Time for which a question waits for an event: less than the asking node waits for an answer. */
+/** Time for which a query waits for an event: less than the asking node waits for an answer. */
 const WAIT_MAX_MS = 60_000;
 const EVENTS_AT_ONCE = 100;
 /** A message between the nodes has to stay small; one event is never cut. */
 const ANSWER_CHARACTERS_MAX = 30_000;
 
 /**
- * The clock of the answering node when the question came, and when it was answered. Both use the
- * clock's setting at the time of the answer: somebody may have set it while the question waited.
+ * The clock of the answering node when the query came, and when it was answered. Both use the
+ * clock's setting at the time of the answer: somebody may have set it while the query waited.
  */
 interface AnswerTimes {
   readonly askedAtWallMs: number;
   readonly answeredAtWallMs: number;
 }
 
-/** Answers the other node's questions for events of this one; `readClock` in milliseconds. */
+/** Answers the other node's queries for events of this one; `readClock` in milliseconds. */
 export function openEventTeller(
   journal: Journal,
   node: NodeName,

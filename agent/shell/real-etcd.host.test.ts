@@ -13,15 +13,15 @@ import { suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 import type {
   WitnessAnswer,
   WitnessConfig,
-  WitnessQuestion,
+  WitnessQuery,
   WitnessRecord,
 } from "../core/model/index.ts";
 import { openEtcdWitness } from "./witnesses.ts";
 
 const KEYS = { own: "/lb-cluster/web/ip1", peer: "/lb-cluster/web/ip2" };
 const RECORD: WitnessRecord = { by: "ip1", life: "a1", count: 1, ring: 7, right: "lease" };
-const READ: WitnessQuestion = { expected: {}, write: {} };
-const WRITE: WitnessQuestion = { expected: {}, write: { own: RECORD } };
+const READ: WitnessQuery = { expected: {}, write: {} };
+const WRITE: WitnessQuery = { expected: {}, write: { own: RECORD } };
 const QUOTA_BYTES = 256 * 1024;
 
 interface Member {
@@ -119,10 +119,10 @@ suite("the witness on a real etcd", () => {
     let tell = (_answer: WitnessAnswer): void => {};
     const onAnswered = (_askId: number, answer: WitnessAnswer) => tell(answer);
     const store = openEtcdWitness({ config, keys: KEYS, onAnswered, checkEveryMs: 0 });
-    return (question = READ): Promise<WitnessAnswer> =>
+    return (query = READ): Promise<WitnessAnswer> =>
       new Promise((resolve) => {
         tell = resolve;
-        store.ask({ kind: "askWitness", askId: 1, question, limitMs: 20_000 });
+        store.ask({ kind: "askWitness", askId: 1, query, limitMs: 20_000 });
       });
   }
 

@@ -17,7 +17,7 @@ import { untilAborted } from "./clock.ts";
 import {
   type ActionPorts,
   findAction,
-  questionContext,
+  queryContext,
   reasonLine,
   runAction,
 } from "./executor/index.ts";
@@ -123,7 +123,7 @@ async function askResourceAgent(
 ): Promise<DeepFinding | null> {
   try {
     const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
-    const found = (await agent?.findDeep?.(questionContext(order, ports, signal))) ?? null;
+    const found = (await agent?.findDeep?.(queryContext(order, ports, signal))) ?? null;
     if (found === null) return null;
     return { checks: withinLimit(found.checks), groups: withinLimit(found.groups) };
   } catch (error) {

@@ -9,13 +9,13 @@ import type {
   NodeName,
   WitnessAnswer,
   WitnessConfig,
-  WitnessQuestion,
+  WitnessQuery,
   WitnessRecord,
   WitnessSpace,
 } from "../core/model/index.ts";
 import type { WitnessStore } from "../ports/index.ts";
 import {
-  encodeEtcdQuestion,
+  encodeEtcdQuery,
   encodeEtcdTrialWrite,
   parseEtcdAnswer,
   readEtcdRefusal,
@@ -41,7 +41,7 @@ export function openWitness(
   return openEtcdWitness({ config: witness, keys, onAnswered });
 }
 
-/** Between two pings, in seconds: two of them fit into the limit of a question. */
+/** Between two pings, in seconds: two of them fit into the limit of a query. */
 const PING_EVERY_SEC = "0.3";
 /** Without a route `ping` ends at once. It is started again within this time. */
 const PING_AGAIN_MS = 1000;
@@ -58,7 +58,7 @@ export interface GatewayPorts {
 /**
  * A gateway keeps no records: it answers, or does not. So an answer counts as a successful write,
  * and the peer is assumed to hold a lease until its time to release it has passed. One `ping` keeps
- * running for each host, which is cheaper than a process for each question.
+ * running for each host, which is cheaper than a process for each query.
  */
 export function openGatewayWitness(ports: GatewayPorts): WitnessStore {
   const { hosts, peer, onAnswered, ping = pingOf } = ports;
@@ -69,14 +69,14 @@ export function openGatewayWitness(ports: GatewayPorts): WitnessStore {
   for (const host of hosts) keepHelper(ping(host), { onLine, backoffMaxMs: PING_AGAIN_MS });
   const unknown: WitnessRecord = { by: peer, life: "", count: 0, ring: 0, right: "lease" };
   return {
-    ask: ({ askId, question, limitMs }) => {
+    ask: ({ askId, query, limitMs }) => {
       const end = (answer: WitnessAnswer): void => {
         clearTimeout(timer);
         waiting.delete(answered);
         onAnswered(askId, answer);
       };
       const answered = (): void => {
-        const records = { own: question.write.own ?? null, peer: unknown };
+        const records = { own: query.write.own ?? null, peer: unknown };
         end({ kind: "answered", wasWritten: true, records });
       };
       const problem = `${hosts.join(", ")}: no answer to a ping within ${limitMs} ms`;
@@ -131,14 +131,14 @@ interface Answer {
 }
 
 /**
- * Asks etcd over TLS. One connection is kept open; after a failure the next question goes to the
+ * Asks etcd over TLS. One connection is kept open; after a failure the next query goes to the
  * next of the hosts, over a new one.
  */
 export function openEtcdWitness(ports: WitnessPorts): WitnessStore {
   const client = new EtcdClient(ports);
   return {
-    ask: ({ askId, question, limitMs }) => {
-      void client.ask(question, limitMs).then((answer) => ports.onAnswered(askId, answer));
+    ask: ({ askId, query, limitMs }) => {
+      void client.ask(query, limitMs).then((answer) => ports.onAnswered(askId, answer));
     },
   };
 }
@@ -159,13 +159,13 @@ class EtcdClient {
   }
 
   /** Ends within the limit, whatever happens. */
-  async ask(question: WitnessQuestion, limitMs: number): Promise<WitnessAnswer> {
+  async ask(query: WitnessQuery, limitMs: number): Promise<WitnessAnswer> {
     const { hosts } = this.#ports.config;
     const host = hosts[this.#turn % hosts.length] ?? "";
-    // One limit covers both the login and the question.
+    // One limit covers both the login and the query.
     const signal = AbortSignal.timeout(limitMs);
     try {
-      return await this.#askHost(host, question, signal);
+      return await this.#askHost(host, query, signal);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       this.#turn += 1;
@@ -176,19 +176,15 @@ class EtcdClient {
     }
   }
 
-  async #askHost(
-    host: string,
-    question: WitnessQuestion,
-    signal: AbortSignal,
-  ): Promise<WitnessAnswer> {
+  async #askHost(host: string, query: WitnessQuery, signal: AbortSignal): Promise<WitnessAnswer> {
     const { keys, checkEveryMs = CHECK_EVERY_MS } = this.#ports;
     const secrets = this.#readSecrets();
     const now = performance.now();
-    if (question.write.own === undefined && now - this.#triedAt >= checkEveryMs) {
+    if (query.write.own === undefined && now - this.#triedAt >= checkEveryMs) {
       await this.#transact(host, { text: encodeEtcdTrialWrite(keys), secrets, signal });
       this.#triedAt = now;
     }
-    const text = encodeEtcdQuestion(question, keys);
+    const text = encodeEtcdQuery(query, keys);
     const answer = parseEtcdAnswer(await this.#transact(host, { text, secrets, signal }), keys);
     if (now - this.#measuredAt >= checkEveryMs) {
       this.#measuredAt = now;
@@ -222,7 +218,7 @@ class EtcdClient {
     }
   }
 
-  /** Runs beside the questions, which must not wait for it. */
+  /** Runs beside the queries, which must not wait for it. */
   async #measure(host: string, secrets: Secrets): Promise<void> {
     const asked = { text: null, secrets, signal: AbortSignal.timeout(METRICS_MAX_MS) };
     // A proxy may not pass the metrics on: then the size is not known.

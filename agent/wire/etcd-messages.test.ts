@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { WitnessRecord } from "../core/model/index.ts";
-import { encodeEtcdQuestion, parseEtcdAnswer, witnessKeys } from "./etcd-messages.ts";
+import { encodeEtcdQuery, parseEtcdAnswer, witnessKeys } from "./etcd-messages.ts";
 
 const KEYS = witnessKeys("web-1f", { own: "ip1", peer: "ip2" });
 const RECORD: WitnessRecord = { by: "ip1", life: "a1", count: 3, ring: 7, right: "lease" };
@@ -12,8 +12,8 @@ const entry = (key: string, value: string) => ({
 
 suite("what is said to etcd", () => {
   test("a write names what it replaces, and the answer has both records in any case", () => {
-    const question = { expected: { own: null, peer: RECORD }, write: { own: RECORD } };
-    const body: unknown = JSON.parse(encodeEtcdQuestion(question, KEYS));
+    const query = { expected: { own: null, peer: RECORD }, write: { own: RECORD } };
+    const body: unknown = JSON.parse(encodeEtcdQuery(query, KEYS));
     const [own, peer] = [base64("/lb-cluster/web-1f/ip1"), base64("/lb-cluster/web-1f/ip2")];
     const value = base64('{"by":"ip1","life":"a1","count":3,"ring":7,"right":"lease"}');
     const read = [{ request_range: { key: own } }, { request_range: { key: peer } }];

@@ -1,5 +1,5 @@
 /**
- * Questions to etcd and its answers, in the JSON form of its API, version 3
+ * Queries to etcd and its answers, in the JSON form of its API, version 3
  * (https://etcd.io/docs/v3.5/dev-guide/api_grpc_gateway/). Keys and values are base64 there, and a
  * transaction either carries out all of its writes or none.
  */
@@ -7,7 +7,7 @@ import { asList, asObject, oneLine, parseJson } from "../../base/index.ts";
 import type {
   NodeName,
   WitnessAnswer,
-  WitnessQuestion,
+  WitnessQuery,
   WitnessRecord,
   WitnessSpace,
 } from "../core/model/index.ts";
@@ -29,11 +29,8 @@ export function witnessKeys(
   return { own: `/lb-cluster/${pair}/${nodes.own}`, peer: `/lb-cluster/${pair}/${nodes.peer}` };
 }
 
-/** The body of `/v3/kv/txn` for a question. The answer has both records, written or not. */
-export function encodeEtcdQuestion(
-  { expected, write }: WitnessQuestion,
-  keys: WitnessKeys,
-): string {
+/** The body of `/v3/kv/txn` for a query. The answer has both records, written or not. */
+export function encodeEtcdQuery({ expected, write }: WitnessQuery, keys: WitnessKeys): string {
   const compare = SIDES.flatMap((side) => {
     const record = expected[side];
     if (record === undefined) return [];
@@ -73,7 +70,7 @@ export function readEtcdSpace(text: string): WitnessSpace | null {
   return isKnown && quotaBytes > 0 ? { usedBytes, quotaBytes } : null;
 }
 
-/** Reads the text of an answer to a question. */
+/** Reads the text of an answer to a query. */
 export function parseEtcdAnswer(text: string, keys: WitnessKeys): WitnessAnswer {
   const answer = asObject(parseJson(text));
   const responses = answer["responses"];

@@ -24,7 +24,7 @@ export {
   spokenProtocols,
 } from "./api-messages.ts";
 export {
-  encodeEtcdQuestion,
+  encodeEtcdQuery,
   encodeEtcdTrialWrite,
   parseEtcdAnswer,
   readEtcdRefusal,

@@ -71,7 +71,7 @@ export async function listClosed(
   const ofNic = bound?.name ?? (await ask(["--get-default-zone"]));
   const closed = await Promise.all(
     [[], ["--permanent"]].map(async (when) => {
-      // Services seldom differ between the two, and each question takes half a second.
+      // Services seldom differ between the two, and each query takes half a second.
       const askThen: AskFirewall = (words) =>
         ask(words[0]?.startsWith("--list-") === true ? [...when, ...words] : words);
       const found = await findClosed(plan, inlet, ofNic, askThen);
@@ -178,7 +178,7 @@ async function isSubject(rule: string, need: string, ask: AskFirewall): Promise<
 async function allows({ words }: Listed, need: string, ask: AskFirewall): Promise<boolean> {
   if ([...words("ports"), ...words("protocols")].some((one) => covers(one, need))) return true;
   const services = [...words("services"), ...words("includes")];
-  // This one usually makes the other questions needless.
+  // This one usually makes the other queries needless.
   if (services.includes("lb-cluster") && (await isInService("lb-cluster", need, ask))) return true;
   return (await Promise.all(services.map((one) => isInService(one, need, ask)))).includes(true);
 }

@@ -42,7 +42,7 @@ const FIREWALL_MAX_MS = 60_000;
 /** Findings of the doctor that other steps settle, or that do not matter to a pair made so. */
 const SETTLED = ["server-starts-itself", "selinux-proxy", "selinux-denials", "name-unclear"];
 
-export interface HostQuestion {
+export interface HostQuery {
   readonly config: ClusterConfig;
   readonly links: readonly PeerLink[];
   readonly recipe: Recipe;
@@ -52,8 +52,8 @@ export interface HostQuestion {
 }
 
 /** The facts for the plan, the servers with the ports for clients, and notes for the operator. */
-export async function lookAtHost(question: HostQuestion) {
-  const { links, recipe, servers } = question;
+export async function lookAtHost(query: HostQuery) {
+  const { links, recipe, servers } = query;
   const ask = askOnce((words) => askTool("firewall-cmd", words, FIREWALL_MAX_MS));
   // Each takes half a second, and would otherwise be asked for after the one before.
   for (const listing of ["--list-all-zones", "--list-all-policies"]) {
@@ -67,7 +67,7 @@ export async function lookAtHost(question: HostQuestion) {
   const nicOf = (ip: string) => linkNics.find((one) => one.addresses.some((it) => it.ip === ip));
   const inlets = links.map(({ local, peer }) => ({ nic: nicOf(local)?.name ?? "", peer }));
   const [firewall, booleansOff] = await Promise.all([
-    lookAtFirewall(question, inlets, ask),
+    lookAtFirewall(query, inlets, ask),
     listBooleansOff(recipe.servers),
   ]);
   const found = [...checkHost(facts), ...checkLeases(facts.name, linkNics)].filter(
@@ -124,7 +124,7 @@ async function listBooleansOff(servers: readonly ServerRecipe[]): Promise<readon
 }
 
 async function lookAtFirewall(
-  { config, links, recipe, choosesPorts }: HostQuestion,
+  { config, links, recipe, choosesPorts }: HostQuery,
   inlets: readonly { readonly nic: string; readonly peer: string }[],
   ask: AskFirewall,
 ) {

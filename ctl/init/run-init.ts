@@ -223,9 +223,9 @@ async function makePlan(call: Call, work: Work) {
   const witnessCa =
     work.witness?.ca ?? (pair.config.witness?.caFile === caFile ? readText(caFile) : "");
   const wanted = { from: pair.local.name, servers: described, addresses, witnessCa };
-  const question = { ...pair, recipe: wanted, servers: states, choosesPorts: true };
+  const query = { ...pair, recipe: wanted, servers: states, choosesPorts: true };
   const [{ look, servers, notes }, agent] = await Promise.all([
-    lookAtHost(question),
+    lookAtHost(query),
     lookAtAgent(paths),
   ]);
   const status = agent.isRunning ? await call.getStatus() : null;

@@ -90,11 +90,8 @@ async function joinPair(call: Call, texts: ClusterTexts, recipe: Recipe): Promis
   );
   // The files of this host are about to be replaced.
   const servers = states.map((one) => ({ ...one, unread: "" }));
-  const question = { ...pair, recipe, servers, choosesPorts: false };
-  const [{ look, notes }, ofNics] = await Promise.all([
-    lookAtHost(question),
-    noteNics(recipe, first),
-  ]);
+  const query = { ...pair, recipe, servers, choosesPorts: false };
+  const [{ look, notes }, ofNics] = await Promise.all([lookAtHost(query), noteNics(recipe, first)]);
   const isWhole = agent.isRunning && listHolds(await call.getCib()).length === 0;
   const opening = planFirewall(look);
   const ca = planWitnessCa(join(paths.etc, WITNESS_CA), isMember ? "" : recipe.witnessCa);

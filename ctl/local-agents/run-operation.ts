@@ -72,7 +72,7 @@ export async function runOperation(call: HandCall): Promise<HandResult> {
   };
 }
 
-/** The context for questions to a built-in agent about a resource that need not exist yet. */
+/** The context for queries to a built-in agent about a resource that need not exist yet. */
 export function askingContext(
   order: HandOrder,
   host: Pick<HandCall, "node" | "runFolder">,

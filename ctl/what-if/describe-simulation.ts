@@ -19,7 +19,7 @@ import {
 } from "./run-steps.ts";
 
 /** The parameters of the simulation, which the answer repeats. */
-export interface SimulationQuestion {
+export interface SimulationQuery {
   readonly file: string | null;
   readonly suppositions: readonly NodeSupposition[];
   readonly notes: readonly object[];
@@ -63,7 +63,7 @@ export interface DescribedSimulation {
 /** The simulation as plain values. */
 export function describeSimulation(
   simulation: Simulation,
-  { file, suppositions, notes, withScores }: SimulationQuestion,
+  { file, suppositions, notes, withScores }: SimulationQuery,
 ): DescribedSimulation {
   const { steps, next, injected, unused } = simulation;
   const wallMs = steps[0]?.input.wallNowMs;

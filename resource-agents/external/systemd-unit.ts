@@ -263,12 +263,12 @@ async function removeOverride(context: SystemctlContext, unit: string): Promise<
   return tellSystemd(context, ["daemon-reload"]);
 }
 
-// Questions about units and commands to systemd, through `systemctl`.
+// Queries about units and commands to systemd, through `systemctl`.
 
 /** Exists where systemd is the first process; source: sd_booted(3). */
 export const SYSTEMD_RUNS = "/run/systemd/system";
 
-/** The part of a `ResourceAgentContext` that a question to systemd needs. */
+/** The part of a `ResourceAgentContext` that a query to systemd needs. */
 type SystemctlContext = Pick<ResourceAgentContext, "run">;
 
 interface UnitState {
@@ -289,7 +289,7 @@ interface UnitState {
   readonly files: readonly string[];
 }
 
-/** The answer to a question to systemd; `unknown`: it could not be asked, with the OCF status. */
+/** The answer to a query to systemd; `unknown`: it could not be asked, with the OCF status. */
 type UnitAnswer =
   | UnitState
   | { readonly kind: "unknown"; readonly status: number; readonly reason: string };

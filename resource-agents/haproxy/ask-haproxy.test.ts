@@ -26,7 +26,7 @@ const CONTEXT: ResourceAgentContext = {
   signal: new AbortController().signal,
 };
 
-suite("a question to haproxy", () => {
+suite("a request to haproxy", () => {
   let folder: string;
   let server: Server | null = null;
   setup(() => {

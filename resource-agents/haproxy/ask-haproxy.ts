@@ -95,8 +95,8 @@ async function ask({ context }: HaproxyServer, path: string, command: string): P
   const { signal } = context;
   const refusesUntil = performance.now() + Math.min(REFUSES_MAX_MS, timeoutMs);
   for (;;) {
-    const question = { text: `${command}\n`, timeoutMs, signal, until: "closed" } as const;
-    const answer = await askSocket({ path }, question);
+    const request = { text: `${command}\n`, timeoutMs, signal, until: "closed" } as const;
+    const answer = await askSocket({ path }, request);
     const isRefused = answer.kind === "failed" && answer.cause === "refused";
     if (!isRefused || signal.aborted || performance.now() >= refusesUntil) return answer;
     await context.wait(ASK_AGAIN_MS);

@@ -27,7 +27,7 @@ import {
   prepareStart,
 } from "./server.ts";
 
-/** Longest time for which a question is repeated because of a reload. */
+/** Longest time for which a request is repeated because of a reload. */
 const RELOAD_MAX_MS = 5000;
 const ASK_AGAIN_MS = 5;
 const INFO = /^Name: /m;

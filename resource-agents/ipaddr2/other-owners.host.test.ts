@@ -121,7 +121,7 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
     let isHeld = false;
     const context: ResourceAgentContext = {
       ...contextOf({ answers: [] }),
-      // The kernel sends its question from the address once it has it, and nobody answers that.
+      // The kernel sends its request from the address once it has it, and nobody answers that.
       run: async (_program, args) => {
         const macs = isHeld && !args.includes("-D") ? [] : [STRANGER];
         return { kind: "timedOut", stdout: arping(macs, "192.0.2.30"), stderr: "" };

@@ -32,8 +32,8 @@ const ARPING_EACH =
   "command -v arping >/dev/null || exit 127; nic=$1 option=$2; shift 2; " +
   'for ip; do arping $option -c 1 -I "$nic" "$ip" & done; wait';
 const NOT_FOUND = 127;
-/** Most questions for one address, while packets that are no answers end them. */
-const QUESTIONS_MAX = 4;
+/** Most requests for one address, while packets that are no answers end them. */
+const REQUESTS_MAX = 4;
 
 /** The address that is asked for. `isHeld`: this host has it, too. */
 interface Asked extends Pick<AddressRequest, "ip" | "nic"> {
@@ -168,7 +168,7 @@ export async function listAnswering(
 export async function askTogether(
   context: ResourceAgentContext,
   place: Asked,
-  questionsLeft = QUESTIONS_MAX,
+  requestsLeft = REQUESTS_MAX,
 ): Promise<readonly string[] | null> {
   const open = [...gathering].find(({ places }) => {
     const [{ nic, isHeld }] = places;
@@ -181,7 +181,7 @@ export async function askTogether(
   // A request proves no owner: the silent source of a drain sends them too.
   const macs = heard.filter(({ isReply }) => isReply).map(({ mac }) => mac);
   const isCutShort = heard.length > 0 && macs.length === 0;
-  if (isCutShort && questionsLeft > 1) return askTogether(context, place, questionsLeft - 1);
+  if (isCutShort && requestsLeft > 1) return askTogether(context, place, requestsLeft - 1);
   return [...new Set(macs)];
 }
 

@@ -4,30 +4,30 @@ import { type CommandResult, isDone, type ResourceAgentContext } from "../contra
 
 // Many addresses that move at once share their commands and their readings of the kernel.
 
-/** After a round of more questions than this, further ones are on their way: they get some time. */
+/** After a round of more queries than this, further ones are on their way: they get some time. */
 const FEW_MAX = 3;
 const GATHER_MS = 20;
 
 /**
- * Makes one call of `answerAll` out of many questions. The first one begins a round at once; those
+ * Makes one call of `answerAll` out of many queries. The first one begins a round at once; those
  * that come while a round is under way make up the next. `answerAll` must not reject.
  */
-export function inRounds<Question, Answers>(
-  answerAll: (questions: readonly Question[]) => Promise<Answers>,
-): (question: Question) => Promise<Answers> {
+export function inRounds<Query, Answers>(
+  answerAll: (queries: readonly Query[]) => Promise<Answers>,
+): (query: Query) => Promise<Answers> {
   let last: Promise<unknown> = Promise.resolve();
-  let next: { readonly questions: Question[]; readonly answers: Promise<Answers> } | null = null;
-  return (question) => {
+  let next: { readonly queries: Query[]; readonly answers: Promise<Answers> } | null = null;
+  return (query) => {
     if (next === null) {
-      const questions: Question[] = [];
+      const queries: Query[] = [];
       const answers = last.then(() => {
         next = null;
-        return answerAll(questions);
+        return answerAll(queries);
       });
-      last = answers.then(() => (questions.length > FEW_MAX ? sleep(GATHER_MS) : null));
-      next = { questions, answers };
+      last = answers.then(() => (queries.length > FEW_MAX ? sleep(GATHER_MS) : null));
+      next = { queries, answers };
     }
-    next.questions.push(question);
+    next.queries.push(query);
     return next.answers;
   };
 }

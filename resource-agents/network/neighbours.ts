@@ -16,7 +16,7 @@ const POLL_MIN_MS = 3;
 const ANSWER_LEAST_MS = 2;
 /** Number of polls within the time to wait for an answer. */
 const POLLS = 10;
-/** Time for which one reading of the kernel's table, however long it is, answers many questions. */
+/** Time for which one reading of the kernel's table, however long it is, answers many requests. */
 const ARP_TABLE_FRESH_MS = 3;
 /** The same for the interfaces of this host, which hardly ever change. */
 const OWN_FRESH_MS = 100;
@@ -28,7 +28,7 @@ const ARP_PERMANENT = 0x4;
 export interface Neighbour {
   readonly ip: string;
   readonly mac: string | null;
-  /** True when it has answered a question a moment ago. */
+  /** True when it has answered a request a moment ago. */
   readonly isReachable: boolean;
 }
 
@@ -54,16 +54,16 @@ export interface ArpEntry {
   readonly nic: string;
 }
 
-/** The question of `whoHas`. `waitMs` bounds the wait for an answer. */
-export interface WhoHasQuestion {
+/** The query of `whoHas`. `waitMs` bounds the wait for an answer. */
+export interface WhoHasQuery {
   readonly ip: string;
   readonly nic: string;
   readonly waitMs: number;
   /**
-   * Number of questions in that time, because each question and each answer may be lost; 1 by
+   * Number of requests in that time, because each request and each answer may be lost; 1 by
    * default. A busy host takes longer rather than send fewer.
    */
-  readonly questions?: number;
+  readonly requests?: number;
 }
 
 interface ArpTable {
@@ -86,40 +86,40 @@ let ownLinks: OwnLinks | null = null;
  * Asks the link who has the address: the MAC that answers first, in lower case, or null when no
  * answer comes within `waitMs` (also when the address is this host's own).
  * Rejects when the table does: that is no silence. A remembered neighbour is forgotten first, so
- * that only an answer given to this question counts.
+ * that only an answer given to this request counts.
  */
 export async function whoHas(
-  asked: WhoHasQuestion,
+  asked: WhoHasQuery,
   neighbours: NeighbourTable,
 ): Promise<string | null> {
-  const question = isIPv6(asked.ip) ? { ...asked, ip: shownIpv6(asked.ip) } : asked;
-  const { ip, nic } = question;
+  const query = isIPv6(asked.ip) ? { ...asked, ip: shownIpv6(asked.ip) } : asked;
+  const { ip, nic } = query;
   const { macs: own, nics } = readOwnLinks();
   const isInside = nic === "lo" || (nics[nic] ?? []).some(({ cidr }) => isInSubnet(ip, cidr));
   if (!isInside && !isIPv6(ip) && findProgram("arping") !== null) {
-    return askByArping(ip, nic, question.waitMs);
+    return askByArping(ip, nic, query.waitMs);
   }
-  const count = question.questions ?? 1;
-  const gapMs = question.waitMs / count;
+  const count = query.requests ?? 1;
+  const gapMs = query.waitMs / count;
   const beganAt = performance.now();
   for (let turn = 1; ; turn++) {
-    await forget(question, neighbours);
-    if (isInside || !(await solicit(ip, nic))) await sendQuestion(question);
-    // The time counts from the question on: on a busy host its preparation alone may take as long
-    // as the wait. All questions but the last wait less, to make up for that.
+    await forget(query, neighbours);
+    if (isInside || !(await solicit(ip, nic))) await sendRequest(query);
+    // The time counts from the request on: on a busy host its preparation alone may take as long
+    // as the wait. All requests but the last wait less, to make up for that.
     const askedAt = performance.now();
     const leastMs = turn < count ? Math.min(gapMs, ANSWER_LEAST_MS) : gapMs;
     const untilAt = Math.max(askedAt + leastMs, beganAt + turn * gapMs);
-    const mac = await awaitAnswer(question, neighbours, own, untilAt);
+    const mac = await awaitAnswer(query, neighbours, own, untilAt);
     if (mac !== null || turn >= count) return mac;
   }
 }
 
 /** Forgets the neighbour: the kernel asks at once only if it has no entry, in any state. */
-async function forget(question: WhoHasQuestion, neighbours: NeighbourTable): Promise<void> {
-  const { ip, nic } = question;
+async function forget(query: WhoHasQuery, neighbours: NeighbourTable): Promise<void> {
+  const { ip, nic } = query;
   if (!isIPv6(ip)) {
-    if (findArp(question, Number.NEGATIVE_INFINITY) !== undefined) await neighbours.forget(ip, nic);
+    if (findArp(query, Number.NEGATIVE_INFINITY) !== undefined) await neighbours.forget(ip, nic);
     return;
   }
   const asked = neighbours.listAsked?.(nic) ?? neighbours.list(nic, Number.NEGATIVE_INFINITY);
@@ -127,28 +127,26 @@ async function forget(question: WhoHasQuestion, neighbours: NeighbourTable): Pro
 }
 
 /** Sends a datagram, which makes the kernel ask for the receiver's hardware address. */
-function sendQuestion({ ip, nic }: WhoHasQuestion): Promise<void> {
+function sendRequest({ ip, nic }: WhoHasQuery): Promise<void> {
   return sendEmptyDatagram({ to: ip.startsWith("fe80:") ? `${ip}%${nic}` : ip, from: null });
 }
 
 async function awaitAnswer(
-  question: WhoHasQuestion,
+  query: WhoHasQuery,
   neighbours: NeighbourTable,
   own: ReadonlySet<string>,
   untilAt: number,
 ): Promise<string | null> {
   const askedAt = performance.now();
-  const pollMs = Math.max(POLL_MIN_MS, Math.floor(question.waitMs / POLLS));
+  const pollMs = Math.max(POLL_MIN_MS, Math.floor(query.waitMs / POLLS));
   for (;;) {
-    // The wait comes first: polling right after each of many questions would read the table once
+    // The wait comes first: polling right after each of many requests would read the table once
     // for each.
     await waitMs(Math.max(0, Math.min(pollMs, Math.ceil(untilAt - performance.now()))));
     const isLast = performance.now() >= untilAt;
     // The last poll must not reuse a reading that was taken before the time was over.
     const since = isLast ? untilAt : askedAt;
-    const mac = isIPv6(question.ip)
-      ? await askIpv6(question, neighbours, since)
-      : askArp(question, since);
+    const mac = isIPv6(query.ip) ? await askIpv6(query, neighbours, since) : askArp(query, since);
     if (mac !== null && !own.has(mac)) return mac;
     if (isLast) return null;
   }
@@ -185,14 +183,14 @@ export function readArpTable(): readonly ArpEntry[] {
   return parseArpTable(readText("/proc/net/arp"));
 }
 
-/** Looks only at what was read after the question went out: an earlier answer may be old. */
-function askArp(question: WhoHasQuestion, askedAt: number): string | null {
-  const entry = findArp(question, askedAt);
+/** Looks only at what was read after the request went out: an earlier answer may be old. */
+function askArp(query: WhoHasQuery, askedAt: number): string | null {
+  const entry = findArp(query, askedAt);
   return entry?.isComplete === true ? entry.mac : null;
 }
 
 /** The kernel's entry for an address, read after `since` and a moment ago at most. */
-function findArp({ ip, nic }: WhoHasQuestion, since: number): ArpEntry | undefined {
+function findArp({ ip, nic }: WhoHasQuery, since: number): ArpEntry | undefined {
   const now = performance.now();
   const isFresh =
     arpTable !== null && arpTable.readAt > since && now - arpTable.endedAt < ARP_TABLE_FRESH_MS;
@@ -204,7 +202,7 @@ function findArp({ ip, nic }: WhoHasQuestion, since: number): ArpEntry | undefin
 }
 
 async function askIpv6(
-  { ip, nic }: WhoHasQuestion,
+  { ip, nic }: WhoHasQuery,
   neighbours: NeighbourTable,
   askedAt: number,
 ): Promise<string | null> {
@@ -226,7 +224,7 @@ function readOwnLinks(): OwnLinks {
   return ownLinks;
 }
 
-// Questions for an address outside the interface's subnets. A datagram to it would go to a gateway
+// Requests for an address outside the interface's subnets. A datagram to it would go to a gateway
 // or nowhere, and the silence that follows would prove nothing.
 
 const SILENCES = 3;
@@ -238,12 +236,12 @@ const NO_LINK = /is down|not ARPable|not available|No such device/;
 
 /**
  * Asks from 0.0.0.0: with `rp_filter` the holder would ignore a sender from another network.
- * Resolves to its MAC, or null. Rejects when no question goes out.
+ * Resolves to its MAC, or null. Rejects when no request goes out.
  */
 async function askByArping(ip: string, nic: string, waitMs: number): Promise<string | null> {
   let roundMs = Math.max(ROUND_MIN_MS, Math.ceil(waitMs / SILENCES));
   for (let silences = 0; silences < SILENCES; ) {
-    if (roundMs > ROUND_MAX_MS) throw new Error(`arping -I ${nic}: no question was sent`);
+    if (roundMs > ROUND_MAX_MS) throw new Error(`arping -I ${nic}: no request was sent`);
     // Its own limit counts whole seconds.
     const words = ["-s", "INT", String(roundMs / 1000), "arping", "-D", "-I", nic, ip];
     const options = { timeoutMs: COMMAND_TIMEOUT_MS, environment: { LC_ALL: "C" } };

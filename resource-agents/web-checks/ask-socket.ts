@@ -32,8 +32,8 @@ interface Address {
 /** The place where a socket listens: a file, or an address. */
 export type SocketPlace = { readonly path: string } | Address;
 
-/** A question to a socket, and how long its answer may take. */
-export interface Question {
+/** A request to a socket, and how long its answer may take. */
+export interface Request {
   readonly text?: string;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
@@ -53,7 +53,7 @@ export interface Failure {
   readonly cause: "refused" | "noAnswer" | "noRoute" | "unsent" | "stalled" | "cut" | null;
 }
 
-/** The result of a question. `answered` with "": the other side closed without sending anything. */
+/** The result of a request. `answered` with "": the other side closed without sending anything. */
 export type Answer = { readonly kind: "answered"; readonly text: string } | Failure;
 
 /** A failure from an error, or from the words for a time that has run out. */
@@ -76,9 +76,9 @@ export function afterReading(ms: number, act: () => unknown): () => void {
   };
 }
 
-/** Connects, writes the question, ends its own side, and reads the answer. */
-export function askSocket(place: SocketPlace, question: Question): Promise<Answer> {
-  const { text = "", timeoutMs, signal, until } = question;
+/** Connects, writes the request, ends its own side, and reads the answer. */
+export function askSocket(place: SocketPlace, request: Request): Promise<Answer> {
+  const { text = "", timeoutMs, signal, until } = request;
   return new Promise((resolve) => {
     const chunks: Buffer[] = [];
     let size = 0;

@@ -72,8 +72,8 @@ export async function findGroupsDown(
   const waitMs = Math.min(REACH_MAX_MS, timeoutMs);
   const reached = new Set<string>();
   const asked = [...members].map(async ([shown, place]) => {
-    const question = { timeoutMs: waitMs, signal, until: "connected" } as const;
-    const answer = await askSocket({ host: place.host, port: place.port }, question);
+    const request = { timeoutMs: waitMs, signal, until: "connected" } as const;
+    const answer = await askSocket({ host: place.host, port: place.port }, request);
     if (answer.kind === "answered") reached.add(shown);
   });
   await Promise.all(asked);

@@ -271,11 +271,11 @@ suite("an address that is started long after the peer was lost", () => {
     assert.ok(servesWithin(sim, standby, 5000));
     sim.runMs(2000);
     // The questions of a start alone are over in this time.
-    sim.network.loseQuestions(1000);
+    sim.network.loseRequests(1000);
     setStandby("");
     sim.runMs(120);
     assert.notDeepEqual(statusOf(active).pending, []);
-    sim.network.loseQuestions(0);
+    sim.network.loseRequests(0);
     assert.equal(servesWithin(sim, active, 3000), false);
     sim.crash(standby.side);
     assert.ok(servesWithin(sim, active, 3000));

@@ -83,7 +83,7 @@ const COMMANDS: readonly Command[] = [
   { form: /^heal frames of (a|b)$/, run: (sim, [node]) => sim.cutFrames(sideOf(node), -1) },
   {
     form: /^lose (\d+) % of questions$/,
-    run: (sim, [percent]) => sim.network.loseQuestions(10 * Number(percent)),
+    run: (sim, [percent]) => sim.network.loseRequests(10 * Number(percent)),
   },
   {
     form: /^cut witness from (a|b)$/,

@@ -16,7 +16,7 @@ import {
   noteSuspicion,
   noteTargets,
   noteVoice,
-  questionsOfProbe,
+  requestsOfProbe,
   stepArbitration,
 } from "./arbitration.ts";
 
@@ -67,7 +67,7 @@ suite("arbitration: may this node take over", () => {
     assert.equal(decidePresence(stepArbitration(state, 0, NO_VETO).state), "held");
   });
 
-  test("questions that outlast the token timeout are about to decide, unless answered", () => {
+  test("requests that outlast the token timeout are about to decide, unless answered", () => {
     const asking = (answer: typeof NOBODY | typeof PEER) =>
       stepArbitration(probed(lost(member(), "tokenLost", 0), [answer], 0), 200, NO_VETO).state;
     assert.equal(isAboutToDecide(asking(NOBODY), 200), true);
@@ -193,7 +193,7 @@ suite("arbitration: may this node take over", () => {
 
   test("many addresses are asked for less often each", () => {
     assert.deepEqual(
-      [1, 4, 20, 100].map((count) => questionsOfProbe(1000, count)),
+      [1, 4, 20, 100].map((count) => requestsOfProbe(1000, count)),
       [10, 10, 2, 1],
     );
   });
@@ -241,7 +241,7 @@ suite("arbitration: may this node take over", () => {
     assert.equal(noteLoss(silent, loss, 1200).silentProbes, 0);
   });
 
-  test("a question that was open when another address came up proves nothing for that one", () => {
+  test("a request that was open when another address came up proves nothing for that one", () => {
     const { state: open } = stepArbitration(lost(member(), "tokenLost", 1000), 1000, NO_VETO);
     const more = noteTargets(open, [...TARGETS, { ip: "192.0.2.21", nic: "eth0" }]);
     assert.equal(noteProbed(more, NOBODY, 1100).silentProbes, 0);

@@ -23,7 +23,7 @@ import {
   type PeerVoice,
   type ProbeAnswer,
   type ProbeTarget,
-  QUESTION_GAP_MIN_MS,
+  REQUEST_GAP_MIN_MS,
   type RingReason,
 } from "../model/index.ts";
 
@@ -31,17 +31,17 @@ import {
 export const SILENT_PROBES_NEEDED = 3;
 
 /**
- * Questions that must stay without an answer once a host has answered in the same silence: then a
+ * Requests that must stay without an answer once a host has answered in the same silence: then a
  * lost packet is the likelier cause. With 30 % of all packets lost, one in 10^8 such series is
  * wrong.
  */
-export const SILENT_QUESTIONS_NEEDED = 30;
+export const SILENT_REQUESTS_NEEDED = 30;
 
-/** The longest time between two questions of a probe, in milliseconds. */
-export const QUESTION_GAP_MAX_MS = 10;
+/** The longest time between two requests of a probe, in milliseconds. */
+export const REQUEST_GAP_MAX_MS = 10;
 
-/** Questions of one probe for all its addresses: many addresses are asked for less often each. */
-export const QUESTIONS_OF_PROBE_MAX = 40;
+/** Requests of one probe for all its addresses: many addresses are asked for less often each. */
+export const REQUESTS_OF_PROBE_MAX = 40;
 
 /** Bounds of the time that one probe waits for an answer, in milliseconds. */
 export const PROBE_WAIT_MIN_MS = 20;
@@ -103,8 +103,8 @@ export interface ProbeOrder {
   readonly probeId: number;
   readonly targets: readonly ProbeTarget[];
   readonly waitMs: number;
-  /** Questions for each address in that time. */
-  readonly questions: number;
+  /** Requests for each address in that time. */
+  readonly requests: number;
 }
 
 export type PeerPresence = "online" | "offline" | "held";
@@ -139,11 +139,11 @@ export function probeWaitMs(tokenTimeoutMs: number): number {
   return between(PROBE_WAIT_MIN_MS, Math.floor(tokenTimeoutMs / 10), PROBE_WAIT_MAX_MS);
 }
 
-/** Number of questions that one probe asks for each of `targetCount` addresses. */
-export function questionsOfProbe(tokenTimeoutMs: number, targetCount: number): number {
+/** Number of requests that one probe asks for each of `targetCount` addresses. */
+export function requestsOfProbe(tokenTimeoutMs: number, targetCount: number): number {
   const wished = Math.floor(tokenTimeoutMs / 100);
-  const gapMs = between(QUESTION_GAP_MIN_MS, wished, QUESTION_GAP_MAX_MS);
-  const most = Math.max(1, Math.floor(QUESTIONS_OF_PROBE_MAX / Math.max(1, targetCount)));
+  const gapMs = between(REQUEST_GAP_MIN_MS, wished, REQUEST_GAP_MAX_MS);
+  const most = Math.max(1, Math.floor(REQUESTS_OF_PROBE_MAX / Math.max(1, targetCount)));
   return Math.min(most, Math.floor(probeWaitMs(tokenTimeoutMs) / gapMs));
 }
 
@@ -284,14 +284,14 @@ export function noteProbed(
   return { ...judged, nextProbeAt: now + probeGapMs(judged, isSilent, now) };
 }
 
-/** Time before the next probe: questions are broadcasts, which every host has to read. */
+/** Time before the next probe: requests are broadcasts, which every host has to read. */
 function probeGapMs(state: Arbitration, isSilent: boolean, now: Instant): number {
   const { tokenTimeoutMs } = state;
   const isDue = state.peer === "lost" && now >= state.lostUntilAt;
   // A host's own address does not expire, so frequent probes gain nothing.
   const isHost = state.targets.every((target) => target.isHost === true);
   if (!isSilent && isDue && isHost) return VETOED_PROBE_GAP_MS;
-  // An answer comes at once: without a gap the next question would follow it every millisecond.
+  // An answer comes at once: without a gap the next request would follow it every millisecond.
   if (!isSilent) return isDue ? HELD_PROBE_GAP_MS : probeWaitMs(tokenTimeoutMs);
   if (!isSilentEnough(state, now)) return 0;
   // No host has it, but something else holds back the takeover, or its time has not come.
@@ -341,7 +341,7 @@ export function stepArbitration(
   const { tokenTimeoutMs, targets } = state;
   const how = {
     waitMs: probeWaitMs(tokenTimeoutMs),
-    questions: questionsOfProbe(tokenTimeoutMs, targets.length),
+    requests: requestsOfProbe(tokenTimeoutMs, targets.length),
   };
   // A probe that begins on time continues the silence, also after the long gap of a veto.
   const probedAt = state.probedAt === null ? null : now;
@@ -382,8 +382,8 @@ export function isSilentEarly(state: Arbitration, now: Instant): boolean {
 }
 
 /**
- * True while the questions about a peer that was just lost are still under way, and none has had an
- * answer. Questions for many addresses outlast a short token timeout.
+ * True while the requests about a peer that was just lost are still under way, and none has had an
+ * answer. Requests for many addresses outlast a short token timeout.
  */
 export function isAboutToDecide(state: Arbitration, now: Instant): boolean {
   const { peer, reason, lostUntilAt, openProbeId, wasAnswered, couldAsk } = state;
@@ -459,11 +459,11 @@ function isSilentEnough(state: Arbitration, now: Instant): boolean {
  */
 function silentProbesNeeded({ wasAnswered, tokenTimeoutMs }: Arbitration): number {
   if (!wasAnswered) return SILENT_PROBES_NEEDED;
-  // Counted for one address: with several, the peer has to miss the questions for each.
-  const questions = questionsOfProbe(tokenTimeoutMs, 1);
+  // Counted for one address: with several, the peer has to miss the requests for each.
+  const requests = requestsOfProbe(tokenTimeoutMs, 1);
   const pauseMs = Math.max(tokenTimeoutMs, 1000 * leaseLifetimeSec(tokenTimeoutMs));
   const ofPause = Math.ceil(pauseMs / probeWaitMs(tokenTimeoutMs));
-  return Math.max(ofPause, Math.ceil(SILENT_QUESTIONS_NEEDED / questions));
+  return Math.max(ofPause, Math.ceil(SILENT_REQUESTS_NEEDED / requests));
 }
 
 /**

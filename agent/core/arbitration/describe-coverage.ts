@@ -84,7 +84,7 @@ const SURVEY_MS = 1000;
 /** Time for which a hanging agent keeps its addresses, unless two token timeouts are longer. */
 const HANG_NOTICED_MS = 2500;
 
-/** Time for the next question of the service watch, its verdict, and the handover. */
+/** Time for the next probe of the service watch, its verdict, and the handover. */
 const WATCH_MOVES_MS = 5000;
 
 /** One entry for each kind of failure, the likeliest first. */

@@ -314,7 +314,7 @@ function keep(record: FencingRecord, records: readonly FencingRecord[]): readonl
 // Lists the devices of the configuration that are tried for a node, in their order.
 
 /** The node to fence, and what limits the choice of devices. */
-export interface DeviceQuestion {
+export interface DeviceQuery {
   readonly target: NodeName;
   /** Attributes of the target. */
   readonly attributes: NameValues;
@@ -334,8 +334,8 @@ export function listDevices(cib: Cib): readonly Primitive[] {
  * The levels for a node: those that the configuration has for it, else each device by itself, the
  * one with the highest priority first. A level needs a device that fences.
  */
-export function listLevels(cib: Cib, question: DeviceQuestion): readonly FencingLevel[] {
-  return listAllLevels(cib, question).filter((level) => !level.every(isCondition));
+export function listLevels(cib: Cib, query: DeviceQuery): readonly FencingLevel[] {
+  return listAllLevels(cib, query).filter((level) => !level.every(isCondition));
 }
 
 /** True for a level that can fence a node whatever has happened to it. */
@@ -349,10 +349,10 @@ function isCondition({ agent }: FenceDevice): boolean {
   return agent.type.startsWith("fence_heuristics_");
 }
 
-function listAllLevels(cib: Cib, question: DeviceQuestion): readonly FencingLevel[] {
-  const usable = listDevices(cib).filter(({ id }) => question.isAllowedHere(id));
+function listAllLevels(cib: Cib, query: DeviceQuery): readonly FencingLevel[] {
+  const usable = listDevices(cib).filter(({ id }) => query.isAllowedHere(id));
   const own = (cib.fencingLevels ?? [])
-    .filter(({ target }) => isFor(target, question))
+    .filter(({ target }) => isFor(target, query))
     .toSorted((a, b) => a.index - b.index);
   if (own.length === 0) {
     return usable.toSorted(byPriority).map((device) => [deviceOf(device)]);
@@ -367,7 +367,7 @@ function listAllLevels(cib: Cib, question: DeviceQuestion): readonly FencingLeve
 
 function isFor(
   target: ConfiguredLevel["target"],
-  { target: node, attributes }: DeviceQuestion,
+  { target: node, attributes }: DeviceQuery,
 ): boolean {
   switch (target.kind) {
     case "node":

@@ -397,7 +397,7 @@ const ASKED_IN_DOUBT: ReadonlySet<WatchTarget["kind"]> = new Set([
   "largePackets",
   "workers",
 ]);
-/** Time in which a fault raises that doubt: a turn of the questions, and a late answer. */
+/** Time in which a fault raises that doubt: a turn of the probes, and a late answer. */
 const UNNOTICED_MS = 3000;
 /** Clients may be served for this long before the watch knows it. */
 const END_UNSURE_MS = 500;

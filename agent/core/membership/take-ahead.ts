@@ -115,7 +115,7 @@ function probe(state: Membership, waitMs: number): MembershipStep {
   const { nextProbeId: probeId, requests: targets } = state.ahead;
   return {
     state: withAhead(state, { openProbeId: probeId, nextProbeId: probeId + 1 }),
-    effects: [{ kind: "probeAddresses", probeId, targets, waitMs, questions: 1 }],
+    effects: [{ kind: "probeAddresses", probeId, targets, waitMs, requests: 1 }],
   };
 }
 

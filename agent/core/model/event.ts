@@ -6,7 +6,7 @@ import type { HeartbeatReport, OwnersView, TokenFacts } from "./heartbeat/heartb
 import type { MessagePacket } from "./heartbeat/packet.ts";
 import type { RingId } from "./heartbeat/ring.ts";
 import type { WatchdogFeeding } from "./heartbeat/watchdog.ts";
-import type { WitnessAnswer, WitnessQuestion } from "./heartbeat/witness-record.ts";
+import type { WitnessAnswer, WitnessQuery } from "./heartbeat/witness-record.ts";
 import type { OperationOutcome } from "./history.ts";
 import type { ResourceId } from "./names.ts";
 import type { ApiReply, ApiRequest } from "./request.ts";
@@ -57,7 +57,7 @@ export interface ProbeTarget {
 /**
  * The answer for an address. `answeredBy` is a hardware address, or the probed address itself for
  * an `isHost` target; null: no answer came. Silence counts only when this node `couldAsk`: its own
- * link was up, and the question went out.
+ * link was up, and the request went out.
  */
 export interface ProbeAnswer {
   readonly ip: string;
@@ -219,8 +219,8 @@ export type AgentEffect =
       readonly probeId: number;
       readonly targets: readonly ProbeTarget[];
       readonly waitMs: number;
-      /** Number of questions for each address in that time. */
-      readonly questions: number;
+      /** Number of requests for each address in that time. */
+      readonly requests: number;
       /** Addresses of the peer that are pinged if there is an answer by ARP or NDP. */
       readonly hosts?: readonly string[];
     }
@@ -228,13 +228,13 @@ export type AgentEffect =
   | {
       readonly kind: "askWitness";
       readonly askId: number;
-      readonly question: WitnessQuestion;
+      readonly query: WitnessQuery;
       readonly limitMs: number;
     }
   | { readonly kind: "readFiles"; readonly askId: number; readonly names: readonly string[] }
   /** Find out which deep checks of this monitor fail here, within its timeout. */
   | { readonly kind: "lookDeep"; readonly lookId: number; readonly order: OperationRequest }
-  /** Ask the questions of the service watch at this pace from now on. */
+  /** Send the probes of the service watch at this pace from now on. */
   | { readonly kind: "focusWatch"; readonly focus: WatchFocus }
   /** Run this monitor once, beside the operations of its resource. */
   | { readonly kind: "tryMonitor"; readonly askId: number; readonly order: OperationRequest }

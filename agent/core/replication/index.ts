@@ -13,7 +13,7 @@ import {
   type CibStamp,
   compareCibVersion,
   type DeepFinding,
-  type DeepQuestion,
+  type DeepQuery,
   type Failcount,
   type FencingRecord,
   type HostFacts,
@@ -188,7 +188,7 @@ export type PeerMessage =
       readonly hostFacts?: HostFacts;
     }
   /** A deep check failed at the sender: would it pass at the other? Answered by `deepAnswer`. */
-  | { readonly kind: "askDeep"; readonly askId: number; readonly question: DeepQuestion }
+  | { readonly kind: "askDeep"; readonly askId: number; readonly question: DeepQuery }
   /** Null: it could not be found out. */
   | { readonly kind: "deepAnswer"; readonly askId: number; readonly finding: DeepFinding | null }
   /** Connections wait for a server of the sender; sent each second while it lasts, 0 at the end. */

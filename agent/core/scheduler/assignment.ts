@@ -1,10 +1,10 @@
 import { compareText } from "../../../base/index.ts";
 import { INFINITY_SCORE } from "../model/index.ts";
-import { isAvailable, onlyOf, primitivesIn } from "./fact-questions.ts";
+import { isAvailable, onlyOf, primitivesIn } from "./fact-queries.ts";
 import type { Facts, Node, Resource } from "./facts.ts";
 import { highestRole, ROLE, type Role } from "./score.ts";
 
-// The value of the second phase, and questions about it. Only `assign/` makes it.
+// The value of the second phase, and queries about it. Only `assign/` makes it.
 
 export interface Assignment {
   readonly of: (resource: Resource) => Place;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dummy, smallInput } from "../../../test/quick/scheduler/small-input.ts";
 import type { NameValues } from "../model/index.ts";
-import { countFailures } from "./fact-questions.ts";
+import { countFailures } from "./fact-queries.ts";
 import type { Definition } from "./facts.ts";
 import { completeFacts, readPresent } from "./read/read-input.ts";
 

@@ -9,7 +9,7 @@ import {
   describePlan,
   describeStates,
 } from "./explain/describe-plan.ts";
-import { primitivesIn } from "./fact-questions.ts";
+import { primitivesIn } from "./fact-queries.ts";
 import { findFutile, orderActions } from "./order/order-actions.ts";
 import { completeFacts, readPresent } from "./read/read-input.ts";
 import { parametersOn } from "./values/resource-values.ts";

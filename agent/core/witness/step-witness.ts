@@ -2,7 +2,7 @@
 import { canonicalJson, earliest, type Instant } from "../../../base/index.ts";
 import type {
   WitnessAnswer,
-  WitnessQuestion,
+  WitnessQuery,
   WitnessRecord,
   WitnessRecords,
   WitnessRight,
@@ -17,10 +17,10 @@ import {
   type WitnessOrder,
 } from "./witness.ts";
 
-/** After this many unexpected answers in a row, the next question waits for its regular time. */
+/** After this many unexpected answers in a row, the next query waits for its regular time. */
 const SURPRISES_MAX = 3;
 
-/** Asks the store if a question is due. One question is open at a time. */
+/** Asks the store if a query is due. One query is open at a time. */
 export function stepWitness(
   state: Witness,
   facts: WitnessFacts,
@@ -35,18 +35,18 @@ export function stepWitness(
   const write = (right: WitnessRight, ring = facts.ringSeq): WitnessRecord => {
     return { by: state.node, life, count, ring, right };
   };
-  const question = decideQuestion(state, facts, write, now);
+  const query = decideQuery(state, facts, write, now);
   const askId = state.nextAskId;
   const apartSince = state.separation?.beganAt ?? null;
-  const open = { askId, sentAt: now, question, apartSince };
-  const asking = yieldBefore(state, question);
+  const open = { askId, sentAt: now, query, apartSince };
+  const asking = yieldBefore(state, query);
   return {
     state: { ...asking, open, nextAskId: askId + 1, count, askedAt: now },
-    order: { kind: "askWitness", askId, question, limitMs: state.times.requestMs },
+    order: { kind: "askWitness", askId, query, limitMs: state.times.requestMs },
   };
 }
 
-/** Takes in an answer; one to a question that is no longer open changes nothing. */
+/** Takes in an answer; one to a query that is no longer open changes nothing. */
 export function acceptAnswer(
   state: Witness,
   { askId, answer }: { readonly askId: number; readonly answer: WitnessAnswer },
@@ -60,7 +60,7 @@ export function acceptAnswer(
   }
   const { records, wasWritten } = answer;
   const isSame = canonicalJson(records.peer) === canonicalJson(state.records?.peer ?? null);
-  const hasWritten = wasWritten && open.question.write.own !== undefined;
+  const hasWritten = wasWritten && open.query.write.own !== undefined;
   const heard: Witness = {
     ...state,
     separation: notePassed(state, records, now),
@@ -95,7 +95,7 @@ export function witnessDeadline(state: Witness, facts: WitnessFacts, now: Instan
  * Gives up a right before asking the store to record that, because the write may succeed even if no
  * answer comes.
  */
-function yieldBefore(state: Witness, { write }: WitnessQuestion): Witness {
+function yieldBefore(state: Witness, { write }: WitnessQuery): Witness {
   const right = write.own?.right;
   const { separation } = state;
   const won = separation === null || separation.won === null ? null : right;
@@ -152,7 +152,7 @@ function withoutGoodbye(separation: Separation): Separation {
 }
 
 function noteWritten(state: Witness, open: NonNullable<Witness["open"]>): Witness {
-  const { own, peer } = open.question.write;
+  const { own, peer } = open.query.write;
   const holds = own !== undefined && own.right !== "none";
   const heldUntilAt = holds ? open.sentAt + state.times.holdMs : state.heldUntilAt;
   const { separation } = state;
@@ -177,12 +177,12 @@ function askDueAt(state: Witness, facts: WitnessFacts): Instant | null {
   return passesAt !== null && passesAt > askedAt ? Math.min(regularAt, passesAt) : regularAt;
 }
 
-function decideQuestion(
+function decideQuery(
   state: Witness,
   facts: WitnessFacts,
   write: (right: WitnessRight, ring?: number) => WitnessRecord,
   now: Instant,
-): WitnessQuestion {
+): WitnessQuery {
   const { records } = state;
   // Read first: a write has to name the record that it replaces.
   if (records === null || isAhead(state, facts)) return { expected: {}, write: {} };

@@ -97,8 +97,8 @@ class Pair {
     const { state, order } = stepWitness(this.nodes[own], this.facts[own], this.now);
     this.nodes[own] = state;
     if (order === null) return;
-    const { askId, question } = order;
-    const { expected, write } = question;
+    const { askId, query } = order;
+    const { expected, write } = query;
     const found = { own: this.#records[own], peer: this.#records[peer] };
     const wasWritten = fits(expected, found);
     if (this.cut.has(own)) {
@@ -194,7 +194,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     pair.cut.delete("a");
     pair.change("b", (witness) => ({ ...witness, askedAt: null }));
     while (pair.rights()[1] === "sole") {
-      // What it would have if the answer to its next question came late.
+      // What it would have if the answer to its next query came late.
       const { state } = stepWitness(pair.nodes.b, pair.facts.b, pair.now);
       assert.equal(mayKeep(state, pair.now + TIMES.requestMs), true, `at ${pair.now}`);
       pair.run(10);
@@ -390,8 +390,8 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
         const { state, order } = stepWitness(witness, facts, now);
         witness = state;
         if (order === null) continue;
-        const { askId, question } = order;
-        const records = { own: question.write.own ?? null, peer };
+        const { askId, query } = order;
+        const records = { own: query.write.own ?? null, peer };
         const answer = isReached
           ? ({ kind: "answered", wasWritten: true, records } as const)
           : ({ kind: "failed", problem: "" } as const);

@@ -21,7 +21,7 @@ import {
   type NodeName,
   type RingId,
   type RingReason,
-  type WitnessQuestion,
+  type WitnessQuery,
   type WitnessRecords,
   type WitnessSpace,
 } from "../model/index.ts";
@@ -64,10 +64,10 @@ export interface Separation {
   readonly letGoAt: Instant | null;
 }
 
-interface OpenQuestion {
+interface OpenQuery {
   readonly askId: number;
   readonly sentAt: Instant;
-  readonly question: WitnessQuestion;
+  readonly query: WitnessQuery;
   /** Beginning of the separation in which it was asked; null: the nodes saw each other. */
   readonly apartSince: Instant | null;
 }
@@ -101,11 +101,11 @@ export interface Witness {
   readonly toldIsAnswered: boolean | null;
   /** Null: not known. */
   readonly space: WitnessSpace | null;
-  readonly open: OpenQuestion | null;
+  readonly open: OpenQuery | null;
   readonly nextAskId: number;
-  /** Time of the last question; null: there was none, or the next one is due at once. */
+  /** Time of the last query; null: there was none, or the next one is due at once. */
   readonly askedAt: Instant | null;
-  /** Questions in a row that found something other than what was expected. */
+  /** Queries in a row that found something other than what was expected. */
   readonly surprises: number;
   readonly count: number;
   /** Until then the lease that was written last counts; null: there is none. */
@@ -113,7 +113,7 @@ export interface Witness {
   /** Null: the nodes see each other. */
   readonly separation: Separation | null;
   readonly answeredAt: Instant | null;
-  /** Reason why the last question failed, and since when all have; null: it was answered. */
+  /** Reason why the last query failed, and since when all have; null: it was answered. */
   readonly trouble: { readonly problem: string; readonly since: Instant } | null;
 }
 
@@ -132,11 +132,11 @@ export interface WitnessFacts {
   readonly wouldTakeOver: () => boolean;
 }
 
-/** A question for the store; the agent passes it on. */
+/** A query for the store; the agent passes it on. */
 export interface WitnessOrder {
   readonly kind: "askWitness";
   readonly askId: number;
-  readonly question: WitnessQuestion;
+  readonly query: WitnessQuery;
   /** After this time the answer is `failed`. */
   readonly limitMs: number;
 }
@@ -339,7 +339,7 @@ interface WitnessTimes {
   /** Between two renewals while the nodes see each other, and while they do not. */
   readonly calmMs: number;
   readonly apartMs: number;
-  /** Longest time for one question. */
+  /** Longest time for one query. */
   readonly requestMs: number;
   /** A node without a lease that has lost its peer lets go after this time. */
   readonly keepsLostMs: number;

@@ -122,7 +122,7 @@ suite("address table, on a real NIC in a namespace", () => {
     assert.deepEqual(asked, [], "it was no lease of ours");
   });
 
-  test("a stray has gone before the next question is answered; twice does no harm", async () => {
+  test("a stray has gone before the next query is answered; twice does no harm", async () => {
     ip("addr", "add", "10.77.0.5/16", "dev", "v0");
     const stray = { ip: "10.77.0.5", prefixLength: 16, nic: "v0" };
     table.removeStray(stray);
@@ -250,7 +250,7 @@ suite("address table, on a real NIC in a namespace", () => {
     });
   }
 
-  test("answers stay with their questions, asked all at once", async () => {
+  test("answers stay with their queries, asked all at once", async () => {
     const requests = Array.from({ length: 50 }, (_, index) => ({
       ...V4,
       ip: `10.78.0.${index + 1}`,

@@ -11,7 +11,7 @@ import type { WriteLog } from "../event-log.ts";
 import type { LeaseTrouble } from "../heartbeat-process/index.ts";
 import { canonicalIp, type ShownAddress } from "../hints/index.ts";
 import { type Place, placeKey } from "./address-place.ts";
-import { type BatchAnswer, IpQuestions } from "./ip-questions.ts";
+import { type BatchAnswer, IpQueries } from "./ip-queries.ts";
 import { SourceRoutes } from "./source-routes.ts";
 
 /** No lease runs out within this time. */
@@ -51,7 +51,7 @@ export interface OpenAddressTable extends AddressTable {
  * addresses costs no fork. `list` and `nics` reject when `ip` does not answer.
  */
 export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
-  const batch = new IpQuestions(ports.log);
+  const batch = new IpQueries(ports.log);
   const table = new Table(ports, batch);
   return {
     list: async () => (await table.show()).addresses,
@@ -78,14 +78,14 @@ export function openAddressTable(ports: AddressTablePorts): OpenAddressTable {
 
 class Table {
   readonly #ports: AddressTablePorts;
-  readonly #batch: IpQuestions;
+  readonly #batch: IpQueries;
   /** Addresses whose renewal was asked for and not surely ended, as `nic ip`. */
   readonly #leased = new Set<string>();
   /** Reads all addresses. Readings are shared, because hundreds of operations may ask at once. */
   readonly show = shareReadings(() => this.#show());
   readonly routes: SourceRoutes;
 
-  constructor(ports: AddressTablePorts, batch: IpQuestions) {
+  constructor(ports: AddressTablePorts, batch: IpQueries) {
     this.#ports = ports;
     this.#batch = batch;
     this.routes = new SourceRoutes({

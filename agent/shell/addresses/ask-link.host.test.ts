@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 
-import { openLinkQuestions } from "./ask-link.ts";
+import { openLinkQueries } from "./ask-link.ts";
 
 const ADDRESSES = Array.from({ length: 20 }, (_, index) => [
   `fd77::${index + 1}`,
@@ -15,7 +15,7 @@ const ADDRESSES = Array.from({ length: 20 }, (_, index) => [
 /** So that a mistake cuts off no loopback but that of the namespace. */
 const NAMESPACE = `lbt-link-${process.pid}`;
 
-suite("questions to the link, by the real ip", () => {
+suite("requests to the link, by the real ip", () => {
   const path = process.env["PATH"];
   const folder = mkdtempSync(join(tmpdir(), "lbt-link-"));
   const calls = join(folder, "calls");
@@ -43,12 +43,12 @@ suite("questions to the link, by the real ip", () => {
   test("many addresses that nobody knows cost one child, started beforehand", async () => {
     const said: string[] = [];
     const noPeer = { peerMacs: () => [], isPeerHere: () => false };
-    const link = openLinkQuestions(({ event, fields }) => {
+    const link = openLinkQueries(({ event, fields }) => {
       said.push(`${event} ${JSON.stringify(fields)}`);
     }, noPeer);
     for (let round = 0; round < 2; round++) {
       const owners = await Promise.all(
-        ADDRESSES.map((ip) => link.askAgain({ ip, nic: "lo" }, { waitMs: 6, questions: 2 })),
+        ADDRESSES.map((ip) => link.askAgain({ ip, nic: "lo" }, { waitMs: 6, requests: 2 })),
       );
       assert.deepEqual(new Set(owners), new Set([null]));
     }

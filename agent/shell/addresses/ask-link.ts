@@ -12,16 +12,16 @@ import {
   waitMs,
   whoHas,
 } from "../../../resource-agents/index.ts";
-import { questionsOfStart } from "../../core/model/index.ts";
+import { requestsOfStart } from "../../core/model/index.ts";
 import type { WriteLog } from "../event-log.ts";
 import { canonicalIp } from "../hints/index.ts";
 import { START_MAX_MS } from "../ip-batch.ts";
 import { type Place, placeKey } from "./address-place.ts";
 import { NIC_NAME } from "./address-table.ts";
-import { IpQuestions } from "./ip-questions.ts";
+import { IpQueries } from "./ip-queries.ts";
 import { ExpectedAddresses } from "./stray-addresses.ts";
 
-/** A question with a short answer, for lines whose own answer is not needed. */
+/** A query with a short answer, for lines whose own answer is not needed. */
 const SHOW_LOOPBACK = "address show dev lo";
 
 /** Flags of an interface: loopback, point to point, no ARP. */
@@ -35,8 +35,8 @@ const MAC = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/;
  */
 const ANSWERED = "nud reachable nud stale nud delay nud probe nud permanent";
 
-/** Enough questions to find a neighbour although packets are lost. */
-const FINDING: Asking = { waitMs: 100, questions: 5 };
+/** Enough requests to find a neighbour although packets are lost. */
+const FINDING: Asking = { waitMs: 100, requests: 5 };
 
 /** Time for which one reading is shared by all waiting callers. */
 const LIST_FRESH_MS = 2;
@@ -45,13 +45,13 @@ const LIST_FRESH_MS = 2;
  * The address operations that use the network: asking who has an address, and announcing one. If a
  * third machine has answered as well as the other node, only that node is asked.
  */
-export interface LinkQuestions extends Pick<AddressTable, "whoHas" | "announce"> {
+export interface LinkQueries extends Pick<AddressTable, "whoHas" | "announce"> {
   /**
-   * Like `whoHas`, but always sends the given number of questions. If they go unanswered, the next
+   * Like `whoHas`, but always sends the given number of requests. If they go unanswered, the next
    * `whoHas` need not wait.
    */
   readonly askAgain: (place: Place, how: Asking) => Promise<string | null>;
-  /** Notes the hardware addresses of all hosts that answered one question. */
+  /** Notes the hardware addresses of all hosts that answered one request. */
   readonly noteOwners: (place: Place, macs: readonly string[]) => void;
   /** Notes an address that is asked for together with the next one. */
   readonly expect: (place: Place) => void;
@@ -72,15 +72,15 @@ interface AskableNeighbours extends NeighbourTable {
   readonly ask: (place: Place, mac: string) => Promise<void>;
 }
 
-/** Time to wait for an answer, and number of questions. */
+/** Time to wait for an answer, and number of requests. */
 export interface Asking {
   readonly waitMs: number;
-  readonly questions: number;
+  readonly requests: number;
 }
 
 /** Starts the long-lived children that probe and announce addresses without a fork. */
-export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions {
-  const batch = new IpQuestions(log);
+export function openLinkQueries(log: WriteLog, peer: PeerPorts): LinkQueries {
+  const batch = new IpQueries(log);
   // Started now: when a peer falls silent there is no time for a fork.
   batch.ask(null, SHOW_LOOPBACK).catch(() => {}); // Its failure is in the log.
   const announcer = openAnnouncer();
@@ -101,12 +101,12 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
   const askBeforeStart = async (place: Place, waitMs: number): Promise<string | null> => {
     asking += 1;
     try {
-      return await ask(place, { waitMs, questions: questionsOfStart(waitMs, asking) });
+      return await ask(place, { waitMs, requests: requestsOfStart(waitMs, asking) });
     } finally {
       asking -= 1;
     }
   };
-  const askAgain: LinkQuestions["askAgain"] = async (place, how) => {
+  const askAgain: LinkQueries["askAgain"] = async (place, how) => {
     const mac = await ask(place, how);
     silences.note(place, mac === null ? how.waitMs : null);
     return mac;
@@ -116,7 +116,7 @@ export function openLinkQuestions(log: WriteLog, peer: PeerPorts): LinkQuestions
       if (silences.take({ ip, nic }, waitMs)) return null;
       // Other addresses of the group will start next, so they are probed at the same time.
       for (const place of expected.takeOthers({ ip, nic })) {
-        askAgain(place, { waitMs, questions: 1 }).catch((error: unknown) => say(String(error)));
+        askAgain(place, { waitMs, requests: 1 }).catch((error: unknown) => say(String(error)));
       }
       return await askBeforeStart({ ip, nic }, waitMs);
     },
@@ -149,7 +149,7 @@ interface NeighbourList {
  * The kernel's neighbours through a warm `ip`. A child that runs for long may know a NIC by an old
  * index, so a line that fails because of its device is carried out once more by a new child.
  */
-function batchedNeighbours(batch: IpQuestions): AskableNeighbours {
+function batchedNeighbours(batch: IpQueries): AskableNeighbours {
   const lists = new Map<string, NeighbourList>();
   const ask = async (line: string | null, show: string): Promise<string> => {
     try {
@@ -229,9 +229,9 @@ async function askAlone(
   how: Asking,
   neighbours: AskableNeighbours,
 ): Promise<boolean> {
-  const gapMs = how.waitMs / how.questions;
+  const gapMs = how.waitMs / how.requests;
   let hasAnswered = false;
-  for (let left = how.questions; left > 0 && !hasAnswered; left--) {
+  for (let left = how.requests; left > 0 && !hasAnswered; left--) {
     // The kernel sends a request at once only if it has no cached entry.
     await neighbours.forget(place.ip, place.nic);
     await neighbours.ask(place, mac);
@@ -316,7 +316,7 @@ interface PeerPorts {
 interface Answered {
   readonly owner: string;
   readonly others: readonly string[];
-  /** True if the owner did not answer the last question. */
+  /** True if the owner did not answer the last request. */
   readonly isMissed: boolean;
 }
 
@@ -332,7 +332,7 @@ export class ThirdMachines {
     this.#peer = peer;
   }
 
-  /** Notes the hardware addresses of all hosts that answered one question. */
+  /** Notes the hardware addresses of all hosts that answered one request. */
   note(place: Place, macs: readonly string[]): void {
     // After the loss of the peer, the question will be whether it still answers.
     if (!this.#peer.isPeerHere()) return;
@@ -345,7 +345,7 @@ export class ThirdMachines {
     if (owner !== undefined && others.length > 0) {
       this.#seen.set(key, { owner, others, isMissed: false });
     } else if (owner === undefined && before?.isMissed === false) {
-      // The peer may have been lost during this question.
+      // The peer may have been lost during this request.
       this.#seen.set(key, { ...before, isMissed: true });
     }
   }

@@ -1,3 +1,3 @@
 export { type OpenAddressTable, openAddressTable } from "./address-table.ts";
-export { type Asking, type LinkQuestions, openLinkQuestions } from "./ask-link.ts";
+export { type Asking, type LinkQueries, openLinkQueries } from "./ask-link.ts";
 export { StrayAddresses } from "./stray-addresses.ts";

@@ -5,7 +5,7 @@ import { RecentSilences, SILENCE_FRESH_MS } from "./ask-link.ts";
 const PLACE = { ip: "192.0.2.1", nic: "eth0" };
 
 suite("silences of a moment ago", () => {
-  test("a silence spares one question, of no more waiting than it had", () => {
+  test("a silence spares one query, of no more waiting than it had", () => {
     const silences = new RecentSilences(() => 0);
     silences.note(PLACE, 20);
     assert.equal(silences.take(PLACE, 20), true);

@@ -85,7 +85,7 @@ export class StrayAddresses {
   }
 }
 
-/** Shortest time between two questions, in milliseconds: the answers stay valid that long. */
+/** Shortest time between two queries, in milliseconds: the answers stay valid that long. */
 const ASK_AGAIN_AFTER_MS = 500;
 const EXPECTED_MAX = 64;
 

@@ -97,7 +97,7 @@ export interface Plan {
   readonly sparesLeader?: boolean;
 }
 
-interface Questions {
+interface Requests {
   readonly list: [{ readonly resource: string }, RevisionList];
   readonly survey: [
     {
@@ -126,20 +126,20 @@ interface Questions {
   ];
 }
 
-type Question<Kind extends keyof Questions> = { readonly kind: Kind } & Questions[Kind][0];
+type Request<Kind extends keyof Requests> = { readonly kind: Kind } & Requests[Kind][0];
 
 /** All that one host asks or tells the other. */
 export type PeerCall =
-  | { [Kind in keyof Questions]: Question<Kind> }[keyof Questions]
+  | { [Kind in keyof Requests]: Request<Kind> }[keyof Requests]
   | { readonly kind: "order"; readonly deployment: Deployment }
   | { readonly kind: "answer"; readonly answer: StepAnswer }
   | { readonly kind: "note"; readonly note: StepNote };
 
 const ANSWERS: {
-  readonly [Kind in keyof Questions]: (
+  readonly [Kind in keyof Requests]: (
     host: Host,
-    question: Questions[Kind][0],
-  ) => Promise<Questions[Kind][1]>;
+    request: Requests[Kind][0],
+  ) => Promise<Requests[Kind][1]>;
 } = {
   list: async ({ store, link }, { resource }) =>
     store.readList((await link.describe(resource)).order.resource),
@@ -172,13 +172,13 @@ const ANSWERS: {
 };
 
 /** Asks either host. */
-export function ask<Kind extends keyof Questions>(
+export function ask<Kind extends keyof Requests>(
   host: Host,
   node: string,
-  question: Question<Kind>,
-): Promise<Questions[Kind][1]> {
-  const kind: Kind = question.kind;
-  return node === host.node ? ANSWERS[kind](host, question) : host.link.call(Object(question));
+  request: Request<Kind>,
+): Promise<Requests[Kind][1]> {
+  const kind: Kind = request.kind;
+  return node === host.node ? ANSWERS[kind](host, request) : host.link.call(Object(request));
 }
 
 /** The server of a resource on this host, by this host's copy of its definition. */
@@ -222,7 +222,7 @@ export async function fetchObjects(host: Host, wanted: readonly string[]): Promi
   store.settle();
 }
 
-async function survey(host: Host, asked: Questions["survey"][0]): Promise<Survey> {
+async function survey(host: Host, asked: Requests["survey"][0]): Promise<Survey> {
   const server = await serverOf(host, asked.resource);
   const { scope } = server;
   // What is too large is refused before the server has to read it.

@@ -38,7 +38,7 @@ import {
 } from "../../core/deployment/index.ts";
 import { renderResourceAgentName } from "../../core/model/index.ts";
 import { withinMs } from "../clock.ts";
-import { questionContext, reasonLine } from "../executor/index.ts";
+import { queryContext, reasonLine } from "../executor/index.ts";
 import { BackendSample, probePage } from "../service-probes/index.ts";
 import { Stopped } from "./stopped.ts";
 
@@ -75,7 +75,7 @@ export async function openServer({ order, addresses, ignored }: DeployedServer, 
     const signal = AbortSignal.timeout(TEST_MAX_MS);
     const log = (): void => {};
     const ports = { ...host, addresses: ipCommandTable({ log, signal }), runCommand, log };
-    const context = questionContext({ ...order, timeoutMs: TEST_MAX_MS }, ports, signal);
+    const context = queryContext({ ...order, timeoutMs: TEST_MAX_MS }, ports, signal);
     return { ...context, comingAddresses: addresses };
   };
   const described = await agent?.describeFiles?.(contextOf());

@@ -36,7 +36,7 @@ import { untilAborted, untilBeatMs, withTimeLimit } from "../clock.ts";
 import {
   type ActionPorts,
   findAction,
-  questionContext,
+  queryContext,
   reasonLine,
   restartParameters,
   runAction,
@@ -262,7 +262,7 @@ export class Executor implements OperationRunner {
   async #renewWatches(lane: ResourceLane, job: Job, agent: ResourceAgent): Promise<void> {
     if (agent.watches === undefined) return;
     const signal = withTimeLimit(job.cancel.signal, WATCHES_MAX_MS);
-    const context = questionContext(job.order, this.#action(job.order), signal);
+    const context = queryContext(job.order, this.#action(job.order), signal);
     let watches: readonly Watch[] | null = null;
     try {
       watches = await untilAborted(agent.watches(context), signal);

@@ -2,7 +2,7 @@ export { Executor, type ExecutorPorts } from "./executor.ts";
 export {
   type ActionPorts,
   findAction,
-  questionContext,
+  queryContext,
   reasonLine,
   runAction,
 } from "./run-action.ts";

@@ -8,7 +8,7 @@ import {
 } from "../../../resource-agents/contract.ts";
 import { HEARTBEAT_DUMMY_AGENT } from "../../../resource-agents/dummy/index.ts";
 import { IPADDR2_AGENT } from "../../../resource-agents/ipaddr2/index.ts";
-import { findAction, questionContext, runAction } from "./run-action.ts";
+import { findAction, queryContext, runAction } from "./run-action.ts";
 
 const NO_ADDRESSES: AddressTable = {
   list: async () => [],
@@ -59,7 +59,7 @@ suite("which function of an agent an operation is", () => {
   });
 });
 
-test("a question changes no address, whatever the agent does to answer it", async () => {
+test("a query changes no address, whatever the agent does to answer it", async () => {
   const changes: string[] = [];
   const change = (name: string) => async () => {
     changes.push(name);
@@ -89,7 +89,7 @@ test("a question changes no address, whatever the agent does to answer it", asyn
     log: () => {},
     runFolder: "/nonexistent",
   };
-  const context = questionContext(order, ports, new AbortController().signal);
+  const context = queryContext(order, ports, new AbortController().signal);
   assert.equal((await IPADDR2_AGENT.monitor(context)).status, 0);
   assert.deepEqual(changes, []);
 });

@@ -134,10 +134,10 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
 }
 
 /**
- * A context for a question outside of an operation, such as what to watch. It changes no address: a
+ * A context for a query outside of an operation, such as what to watch. It changes no address: a
  * probe would renew one that somebody else has put here.
  */
-export function questionContext(
+export function queryContext(
   order: OperationRequest,
   ports: ActionPorts,
   signal: AbortSignal,

@@ -278,7 +278,7 @@ function askLease(client: Client, ask: (requestId: number) => void): Promise<Lea
     if (client.hasEnded) return resolve(HAS_ENDED);
     const requestId = client.nextRequestId++;
     client.requests.set(requestId, resolve);
-    // Requests that come together are written together, and so share their questions to the kernel.
+    // Requests that come together are written together, and so share their queries to the kernel.
     client.child.stdin?.cork();
     process.nextTick(() => client.child.stdin?.uncork());
     ask(requestId);

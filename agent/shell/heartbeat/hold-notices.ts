@@ -46,7 +46,7 @@ export interface NoticeSettings {
   readonly onWarning: (text: string) => void;
 }
 
-interface Question {
+interface Query {
   readonly listenFor: readonly HoldNotice[];
   readonly answer: (heard: readonly HeardNotice[]) => void;
   readonly askedAt: number;
@@ -59,7 +59,7 @@ export class ArpNotices implements HoldNotices {
   readonly #settings: NoticeSettings;
   readonly #seals = new Map<string, string>();
   #shell: Helper | null = null;
-  #open: Question | null = null;
+  #open: Query | null = null;
   #problem = "";
 
   constructor(batch: Pick<LeaseBatch, "run">, settings: NoticeSettings) {
@@ -79,7 +79,7 @@ export class ArpNotices implements HoldNotices {
     });
   }
 
-  listen(listenFor: readonly HoldNotice[], answer: Question["answer"]): void {
+  listen(listenFor: readonly HoldNotice[], answer: Query["answer"]): void {
     const askedAt = performance.now();
     if (this.#open !== null) {
       if (askedAt - this.#open.askedAt > ANSWER_MAX_MS) this.#shell?.fail("it hangs");

@@ -48,10 +48,10 @@ async function tell(
   };
   const isFresh = task.kind === "add" && task.isFresh;
   const where = task.kind === "add" || task.kind === "renew" ? task.request : task.place;
-  // One question shows all addresses that are changed together. For a renewal, the question comes
+  // One query shows all addresses that are changed together. For a renewal, the query comes
   // before the change.
-  const question = task.kind === "renew" ? { look: showLine(where) } : { check: showLine(where) };
-  const answer = await batch.run(linesOf(task), { refuse, isFresh, ...question });
+  const query = task.kind === "renew" ? { look: showLine(where) } : { check: showLine(where) };
+  const answer = await batch.run(linesOf(task), { refuse, isFresh, ...query });
   talk.answer(Math.floor(writtenAt), read(answer, where));
 }
 
@@ -69,7 +69,7 @@ function linesOf(task: KernelTask): readonly string[] {
   }
 }
 
-/** Reads the prefix lengths of the address on that NIC; other questions may have shown more. */
+/** Reads the prefix lengths of the address on that NIC; other queries may have shown more. */
 function read(answer: IpAnswer, { ip, nic }: Where): KernelAnswer {
   if (answer.kind !== "answered") return answer;
   const { shown, problem } = answer;
@@ -119,7 +119,7 @@ export function openAheadLink(
   const neighbours: NeighbourTable = {
     forget: async (ip, nic) => {
       const answer = await batch.run([`neigh replace ${ip} dev ${nic} nud failed`]);
-      // With its old entry the kernel would send no question.
+      // With its old entry the kernel would send no query.
       if (answer.kind !== "answered" || answer.problem !== null) throw new Error("not forgotten");
     },
     list: async () => [],

@@ -18,7 +18,7 @@ export interface RunOptions {
   readonly refuse?: RefuseRun;
   /** Carried out by a new child: an old one may have cached outdated interfaces. */
   readonly isFresh?: boolean;
-  /** A question that comes before the lines; runs that are written together ask it only once. */
+  /** A query that comes before the lines; runs that are written together ask it only once. */
   readonly look?: string;
   /** The same after the lines. A run has one of the two at most. */
   readonly check?: string;
@@ -43,7 +43,7 @@ interface WrittenRun {
   readonly resolve: (answer: IpAnswer) => void;
 }
 
-/** Runs that share their questions. All output up to the answer to the last one belongs to them. */
+/** Runs that share their queries. All output up to the answer to the last one belongs to them. */
 interface WrittenBlock {
   readonly runs: readonly WrittenRun[];
   readonly shown: KernelAddress[];
@@ -55,16 +55,16 @@ const WRITTEN_MAX = 128;
 const ANSWER_TIMEOUT_MS = 200;
 const RESTART_AFTER_MS = 100;
 /**
- * The question that ends a run: every release of `ip` answers it with one line on every host, and
+ * The query that ends a run: every release of `ip` answers it with one line on every host, and
  * no other answer here contains a link type.
  */
-const LAST_QUESTION = "addr show dev lo";
+const LAST_QUERY = "addr show dev lo";
 const LAST_ANSWER = '"link_type":"loopback"';
 
 /**
  * The heartbeat process's runs of `ip`, so that nothing is forked when an address has to move. The
  * child is started again at once when it dies, and killed when it does not answer. A new one
- * gets lines only after it has answered a question, so that a slow start carries out nothing late.
+ * gets lines only after it has answered a query, so that a slow start carries out nothing late.
  */
 export class LeaseBatch {
   readonly #command: readonly string[];
@@ -72,7 +72,7 @@ export class LeaseBatch {
   #child: IpBatch | null = null;
   #written: WrittenBlock[] = [];
   #timer: NodeJS.Timeout | null = null;
-  /** Runs until the child has answered its first question. */
+  /** Runs until the child has answered its first query. */
   #starting: NodeJS.Timeout | null = null;
   #answers = 0;
   #waiting: Run[] = [];
@@ -131,7 +131,7 @@ export class LeaseBatch {
     const lines: string[] = [];
     while (runs.length > 0) {
       const before = (this.#child?.lines ?? 0) + lines.length;
-      lines.push(...this.#addBlock(runs.splice(0, countSharingQuestions(runs)), before));
+      lines.push(...this.#addBlock(runs.splice(0, countSharingQueries(runs)), before));
     }
     if (lines.length > 0) this.#write(lines);
     else this.#next();
@@ -160,8 +160,8 @@ export class LeaseBatch {
       lines.push(...run.lines);
       return { lastLine: before + lines.length, problem: null, resolve: run.resolve };
     });
-    lines.push(...new Set(runs.flatMap(({ check }) => check ?? [])), LAST_QUESTION);
-    // An error in the last questions belongs to the last run.
+    lines.push(...new Set(runs.flatMap(({ check }) => check ?? [])), LAST_QUERY);
+    // An error in the last queries belongs to the last run.
     const last = written.at(-1);
     if (last !== undefined) last.lastLine = before + lines.length;
     this.#written.push({ runs: written, shown: [] });
@@ -194,7 +194,7 @@ export class LeaseBatch {
     });
     const startMaxMs = Math.max(START_MAX_MS, this.#answerTimeoutMs);
     this.#starting = setTimeout(() => this.#fail("ip did not start"), startMaxMs).unref();
-    this.#child.send([LAST_QUESTION]);
+    this.#child.send([LAST_QUERY]);
   }
 
   #endStarting(): void {
@@ -256,8 +256,8 @@ export class LeaseBatch {
   }
 }
 
-/** Number of runs, from the first, that can share their questions: all before, or all after. */
-function countSharingQuestions(runs: readonly Run[]): number {
+/** Number of runs, from the first, that can share their queries: all before, or all after. */
+function countSharingQueries(runs: readonly Run[]): number {
   const [first] = runs;
   const side = first?.look === null ? "check" : "look";
   const end = runs.findIndex((run) => run[side] === null);

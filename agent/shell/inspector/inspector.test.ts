@@ -17,7 +17,7 @@ import {
 import { EXAMPLE_METADATA, UNUSED_HOST } from "../../../test/support/agent/example-agent.ts";
 import { EXAMPLE_ORDER } from "../../../test/support/agent/example-order.ts";
 import type { Inspection, OperationRequest, ResourceInspection } from "../../core/model/index.ts";
-import { questionContext } from "../executor/index.ts";
+import { queryContext } from "../executor/index.ts";
 import { type Inspector, openInspector } from "./index.ts";
 import { FileDigests, inspectResource } from "./inspect-resource.ts";
 import { UnreadFiles } from "./unread-files.ts";
@@ -161,7 +161,7 @@ suite("inspection of what resources need", function () {
       const isStoppedHere = () => isStoppedNow;
       const agent = { ...AGENT, monitor, checkReadiness: async () => [] };
       const ports = portsWith(async () => agent);
-      const context = questionContext(EXAMPLE_ORDER, ports, new AbortController().signal);
+      const context = queryContext(EXAMPLE_ORDER, ports, new AbortController().signal);
       const look = {
         context,
         before: undefined,
@@ -261,7 +261,7 @@ suite("inspection of what resources need", function () {
         return failed(OCF_STATUS.notInstalled, "no such program");
       },
     };
-    const context = questionContext(
+    const context = queryContext(
       EXAMPLE_ORDER,
       portsWith(async () => agent),
       new AbortController().signal,

@@ -21,7 +21,7 @@ import {
   renderResourceAgentName,
 } from "../../core/model/index.ts";
 import { untilAborted, untilBeatMs, withTimeLimit } from "../clock.ts";
-import { type ActionPorts, questionContext, reasonLine } from "../executor/index.ts";
+import { type ActionPorts, queryContext, reasonLine } from "../executor/index.ts";
 import { type HostLook, type HostPlan, openHostLooks, readHostFacts } from "./inspect-host.ts";
 import { FileDigests, inspectResource, type Look } from "./inspect-resource.ts";
 import { UnreadFiles } from "./unread-files.ts";
@@ -297,7 +297,7 @@ export class Inspector {
         return { ...only(blocks(agent)), facts: [] };
       }
       const context = {
-        ...questionContext(order, this.#ports, signal),
+        ...queryContext(order, this.#ports, signal),
         comingAddresses,
         foundBefore: before?.findings ?? [],
         isPeerAlive: async () => (await this.#ports.isPeerAlive?.()) ?? false,

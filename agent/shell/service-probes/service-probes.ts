@@ -28,7 +28,7 @@ import {
 } from "../../core/service-watch/index.ts";
 import type { ServiceProbes } from "../../ports/index.ts";
 import { untilAborted, untilBeatMs } from "../clock.ts";
-import { type ActionPorts, questionContext } from "../executor/index.ts";
+import { type ActionPorts, queryContext } from "../executor/index.ts";
 import { ClientRecords } from "./client-records.ts";
 import {
   type CountedPlaces,
@@ -266,7 +266,7 @@ export class RunningProbes implements ServiceProbes {
       const agent = this.#agents.get(name);
       if (agent?.describeServed === undefined) return null;
       const signal = AbortSignal.timeout(FILES_MAX_MS);
-      const context = questionContext(order, this.#ports, signal);
+      const context = queryContext(order, this.#ports, signal);
       const served = await untilAborted(agent.describeServed(context), signal);
       const parent = (await agent.watches?.(context))?.find((one) => one.kind === "process");
       return served && { ...served, resource: order.resource, pid: parent?.pid ?? null };

@@ -22,7 +22,7 @@ import type { PlannedEffects } from "../../what-if/index.ts";
 import { Call, type Options } from "../call.ts";
 import { confirmingAgent, fileAgent } from "../configuration/file-agent.ts";
 import { rollPlan } from "../resources/failure-commands.ts";
-import { QUESTION_LIMITS, type ReadDocument, readCibFile } from "./read-text-file.ts";
+import { QUERY_LIMITS, type ReadDocument, readCibFile } from "./read-text-file.ts";
 
 /** The call of one command with these options: with `--plan` the first change ends it. */
 export function planningCall(session: Session, options: Options): Call {
@@ -140,7 +140,7 @@ export interface Facts {
 export async function readFacts(
   session: Session,
   file: string | undefined,
-  limits = QUESTION_LIMITS,
+  limits = QUERY_LIMITS,
 ): Promise<Facts> {
   if (file !== undefined) {
     const document = await readCibFile(file, limits);

@@ -180,7 +180,7 @@ export const CLUSTER_LIMITS: FileLimits = {
 };
 
 /** For a file that is only analysed, and may come from a larger Pacemaker cluster. */
-export const QUESTION_LIMITS: FileLimits = {
+export const QUERY_LIMITS: FileLimits = {
   resources: 10_000,
   constraints: 25_000,
   elements: 200_000,

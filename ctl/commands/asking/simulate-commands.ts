@@ -1,4 +1,4 @@
-/** `lbctl simulate`, `explain` and `verify`: questions to the scheduler. */
+/** `lbctl simulate`, `explain` and `verify`: queries to the scheduler. */
 import { parseDuration } from "../../../agent/core/configuration/index.ts";
 import {
   type ClusterStatus,

@@ -41,7 +41,7 @@ import {
 } from "./describe-agent.ts";
 
 /**
- * Time for which a good answer of the device is cached: each question starts a program and a
+ * Time for which a good answer of the device is cached: each query starts a program and a
  * connection.
  */
 const ANSWER_KEPT_MS = 5 * 60_000;
@@ -160,7 +160,7 @@ function isOneForSeveral(agent: FenceAgent, parameters: DeviceFor["parameters"])
   return ignoresPlug && listedNodes(parameters).size > 1;
 }
 
-/** `fine`: the node is on, or the device is not for it, or its agent has no such question. */
+/** `fine`: the node is on, or the device is not for it, or its agent has no such query. */
 type Power =
   | { readonly kind: "fine" | "off" }
   | { readonly kind: "unknown"; readonly reason: string };
@@ -233,7 +233,7 @@ function isDuration(text: string): boolean {
 
 // Fences one node by one device, if the device can fence that node.
 
-/** Longest time for the question that lets the other node win: a device may hang. */
+/** Longest time for the query that lets the other node win: a device may hang. */
 const GIVING_TIME_MAX_MS = 10_000;
 
 /** A request to fence a node, and the device to use. */
@@ -284,7 +284,7 @@ export async function fenceNode(request: FenceRequest, ports: FencePorts): Promi
     request.isDelayed ? ports.wait(delayOf(request, ports.random)) : null,
     request.letsTargetWin ? letTargetWin({ ...request, agent }, run) : null,
   ]);
-  // An early level has used its time on that question, and the next level waits.
+  // An early level has used its time on that query, and the next level waits.
   const offMs = timeoutOf({ ...request, agent, action: "off" });
   const isEarly = offMs <= GIVING_TIME_MAX_MS && request.timeoutMs < (request.onTimeoutMs ?? 0);
   if (isEarly && asked?.status === NO_STATUS) return resultOf(asked.reason);

@@ -12,7 +12,7 @@ suite("pings of many addresses", () => {
     assert.equal(parseAnswer("PING 10.0.0.9 (10.0.0.9) 56(84) bytes of data.", 0), undefined);
   });
 
-  test("questions between two answers are lost, also where the count begins again", () => {
+  test("requests between two answers are lost, also where the count begins again", () => {
     const pairs = [
       [undefined, 5],
       [5, 6],

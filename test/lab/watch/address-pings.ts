@@ -4,10 +4,10 @@ import { monotonicMs, pause, wallToMonotonicMs } from "../clock.ts";
 import { endChild } from "../run-command.ts";
 import type { WatchClient } from "./watch.ts";
 
-/** With 10 ms or less `ping` does not sleep between two questions, and starves the hosts. */
+/** With 10 ms or less `ping` does not sleep between two requests, and starves the hosts. */
 const INTERVAL_MIN_MS = 15;
 /** Of all addresses together: the client shares its processors with the hosts. */
-const QUESTIONS_PER_MS_MAX = 4;
+const REQUESTS_PER_MS_MAX = 4;
 /** So many intervals without an answer are an outage of an address. */
 const SILENT_INTERVALS_MIN = 4;
 
@@ -15,7 +15,7 @@ const SILENT_INTERVALS_MIN = 4;
 export class AddressPings {
   /** When each address answered, monotonic ms. */
   readonly #answeredAt = new Map<string, number[]>();
-  /** When answers came that had skipped questions, once for each of those. */
+  /** When answers came that had skipped requests, once for each of those. */
   #lostAt: number[] = [];
   readonly #pings: readonly ChildProcess[];
   readonly #offsetMs = wallToMonotonicMs();
@@ -24,10 +24,7 @@ export class AddressPings {
   #lookedAt = 0;
 
   constructor(client: WatchClient, addresses: readonly string[]) {
-    this.#intervalMs = Math.max(
-      INTERVAL_MIN_MS,
-      Math.ceil(addresses.length / QUESTIONS_PER_MS_MAX),
-    );
+    this.#intervalMs = Math.max(INTERVAL_MIN_MS, Math.ceil(addresses.length / REQUESTS_PER_MS_MAX));
     this.#pings = addresses.map((address) => {
       const times: number[] = [];
       this.#answeredAt.set(address, times);
@@ -53,7 +50,7 @@ export class AddressPings {
     return [...this.#answeredAt.values()].map((times) => backAfterMs(times, asked));
   }
 
-  /** Number of questions to all addresses that were found unanswered from `sinceAt` on. */
+  /** Number of requests to all addresses that were found unanswered from `sinceAt` on. */
   countLost(sinceAt: number): number {
     return this.#lostAt.filter((at) => at >= sinceAt).length;
   }
@@ -94,7 +91,7 @@ export function parseAnswer(line: string, offsetMs: number): number | undefined 
   return seconds === undefined ? undefined : Number(seconds) * 1000 + offsetMs;
 }
 
-/** Number of questions between two that were answered; `ping` counts them in 16 bits. */
+/** Number of requests between two that were answered; `ping` counts them in 16 bits. */
 export function countSkipped(last: number | undefined, sequence: number): number {
   const step = (sequence - (last ?? sequence)) & 0xffff;
   return step === 0 || step >= 0x8000 ? 0 : step - 1;

@@ -37,7 +37,7 @@ export const FAULTS: readonly [FaultKind, ...FaultKind[]] = [
   { name: "service-link-down", weight: 1, begin: cutServiceLink },
   { name: "unplugged", weight: 2, begin: unplug },
   { name: "one-way", weight: 3, begin: cutFrames },
-  { name: "service-loss", weight: 2, begin: loseQuestions },
+  { name: "service-loss", weight: 2, begin: loseRequests },
   { name: "bad-weather", weight: 3, begin: worsenWeather },
   { name: "host-crash", weight: 4, begin: crash },
   { name: "host-pause", weight: 3, begin: pause },
@@ -149,14 +149,14 @@ function cutFrames({ sim, dice }: FaultContext): Lasting {
 }
 
 /** The heartbeat is cut beside it: that addresses answer is all that keeps the service single. */
-function loseQuestions({ sim, dice }: FaultContext): Lasting | null {
+function loseRequests({ sim, dice }: FaultContext): Lasting | null {
   if (sim.network.serviceLossPermille > 0) return null;
   const lossPermille = dice.pick([100, 200, 300]);
-  sim.network.loseQuestions(lossPermille);
+  sim.network.loseRequests(lossPermille);
   for (const side of SIDES) sim.cutCluster(side, 1);
   sim.write("world", `heartbeat cut, ${lossPermille / 10} % of the service network's frames lost`);
   const end = (): void => {
-    sim.network.loseQuestions(0);
+    sim.network.loseRequests(0);
     for (const side of SIDES) sim.cutCluster(side, -1);
     sim.write("world", "heartbeat and service network are well");
   };

@@ -15,7 +15,7 @@ import { Violation } from "./violation.ts";
 
 /** A service network that has healed may still be taken for cut by a probe begun before. */
 const PROBE_AGE_MAX_MS = 500;
-/** From the last question of a start until the kernel has the address. */
+/** From the last request of a start until the kernel has the address. */
 const ADDING_MS = 2;
 /** A host that has just gone on has not noticed yet. */
 export const WAKING_MS = 100;

@@ -64,7 +64,7 @@ export class HandoverTraces {
     if (silence !== undefined) silence.untilAt = this.#clockMs() + SILENT_MS;
   }
 
-  /** True while the host answers no question about the address. */
+  /** True while the host answers no request about the address. */
   isSilent(resource: ResourceId): boolean {
     const silence = this.#silences.get(resource);
     return silence !== undefined && this.#clockMs() < silence.untilAt;

@@ -28,7 +28,7 @@ import type {
 import {
   type Cib,
   listPrimitives,
-  questionsOfStart,
+  requestsOfStart,
   splitProperties,
 } from "../../../agent/core/model/index.ts";
 import { type Driver, openDriver } from "../../../agent/driver/index.ts";
@@ -318,7 +318,7 @@ export class AgentProcess {
       isOwnedElsewhere: (ip, waitMs) =>
         network.path.hasArp &&
         peerHost().answersFor(ip) &&
-        network.isAnswered(questionsOfStart(waitMs, 1)),
+        network.isAnswered(requestsOfStart(waitMs, 1)),
       path: () => network.path,
       mayRepair: () => mayRepairHere(this.#driver.state()),
       isUncontested: (resource) => isUncontested(this.#driver.state(), resource),
@@ -405,8 +405,8 @@ export class AgentProcess {
     });
   }
 
-  /** One answer to each question: that of the store, or that there was none in time. */
-  #askWitness({ askId, question, limitMs }: AgentEffect & { readonly kind: "askWitness" }): void {
+  /** One answer to each query: that of the store, or that there was none in time. */
+  #askWitness({ askId, query, limitMs }: AgentEffect & { readonly kind: "askWitness" }): void {
     const { host, witness } = this.#ports;
     let isOpen = true;
     const end = (answer: WitnessAnswer): void => {
@@ -414,7 +414,7 @@ export class AgentProcess {
         this.life.receive(() => this.#driver.post({ kind: "witnessAnswered", askId, answer }));
       isOpen = false;
     };
-    witness?.ask(host.side, question, end);
+    witness?.ask(host.side, query, end);
     this.life.after(limitMs, () => end({ kind: "failed", problem: "no answer" }));
   }
 
@@ -464,7 +464,7 @@ export class AgentProcess {
   }
 
   /** Somebody answers at once, or nobody does until the wait is over. */
-  #probe({ targets, waitMs, questions }: ProbeOrder, life: Life, then: Probed): void {
+  #probe({ targets, waitMs, requests }: ProbeOrder, life: Life, then: Probed): void {
     const { network, peerHost, host } = this.#ports;
     const peer = peerHost();
     const isLinkUp = (): boolean => network.cuts.serviceLink[host.side] === 0;
@@ -472,7 +472,7 @@ export class AgentProcess {
     const isAnswered = ({ ip, isHost }: ProbeTarget): boolean =>
       (!network.path.hasArp && isHost !== true) ||
       // Half of them at the beginning, half of them until the end.
-      (peer.answersFor(ip) && network.isAnswered(Math.ceil(questions / 2)));
+      (peer.answersFor(ip) && network.isAnswered(Math.ceil(requests / 2)));
     const atOnce = targets.map(isAnswered);
     const areAll = atOnce.every((isSeen) => isSeen);
     life.after(areAll ? 1 : waitMs, () => {

@@ -43,7 +43,7 @@ interface Cuts {
   readonly packets: [number, number];
   /** The port of the messages alone: their detour over the port of the tokens stays open. */
   readonly messagePort: [number, number];
-  /** Every frame to the other host: heartbeats, messages, questions and answers about addresses. */
+  /** Every frame to the other host: heartbeats, messages, requests and answers about addresses. */
   readonly frames: [number, number];
   /** Between the hosts on the service network: addresses do not answer to the other host. */
   service: number;
@@ -64,7 +64,7 @@ export class Network {
   /** To which host clients send what is for an address: to the one that announced it last. */
   readonly announced = new Map<ResourceId, Side>();
   path = simulatePath("segment");
-  /** What questions about addresses, and their answers, get lost each. */
+  /** What requests about addresses, and their answers, get lost each. */
   serviceLossPermille = 0;
   /** Since when the whole network is well; null while it is not. */
   wellSinceMs: number | null = 0;
@@ -75,7 +75,7 @@ export class Network {
   readonly #timeline: Timeline;
   readonly #dice: Dice;
   readonly #receivers: Receivers;
-  /** What happened to single packets: tokens, messages, questions about addresses. */
+  /** What happened to single packets: tokens, messages, requests about addresses. */
   readonly packets = { lost: 0, late: 0, repeated: 0 };
 
   constructor(ports: {
@@ -94,8 +94,8 @@ export class Network {
     this.#noteChange();
   }
 
-  /** From now on so many questions about addresses, and so many answers, get lost. */
-  loseQuestions(lossPermille: number): void {
+  /** From now on so many requests about addresses, and so many answers, get lost. */
+  loseRequests(lossPermille: number): void {
     this.serviceLossPermille = lossPermille;
     this.#noteChange();
   }
@@ -137,8 +137,8 @@ export class Network {
     else this.#receivers.notice(otherSide(from), notice);
   }
 
-  /** True when one of so many questions about an address that answers is answered. */
-  isAnswered(questions: number): boolean {
+  /** True when one of so many requests about an address that answers is answered. */
+  isAnswered(requests: number): boolean {
     if (!this.isServiceOpen) return false;
     const isLost = (): boolean => {
       const isSo = this.#dice.happens(this.serviceLossPermille);
@@ -146,7 +146,7 @@ export class Network {
       return isSo;
     };
     if (this.serviceLossPermille === 0) return true;
-    return Array.from({ length: questions }).some(() => !isLost() && !isLost());
+    return Array.from({ length: requests }).some(() => !isLost() && !isLost());
   }
 
   /**

@@ -4,7 +4,7 @@
 import type {
   WitnessAnswer,
   WitnessConfig,
-  WitnessQuestion,
+  WitnessQuery,
   WitnessRecord,
 } from "../../../agent/core/model/index.ts";
 import { canonicalJson } from "../../../base/index.ts";
@@ -12,7 +12,7 @@ import type { Dice } from "../dice.ts";
 import { otherSide, type Side } from "./network.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** What a question or an answer takes on its way when all is well, at most. */
+/** What a query or an answer takes on its way when all is well, at most. */
 const WAY_MS = 5;
 
 /** What a gateway says of the other node: it may hold something (agent/shell/witness). */
@@ -25,9 +25,9 @@ export interface WitnessTroubles {
   /** How many causes keep each host from it. */
   readonly cuts: [number, number];
   isDown: boolean;
-  /** Of a thousand questions, and of as many answers, so many get lost. */
+  /** Of a thousand queries, and of as many answers, so many get lost. */
   lossPermille: number;
-  /** A question or an answer may take so long: longer than anybody waits for it. */
+  /** A query or an answer may take so long: longer than anybody waits for it. */
   wayMaxMs: number;
 }
 
@@ -58,11 +58,11 @@ export class SimulatedWitness {
     this.#model = model;
   }
 
-  /** A question of one host; `onAnswer` is called when an answer arrives there, if one does. */
-  ask(from: Side, question: WitnessQuestion, onAnswer: (answer: WitnessAnswer) => void): void {
+  /** A query of one host; `onAnswer` is called when an answer arrives there, if one does. */
+  ask(from: Side, query: WitnessQuery, onAnswer: (answer: WitnessAnswer) => void): void {
     this.#travel(from, () => {
       if (this.troubles.isDown) return;
-      const answer = this.#carryOut(from, question);
+      const answer = this.#carryOut(from, query);
       this.#travel(from, () => {
         this.answeredAtMs[from] = this.#timeline.nowMs;
         onAnswer(answer);
@@ -99,7 +99,7 @@ export class SimulatedWitness {
     return this.#model === "etcd";
   }
 
-  #carryOut(from: Side, { expected, write }: WitnessQuestion): WitnessAnswer {
+  #carryOut(from: Side, { expected, write }: WitnessQuery): WitnessAnswer {
     if (!this.isStore) {
       const records = { own: write.own ?? null, peer: UNKNOWN };
       return { kind: "answered", wasWritten: true, records };

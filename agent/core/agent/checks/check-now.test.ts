@@ -33,7 +33,7 @@ function ask(state: AgentState, requestId: number, node = "ip1") {
 }
 
 suite("a look that a person asks for", () => {
-  test("is answered by one that began after the question, and by no other", () => {
+  test("is answered by one that began after the query, and by no other", () => {
     const first = ask(alone(), 7);
     const second = ask(first.state, 8);
     const before = stepAgent(second.state, looked(first.askId - 1), NOW);

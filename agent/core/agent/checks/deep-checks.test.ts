@@ -18,7 +18,7 @@ import { findTroubles } from "../status/describe-warnings.ts";
 import {
   acceptDeepAnswer,
   acceptDeepLook,
-  acceptDeepQuestion,
+  acceptDeepQuery,
   acceptOperation,
   deepDeadline,
   settleDeepChecks,
@@ -102,7 +102,7 @@ function then(first: AgentStep, next: (state: AgentState) => AgentStep): AgentSt
 
 /** The step in which the peer answers the question that is open. */
 function answered({ state }: AgentStep, finding: DeepFinding | null): AgentStep {
-  const askId = state.deepQuestions.asked?.askId ?? assert.fail("nothing was asked");
+  const askId = state.deepQueries.asked?.askId ?? assert.fail("nothing was asked");
   return acceptDeepAnswer(state, { askId, finding }, NOW + 20);
 }
 
@@ -194,7 +194,7 @@ suite("a deep check that fails", () => {
     assert.equal(resultOf(early), "none");
     const late = settleDeepChecks(asked.state, NOW + TIMEOUT_MS / 2);
     assert.equal(resultOf(late), "1 page: answered 503");
-    const answer = { askId: asked.state.deepQuestions.asked?.askId ?? 0, finding: DOWN };
+    const answer = { askId: asked.state.deepQueries.asked?.askId ?? 0, finding: DOWN };
     const dropped = acceptDeepAnswer(late.state, answer, NOW + 9000);
     assert.equal(dropped.state.droppedEvents, late.state.droppedEvents + 1);
     assert.equal(resultOf(dropped), "1 page: answered 503");
@@ -256,8 +256,8 @@ suite("a deep check that fails", () => {
     const report = { orderId: ORDERS_ID, outcome, ranForMs: 1, reason: "gone", wasRepaired: false };
     const step = acceptOperation(state, report, { now: NOW, wallMs: WALL_MS });
     assert.equal(resultOf(step), "7 gone");
-    assert.deepEqual(step.state.deepQuestions.held, []);
-    assert.equal(step.state.deepQuestions.asked, null);
+    assert.deepEqual(step.state.deepQueries.held, []);
+    assert.equal(step.state.deepQueries.asked, null);
   });
 
   test("one question at a time; the next one follows the answer", () => {
@@ -295,7 +295,7 @@ suite("a deep check that fails", () => {
 suite("a peer that asks about a deep check", () => {
   const question = { resource: "web", checkLevel: 10, withinMs: 2400 };
   const asked = (state: AgentState, askId = 7): AgentStep =>
-    acceptDeepQuestion(state, { askId, question }, NOW);
+    acceptDeepQuery(state, { askId, question }, NOW);
 
   test("is answered what was found, by this node's own configuration", () => {
     const step = asked(monitoring(PAIR, {}));
@@ -313,16 +313,16 @@ suite("a peer that asks about a deep check", () => {
     const second = asked(asked(monitoring(PAIR, {})).state, 8);
     assert.match(told(second.effects, "deepAnswer")[0] ?? "", /"askId":8,"finding":null/);
     const unknown = { askId: 9, question: { ...question, resource: "nobody" } };
-    const step = acceptDeepQuestion(monitoring(PAIR, {}), unknown, NOW);
+    const step = acceptDeepQuery(monitoring(PAIR, {}), unknown, NOW);
     assert.match(told(step.effects, "deepAnswer")[0] ?? "", /"askId":9,"finding":null/);
   });
 
   test("is not answered in the next ring", () => {
     const { state } = asked(monitoring(PAIR, {}));
     const next = { ...state, ring: state.ring === null ? null : { ...state.ring } };
-    const lookId = state.deepQuestions.looking?.lookId ?? assert.fail();
+    const lookId = state.deepQueries.looking?.lookId ?? assert.fail();
     const step = acceptDeepLook(next, { lookId, finding: DOWN }, NOW);
     assert.deepEqual(step.effects, []);
-    assert.equal(step.state.deepQuestions.looking, null);
+    assert.equal(step.state.deepQueries.looking, null);
   });
 });

@@ -20,7 +20,7 @@ import {
 } from "../../history/index.ts";
 import {
   type DeepFinding,
-  type DeepQuestion,
+  type DeepQuery,
   INFINITY_SCORE,
   listPrimitives,
   type OnFail,
@@ -41,7 +41,7 @@ import {
 } from "../queries/effective-values.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
-import type { DeepQuestions, HeldReport } from "../state/checks-part.ts";
+import type { DeepQueries, HeldReport } from "../state/checks-part.ts";
 import type { OpenOrder } from "../state/operations-part.ts";
 import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
@@ -66,19 +66,19 @@ export function acceptOperation(
   report: OperationReport,
   clock: { readonly now: Instant; readonly wallMs: number },
 ): AgentStep {
-  const { held } = state.deepQuestions;
+  const { held } = state.deepQueries;
   const position = held.findIndex((one) => one.report.orderId === report.orderId);
   const own = asHeld(state, report, clock.wallMs);
   if (own === null || (position < 0 && held.length >= HELD_MAX)) {
     return finishOperation(withoutHeld(state, position), report, clock);
   }
   const next = position < 0 ? [...held, own] : held.with(position, own);
-  return withoutEffects(withQuestions(state, { held: next }));
+  return withoutEffects(withQueries(state, { held: next }));
 }
 
 /** Asks the peer about the next held report, and gives up on an answer that is overdue. */
 export function settleDeepChecks(state: AgentState, now: Instant): AgentStep {
-  const { asked, held } = state.deepQuestions;
+  const { asked, held } = state.deepQueries;
   const [first] = held;
   if (first === undefined) return withoutEffects(state);
   const goOn = (next: AgentState): AgentStep => settleDeepChecks(next, now);
@@ -94,8 +94,8 @@ export function settleDeepChecks(state: AgentState, now: Instant): AgentStep {
   return inTurn(state, [(next) => conclude(next, null, now), goOn]);
 }
 
-export function deepDeadline({ deepQuestions }: AgentState): Instant | null {
-  return deepQuestions.asked?.endsAt ?? null;
+export function deepDeadline({ deepQueries }: AgentState): Instant | null {
+  return deepQueries.asked?.endsAt ?? null;
 }
 
 export function acceptDeepAnswer(
@@ -103,7 +103,7 @@ export function acceptDeepAnswer(
   answer: { readonly askId: number; readonly finding: DeepFinding | null },
   now: Instant,
 ): AgentStep {
-  const { asked } = state.deepQuestions;
+  const { asked } = state.deepQueries;
   if (asked?.askId !== answer.askId) {
     return dropEvent(state);
   }
@@ -111,21 +111,21 @@ export function acceptDeepAnswer(
 }
 
 /** Runs a deep check for the peer, one at a time. The answer is null when that is not possible. */
-export function acceptDeepQuestion(
+export function acceptDeepQuery(
   state: AgentState,
-  { askId, question }: { readonly askId: number; readonly question: DeepQuestion },
+  { askId, question: query }: { readonly askId: number; readonly question: DeepQuery },
   now: Instant,
 ): AgentStep {
-  const { resource, checkLevel, withinMs } = question;
+  const { resource, checkLevel, withinMs } = query;
   const primitive = findPrimitive(state.cib, resource);
   const order =
     primitive === null ? null : planOperationOn(viewOf(state, now), primitive.id, "probe");
-  if (order === null || state.deepQuestions.looking !== null) {
+  if (order === null || state.deepQueries.looking !== null) {
     return send(state, { kind: "deepAnswer", askId, finding: null }, now);
   }
   const { id: lookId, taken } = takeId(state);
   const looking = { lookId, askId, ring: state.ring };
-  const asked = withQuestions(taken, { looking });
+  const asked = withQueries(taken, { looking });
   const look = { ...order, resource, checkLevel, timeoutMs: Math.max(1, withinMs) };
   return perform(asked, { kind: "lookDeep", lookId, order: look });
 }
@@ -136,12 +136,12 @@ export function acceptDeepLook(
   { lookId, finding }: { readonly lookId: number; readonly finding: DeepFinding | null },
   now: Instant,
 ): AgentStep {
-  const { looking } = state.deepQuestions;
+  const { looking } = state.deepQueries;
   if (looking?.lookId !== lookId) {
     return dropEvent(state);
   }
-  const done = withQuestions(state, { looking: null });
-  // In a new ring the peer may have restarted, and used the id for another question.
+  const done = withQueries(state, { looking: null });
+  // In a new ring the peer may have restarted, and used the id for another query.
   if (looking.ring !== state.ring) return withoutEffects(done);
   return send(done, { kind: "deepAnswer", askId: looking.askId, finding }, now);
 }
@@ -171,14 +171,14 @@ function ask(state: AgentState, order: OperationRequest, now: Instant): AgentSte
   const asked = { askId, ring: state.ring, endsAt: now + waitMs };
   const { resource, checkLevel } = order;
   const withinMs = Math.floor((waitMs * LOOK_PERCENT) / 100);
-  const waiting = withQuestions(taken, { asked });
-  const question = { resource, checkLevel, withinMs };
-  return send(waiting, { kind: "askDeep", askId, question }, now);
+  const waiting = withQueries(taken, { asked });
+  const query = { resource, checkLevel, withinMs };
+  return send(waiting, { kind: "askDeep", askId, question: query }, now);
 }
 
 /** Judges and records the first held report; null: the peer gave no answer. */
 function conclude(state: AgentState, answer: DeepFinding | null, now: Instant): AgentStep {
-  const [first] = state.deepQuestions.held;
+  const [first] = state.deepQueries.held;
   const freed = withoutHeld(state, 0);
   const open = first === undefined ? undefined : freed.orders.get(first.report.orderId);
   if (first === undefined || open === undefined) return withoutEffects(freed);
@@ -291,13 +291,13 @@ function cutReason(text: string): string {
   return text.slice(0, REASON_MAX_CHARACTERS);
 }
 
-/** Removes the held report at this position. The open question belongs to the first one. */
+/** Removes the held report at this position. The open query belongs to the first one. */
 function withoutHeld(state: AgentState, position: number): AgentState {
   if (position < 0) return state;
-  const held = state.deepQuestions.held.filter((_, index) => index !== position);
-  return withQuestions(state, position === 0 ? { held, asked: null } : { held });
+  const held = state.deepQueries.held.filter((_, index) => index !== position);
+  return withQueries(state, position === 0 ? { held, asked: null } : { held });
 }
 
-function withQuestions(state: AgentState, changes: Partial<DeepQuestions>): AgentState {
-  return { ...state, deepQuestions: { ...state.deepQuestions, ...changes } };
+function withQueries(state: AgentState, changes: Partial<DeepQueries>): AgentState {
+  return { ...state, deepQueries: { ...state.deepQueries, ...changes } };
 }

@@ -18,7 +18,7 @@ import { inspectedResources, warnOfUnusedEntries } from "../queries/inspected.ts
 import { type AgentState, type AgentStep, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 import { stepAgent } from "../step-agent.ts";
-import { acceptPeerInspection, closeQuestion } from "./inspect.ts";
+import { acceptPeerInspection, closeQuery } from "./inspect.ts";
 
 const CIB: Cib = {
   ...emptyCib(["ip1", "ip2"]),
@@ -371,9 +371,9 @@ suite("texts of files", () => {
     const [effect] = asked.effects;
     assert.ok(effect?.kind === "readFiles");
     const files = [{ name: "/etc/web.conf", text: "Listen 80\n", problem: "" }];
-    const answered = closeQuestion(asked.state, effect.askId, { kind: "files", files }, NOW);
+    const answered = closeQuery(asked.state, effect.askId, { kind: "files", files }, NOW);
     assert.deepEqual(repliesOf(answered), [{ kind: "files", files }]);
-    assert.equal(answered.state.inspections.questions.size, 0);
+    assert.equal(answered.state.inspections.queries.size, 0);
   });
 
   test("of several files those that it reads are read", () => {
@@ -401,7 +401,7 @@ suite("texts of files", () => {
     assert.equal(step.state.forwarded.length, 1);
   });
 
-  test("a question of a former ring is not answered in the next one", () => {
+  test("a query of a former ring is not answered in the next one", () => {
     const { state } = inspected(member(), inspection([]));
     const request = { kind: "readFiles", node: "ip1", names: ["/etc/web.conf"] } as const;
     const asked = serve(state, { asker: { from: "peer", requestId: 7 }, request }, NOW);
@@ -421,7 +421,7 @@ suite("texts of files", () => {
     const next = stepAgent(born, { kind: "heartbeat", report }, NOW).state;
     assert.notEqual(next.channel, null);
     const files = [{ name: "/etc/web.conf", text: "Listen 80\n", problem: "" }];
-    const ended = closeQuestion(next, effect.askId, { kind: "files", files }, NOW);
+    const ended = closeQuery(next, effect.askId, { kind: "files", files }, NOW);
     assert.deepEqual(ended.effects, []);
   });
 

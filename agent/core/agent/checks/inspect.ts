@@ -28,7 +28,7 @@ import { send } from "../updates/ring-updates.ts";
 // the peer: with the whole result if it has changed, otherwise only with the time.
 
 /** Most requests for files that may wait for the disk. */
-const QUESTIONS_MAX = 16;
+const QUERIES_MAX = 16;
 /** Longest time that a message takes to arrive, unless it was lost and had to be sent again. */
 const WAY_MAX_MS = 2000;
 const NAMES_LOGGED = 5;
@@ -108,47 +108,47 @@ export function askForFiles(
   names: readonly string[],
   now: Instant,
 ): AgentStep {
-  const { here, questions } = state.inspections;
+  const { here, queries } = state.inspections;
   const facts = here?.inspection.resources.flatMap((one) => one.facts) ?? [];
   const known = new Set(facts.filter(({ kind }) => kind === "file").map(({ name }) => name));
   const isOfNode = (name: string): boolean =>
     name === DOCTOR_FILE || parseReportPart(name) !== null || parseEventsFile(name) !== null;
   const wanted = names.filter((name) => known.has(name) || isOfNode(name));
-  if (wanted.length === 0 || questions.size >= QUESTIONS_MAX) {
+  if (wanted.length === 0 || queries.size >= QUERIES_MAX) {
     const text =
       wanted.length === 0
         ? `files ${names.map((name) => `"${name}"`).join(", ")}: none of them is among those ` +
           "that the resources of this node say they read"
-        : `${QUESTIONS_MAX} questions for files are already waiting; try again`;
+        : `${QUERIES_MAX} queries for files are already waiting; try again`;
     return answer(state, asker, { kind: "failed", text }, now);
   }
-  const { askId, asked } = openQuestion(state, asker);
+  const { askId, asked } = openQuery(state, asker);
   return perform(asked, { kind: "readFiles", askId, names: wanted });
 }
 
 /**
  * Notes a client that waits for an event of this node: the texts of files, or a monitor's trial.
  */
-function openQuestion(
+function openQuery(
   state: AgentState,
   asker: Asker,
 ): { readonly askId: number; readonly asked: AgentState } {
   const { id: askId, taken } = takeId(state);
-  const questions = new Map(state.inspections.questions).set(askId, asker);
-  return { askId, asked: withInspections(taken, { questions }) };
+  const queries = new Map(state.inspections.queries).set(askId, asker);
+  return { askId, asked: withInspections(taken, { queries }) };
 }
 
 /** Gives the reply to the client that waits for it; without one the event is dropped. */
-export function closeQuestion(
+export function closeQuery(
   state: AgentState,
   askId: number,
   reply: ApiReply,
   now: Instant,
 ): AgentStep {
-  const asker = state.inspections.questions.get(askId);
+  const asker = state.inspections.queries.get(askId);
   if (asker === undefined) return dropEvent(state);
-  const questions = new Map([...state.inspections.questions].filter(([id]) => id !== askId));
-  return answer(withInspections(state, { questions }), asker, reply, now);
+  const queries = new Map([...state.inspections.queries].filter(([id]) => id !== askId));
+  return answer(withInspections(state, { queries }), asker, reply, now);
 }
 
 function withInspections(state: AgentState, changes: Partial<Inspections>): AgentState {
@@ -226,7 +226,7 @@ export function checksAfterRing({
   inspections,
   slowServers,
   serviceWatch,
-}: ChecksPart): Omit<ChecksPart, "deepQuestions" | "unserved" | "doubtsLogged"> {
+}: ChecksPart): Omit<ChecksPart, "deepQueries" | "unserved" | "doubtsLogged"> {
   return {
     serviceWatch: watchAfterRing(serviceWatch),
     isWatchShared: false,
@@ -238,9 +238,7 @@ export function checksAfterRing({
 
 /** The ring has ended: only what the peer reports in the next one counts. */
 export function inspectionsAfterRing(inspections: Inspections): Inspections {
-  const questions = [...inspections.questions].map(
-    ([id, asker]) => [id, withoutPeer(asker)] as const,
-  );
+  const queries = [...inspections.queries].map(([id, asker]) => [id, withoutPeer(asker)] as const);
   return {
     ...inspections,
     there: null,
@@ -248,7 +246,7 @@ export function inspectionsAfterRing(inspections: Inspections): Inspections {
     peerAheadMs: null,
     toldAheadMs: null,
     isShared: false,
-    questions: new Map(questions),
+    queries: new Map(queries),
     checks: inspections.checks.map((open) => ({ ...open, asker: withoutPeer(open.asker) })),
   };
 }
@@ -322,7 +320,7 @@ function withChecks(state: AgentState, checks: readonly OpenCheck[]): AgentState
 
 // A trial of a new monitor, before the change that adds it, on the node that runs the resource.
 
-/** Most questions of all kinds that may wait for this node. */
+/** Most queries of all kinds that may wait for this node. */
 const TRIALS_MAX = 64;
 
 /** Runs the monitor beside the other operations; its result is not recorded in the history. */
@@ -332,11 +330,11 @@ export function beginTrial(
   order: OperationRequest,
   now: Instant,
 ): AgentStep {
-  if (state.inspections.questions.size >= TRIALS_MAX) {
-    const text = `${TRIALS_MAX} questions are already waiting; try again`;
+  if (state.inspections.queries.size >= TRIALS_MAX) {
+    const text = `${TRIALS_MAX} queries are already waiting; try again`;
     return answer(state, asker, { kind: "failed", text }, now);
   }
-  const { askId, asked } = openQuestion(state, asker);
+  const { askId, asked } = openQuery(state, asker);
   return perform(asked, { kind: "tryMonitor", askId, order });
 }
 
@@ -347,7 +345,7 @@ export function endTrial(
   now: Instant,
 ): AgentStep {
   const notes = problem === "" ? [] : [problem];
-  return closeQuestion(state, askId, { kind: "done", notes }, now);
+  return closeQuery(state, askId, { kind: "done", notes }, now);
 }
 
 // The command that gives this node another cluster.yaml. The shell checks, writes and restarts.
@@ -374,7 +372,7 @@ export function beginFileChange(
   asker: Asker,
   { text, isTrial }: Command & { readonly kind: "useClusterFile" },
 ): AgentStep {
-  const { askId, asked } = openQuestion(state, asker);
+  const { askId, asked } = openQuery(state, asker);
   return perform(asked, { kind: "useClusterFile", askId, text, isTrial });
 }
 
@@ -387,5 +385,5 @@ export function endFileChange(
     problem === ""
       ? { kind: "done", notes: restarts ? [AGENT_RESTARTS] : [] }
       : { kind: "failed", text: `${state.identity.local.name}: ${problem}` };
-  return closeQuestion(state, askId, reply, now);
+  return closeQuery(state, askId, reply, now);
 }

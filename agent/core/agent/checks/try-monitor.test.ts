@@ -109,7 +109,7 @@ suite("monitors that are tried before they count", () => {
     assert.deepEqual(repliesOf(again), [], "an end that nobody waits for is dropped");
   });
 
-  test("more questions than may wait are refused", () => {
+  test("more queries than may wait are refused", () => {
     const order = { ...START, operation: "monitor", intervalMs: 60_000 };
     const request = { kind: "tryMonitor", node: "ip1", order } as const;
     let state = running();

@@ -25,7 +25,7 @@ import { listSetAside } from "../changes/unshared-changes.ts";
 import {
   acceptDeepAnswer,
   acceptDeepLook,
-  acceptDeepQuestion,
+  acceptDeepQuery,
   acceptOperation,
 } from "../checks/deep-checks.ts";
 import {
@@ -33,7 +33,7 @@ import {
   acceptPeerInspection,
   answerChecks,
   checksAfterRing,
-  closeQuestion,
+  closeQuery,
   endFileChange,
   endTrial,
   noteClockSet,
@@ -151,7 +151,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "serviceAnswered":
       return acceptAnswers(state, event, now);
     case "filesRead":
-      return closeQuestion(state, event.askId, { kind: "files", files: event.files }, now);
+      return closeQuery(state, event.askId, { kind: "files", files: event.files }, now);
     case "monitorTried":
       return endTrial(state, event, now);
     case "fenceEnded":
@@ -269,7 +269,7 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
     case "inspection":
       return acceptPeerInspection(state, message, now);
     case "askDeep":
-      return acceptDeepQuestion(state, message, now);
+      return acceptDeepQuery(state, message, now);
     case "deepAnswer":
       return acceptDeepAnswer(state, message, now);
     case "connectionsWait":

@@ -295,7 +295,7 @@ function waitsFor(actions: readonly Action[], action: Action, id: number): boole
 
 // Silence shows where an address is not, and only at that time. While the nodes do not hear each
 // other, the peer may start what this node leaves stopped, as after a standby. So an address that
-// is wanted here later is probed again first: the few questions of its start may all get lost.
+// is wanted here later is probed again first: the few requests of its start may all get lost.
 
 /** A plan within this time after the peer was found gone is the takeover itself. */
 const TAKEOVER_MS = 1000;

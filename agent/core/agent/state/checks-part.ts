@@ -45,9 +45,9 @@ export interface Inspections {
   /** Time at which each difference was first seen, by kind and name. */
   readonly differsSince: ReadonlyMap<string, number>;
   /**
-   * Clients that wait for texts of files, or for the trial of a monitor, by the id of the question.
+   * Clients that wait for texts of files, or for the trial of a monitor, by the id of the query.
    */
-  readonly questions: ReadonlyMap<number, Asker>;
+  readonly queries: ReadonlyMap<number, Asker>;
   /** Requests that wait for an inspection, the oldest first. */
   readonly checks: readonly OpenCheck[];
 }
@@ -62,7 +62,7 @@ const NOT_INSPECTED: Inspections = {
   toldAheadMs: null,
   isShared: false,
   differsSince: new Map(),
-  questions: new Map(),
+  queries: new Map(),
   checks: [],
 };
 
@@ -74,14 +74,14 @@ export interface HeldReport {
 }
 
 /**
- * Reports that wait for the peer's answer, and the question that this node answers for the peer.
+ * Reports that wait for the peer's answer, and the query that this node answers for the peer.
  */
-export interface DeepQuestions {
+export interface DeepQueries {
   /** One for each order, oldest first; the peer is asked about the first. */
   readonly held: readonly HeldReport[];
   readonly asked: {
     readonly askId: number;
-    /** The ring of the question; no answer comes in a later one. */
+    /** The ring of the query; no answer comes in a later one. */
     readonly ring: RingState | null;
     readonly endsAt: Instant;
   } | null;
@@ -93,7 +93,7 @@ export interface DeepQuestions {
   } | null;
 }
 
-const NO_DEEP_QUESTIONS: DeepQuestions = { held: [], asked: null, looking: null };
+const NO_DEEP_QUERIES: DeepQueries = { held: [], asked: null, looking: null };
 
 /** A server that leaves connections waiting. */
 export interface SlowServer {
@@ -110,7 +110,7 @@ export interface SlowServer {
 /** Everything that is checked besides the monitors. */
 export interface ChecksPart {
   readonly inspections: Inspections;
-  readonly deepQuestions: DeepQuestions;
+  readonly deepQueries: DeepQueries;
   /** Servers that leave connections waiting, on both nodes. */
   readonly slowServers: readonly SlowServer[];
   readonly serviceWatch: ServiceWatch;
@@ -128,7 +128,7 @@ export interface ChecksPart {
 
 export const NOTHING_CHECKED: ChecksPart = {
   inspections: NOT_INSPECTED,
-  deepQuestions: NO_DEEP_QUESTIONS,
+  deepQueries: NO_DEEP_QUERIES,
   slowServers: [],
   serviceWatch: NOT_WATCHED,
   isWatchShared: false,

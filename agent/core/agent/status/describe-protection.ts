@@ -367,7 +367,7 @@ export function explainUnfenceable(state: AgentState, now: Instant): readonly Fi
     });
 }
 
-/** A device may answer every question and still switch nothing off: only an attempt shows that. */
+/** A device may answer every query and still switch nothing off: only an attempt shows that. */
 export function explainFailedFencing({ cib, fencing }: AgentState): readonly Finding[] {
   const [last] = fencing.records;
   const isOver = fencing.open === null && last !== undefined && !last.isOk;

@@ -286,7 +286,7 @@ export function pingMember(given: AgentState, now: Instant): AgentStep {
   const isProtected = listDevices(state.cib).length > 0 || state.witness?.keepsRecords === true;
   if (!hasPeer(state) || !isProtected || lacksArpEvidence(state, now)) return withoutEffects(state);
   // A peer that crashes meanwhile is no member any more when its silence is reported.
-  const how = { waitMs: 2 * state.identity.config.tokenTimeoutMs, questions: 1 };
+  const how = { waitMs: 2 * state.identity.config.tokenTimeoutMs, requests: 1 };
   const targets = listPeerHosts(state);
   return perform(state, { kind: "probeAddresses", probeId: MEMBER_PROBE_ID, targets, ...how });
 }

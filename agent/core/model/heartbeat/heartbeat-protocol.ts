@@ -281,7 +281,7 @@ export interface HoldNotice {
   readonly tookOver: boolean;
 }
 
-/** A notice of the peer, and how long before the question it came last. */
+/** A notice of the peer, and how long before the query it came last. */
 export interface HeardNotice extends HoldNotice {
   readonly agoMs: number;
 }
@@ -349,16 +349,16 @@ export type KernelTask =
       readonly prefixLengths: readonly number[];
     };
 
-/** Minimum time between two questions for one address, in milliseconds. */
-export const QUESTION_GAP_MIN_MS = 5;
+/** Minimum time between two requests for one address, in milliseconds. */
+export const REQUEST_GAP_MIN_MS = 5;
 
 /** Up to this many addresses that start together are probed repeatedly; more are probed once. */
 const STARTS_ASKED_OFTEN_MAX = 4;
 
 /**
- * Number of questions for an address in the time before its start, when `startCount` start
- * together. With packet loss a single question proves little, and the peer may have taken over.
+ * Number of requests for an address in the time before its start, when `startCount` start
+ * together. With packet loss a single request proves little, and the peer may have taken over.
  */
-export function questionsOfStart(waitMs: number, startCount: number): number {
-  return startCount > STARTS_ASKED_OFTEN_MAX ? 1 : Math.ceil(waitMs / QUESTION_GAP_MIN_MS);
+export function requestsOfStart(waitMs: number, startCount: number): number {
+  return startCount > STARTS_ASKED_OFTEN_MAX ? 1 : Math.ceil(waitMs / REQUEST_GAP_MIN_MS);
 }

@@ -53,7 +53,7 @@ export interface WitnessRecords {
  * has the records as they are afterwards. A record missing from `expected` is not compared, and one
  * missing from `write` is not changed.
  */
-export interface WitnessQuestion {
+export interface WitnessQuery {
   readonly expected: Partial<WitnessRecords>;
   readonly write: {
     readonly own?: WitnessRecord;
@@ -67,7 +67,7 @@ export interface WitnessSpace {
   readonly quotaBytes: number;
 }
 
-/** Result of a question. After `failed` it is not known whether anything was written. */
+/** Result of a query. After `failed` it is not known whether anything was written. */
 export type WitnessAnswer =
   | {
       readonly kind: "answered";

@@ -111,7 +111,7 @@ export function eventId(node: NodeName, number: number): string {
   return `${node}-${number}`;
 }
 
-const QUESTION = /^lb-cluster events after (\d{1,16})$/;
+const QUERY = /^lb-cluster events after (\d{1,16})$/;
 
 /**
  * The file name by which a node requests the peer's events after this number. Events are requested
@@ -123,6 +123,6 @@ export function eventsFileName(afterNumber: number): string {
 
 /** The number in such a name; null: the name of something else. */
 export function parseEventsFile(name: string): number | null {
-  const number = QUESTION.exec(name)?.[1];
+  const number = QUERY.exec(name)?.[1];
   return number === undefined ? null : Number(number);
 }

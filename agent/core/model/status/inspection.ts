@@ -147,8 +147,8 @@ export interface DeepFinding {
   readonly groups: readonly string[] | null;
 }
 
-/** A question to a node: which deep checks of this resource fail, seen from there? */
-export interface DeepQuestion {
+/** A query to a node: which deep checks of this resource fail, seen from there? */
+export interface DeepQuery {
   readonly resource: ResourceId;
   readonly checkLevel: number;
   /** An answer that comes later is of no use. */

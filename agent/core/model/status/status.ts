@@ -178,7 +178,7 @@ export interface QuorumStatus {
 export interface WitnessStatus {
   readonly model: string;
   readonly hosts: readonly string[];
-  /** Its response to the last question of this node; `unknown`: none has ended yet. */
+  /** Its response to the last query of this node; `unknown`: none has ended yet. */
   readonly state: "answers" | "silent" | "unknown";
   /** Reason why it does not answer; "": it does. */
   readonly problem: string;

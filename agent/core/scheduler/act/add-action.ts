@@ -1,7 +1,7 @@
 import { OCF_STATUS } from "../../../../base/index.ts";
 import type { NameValues } from "../../model/index.ts";
 import { type Binding, ORDER } from "../binding.ts";
-import { isClean, isPromotable, primitivesIn, quorumPolicy, topOf } from "../fact-questions.ts";
+import { isClean, isPromotable, primitivesIn, quorumPolicy, topOf } from "../fact-queries.ts";
 import type { Copy, Facts, Resource } from "../facts.ts";
 import type { Action, ActionRequest, Operations } from "../operations.ts";
 import { goesUp, ROLE } from "../score.ts";

@@ -9,7 +9,7 @@ import {
   type KnownFailure,
 } from "../calls/changed-calls.ts";
 import { isConfigured } from "../calls/operation-settings.ts";
-import { countFailures, isAvailable, isOfResource, topOf, twinsOf } from "../fact-questions.ts";
+import { countFailures, isAvailable, isOfResource, topOf, twinsOf } from "../fact-queries.ts";
 import type { Copy, Entry, Facts, History, Resource } from "../facts.ts";
 import type { Action, Operations } from "../operations.ts";
 import { memo } from "../score.ts";

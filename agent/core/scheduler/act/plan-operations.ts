@@ -15,7 +15,7 @@ import {
   renderRole,
   topOf,
   twinsOf,
-} from "../fact-questions.ts";
+} from "../fact-queries.ts";
 import type { Copy, Facts, Node, Resource } from "../facts.ts";
 import {
   type Action,

@@ -2,7 +2,7 @@
 import { assert, OCF_STATUS } from "../../../../base/index.ts";
 import { type Binding, DEPENDS, NEEDS, ORDER } from "../binding.ts";
 import { isConfigured, type OperationKey } from "../calls/operation-settings.ts";
-import { canFence, currentNode, isClean, isMultiplyActive, topOf } from "../fact-questions.ts";
+import { canFence, currentNode, isClean, isMultiplyActive, topOf } from "../fact-queries.ts";
 import type { Copy, Migration, Node, Resource } from "../facts.ts";
 import { type Action, findActions, link, type Operations } from "../operations.ts";
 import { goesUp, ROLE, type Role, type RoleStep, readRole, stepsBetween } from "../score.ts";

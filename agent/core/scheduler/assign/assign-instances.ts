@@ -19,7 +19,7 @@ import {
   twinsOf,
   withChildren,
   withParents,
-} from "../fact-questions.ts";
+} from "../fact-queries.ts";
 import type { Location, Node, Resource } from "../facts.ts";
 import { addScores, ROLE, readLeadingScore } from "../score.ts";
 import { type Assigning, forbid, rescore, setRole, takeBack } from "./assigning.ts";

@@ -8,7 +8,7 @@ import {
   scoreOn,
   sortCandidates,
 } from "../assignment.ts";
-import { currentNode, isPromotable, quorumPolicy, withChildren } from "../fact-questions.ts";
+import { currentNode, isPromotable, quorumPolicy, withChildren } from "../fact-queries.ts";
 import type { Colocation, Facts, Node, Resource } from "../facts.ts";
 import { isInfinite, memo, ROLE } from "../score.ts";
 import { addPromotionScores, assignInstances, chooseRoles } from "./assign-instances.ts";

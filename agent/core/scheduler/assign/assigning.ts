@@ -7,7 +7,7 @@ import {
   type Scores,
   scoreOn,
 } from "../assignment.ts";
-import { countsFor, discoveryOn, topOf, withParents } from "../fact-questions.ts";
+import { countsFor, discoveryOn, topOf, withParents } from "../fact-queries.ts";
 import type { Facts, Node, Resource } from "../facts.ts";
 import { addScores, type Draft, memo, ROLE, type Role } from "../score.ts";
 

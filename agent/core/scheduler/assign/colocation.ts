@@ -11,7 +11,7 @@ import {
   type Scores,
   scoreOn,
 } from "../assignment.ts";
-import { isAvailable, isPartOf, isPromotable } from "../fact-questions.ts";
+import { isAvailable, isPartOf, isPromotable } from "../fact-queries.ts";
 import type { Colocation, Node, Resource } from "../facts.ts";
 import { addScores, isInfinite, ROLE, type Role } from "../score.ts";
 import { type Assigning, forbid, giveUp, rescore } from "./assigning.ts";

@@ -39,7 +39,7 @@ import {
   renderRole,
   topOf,
   withParents,
-} from "../fact-questions.ts";
+} from "../fact-queries.ts";
 import {
   type Colocation,
   type Copy,

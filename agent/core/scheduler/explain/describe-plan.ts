@@ -30,7 +30,7 @@ import {
   quorumPolicy,
   renderRole,
   topOf,
-} from "../fact-questions.ts";
+} from "../fact-queries.ts";
 import type { Copy, Facts, Node, Resource } from "../facts.ts";
 import { type Action, keyOf } from "../operations.ts";
 import { type Graph, type Plan, reachedFrom } from "../order/order-actions.ts";

@@ -9,7 +9,7 @@ import {
 import { addPoint } from "../act/add-action.ts";
 import { unfencingOf } from "../act/primitive-actions.ts";
 import { type Binding, DEPENDS, NEEDS, ORDER } from "../binding.ts";
-import { indexTargets, isPromotable, type Targets } from "../fact-questions.ts";
+import { indexTargets, isPromotable, type Targets } from "../fact-queries.ts";
 import type { Node, Resource } from "../facts.ts";
 import { type Action, doneAs } from "../operations.ts";
 import { goesUp, ROLE, type Role } from "../score.ts";

@@ -1,7 +1,7 @@
 import { addNotifications } from "../act/plan-operations.ts";
 import { type Assignment, findPartner } from "../assignment.ts";
 import { NEEDS, ORDER } from "../binding.ts";
-import { isClean, isPartOf, primitivesIn, topOf } from "../fact-questions.ts";
+import { isClean, isPartOf, primitivesIn, topOf } from "../fact-queries.ts";
 import type { Facts, Resource } from "../facts.ts";
 import {
   type Action,

@@ -1,7 +1,7 @@
 import { addAction } from "../act/add-action.ts";
 import type { Place } from "../assignment.ts";
 import { type Binding, ORDER } from "../binding.ts";
-import { isPartOf } from "../fact-questions.ts";
+import { isPartOf } from "../fact-queries.ts";
 import type { Node, Resource } from "../facts.ts";
 import {
   type Action,

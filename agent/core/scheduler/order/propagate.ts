@@ -3,7 +3,7 @@ import { INFINITY_SCORE } from "../../model/index.ts";
 import { giveUpActions } from "../act/plan-operations.ts";
 import { findPartner, nextNode, ROLE_REASON } from "../assignment.ts";
 import type { Binding } from "../binding.ts";
-import { isPartOf, onlyOf, primitivesIn, topOf, withChildren } from "../fact-questions.ts";
+import { isPartOf, onlyOf, primitivesIn, topOf, withChildren } from "../fact-queries.ts";
 import type { Node, Resource } from "../facts.ts";
 import {
   type Action,

@@ -12,7 +12,7 @@ import {
   renderScore,
   tellOwnConstraint,
 } from "../../model/index.ts";
-import { constraintRole, type Targets } from "../fact-questions.ts";
+import { constraintRole, type Targets } from "../fact-queries.ts";
 import type { Colocation, Facts, Location, Node, Resource } from "../facts.ts";
 import { type Draft, memo, ROLE, type Role, readLeadingScore } from "../score.ts";
 import { attributeIn, evaluateRule, parametersOn } from "../values/resource-values.ts";

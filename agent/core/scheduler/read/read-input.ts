@@ -9,7 +9,7 @@ import {
   type SchedulerInput,
   withContents,
 } from "../../model/index.ts";
-import { healthValues, indexTargets, isPromotable, onlyOf } from "../fact-questions.ts";
+import { healthValues, indexTargets, isPromotable, onlyOf } from "../fact-queries.ts";
 import type { Facts, Node, Resource } from "../facts.ts";
 import { addScores, ROLE, readLeadingScore } from "../score.ts";
 import { type Options, readOptions } from "../values/resource-settings.ts";

@@ -1,6 +1,6 @@
 import { assert } from "../../../../base/index.ts";
 import { KEPT_BY } from "../../model/index.ts";
-import { isDisabled, topOf, withParents } from "../fact-questions.ts";
+import { isDisabled, topOf, withParents } from "../fact-queries.ts";
 import type { Configured, Definition, Facts, Resource } from "../facts.ts";
 import { type Draft, ROLE } from "../score.ts";
 import { readCloneSettings, readSettings, wantsUnique } from "../values/resource-settings.ts";

@@ -1,6 +1,6 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { FailureResponse } from "../calls/operation-settings.ts";
-import { isPromotable, topOf } from "../fact-questions.ts";
+import { isPromotable, topOf } from "../fact-queries.ts";
 import type { Demand, Entry, Facts, History, Node, Resource } from "../facts.ts";
 import { type Draft, ROLE } from "../score.ts";
 import type { RuleContext } from "../values/resource-values.ts";

@@ -20,7 +20,7 @@ import {
   type Rule,
   type ValueSet,
 } from "../../model/index.ts";
-import { withParents } from "../fact-questions.ts";
+import { withParents } from "../fact-queries.ts";
 import type { Definition, Facts, Node, Resource } from "../facts.ts";
 import { compareVersions, readAmounts, readWhole } from "./scalars.ts";
 

@@ -1,7 +1,7 @@
 import { INFINITY_SCORE, withoutNumber } from "../../../model/index.ts";
 import { compareCall } from "../../calls/changed-calls.ts";
 import { settleOperation } from "../../calls/operation-settings.ts";
-import { countFailures, sumFailures, topOf, twinsOf } from "../../fact-questions.ts";
+import { countFailures, sumFailures, topOf, twinsOf } from "../../fact-queries.ts";
 import type { Copy, Entry, Facts, Resource } from "../../facts.ts";
 import { addScores } from "../../score.ts";
 import { ban, blamedFor, demand, type Replay } from "../reading.ts";

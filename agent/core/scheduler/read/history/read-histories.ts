@@ -16,7 +16,7 @@ import {
   onlyOf,
   primitivesIn,
   topOf,
-} from "../../fact-questions.ts";
+} from "../../fact-queries.ts";
 import {
   type Copy,
   type Facts,

@@ -7,7 +7,7 @@ import {
   isClean,
   isMultiplyActive,
   isPromotable,
-} from "../../fact-questions.ts";
+} from "../../fact-queries.ts";
 import type { Entry, Facts, Node, Resource } from "../../facts.ts";
 import { type Draft, ROLE, type Role } from "../../score.ts";
 import {

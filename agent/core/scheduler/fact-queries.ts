@@ -13,7 +13,7 @@ import type { Copy, Facts, Failure, Location, Node, Resource } from "./facts.ts"
 import { addScores, ROLE, type Role, readRole } from "./score.ts";
 import type { Options } from "./values/resource-settings.ts";
 
-// Questions that several phases ask of the facts.
+// Queries that several phases ask of the facts.
 
 /** The outermost resource that contains this one: its clone, its group or itself. */
 export function topOf(resource: Resource): Resource {

@@ -9,7 +9,7 @@ const ERROR_LINES_MAX = 8;
 
 /** The kernel's answer after the change, and the error messages of `ip`. */
 export interface BatchAnswer {
-  /** One line of JSON: the answer to the question; "" when the question itself failed. */
+  /** One line of JSON: the answer to the query; "" when the query itself failed. */
   readonly shown: string;
   /** Error texts of this request, "" when there were none. */
   readonly problem: string;
@@ -19,20 +19,20 @@ interface Waiting {
   readonly line: string | null;
   readonly show: string;
   readonly isRepeated: boolean;
-  /** Line number of the question, among all lines that the child was given. */
+  /** Line number of the query, among all lines that the child was given. */
   readonly lastLine: number;
   readonly errors: string[];
   readonly settle: (answer: BatchAnswer | Error) => void;
 }
 
-/** The question that ends a request unless another is given. */
+/** The query that ends a request unless another is given. */
 const SHOW_ADDRESSES = "address show";
 
 /**
- * The agent's requests to `ip`. Each is a change (or none) followed by a question, whose one line
+ * The agent's requests to `ip`. Each is a change (or none) followed by a query, whose one line
  * of JSON ends the request. The child is started when it is needed, also after it has ended.
  */
-export class IpQuestions {
+export class IpQueries {
   readonly #log: WriteLog;
   #child: IpBatch | null = null;
   #waiting: Waiting[] = [];
@@ -96,7 +96,7 @@ export class IpQuestions {
     const waiting = this.#waiting.find(({ lastLine }) => saying.line <= lastLine);
     if (waiting === undefined) return;
     if (waiting.errors.length < ERROR_LINES_MAX) waiting.errors.push(saying.reason);
-    // A refused question gets no other answer.
+    // A refused query gets no other answer.
     if (saying.line === waiting.lastLine) this.#settle(child, waiting, "");
   }
 
