@@ -86,6 +86,13 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "old-silence",
   },
   {
+    name: "a peer that has not probed its addresses is believed to hold none",
+    file: "agent/takeover/peer-lost.ts",
+    right: "const hasReleased = loss.hasReleased && hasPeerReleased;",
+    wrong: "const hasReleased = loss.hasReleased;",
+    scenario: "restarted-agent-hangs",
+  },
+  {
     name: "a lost peer counts as gone at once",
     file: "arbitration/arbitration.ts",
     right: 'return state.peer === "gone" ? "offline" : "held";',

@@ -301,7 +301,8 @@ export class Checks {
 
   /**
    * Rule 9: an agent that hangs for too long loses its addresses, but for those nobody manages.
-   * Its heartbeat process sees to that, and needs an `ip` that works.
+   * Its heartbeat process sees to that, and needs an `ip` that works. An address that no agent has
+   * renewed since a restart ends with the lifetime of that (docs/decisions/0016).
    */
   #checkHung(host: Host, agent: AgentProcess): void {
     const { active, heartbeat, isPaused, freezes, resumedAtMs, troubles } = host;
@@ -320,7 +321,8 @@ export class Checks {
     if (this.#now - sinceMs <= limitMs + REMOVE_MS) return;
     for (const { resource, ip } of active.values()) {
       const isKept = ip === null || agent.state().kept.ids.includes(resource);
-      if (!isKept) this.#fail(`${host.name} has ${resource}, and its agent hangs`);
+      if (isKept || host.addresses.isLeftForRestart(resource)) continue;
+      this.#fail(`${host.name} has ${resource}, and its agent hangs`);
     }
   }
 

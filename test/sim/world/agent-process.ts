@@ -39,6 +39,7 @@ import { AgentRecordings, NO_RECORDER } from "./agent-recordings.ts";
 import type { FenceDevice } from "./fence-device.ts";
 import { HeartbeatProcess, type Probed, type ProbeOrder } from "./heartbeat-process.ts";
 import type { Host } from "./host.ts";
+import { RESTART_HOLD_SEC } from "./kernel.ts";
 import { LeaseClient, requestOf } from "./lease-client.ts";
 import { Life } from "./life.ts";
 import type { Network } from "./network.ts";
@@ -58,8 +59,7 @@ const LOOK_MS = 20;
 const QUEUE_LOOK_MS = 1000;
 const HEARTBEAT_START_LEAST_MS = 20;
 const HEARTBEAT_START_MOST_MS = 80;
-/** So long addresses stay over a restart, and so long one waits for operations under way. */
-const RESTART_HOLD_SEC = 10;
+/** So long a restart waits for operations under way. */
 const RESTART_WAIT_MAX_MS = 5000;
 
 /** What agent processes tell the simulation. */

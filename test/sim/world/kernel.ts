@@ -12,6 +12,8 @@ import type { Dice } from "../dice.ts";
 import type { Host } from "./host.ts";
 import type { Life } from "./life.ts";
 
+/** So long addresses stay over a restart of the agent. */
+export const RESTART_HOLD_SEC = 10;
 /** The kernel looks at lifetimes at most once a second, and rounds up. */
 const EXPIRY_LATE_MAX_MS = 1250;
 /** How long `ip` takes for what was written at once. */
@@ -29,6 +31,8 @@ export class SimulatedKernel {
   readonly #resources = new Map<string, ResourceId>();
   /** When lifetimes end, on the clock of the host; null: never. */
   readonly #endsAt = new Map<ResourceId, number | null>();
+  /** The heartbeat process that has last given an address the lifetime of a restart. */
+  readonly #leftBy = new Map<ResourceId, Host["heartbeat"]>();
 
   constructor(host: Host, dice: Dice, isLate: boolean) {
     this.#host = host;
@@ -49,6 +53,12 @@ export class SimulatedKernel {
   /** True for an address that stays until somebody removes it. */
   isEndless(resource: ResourceId): boolean {
     return (this.#endsAt.get(resource) ?? null) === null;
+  }
+
+  /** True while it lives on what an earlier heartbeat process has given it for a restart. */
+  isLeftForRestart(resource: ResourceId): boolean {
+    const isLeft = this.#leftBy.has(resource) && !this.isEndless(resource);
+    return isLeft && this.#leftBy.get(resource) !== this.#host.heartbeat;
   }
 
   /** The host has lost power: who looked at the lifetimes is gone, and so are they. */
@@ -74,6 +84,8 @@ export class SimulatedKernel {
     const isWatched = this.#endsAt.has(resource);
     const endsAt = lifetimeSec === FOREVER_SEC ? null : this.#host.clockMs() + lifetimeSec * 1000;
     this.#endsAt.set(resource, endsAt);
+    if (lifetimeSec === RESTART_HOLD_SEC) this.#leftBy.set(resource, this.#host.heartbeat);
+    else this.#leftBy.delete(resource);
     this.#host.activate(resource, ip);
     if (!isWatched) this.#watch(resource);
   }

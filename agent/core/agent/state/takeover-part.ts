@@ -40,6 +40,8 @@ export interface TakeoverPart {
   readonly ceded: readonly { readonly resource: ResourceId; readonly isHeard: boolean }[];
   /** The last time that the peer left and said that it holds nothing. Null: it never did. */
   readonly lastRelease: Release | null;
+  /** Until then the peer may have addresses that one agent has left to the next; null: never. */
+  readonly peerLeftUntilAt: Instant | null;
   /** Null: no takeover is withheld. */
   readonly withheld: Withheld | null;
   /** Null: no other host can have announced the addresses of this node. */
@@ -91,6 +93,7 @@ export function initialTakeover(
     ownersView: { agreedIn: null, handed: [], tookOver: false },
     ceded: [],
     lastRelease: null,
+    peerLeftUntilAt: null,
     withheld: null,
     announcing: null,
     repeatedAt: now,

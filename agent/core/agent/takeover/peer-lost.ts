@@ -54,6 +54,7 @@ import {
   isPromoted,
   listOpenHandovers,
   newestRecord,
+  newestRecordOf,
 } from "../queries/active.ts";
 import {
   hasPeerAddress,
@@ -133,14 +134,27 @@ export function takeoverAfterRing(
   const own = hasPeer(state) ? noteOwn(state, now) : {};
   if (change.reason === "started") return own;
   const graceMs = isFencingBacked(state) ? FENCING_FIRST_MS : 0;
+  const hasPeerReleased = change.hasPeerReleased && !mayHoldUnawares(state, change, now);
+  const loss = lossOf(state, change, now);
+  const hasReleased = loss.hasReleased && hasPeerReleased;
   return {
     ...own,
     // An evicted node was away for a token timeout or longer: nothing is surely its own.
     ...(change.reason === "evicted" ? { ownAtLoss: NOTHING_OWN } : {}),
-    arbitration: noteLoss(arbitration, lossOf(state, change, now), now),
-    witness: witness && noteApart(witness, { ...change, graceMs }, now),
-    lastRelease: change.hasPeerReleased ? releaseOf(state, now) : null,
+    ...(loss.leftForMs ? { peerLeftUntilAt: now + loss.leftForMs } : {}),
+    arbitration: noteLoss(arbitration, { ...loss, hasReleased }, now),
+    witness: witness && noteApart(witness, { ...change, hasPeerReleased, graceMs }, now),
+    lastRelease: hasPeerReleased ? releaseOf(state, now) : null,
   };
+}
+
+/** A new heartbeat process knows what an earlier one has left only once its agent has probed it. */
+function mayHoldUnawares(state: AgentState, { reason }: Parting, now: Instant): boolean {
+  if (reason !== "peerUnwell" || now >= (state.peerLeftUntilAt ?? now)) return false;
+  const isUnprobed = (id: string) => {
+    return newestRecordOf(state.peerHistory, id)?.outcome.kind === "pending";
+  };
+  return state.meeting.peerHello === null || listAddressIds(state.cib).some(isUnprobed);
 }
 
 function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
