@@ -176,15 +176,15 @@ export class Doubles {
     const isOutOfReach = ip === null || !network.isServiceOpen || this.#wasApart || other.isPaused;
     // A host that was said to be off while it stood still carries out what it had begun.
     const isWaking = this.#now - host.resumedAtMs <= WAKING_MS;
-    const isUnasked = isOutOfReach || isWaking;
+    // The other host began after this one had asked for the address.
+    const addsMs = host.troubles.has("ip of heartbeat") ? IP_TIMEOUT_MS : ADDING_MS;
+    const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= addsMs;
+    const isUnasked = isOutOfReach || isWaking || isFresh;
     if (isAlone && isUnasked && this.#isSaidOff(resource)) return "said to be off";
     // A witness behind a device decides when that fails, with the limits of a witness.
     if (fenceDevice.isInForce && witness === null) return null;
     if ([host, other].some((each) => this.#isUnaware(each))) return "a host stood still";
     if (!isAlone) return null;
-    // The other host began after this one had asked for the address.
-    const addsMs = host.troubles.has("ip of heartbeat") ? IP_TIMEOUT_MS : ADDING_MS;
-    const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= addsMs;
     const isUnanswered = this.#wasApart || isFresh || this.#isLeft(other, ip);
     if (isUnanswered && this.#letsBothServe(other)) return "no answer could come";
     return ip === null && this.#isUnended(other, resource) ? "a server that nothing ends" : null;
