@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Change } from "../../agent/core/model/index.ts";
-import { ADDRESSES, ask, createResource, FIRST_CHANGES } from "./faults/workload.ts";
+import { ADDRESSES, ask, createResource, FIRST_CHANGES, tie } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 import type { Host } from "./world/host.ts";
 import type { Side } from "./world/network.ts";
@@ -101,3 +101,31 @@ test("so many addresses that their events come in bursts are handed over, and ta
   sim.runMs(3000);
   assert.equal(sim.hosts[0].active.size, ids.length);
 });
+
+// A plan keeps the point "the group runs" only where many wait for many.
+for (const [name, lose] of Object.entries(LOSSES)) {
+  test(`eight servers that wait for nine addresses start in one plan, in a ${name}`, () => {
+    const lines: string[] = [];
+    const onLine = (line: string): void => void lines.push(line);
+    const settings = { seed: 3, tokenTimeoutMs: 1000, isSupervised: true, onLine };
+    const sim = new Simulation({ ...settings, quorum: TWO_NODE });
+    const addresses = Array.from({ length: 9 }, (_, index) => `ip${index + 2}`);
+    const servers = Array.from({ length: 8 }, (_, index) => `web${index + 2}`);
+    sim.startNode(0);
+    sim.runMs(3000);
+    sim.startNode(1);
+    sim.runMs(3000);
+    apply(sim, [
+      ...FIRST_CHANGES,
+      ...addresses.map((id) => createResource(id, { group: "service", intervalS: 15 })),
+      ...servers.map((id) => createResource(id, { group: null, intervalS: 15 })),
+      ...servers.flatMap((id) => tie(id, "service")),
+    ]);
+    sim.runMs(5000);
+    lines.length = 0;
+    lose(sim, 0);
+    sim.runMs(10_000);
+    assert.deepEqual([...sim.hosts[1].active.keys()].sort(), [...addresses, ...servers].sort());
+    assert.equal(lines.filter((line) => line.includes("transitionStarted")).length, 1);
+  });
+}

@@ -251,7 +251,8 @@ function createPromotable(id: ResourceId): CreateResource {
   return { ...created, operations, clone: { id: null, meta } };
 }
 
-function tie(server: ResourceId, address: ResourceId): readonly Change[] {
+/** Colocates the first with the second, and starts it after that one. */
+export function tie(server: ResourceId, address: ResourceId): readonly Change[] {
   return [
     {
       kind: "addColocation",

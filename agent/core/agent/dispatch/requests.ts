@@ -237,9 +237,10 @@ export interface TaskContext {
 
 /**
  * True for an action of this node. A node is always fenced by the other one, even if it is the DC,
- * and unfences itself.
+ * and unfences itself. A point has nothing to do, and mostly no node.
  */
 export function isCarriedOutHere({ identity }: AgentState, { node, task }: Action): boolean {
+  if (task.kind === "point") return true;
   const isHere = node === identity.local.name;
   return task.kind === "fence" && task.method !== "on" ? !isHere : isHere;
 }
