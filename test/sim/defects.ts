@@ -72,6 +72,13 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "two-owners-one-forgotten",
   },
   {
+    name: "what a refresh has forgotten is not given up",
+    file: "agent/queries/active.ts",
+    right: "[...localHistory.resources.filter(isActive), ...listForgotten(state)];",
+    wrong: "localHistory.resources.filter(isActive);",
+    scenario: "refresh-then-cut-off",
+  },
+  {
     name: "a silence from before a failed probe counts",
     file: "agent/takeover/give-way.ts",
     right: "return intervalMs > 0 || listActiveIds(localHistory).includes(resource);",

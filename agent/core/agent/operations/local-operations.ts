@@ -17,12 +17,19 @@ import {
   type OperationRecord,
   type OperationReport,
   type OperationRequest,
+  type ResourceHistory,
   type ResourceId,
   withoutNumber,
 } from "../../model/index.ts";
 import { packFailcounts, packResource } from "../../replication/index.ts";
 import { digestOrder, digestRestart, planOperationOn } from "../../scheduler/index.ts";
-import { hasSucceeded, newestRecord, newestRecordOf } from "../queries/active.ts";
+import {
+  hasSucceeded,
+  isActive,
+  listForgotten,
+  newestRecord,
+  newestRecordOf,
+} from "../queries/active.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { instanceIds, propertiesOf, viewOf } from "../queries/effective-values.ts";
 import { hangsHere } from "../queries/hanging-copies.ts";
@@ -231,9 +238,7 @@ function closeOrders(
 export function forgetHere(state: AgentState, resource: ResourceId, now: Instant): AgentStep {
   return inTurn(state, [
     (next) => cancelRecurring(next, resource, () => true, now),
-    (next) =>
-      withoutEffects({ ...next, localHistory: forgetResource(next.localHistory, resource) }),
-    (next) => shareResource(next, resource, now),
+    (next) => changeHistory(next, resource, forgetResource, now),
   ]);
 }
 
@@ -245,7 +250,11 @@ export function changeHistory(
   now: Instant,
 ): AgentStep {
   const localHistory = change(state.localHistory, resource);
-  return shareResource({ ...state, localHistory }, resource, now);
+  const known = listForgotten(state);
+  const isMeant = (entry: ResourceHistory): boolean => entry.resource === resource;
+  const isLost = newestRecordOf(localHistory, resource) === null && !known.some(isMeant);
+  const lost = isLost ? state.localHistory.resources.filter(isMeant).filter(isActive) : [];
+  return shareResource({ ...state, localHistory, forgotten: [...known, ...lost] }, resource, now);
 }
 
 interface Result {
@@ -281,7 +290,11 @@ function recordOutcome(state: AgentState, open: OpenOrder, result: Result): Agen
     call: { agent: order.agent, parameters: order.parameters },
     lockedSinceS: order.lockedSinceS,
   });
-  const recorded = { ...state, localHistory };
+  const isTold = result.outcome.kind !== "pending" && result.outcome.kind !== "notSpawned";
+  const forgotten = state.forgotten.filter(
+    ({ resource }) => !isTold || resource !== order.resource,
+  );
+  const recorded = { ...state, localHistory, forgotten };
   return hasSucceeded(record) ? noteHeldAgain(recorded, order) : recorded;
 }
 

@@ -140,10 +140,16 @@ function isRunningStatus(status: number): boolean {
 }
 
 /** Lists what is active here and must not be active on the other node as well. */
-export function listActiveExclusive({ cib, localHistory }: AgentState): readonly ResourceId[] {
-  return localHistory.resources
-    .filter((entry) => isActive(entry) && mayBeTooMany(cib, entry))
-    .map(({ resource }) => resource);
+export function listActiveExclusive(state: AgentState): readonly ResourceId[] {
+  const { cib, localHistory } = state;
+  const entries = [...localHistory.resources.filter(isActive), ...listForgotten(state)];
+  const ids = entries.filter((entry) => mayBeTooMany(cib, entry)).map(({ resource }) => resource);
+  return [...new Set(ids)];
+}
+
+/** Of a resource that was deleted after it was forgotten, nothing is left to stop it by. */
+export function listForgotten({ cib, forgotten }: AgentState): readonly ResourceHistory[] {
+  return forgotten.filter(({ resource }) => findPrimitive(cib, resource) !== null);
 }
 
 /** True when a second active copy would do harm. */

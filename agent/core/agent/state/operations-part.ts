@@ -7,6 +7,7 @@ import {
   type FailureStatus,
   type NodeHistory,
   type OperationRequest,
+  type ResourceHistory,
   type ResourceId,
 } from "../../model/index.ts";
 import type { Asker } from "./asker.ts";
@@ -81,6 +82,11 @@ const NOTHING_KEPT: KeptResources = { cib: null, wasAgreed: false, ids: [] };
 export interface OperationsPart {
   readonly localHistory: NodeHistory;
   readonly peerHistory: NodeHistory;
+  /**
+   * What was active here when it was forgotten, and has had no result since. The DC's order to
+   * probe may never come, and the node still has to give it up.
+   */
+  readonly forgotten: readonly ResourceHistory[];
   readonly orders: ReadonlyMap<number, OpenOrder>;
   /** `due` until the node begins to probe which resources are already active on it. */
   readonly survey: "due" | "running" | "done";
@@ -100,6 +106,7 @@ export function initialOperations({ local, peer }: Identity): OperationsPart {
   return {
     localHistory: emptyHistory(local.name),
     peerHistory: emptyHistory(peer.name),
+    forgotten: [],
     orders: new Map(),
     survey: "due",
     surveyEndsAt: null,
