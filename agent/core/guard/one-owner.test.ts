@@ -22,11 +22,16 @@ class Holder {
     const ids = { localId, peerId: 3 - localId, addressesOfSecond: 50 };
     this.guard = initialGuard({ ...settings, ...ids }, 0);
     this.post({ kind: "ringChanged", ring: RING, hasGivenWay: false, isEvicted: false });
+    this.hold(count, nic);
+  }
+
+  hold(count: number, nic: string): void {
+    const asked = { askedIn: RING, askedAt: this.now };
     for (let requestId = 1; requestId <= count; requestId++) {
       const ip = `192.0.2.${requestId}`;
       const place = { name: `${ip} ${nic}`, address: ip, ip, nic };
       const request = { ip, prefixLength: 24, nic, broadcast: null, label: null };
-      this.post({ kind: "leaseAsked", requestId, place, request, askedIn: RING, askedAt: 0 });
+      this.post({ kind: "leaseAsked", requestId, place, request, ...asked });
     }
   }
 
@@ -110,6 +115,16 @@ suite("guard: one owner", () => {
     agreed.post({ kind: "latenessChanged", isPeerLate: true });
     agreed.run(250);
     assert.equal(agreed.said.length, 1);
+  });
+
+  test("a standby that takes over waits before its first round, whatever it doubted before", () => {
+    const standby = new Holder(1, 0);
+    standby.post({ kind: "ownersViewed", view: { agreedIn: RING, handed: [], tookOver: false } });
+    standby.run(5000);
+    standby.post({ kind: "latenessChanged", isPeerLate: true });
+    standby.hold(1, "e0");
+    assert.deepEqual([standby.run(200), standby.rounds], [1, 0]);
+    assert.deepEqual([standby.run(50), standby.rounds], [1, 1]);
   });
 
   test("many addresses cost few notices, and go together", () => {

@@ -50,8 +50,10 @@ const GIVEN_WAY = "the peer holds it too";
 /** Takes in the agent's view of the owners, or whether the peer's tokens come in time. */
 export function noteOwning(state: Guard, change: Partial<Owning>, now: Instant): GuardStep {
   const next = { ...state, owning: { ...state.owning, ...change } };
-  if (next.owning.roundAt !== null || !isInDoubt(next)) return unchanged(next);
-  return unchanged(withOwning(next, { roundAt: now + FIRST_ROUND_MS }));
+  const { roundAt, isListening } = next.owning;
+  // No round comes to a standby. One left from an old doubt would begin amid its takeover.
+  if (!isInDoubt(next)) return unchanged(isListening ? next : withOwning(next, { roundAt: null }));
+  return unchanged(withOwning(next, { roundAt: roundAt ?? now + FIRST_ROUND_MS }));
 }
 
 /** Ends the handovers of a ring: only the peer knows how far they got. */
