@@ -76,6 +76,7 @@ suite("seeds", () => {
     [900256, "a host that has lost its ring number wins after the other one's lease"],
     [930284, "a device has lied about a host that stood still with a command under way"],
     [961731, "a device has lied to both hosts, and they ask for the address at the same moment"],
+    [970217, "a new agent cannot begin, as the heartbeat process of the old one stands still"],
     [951698, "a restarted agent hangs before it has found its address"],
   ] as const) {
     test(`seed ${seed}: one owner is left when ${what}`, async () => {

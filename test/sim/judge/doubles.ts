@@ -199,8 +199,11 @@ export class Doubles {
   }
 
   /** True when an agent has been at work on that host for long enough to stop the resource. */
-  #couldStop({ agent, disk, troubles, resumedAtMs }: Host, resource: ResourceId): boolean {
+  #couldStop(host: Host, resource: ResourceId): boolean {
+    const { agent, disk, freezes, troubles, resumedAtMs } = host;
     if (agent === null || !agent.life.isRunning || !disk.isIdle || troubles.size > 0) return false;
+    // A new agent cannot begin while the heartbeat process of the old one stands still on its port.
+    if (freezes > 0) return false;
     const sinceMs = Math.max(agent.startedAtMs, resumedAtMs);
     const isBusy = agent.state().isDropping || this.#sim.checks.isStopStuck(resourceOf(resource));
     return !isBusy && this.#now - sinceMs > witnessTimes(this.#sim.tokenTimeoutMs).holdMs;
