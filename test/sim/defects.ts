@@ -79,6 +79,13 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "refresh-then-cut-off",
   },
   {
+    name: "a new agent keeps addresses without the witness while a probe hangs",
+    file: "agent/takeover/witness-events.ts",
+    right: 'witnessInForce(state) !== null && state.survey !== "due";',
+    wrong: 'witnessInForce(state) !== null && state.survey === "done";',
+    scenario: "witness-restart-probe-hangs",
+  },
+  {
     name: "a silence from before a failed probe counts",
     file: "agent/takeover/give-way.ts",
     right: "return intervalMs > 0 || listActiveIds(localHistory).includes(resource);",

@@ -11,6 +11,7 @@ export {
   noteFound,
   noteLetGo,
   notePeerWord,
+  noteProbing,
   noteSuspected,
   noteTogether,
   overrule,

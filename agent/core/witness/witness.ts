@@ -239,13 +239,21 @@ export function notePeerWord(state: Witness, now: Instant): Witness {
 }
 
 /**
- * This node has probed the resources that a former agent left active here. They may stay until the
- * store has been asked for a lease, and the peer, if it is there, has been heard.
+ * This node begins to probe the resources that a former agent left active here. They may stay until
+ * the store has been asked for a lease, and the peer, if it is there, has been heard.
  */
+export function noteProbing(state: Witness, now: Instant): Witness {
+  const { separation, times } = state;
+  if (separation?.how !== "started") return state;
+  const keepsUntilAt = now + PROBING_MS + times.holdMs;
+  return { ...state, separation: { ...separation, keepsUntilAt } };
+}
+
+/** The probes have ended, and need no more of their time. */
 export function noteFound(state: Witness, now: Instant): Witness {
   const { separation, times } = state;
   if (separation?.how !== "started") return state;
-  const keepsUntilAt = now + times.holdMs;
+  const keepsUntilAt = Math.min(separation.keepsUntilAt, now + times.holdMs);
   return { ...state, separation: { ...separation, keepsUntilAt }, askedAt: null };
 }
 
@@ -316,6 +324,9 @@ const DRIFT_PERCENT = 1;
 
 /** The minimum time for which a renewal counts, in milliseconds: a store may elect a new leader. */
 const HOLD_MIN_MS = 1500;
+
+/** Most time that the probes of a new agent add to that: a lost peer does not wait for them. */
+const PROBING_MS = 500;
 
 /**
  * Time that a restarting agent has before a peer without a lease lets go, in milliseconds: see

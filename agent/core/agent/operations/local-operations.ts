@@ -41,7 +41,7 @@ import { noteTurnEnd } from "../updates/changes-updates.ts";
 import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
 import { noteInWalk, planAgain, withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
-import { noteOwnFound } from "../updates/takeover-updates.ts";
+import { noteOwnFound, noteSurvey } from "../updates/takeover-updates.ts";
 
 /**
  * A start within this time after the resource's stop is the second half of a move or of a restart.
@@ -465,7 +465,7 @@ export function settleSurvey(state: AgentState, now: Instant): AgentStep {
     unmanaged.has(withoutNumber(order.resource)) ? order : { ...order, removesDouble: true },
   );
   const surveyEndsAt = now + SURVEY_MAX_MS;
-  return inTurn({ ...state, survey: "running", surveyEndsAt }, [
+  return inTurn({ ...noteSurvey(state, now), survey: "running", surveyEndsAt }, [
     (next) => beginProbes(next, orders, now),
     (next) => endSurvey(next, now),
   ]);

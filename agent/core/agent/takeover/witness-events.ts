@@ -108,8 +108,8 @@ export function acceptPeerWitness(state: AgentState, isPeerAnswered: boolean): A
 
 /** Limits the leases, so that the heartbeat process releases the addresses if this agent hangs. */
 function boundLeases(state: AgentState, witness: Witness, now: Instant): AgentStep {
-  // Resources that an earlier agent left running are probed first; the limit begins after that.
-  const isBound = witnessInForce(state) !== null && state.survey === "done";
+  // The limit begins with the probes of what an earlier agent left running: some of them may hang.
+  const isBound = witnessInForce(state) !== null && state.survey !== "due";
   const leasesEndAt = isBound ? keepsUntil(witness) : null;
   if (leasesEndAt === state.leasesEndAt) return withoutEffects(state);
   const forMs = leasesEndAt === null ? null : Math.max(0, leasesEndAt - now);

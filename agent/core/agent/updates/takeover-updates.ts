@@ -3,7 +3,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, noteElsewhere, noteFenced } from "../../arbitration/index.ts";
 import type { ResourceId } from "../../model/index.ts";
-import { noteFound, overrule } from "../../witness/index.ts";
+import { noteFound, noteProbing, overrule } from "../../witness/index.ts";
 import { listActiveIds } from "../queries/active.ts";
 import { listAddressIds } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
@@ -15,6 +15,11 @@ import type { AgentState } from "../state/agent-state.ts";
 export function notePeerFenced(state: AgentState, now: Instant): AgentState {
   const witness = state.witness && isFencingBacked(state) ? overrule(state.witness) : state.witness;
   return { ...state, arbitration: noteFenced(state.arbitration, now), witness, unplaced: [] };
+}
+
+/** The survey begins: an address that it finds is held from then on. */
+export function noteSurvey(state: AgentState, now: Instant): AgentState {
+  return { ...state, witness: state.witness && noteProbing(state.witness, now) };
 }
 
 /**
