@@ -86,6 +86,13 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "witness-restart-probe-hangs",
   },
   {
+    name: "servers are free as soon as a host without addresses has no agent",
+    file: "agent/takeover/peer-lost.ts",
+    right: 'if (reason !== "peerUnwell") return false;',
+    wrong: "if (reason) return false;",
+    scenario: "restart-without-address",
+  },
+  {
     name: "a silence from before a failed probe counts",
     file: "agent/takeover/give-way.ts",
     right: "return intervalMs > 0 || listActiveIds(localHistory).includes(resource);",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { countFailures } from "../../../../test/support/count-failures.ts";
 import { recordResult } from "../../history/index.ts";
@@ -113,7 +114,9 @@ suite("a start that follows a stop", () => {
       const ring = { representative: 1, seq: 5 };
       const parting = { reason: "peerUnwell", hasPeerReleased, peerIncarnation: null } as const;
       const report = { kind: "ringChanged", ring, members: ["ip1"], ...parting } as const;
-      const { lastRelease } = leaveRing(stateWith(history, true), report, NOW - agoMs);
+      const state = stateWith(history, true);
+      const cib = { ...state.cib, resources: [EXAMPLE_ADDRESS] };
+      const { lastRelease } = leaveRing({ ...state, cib }, report, NOW - agoMs);
       assert.equal(toldOf({ ...stateWith(historyOf(), false), lastRelease }, "start"), expected);
     });
   }

@@ -52,6 +52,7 @@ import {
   hasSucceeded,
   isActive,
   isPromoted,
+  isServing,
   listOpenHandovers,
   newestRecord,
   newestRecordOf,
@@ -134,7 +135,8 @@ export function takeoverAfterRing(
   const own = hasPeer(state) ? noteOwn(state, now) : {};
   if (change.reason === "started") return own;
   const graceMs = isFencingBacked(state) ? FENCING_FIRST_MS : 0;
-  const hasPeerReleased = change.hasPeerReleased && !mayHoldUnawares(state, change, now);
+  const isFree = !mayHoldUnawares(state, change, now) && !keepsServers(state, change);
+  const hasPeerReleased = change.hasPeerReleased && isFree;
   const loss = lossOf(state, change, now);
   const hasReleased = loss.hasReleased && hasPeerReleased;
   return {
@@ -155,6 +157,22 @@ function mayHoldUnawares(state: AgentState, { reason }: Parting, now: Instant): 
     return newestRecordOf(state.peerHistory, id)?.outcome.kind === "pending";
   };
   return state.meeting.peerHello === null || listAddressIds(state.cib).some(isUnprobed);
+}
+
+/**
+ * True for a peer whose agent has ended beside servers and no address. That it holds none says
+ * nothing: they run on, and its next agent may be about to begin.
+ */
+function keepsServers(state: AgentState, { reason }: Parting): boolean {
+  if (reason !== "peerUnwell") return false;
+  const { cib, peerHistory } = state;
+  const addresses = new Set(listAddressIds(cib));
+  const resources = peerHistory.resources.filter(({ resource }) => !addresses.has(resource));
+  if (!isServing(state, { ...peerHistory, resources })) return false;
+  return peerHistory.resources.every((entry) => {
+    const newest = addresses.has(entry.resource) && isActive(entry) ? newestRecord(entry) : null;
+    return newest === null || (!hasSucceeded(newest) && newest.outcome.kind !== "pending");
+  });
 }
 
 function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
@@ -193,7 +211,8 @@ function lossOf(state: AgentState, parting: Parting, now: Instant): Loss {
   const isUnwell = reason === "peerUnwell";
   const isToBeFenced = isUnwell && mustFencePeer(state);
   const restartTurns = Math.ceil(HELD_FOR_AGENT_MAX_MS / state.identity.config.tokenTimeoutMs);
-  const turns = isToBeFenced && !hasPeerReleased ? restartTurns : 1;
+  const isAwaited = (isToBeFenced && !hasPeerReleased) || keepsServers(state, parting);
+  const turns = isAwaited ? restartTurns : 1;
   return {
     reason,
     hasReleased: hasPeerReleased && !isToBeFenced && !(isUnwell && usesWatchdog(state)),
