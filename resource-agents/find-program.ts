@@ -1,4 +1,4 @@
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import { PATH_DEFAULT } from "./child-process.ts";
 
@@ -7,11 +7,13 @@ export function findProgram(name: string): string | null {
   const folders = (process.env["PATH"] ?? PATH_DEFAULT).split(":");
   for (const folder of folders) {
     const path = join(folder, name);
+    // An exception costs more than all the looks.
+    if (!existsSync(path)) continue;
     try {
       accessSync(path, constants.X_OK);
       return path;
     } catch {
-      // The program is not in this folder.
+      // It may not be run.
     }
   }
   return null;

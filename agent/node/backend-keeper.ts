@@ -123,7 +123,7 @@ export class BackendKeeper {
   async #lookAtAll(): Promise<void> {
     const [state, timer, beganAtMs] = [this.#ports.state(), this.#timer, performance.now()];
     if (state === undefined || this.#last?.hasServer !== true) return;
-    for (const order of (restingResources(state, Date.now()) ?? []).filter(takesOrders)) {
+    for (const order of (restingResources(state, Date.now(), "others") ?? []).filter(takesOrders)) {
       const agent = await this.#ports.findResourceAgent(renderResourceAgentName(order.agent));
       const signal = AbortSignal.timeout(4 * LOOK_MAX_MS);
       const context = queryContext({ ...order, timeoutMs: LOOK_MAX_MS }, this.#ports, signal);

@@ -145,7 +145,7 @@ export class ConnectionKeeper {
     const isOld = performance.now() - hold.loadedAtMs >= HOLD_AGAIN_MS;
     hold.dueAtMs = (isOld ? performance.now() : hold.loadedAtMs) + HOLD_AGAIN_MS;
     const ids = new Set(duties.holdsFor?.map(withoutNumber));
-    const orders = ids.size === 0 ? [] : (restingResources(state, Date.now()) ?? []);
+    const orders = ids.size === 0 ? [] : (restingResources(state, Date.now(), "others") ?? []);
     const goneAtMs = duties.holdsFor === null ? 0 : hold.changedAtMs + HOLD_ON_MS;
     for (const id of [...this.#listeners.keys()].filter((one) => !ids.has(one))) {
       if (performance.now() >= goneAtMs) this.#listeners.delete(id);

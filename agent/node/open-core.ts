@@ -263,7 +263,9 @@ function openStrays(parts: NodeParts, addresses: OpenAddressTable): StrayAddress
     addresses,
     isLeased: addresses.isLeased,
     resources: () =>
-      parts.driver === null ? null : restingResources(parts.driver.state(), Date.now()),
+      parts.driver === null
+        ? null
+        : restingResources(parts.driver.state(), Date.now(), "addresses"),
     onSeen: (seen) => post(parts, { kind: "addressSeen", ...seen }),
     log: parts.settings.log.write,
   });
@@ -371,7 +373,7 @@ function openProbes(parts: NodeParts, { driver, given, link }: ProbeParts) {
       if (!isDeepStrictEqual(next, service)) service = next;
       return service;
     },
-    resources: () => restingResources(driver.state(), Date.now()),
+    resources: () => restingResources(driver.state(), Date.now(), "others"),
     isPeerSteady: () => isPeerSteady(driver.state()),
     isTakeoverNear: () => isTakeoverNear(driver.state()) || driver.state().burstEndsAt !== null,
     neighbours: link,

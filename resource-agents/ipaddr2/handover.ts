@@ -9,7 +9,6 @@
  *
  * All kernel rules for this expire by themselves at that time limit, even if a process dies.
  */
-import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { isIPv6 } from "node:net";
@@ -19,7 +18,8 @@ import { type AddressRequest, isDone, type ResourceAgentContext } from "../contr
 import { readText } from "../host-checks/read-files.ts";
 import { describeResult } from "../node-attributes.ts";
 import { hasConnections, hexOfV6 } from "./connections.ts";
-import { inRounds, runNft } from "./run-nft.ts";
+import { clearRules, loadRules, sinceBootMs, tableName } from "./handover-tables.ts";
+import { inRounds } from "./run-nft.ts";
 
 /** Time after which a migration counts as over: a stop is then a plain one again. */
 const MARK_VALID_MS = 120_000;
@@ -28,10 +28,12 @@ const MARK_VALID_MS = 120_000;
  * answered learn of the target from its second announcement.
  */
 const KEPT_AT_LEAST_MS = 250;
+/** Stops begin once all addresses that move together have arrived: so much later for each one. */
+const WAIT_FOR_OTHER_MS = 20;
 const DRAIN_POLL_MS = 20;
 /**
  * Connections that may begin at the target while it passes others on; more go to the source. The
- * kernel makes room for the lower 16 bits of this number at once: up to 1 MiB for each address.
+ * kernel makes room for the lower 16 bits of this number at once: up to 1 MiB for each table.
  */
 const CONNECTIONS_MAX = 2 ** 20;
 /** A connection that began at the target is remembered this long after its client has closed. */
@@ -105,18 +107,18 @@ export async function passOnToSource(
   if (!isMac(sourceMac)) return `hardware address "${sourceMac}" of the source: not understood`;
   const family = isIPv6(ip) ? "ip6" : "ip";
   const type = isIPv6(ip) ? "ipv6_addr" : "ipv4_addr";
-  const table = `netdev ${tableName(context, "from")}`;
-  const sender = `${family} saddr . tcp sport`;
+  const sender = `${family} saddr . tcp sport . ${family} daddr`;
   // The source may still pass packets on itself, as the target of the move before.
   const isOfClient = `ether saddr != ${sourceMac}`;
   const passed = `${family} daddr @open meta l4proto tcp ${sender} != @begun ${isOfClient}`;
-  const linesOf = (counts: boolean): readonly string[] => [
+  const linesOf = (ips: readonly string[], counts: boolean): readonly string[] => [
     ...(counts
       ? ["counter unanswered {}", ...["once", "twice"].map((name) => setOfSent(name, sender))]
       : []),
-    `set begun { type ${type} . inet_service; flags dynamic,timeout; timeout ${2 * forMs}ms;`,
-    `size ${CONNECTIONS_MAX}; }`,
-    `set open { type ${type}; flags timeout; elements = { ${ip} timeout ${forMs}ms }; }`,
+    `set begun { type ${type} . inet_service . ${type}; flags dynamic,timeout;`,
+    `timeout ${2 * forMs}ms; size ${CONNECTIONS_MAX}; }`,
+    `set open { type ${type}; flags timeout;`,
+    `elements = { ${ips.map((each) => `${each} timeout ${forMs}ms`).join(", ")} }; }`,
     `chain arriving { type filter hook ingress device "${nic}" priority 0; policy accept;`,
     `${family} daddr @open tcp flags & (syn|ack) == syn update @begun { ${sender} } accept`,
     // An hour of connections would not fit into the set.
@@ -126,8 +128,10 @@ export async function passOnToSource(
     `${passed} ether saddr set ${ownMac} ether daddr set ${sourceMac} fwd to "${via}"`,
     "}",
   ];
+  const shape = [family, nic, sourceMac, forMs, via].join(" ");
   // An older nft cannot keep sequence numbers in a set.
-  return (await load(context, table, linesOf(true))) && load(context, table, linesOf(false));
+  const render = (ips: readonly string[]) => [linesOf(ips, true), linesOf(ips, false)];
+  return loadRules({ context, ip, family: "netdev", shape, render });
 }
 
 /**
@@ -143,7 +147,13 @@ export async function openTunnel(
   const admitted = `iifname "${name}" ${isIPv6(ip) ? "ip6" : "ip"} daddr ${ip} accept`;
   const chain = "chain tunnel { type filter hook prerouting priority -300; policy accept;";
   const lines = [chain, admitted, `iifname "${name}" drop`, "}"];
-  const problem = await load(context, `inet ${tableName(context, "silent")}`, lines);
+  const problem = await loadRules({
+    context,
+    ip,
+    family: "inet",
+    shape: name,
+    render: () => [lines],
+  });
   if (problem !== null || existsSync(`/sys/class/net/${name}`)) return problem;
   const id = Number.parseInt(name.slice(-6), 16);
   const input = [
@@ -174,7 +184,7 @@ export async function passOnByTunnel(
 }
 
 function tunnelOf(context: ResourceAgentContext): string {
-  return `lb-${tableName(context, "from").slice(-12)}`;
+  return `lb-${tableName(context.resource, "from").slice(-12)}`;
 }
 
 function setOfSent(name: string, sender: string): string {
@@ -198,10 +208,8 @@ const listCounters = inRounds(async ([first]: readonly ResourceAgentContext[]) =
   return result?.kind === "exited" ? result.stdout : "";
 });
 
-async function sayUnanswered(context: ResourceAgentContext): Promise<void> {
-  const own = new RegExp(
-    `${tableName(context, "from")} \\{\\s*counter unanswered \\{\\s*packets (\\d+)`,
-  );
+async function sayUnanswered(context: ResourceAgentContext, table: string): Promise<void> {
+  const own = new RegExp(`${table} \\{\\s*counter unanswered \\{\\s*packets (\\d+)`);
   const count = Number(own.exec(await listCounters(context))?.[1] ?? 0);
   if (count === 0) return;
   context.log(
@@ -247,20 +255,13 @@ export async function clearHandover(
   context: ResourceAgentContext,
   { olderThanMs }: { readonly olderThanMs: number },
 ): Promise<void> {
-  for (const side of ["from", "silent"] as const) {
-    const path = noteOf(context, side);
-    if (!existsSync(path)) continue;
-    const [atMs, ...table] = readFileSync(path, "utf8").split(" ");
-    const ageMs = sinceBootMs() - Number(atMs);
-    // A note that seems to come from the future was made before the host was last started.
-    if (ageMs >= 0 && ageMs < olderThanMs) continue;
-    if (side === "from") await sayUnanswered(context);
-    if (table[0] === "inet") {
-      await context.run("ip", ["link", "delete", tunnelOf(context)], { timeoutMs: TUNNEL_MAX_MS });
-    }
-    await runNft(context, removalOf(table.join(" ")));
-    rmSync(path, { force: true });
-  }
+  await clearRules(context, { side: "from", olderThanMs }, (table) =>
+    sayUnanswered(context, table),
+  );
+  await clearRules(context, { side: "silent", olderThanMs }, async (table) => {
+    if (!table.startsWith("inet")) return;
+    await context.run("ip", ["link", "delete", tunnelOf(context)], { timeoutMs: TUNNEL_MAX_MS });
+  });
 }
 
 /**
@@ -268,45 +269,28 @@ export async function clearHandover(
  * begins when the target announces the address; otherwise both nodes would answer until the stop
  * begins. Null, or why it failed.
  */
-export function fallSilent(
+export async function fallSilent(
   context: ResourceAgentContext,
-  silence: Leaving & { readonly isWithTarget: boolean },
+  { ip, nic, forMs, isWithTarget }: Leaving & { readonly isWithTarget: boolean },
 ): Promise<string | null> {
-  const how = { forMs: silence.forMs + KEPT_AT_LEAST_MS, isWithOther: silence.isWithTarget };
-  const { family, lines } = silenceTable(silence.ip, { ...how, nic: silence.nic });
-  return load(context, `${family} ${tableName(context, "silent")}`, lines);
-}
-
-/** Loads a table, replacing one of the same name. Null on success, else nft's error. */
-async function load(
-  context: ResourceAgentContext,
-  table: string,
-  lines: readonly string[],
-): Promise<string | null> {
-  const problem = await runNft(context, [...removalOf(table), `table ${table} {`, ...lines, "}"]);
-  if (problem !== null) return problem;
-  const side = table.startsWith("netdev") ? "from" : "silent";
-  mkdirSync(context.runFolder, { recursive: true });
-  writeFileSync(noteOf(context, side), `${sinceBootMs()} ${table}`);
-  return null;
-}
-
-/** Lines that remove a table, and do not fail where there is none. */
-function removalOf(table: string): readonly string[] {
-  return [`add table ${table}`, `delete table ${table}`];
+  const held = isWithTarget ? await context.addresses.list() : [];
+  const others = held.filter((one) => one.remainingMs !== null && one.ip !== ip);
+  const silence = {
+    forMs: forMs + KEPT_AT_LEAST_MS + others.length * WAIT_FOR_OTHER_MS,
+    isWithOther: isWithTarget,
+    nic: isLinkLocal(ip) ? nic : null,
+  };
+  const render = (ips: readonly string[]) => [renderSilence(ips, silence)];
+  const shape = JSON.stringify(silence);
+  return loadRules({ context, ip, family: packetsOf(ip).family, shape, render });
 }
 
 function isMac(text: string): boolean {
   return /^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$/i.test(text);
 }
 
-/** Monotonic milliseconds, the same for all processes of the host. */
-function sinceBootMs(): number {
-  return Number(process.hrtime.bigint()) / 1e6;
-}
-
 function markOf(context: ResourceAgentContext): string {
-  return join(context.runFolder, `handover-${tableName(context, "from")}`);
+  return join(context.runFolder, `handover-${tableName(context.resource, "from")}`);
 }
 
 function begunOf(context: ResourceAgentContext): string {
@@ -323,23 +307,7 @@ function isValidMark(path: string): boolean {
   return ageMs >= 0 && ageMs < MARK_VALID_MS;
 }
 
-function noteOf(context: ResourceAgentContext, side: "from" | "silent"): string {
-  return join(context.runFolder, `nft-${tableName(context, side)}`);
-}
-
-/** nft takes letters, digits and underscores; ids of resources may hold more. */
-function tableName({ resource }: ResourceAgentContext, side: "from" | "silent"): string {
-  const digest = createHash("sha256").update(resource).digest("hex").slice(0, 12);
-  return `lb_handover_${side}_${digest}`;
-}
-
 // Rules of nft that drop ARP or neighbour requests for an address of this host for a while.
-
-/** A table for nft: its family, and what is in it. */
-export interface SilenceTable {
-  readonly family: "arp" | "ip6";
-  readonly lines: readonly string[];
-}
 
 interface Silence {
   readonly forMs: number;
@@ -349,26 +317,31 @@ interface Silence {
 }
 
 /**
- * Silent for `forMs`: from now on, or with `isWithOther` from the moment when another host
- * announces the address.
+ * The table for addresses of one family. Each is silent for `forMs`: from now on, or with
+ * `isWithOther` from the moment when another host announces it.
  */
-export function silenceTable(
-  ip: string,
+export function renderSilence(
+  ips: readonly string[],
   { forMs, isWithOther, nic = null }: Silence,
-): SilenceTable {
-  const { family, announced, asked } = packetsOf(ip);
+): readonly string[] {
+  const { family } = packetsOf(ips[0] ?? "");
   const elements = isWithOther ? "" : `elements = { ${family} timeout ${forMs}ms };`;
-  // The set has room for one element, the protocol. The silence lasts while that is in it.
+  // A set has room for one element, the protocol. The silence lasts while that is in it.
   const set = `type ether_type; flags dynamic,timeout; size 1; timeout ${forMs}ms; ${elements}`;
-  const lines = [
-    `set silent { ${set} }`,
+  return [
+    ...ips.map((_, at) => `set silent${at} { ${set} }`),
     "chain asked { type filter hook input priority 0; policy accept;",
-    ...(nic !== null && isLinkLocal(ip) ? [`iifname != "${nic}" accept`] : []),
-    ...(isWithOther ? [`${announced} update @silent { meta protocol }`] : []),
-    `${asked} meta protocol @silent drop`,
+    // Only ICMPv6 has to pass the rules of each address.
+    ...(family === "ip6" ? ["meta l4proto != 58 accept"] : []),
+    ...(nic === null ? [] : [`iifname != "${nic}" accept`]),
+    ...ips
+      .map(packetsOf)
+      .flatMap(({ announced, asked }, at) => [
+        ...(isWithOther ? [`${announced} update @silent${at} { meta protocol }`] : []),
+        `${asked} meta protocol @silent${at} drop`,
+      ]),
     "}",
   ];
-  return { family, lines };
 }
 
 function packetsOf(ip: string) {

@@ -358,6 +358,7 @@ async function monitor(
   if (held.length === 0) {
     // No stop follows a probe. A repair opens the port again.
     await pathOf(context, settings)?.release?.();
+    if (context.isProbe) await clearHandover(context, { olderThanMs: 0 });
     if (context.isProbe && place.kind === "place") {
       context.addresses.expect?.(place.request);
       // No stop follows a probe, so a repair that was given up must not add the address later.
@@ -407,6 +408,7 @@ async function endDouble(
     const removed = await remove(context, settings);
     if (removed.status !== OCF_STATUS.ok) return null;
     forgetHandover(context);
+    await clearHandover(context, { olderThanMs: 0 });
     return failed(OCF_STATUS.notRunning, `ip "${settings.ip}": handed over, and removed now`);
   }
   // An address that an agent holds has a lifetime. Without one, somebody added it, or it was left

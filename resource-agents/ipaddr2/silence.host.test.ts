@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { suite, test } from "mocha";
-import { silenceTable } from "./handover.ts";
+import { renderSilence } from "./handover.ts";
 
 /** What the real nft makes of a table, in a network namespace of its own. */
 function loadTable(ip: string, isWithOther: boolean): string {
-  const { family, lines } = silenceTable(ip, { forMs: 2250, isWithOther });
+  const lines = renderSilence([ip, `${ip}1`], { forMs: 2250, isWithOther });
+  const family = ip.includes(":") ? "ip6" : "arp";
   const input = [`table ${family} silence {`, ...lines, "}", ""].join("\n");
   const script = "nft -f - && nft list ruleset";
   return execFileSync("unshare", ["-n", "sh", "-c", script], { input, encoding: "utf8" });
@@ -16,7 +17,7 @@ suite("IPaddr2: a host that falls silent for an address", () => {
     test(`${ip}: nft takes the rules, from now on and with another host`, () => {
       assert.match(loadTable(ip, false), /elements = \{ \w+ (?:timeout \S+ )?expires/);
       const armed = loadTable(ip, true);
-      assert.match(armed, /update @silent/);
+      assert.match(armed, /update @silent0 .*update @silent1 /s);
       assert.doesNotMatch(armed, /elements/);
     });
   }

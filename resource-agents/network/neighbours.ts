@@ -4,6 +4,7 @@
 
 import { createSocket, type Socket } from "node:dgram";
 import { isIPv6, SocketAddress } from "node:net";
+import type { NetworkInterfaceInfo } from "node:os";
 import { runCommand, waitMs } from "../child-process.ts";
 import { isDone, parseJsonRecords } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
@@ -95,7 +96,10 @@ export async function whoHas(
   const query = isIPv6(asked.ip) ? { ...asked, ip: shownIpv6(asked.ip) } : asked;
   const { ip, nic } = query;
   const { macs: own, nics } = readOwnLinks();
-  const isInside = nic === "lo" || (nics[nic] ?? []).some(({ cidr }) => isInSubnet(ip, cidr));
+  // A host may have hundreds of addresses that are no subnet.
+  const has = ({ address, family, cidr }: NetworkInterfaceInfo): boolean =>
+    cidr?.endsWith(family === "IPv6" ? "/128" : "/32") ? address === ip : isInSubnet(ip, cidr);
+  const isInside = nic === "lo" || (nics[nic] ?? []).some(has);
   if (!isInside && !isIPv6(ip) && findProgram("arping") !== null) {
     return askByArping(ip, nic, query.waitMs);
   }

@@ -3,7 +3,7 @@ import { type Pair, untilTrue } from "./pair.ts";
 
 /** Begins a request, says so, and ends it when a line comes in; prints the whole answer. */
 const SLOW_CLIENT = `
-  const socket = require("node:net").connect(80, "${VIRTUAL_IP}", () => {
+  const socket = require("node:net").connect(80, process.argv[1], () => {
     socket.write("GET / HTTP/1.1\\r\\nHost: x\\r\\n");
     setTimeout(() => console.log("begun"), 100);
   });
@@ -15,10 +15,11 @@ const SLOW_CLIENT = `
 `;
 
 /** A request that was begun; `finish` ends it and gives what came back. */
-export async function beginRequest({
-  lab,
-}: Pair): Promise<{ readonly finish: () => Promise<string> }> {
-  const child = lab.client.spawn("node", ["-e", SLOW_CLIENT]);
+export async function beginRequest(
+  { lab }: Pair,
+  address = VIRTUAL_IP,
+): Promise<{ readonly finish: () => Promise<string> }> {
+  const child = lab.client.spawn("node", ["-e", SLOW_CLIENT, address]);
   let said = "";
   child.stdout?.on("data", (data: Buffer) => {
     said += data.toString();

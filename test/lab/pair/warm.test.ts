@@ -134,6 +134,39 @@ suite("pair: the server on both hosts, the address alone moves", function () {
     assert.equal(await holds(first), false);
     assert.match(await request.finish(), /^error (ECONNRESET|EPIPE)$/);
     await untilServedBy(pair, "ip2");
-    assert.doesNotMatch((await run(first, "nft list tables")).stdout, /lb_(?!cluster_hold)/);
+    assert.doesNotMatch(
+      (await run(first, "nft list tables")).stdout,
+      /lb_(?!cluster_(hold|watch))/,
+    );
+  });
+
+  test("addresses of both families move together, and each ends its own requests", async () => {
+    const addresses = ["192.168.33.100", "192.168.33.101", "fd33::100", "fd33::101"];
+    const countTables = async (host: Host) =>
+      (await run(host, "nft list tables")).stdout.match(/lb_handover/g)?.length ?? 0;
+    for (const [at, ip] of addresses.entries()) {
+      const parameters = `ip=${ip} nic=eth0 handover_timeout=60 op stop timeout=120s`;
+      const more = "meta allow-migrate=true --group more";
+      await must(first, `lbctl resource create more${at} IPaddr2 ${parameters} ${more}`);
+    }
+    await must(first, "lbctl constraint order webserver-clone then more");
+    await must(first, "lbctl constraint location more prefers ip2=1000 --wait");
+    await untilRuns(second, "more3", "ip2");
+    await untilQuiet(pair);
+    const requests = await Promise.all(addresses.map((ip) => beginRequest(pair, ip)));
+    await must(first, "lbctl node standby ip2 --yes");
+    // The first to leave must not take the rules of the others along.
+    for (const [at, ip] of addresses.entries()) {
+      const page = `curl -gs -m 1 http://${ip.includes(":") ? `[${ip}]` : ip}/`;
+      const isMoved = async () =>
+        /ip1/.test((await pair.lab.client.run("sh", ["-c", page])).stdout);
+      await untilTrue(`ip1 serves ${ip}`, isMoved);
+      assert.match((await requests[at]?.finish()) ?? "", /^HTTP\/1\.1 200.*ip2$/s);
+      await untilTrue(`ip2 lets go of ${ip}`, async () => !(await holds(second, ip)));
+    }
+    await must(first, "lbctl node standby ip1 --yes");
+    for (const host of [second, first]) {
+      await untilTrue("no table is left", async () => (await countTables(host)) === 0);
+    }
   });
 });

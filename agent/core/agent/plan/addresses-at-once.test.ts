@@ -86,11 +86,11 @@ suite("addresses that leave a node", () => {
 
   const many = Array.from({ length: 30 }, (_, index) => address(`ip${index}`, MIGRATES));
 
-  test("of many only some are on both hosts at a time", () => {
-    const more = Array.from({ length: 41 }, (_, index) => address(`ip${index}`, MIGRATES));
+  test("up to 256 are handed over together", () => {
+    const more = Array.from({ length: 257 }, (_, index) => address(`ip${index}`, MIGRATES));
     assert.deepEqual(
       roundsOf(leaving(more, true)).map((round) => round.length),
-      [40, 40, 40, 1, 1, 1],
+      [256, 256, 256, 1, 1, 1],
     );
   });
 

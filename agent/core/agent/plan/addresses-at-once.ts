@@ -21,11 +21,8 @@ import {
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
-/**
- * Handovers under way at once. Each has to end in time, and a kernel that loads the rules of 200
- * may hold up the heartbeat for longer than a short token timeout.
- */
-const HANDOVERS_AT_ONCE_MAX = 40;
+/** Handovers under way at once: as many as starts. An older peer cannot keep up with them. */
+const HANDOVERS_AT_ONCE_MAX = 256;
 const HANDOVERS_WITH_OLDER_MAX = 12;
 /** Fewer operations go to the peer one by one: the loss of a packet then delays only some. */
 const TOGETHER_LEAST = 4;

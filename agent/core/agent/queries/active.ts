@@ -38,10 +38,11 @@ export function isActive(history: ResourceHistory): boolean {
 export function newestRecord({
   records,
 }: Pick<ResourceHistory, "records">): OperationRecord | null {
-  return records.reduce<OperationRecord | null>(
-    (best, record) => (best === null || record.callId > best.callId ? record : best),
-    null,
-  );
+  return records.reduce(newerOf, null);
+}
+
+function newerOf(best: OperationRecord | null, record: OperationRecord): OperationRecord {
+  return best === null || record.callId > best.callId ? record : best;
 }
 
 /** The last operation on a resource in the history of a node; null: there is none. */

@@ -5,8 +5,10 @@ import { type Comparison, compareInspections, listUnusedEntries } from "../../in
 import {
   type Cib,
   type Difference,
+  isAddressAgent,
   listPrimitives,
   type OperationRequest,
+  type Primitive,
   type ResourceId,
   withoutNumber,
 } from "../../model/index.ts";
@@ -35,26 +37,31 @@ export function inspectedResources(
   if (isWorkUnderWay(state)) return null;
   // A disabled fence device is left alone: logins that fail can lock its account.
   const devices = new Set(listDevices(state.cib).map(({ id }) => id));
-  return listProbes(viewAt(state, wallMs)).filter(
+  return listProbes(viewAt(state, wallMs), listPrimitives(state.cib)).filter(
     ({ resource, agent }) => agent.standard !== "stonith" || devices.has(withoutNumber(resource)),
   );
 }
 
 /**
- * The resources without an operation under way on this node; null: the survey has not ended yet.
+ * The addresses, or the other resources, without an operation under way on this node; null: the
+ * survey has not ended yet.
  */
 export function restingResources(
   state: AgentState,
   wallMs: number,
+  which: "addresses" | "others",
 ): readonly OperationRequest[] | null {
   if (state.survey !== "done") return null;
   const running = [...state.orders.values()].filter(({ order }) => order.intervalMs === 0);
   const busy = new Set(running.map(({ order }) => withoutNumber(order.resource)));
-  return listProbes(viewAt(state, wallMs)).filter(({ resource }) => !busy.has(resource));
+  const wanted = listPrimitives(state.cib).filter(
+    ({ id, agent }) => !busy.has(id) && isAddressAgent(agent) === (which === "addresses"),
+  );
+  return listProbes(viewAt(state, wallMs), wanted);
 }
 
-function listProbes(view: Viewpoint): readonly OperationRequest[] {
-  return listPrimitives(view.cib).flatMap(({ id }) => planOperationOn(view, id, "probe") ?? []);
+function listProbes(view: Viewpoint, primitives: readonly Primitive[]): OperationRequest[] {
+  return primitives.flatMap(({ id }) => planOperationOn(view, id, "probe") ?? []);
 }
 
 /**

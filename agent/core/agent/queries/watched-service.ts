@@ -8,7 +8,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, historyOf, isActive, newestRecord } from "./active.ts";
 import { listAddressIds } from "./addresses-elsewhere.ts";
 import { asideOf } from "./drain.ts";
-import { cloneOf, propertiesOf, viewAt } from "./effective-values.ts";
+import { propertiesOf, viewAt } from "./effective-values.ts";
 import { isWell } from "./hanging-copies.ts";
 import { isWorkUnderWay } from "./inspected.ts";
 import { traitsIn } from "./network-paths.ts";
@@ -155,7 +155,8 @@ export function findWorstFault(state: AgentState, isHere: boolean) {
 
 /** The addresses that are in no clone. */
 export function listWatchedIds({ cib }: AgentState): ReadonlySet<ResourceId> {
-  return new Set(listAddressIds(cib).filter((id) => cloneOf(cib, id) === null));
+  const resources = cib.resources.filter(({ kind }) => kind !== "clone");
+  return new Set(listAddressIds({ ...cib, resources }));
 }
 
 /** An address has a holder while it runs on one node, and nothing is under way for it. */

@@ -143,10 +143,12 @@ suite("an address that somebody added on the node that stands by", () => {
       const purpose = { kind: "former" } as const;
       const open = { orderId: 7, order, callId: 0, purpose, hasReported: false };
       const orders = new Map([[7, open]]);
-      return restingResources({ ...state, cib, orders }, 0)?.map(({ resource }) => resource);
+      const resting = restingResources({ ...state, cib, orders }, 0, "addresses");
+      return resting?.map(({ resource }) => resource);
     };
     assert.deepEqual([looked("web"), looked("vip")], [["vip"], ["web"]]);
-    assert.equal(restingResources({ ...state, survey: "running" }, 0), null);
+    assert.equal(restingResources({ ...state, survey: "running" }, 0, "addresses"), null);
+    assert.deepEqual(restingResources({ ...state, cib }, 0, "others"), []);
   });
 
   test("is judged again when the nodes meet or an answer comes, and not as time passes", () => {
