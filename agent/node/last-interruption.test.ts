@@ -61,6 +61,20 @@ suite("the last interruption, for a status", () => {
     assert.deepEqual([...since], [["ip2", START + 2000]]);
   });
 
+  test("is not made up from a time of which only one node's events were read", async () => {
+    const found = 'operation=monitor intervalMs=0 outcome="exited 7"';
+    const there = [`${START - 5000} ip2 ${ended("start", "web")}`];
+    const back = `${START + 9000} ip2 operationFinished resource=web ${found}`;
+    const many = Array.from({ length: 3000 }, (_, at) => `${START + 10_000 + at} ip1 dcChanged`);
+    const later = [
+      `${START + 20_000} ip1 ${ended("stop", "web")}`,
+      `${START + 20_100} ip1 ${ended("start", "web")}`,
+    ];
+    await journal.keep("ip2", exampleEvents(...there, back));
+    await journal.keep("ip1", [...crash, ...exampleEvents(...many, ...later)]);
+    assert.ok((await told()).fromWallMs > START + 19_000);
+  });
+
   test("it is found days later, with its cause", async () => {
     await journal.keep("ip1", crash);
     const found = await told();

@@ -135,10 +135,13 @@ export function openInterruptions(
     const fromMs = isOpen ? Math.min(searchedAtMs, known?.fromWallMs ?? 0) : searchedAtMs;
     const query = { sinceMs: fromMs - AROUND_MS, countMax: EVENTS_MAX };
     const lists = await Promise.all(nodes.map((node) => journal.readNewest(node, query)));
-    const events = orderEvents(lists);
-    for (const event of events) noteStandby(standbySince, event);
+    const all = orderEvents(lists);
+    for (const event of all) noteStandby(standbySince, event);
+    // Without the events of one node, a resource that ran there would seem to have been down.
+    const cuts = lists.filter(({ length }) => length >= EVENTS_MAX).map(([first]) => first?.id);
+    const isWhole = cuts.length === 0;
+    const events = isWhole ? all : all.slice(all.findLastIndex(({ id }) => cuts.includes(id)));
     const found = findFailover(events, findOutages(events, facts));
-    const isWhole = lists.every((list) => list.length < EVENTS_MAX);
     // The resource seemed to be down only because its state was unknown.
     if (found === null && isOpen && isWhole) known = null;
     if (found !== null) {
