@@ -93,6 +93,10 @@ suite("seeds", () => {
     }).timeout(BUSY_MAX_MS);
   }
 
+  test("seed 972186: a disk loses a change while the answer is on its way", async () => {
+    await keepsRules({ seed: 972186, tokenTimeoutMs: null, focus: null });
+  }).timeout(BUSY_MAX_MS);
+
   // A change of the core can move a scenario past its moment, and then it passes whatever happens.
   for (const defect of DEFECTS.filter(({ scenario }) => scenario !== undefined)) {
     test(`scenario ${defect.scenario} fails if ${defect.name}`, async () => {

@@ -61,6 +61,8 @@ export class Checks {
   /** The newest change that was acknowledged as saved on both nodes. */
   #ackedOnBoth: CibStamp | null = null;
   readonly #onDisk: [Cib | null, Cib | null] = [null, null];
+  /** What each disk had confirmed, and has lost since: the answer may still be on its way. */
+  readonly #torn: [Cib | null, Cib | null] = [null, null];
   /** Stops that failed, by node and resource, not settled since. */
   readonly #failedStops = new Set<string>();
   /** Stops that have begun: one that hangs holds up what waits for it until its timeout. */
@@ -161,6 +163,7 @@ export class Checks {
     const [parent] = cib.lineage;
     if (parent !== undefined) this.#parents.set(stamp.digest, parent.digest);
     this.#onDisk[host.side] = cib;
+    this.#torn[host.side] = null;
     if (this.#ackedOnBoth !== null && !this.#descends(stamp.digest, this.#ackedOnBoth.digest)) {
       const version = renderCibVersion(cib.version);
       const acked = renderCibVersion(this.#ackedOnBoth.version);
@@ -170,6 +173,7 @@ export class Checks {
 
   /** One of the two copies is lost: until the next change nothing is surely on both. */
   noteTorn(host: Host, found: Cib): void {
+    this.#torn[host.side] = this.#onDisk[host.side];
     this.#onDisk[host.side] = found;
     this.#ackedOnBoth = null;
   }
@@ -178,14 +182,15 @@ export class Checks {
   noteAcknowledged(cibVersion: string, savedOn: readonly string[]): void {
     this.count += 1;
     for (const host of this.#sim.hosts.filter(({ name }) => savedOn.includes(name))) {
-      const cib = this.#onDisk[host.side];
+      const cib = this.#torn[host.side] ?? this.#onDisk[host.side];
       if (cib === null || !this.#hasVersion(cib, cibVersion)) {
         const found = cib === null ? "nothing" : renderCibVersion(cib.version);
         this.#fail(`CIB ${cibVersion} acknowledged as saved on ${host.name}: found ${found}`);
       }
     }
     const cib = this.#onDisk[0];
-    if (savedOn.length === 2 && cib !== null && renderCibVersion(cib.version) === cibVersion) {
+    const isOnBoth = savedOn.length === 2 && this.#torn.every((one) => one === null);
+    if (isOnBoth && cib !== null && renderCibVersion(cib.version) === cibVersion) {
       this.#ackedOnBoth = this.#stampOf(cib);
     }
   }
