@@ -48,13 +48,16 @@ sed -i 's|server {|upstream app { zone app 64k;\\
 ${MEMBERS.map((ip) => `server ${ip}:8080 max_fails=0;`).join(" ")} }\\nserver {\\n\\
 location /app { proxy_pass http://app; proxy_connect_timeout 1s; }|' /etc/nginx/nginx.conf`;
 
+/** A connection that is kept would hang once its route has gone, where a new one fails at once. */
+const OF_MEMBER = "retry=0 connectiontimeout=1 disablereuse=On";
+
 const HTTPD = `
 cat >>/etc/httpd/conf/httpd.conf <<'END'
 ${["proxy", "proxy_http", "proxy_balancer", "slotmem_shm", "lbmethod_byrequests"]
   .map((name) => `LoadModule ${name}_module modules/mod_${name}.so`)
   .join("\n")}
 <Proxy balancer://app>
-${MEMBERS.map((ip) => `BalancerMember http://${ip}:8080 retry=0 connectiontimeout=1`).join("\n")}
+${MEMBERS.map((ip) => `BalancerMember http://${ip}:8080 ${OF_MEMBER}`).join("\n")}
 </Proxy>
 ProxyPass /app balancer://app/
 END`;
