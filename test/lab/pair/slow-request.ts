@@ -3,7 +3,8 @@ import { type Pair, untilTrue } from "./pair.ts";
 
 /** Begins a request, says so, and ends it when a line comes in; prints the whole answer. */
 const SLOW_CLIENT = `
-  const socket = require("node:net").connect(80, process.argv[1], () => {
+  const to = { port: 80, host: process.argv[1], localPort: Number(process.argv[2]) };
+  const socket = require("node:net").connect(to, () => {
     socket.write("GET / HTTP/1.1\\r\\nHost: x\\r\\n");
     setTimeout(() => console.log("begun"), 100);
   });
@@ -14,12 +15,18 @@ const SLOW_CLIENT = `
   process.stdin.once("data", () => socket.write("Connection: close\\r\\n\\r\\n"));
 `;
 
+/**
+ * Below the ports that other clients get. A host that has one in TIME_WAIT does not reset a
+ * connection that comes to it with the same, and each repeated packet prolongs that state.
+ */
+let nextPort = 20_000;
+
 /** A request that was begun; `finish` ends it and gives what came back. */
 export async function beginRequest(
   { lab }: Pair,
   address = VIRTUAL_IP,
 ): Promise<{ readonly finish: () => Promise<string> }> {
-  const child = lab.client.spawn("node", ["-e", SLOW_CLIENT, address]);
+  const child = lab.client.spawn("node", ["-e", SLOW_CLIENT, address, String(nextPort++)]);
   let said = "";
   child.stdout?.on("data", (data: Buffer) => {
     said += data.toString();
