@@ -331,7 +331,7 @@ export const DEFECTS: readonly Defect[] = [
     file: "membership/step-membership.ts",
     right: "if (gapMs <= toldFromMs) return unchanged(awake);",
     wrong: "if (gapMs >= 0) return unchanged(awake);",
-    by: "host-pause",
+    scenario: "pause-ends-unheard",
   },
   {
     name: "a node does not notice that its peer went on without it",
