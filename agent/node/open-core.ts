@@ -15,13 +15,13 @@ import {
   hasSameStrayContext,
   hasSameWatchContext,
   initialAgent,
+  isMoveUnderWay,
   isPartOff,
   isPeerFenced,
   isPeerSteady,
   isSettled,
   isTakeoverNear,
   isUncontested,
-  isWorkUnderWay,
   listPeerAddresses,
   mayRepairHere,
   needsPing,
@@ -401,7 +401,7 @@ function noteTurn(parts: NodeParts, now: number): void {
   const { driver, supervisor, lookedAt } = parts;
   // A burst ends within milliseconds, with a turn of its own.
   if (driver === null || driver.state().burstEndsAt !== null) return;
-  allowCompaction(!isWorkUnderWay(driver.state()) && !isTakeoverNear(driver.state()));
+  allowCompaction(!isMoveUnderWay(driver.state()) && !isTakeoverNear(driver.state()));
   parts.probes?.follow(!isPartOff(driver.state(), "watch"));
   parts.inspector?.follow(!isPartOff(driver.state(), "inspection"));
   runPart(parts, "status", () => parts.noteChanges(driver.state()));

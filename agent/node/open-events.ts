@@ -2,8 +2,8 @@
 import {
   type AgentStart,
   type AgentState,
+  isMoveUnderWay,
   isPartOff,
-  isWorkUnderWay,
 } from "../core/agent/index.ts";
 import {
   findDrill,
@@ -81,7 +81,7 @@ export function openEvents(
   let core = (): AgentState | undefined => undefined;
   const isBusy = (): boolean => {
     const state = core();
-    return state !== undefined && isWorkUnderWay(state);
+    return state !== undefined && isMoveUnderWay(state);
   };
   const standbySince = new Map<NodeName, number>();
   const interruptions = openInterruptions(journal, [localNode, peer], isBusy, standbySince);

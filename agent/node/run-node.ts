@@ -26,7 +26,8 @@ import { NO_NETWORK } from "./path-keeper.ts";
 
 /** Opens everything and runs until the agent leaves; ends the process. */
 export function runNode(settings: NodeSettings): void {
-  const watch = new StatusWatch(settings.events.isBusy);
+  const countResources = (): number => parts.driver?.state().localHistory.resources.length ?? 0;
+  const watch = new StatusWatch(settings.events.isBusy, countResources);
   const parts: NodeParts = {
     settings,
     requests: openRequests((event) => post(parts, event)),

@@ -119,16 +119,17 @@ export interface AgentClient {
   /**
    * Calls `show` with each new status until the agent ends, or hangs, or `signal` is aborted.
    * `eventsKept` changes when `listEvents` has something new; 0: the agent does not say.
+   * With `awaitsQuiet`, the first status also waits until the changes have stopped for a moment.
    */
-  watchStatus(show: ShowStatus, signal: AbortSignal): Promise<void>;
+  watchStatus(show: ShowStatus, signal: AbortSignal, awaitsQuiet?: boolean): Promise<void>;
   close(): void;
 }
 
 /** An order to step aside; the client adds who gives it. */
 export type AsideRequest = Omit<AsideOrder, "by">;
 
-/** Receives each new status. */
-export type ShowStatus = (status: ClusterStatus, eventsKept: number) => void;
+/** Receives each new status. `isQuiet`: nothing has changed in the moment before it. */
+export type ShowStatus = (status: ClusterStatus, eventsKept: number, isQuiet?: boolean) => void;
 
 /** The person who asks, such as `root via lbctl on ip1`, and the command line that was typed. */
 export interface Person {
@@ -206,7 +207,7 @@ export async function connectAgent(
       const reply = await calls.unary("TestAlerts", { id, ...person }, LONG_TIMEOUT_MS);
       return asList(reply["tests"]).filter(isAlertTest);
     },
-    watchStatus: (show, signal) => calls.watch(show, signal),
+    watchStatus: (show, signal, awaitsQuiet = false) => calls.watch(show, signal, awaitsQuiet),
     close: () => calls.close(),
   };
 }
@@ -250,7 +251,7 @@ class Calls {
     });
   }
 
-  watch(show: ShowStatus, signal: AbortSignal): Promise<void> {
+  watch(show: ShowStatus, signal: AbortSignal, awaitsQuiet: boolean): Promise<void> {
     const method = this.#method("WatchStatus");
     const client = this.#open({
       "grpc.keepalive_time_ms": ALIVE_EVERY_MS,
@@ -261,12 +262,13 @@ class Calls {
         method.path,
         method.requestSerialize,
         (bytes: Buffer): ApiMessage => ({ ...method.responseDeserialize(bytes) }),
-        {},
+        { awaitsQuiet },
         protocolMetadata(),
       );
       signal.addEventListener("abort", () => stream.cancel(), { once: true });
       stream.on("data", (message: ApiMessage) => {
-        show(decodeStatus(message["status"]), Number(message["eventsKept"]));
+        const { status, eventsKept, isQuiet } = message;
+        show(decodeStatus(status), Number(eventsKept), isQuiet === true);
       });
       stream.on("end", resolve);
       stream.on("error", (error: ServiceError) => {

@@ -10,20 +10,29 @@ const QUIET = { ...EXAMPLE_STATUS, pending: [], operations: [] };
 const BUSY = { ...QUIET, pending: ["start of web on ip1"] };
 
 suite("waiting until the cluster is stable", () => {
-  test("follows the agent's news, asks once to confirm, and hangs up", async () => {
-    let asked = 0;
-    let watching: AbortSignal | undefined;
-    const agent: AgentClient = {
-      ...NOBODY,
-      getStatus: async () => (asked++ === 0 ? BUSY : QUIET),
-      watchStatus: (show, signal) => {
-        watching = signal;
-        return new Promise(() => queueMicrotask(() => show(QUIET, 0)));
-      },
-    };
-    assert.equal(await waitUntilStable(agent, 60_000), QUIET);
-    assert.deepEqual([asked, watching?.aborted], [2, true]);
-  });
+  for (const [name, isQuiet, calls] of [
+    ["follows the agent's news until a quiet status is idle, and hangs up", true, 0],
+    ["asks once to confirm if the agent does not say that it was quiet", undefined, 1],
+  ] as const) {
+    test(name, async () => {
+      let asked = 0;
+      let watching: AbortSignal | undefined;
+      const agent: AgentClient = {
+        ...NOBODY,
+        getStatus: async () => {
+          asked += 1;
+          return QUIET;
+        },
+        watchStatus: (show, signal) => {
+          watching = signal;
+          show(BUSY, 0, isQuiet);
+          return new Promise(() => setImmediate(() => show(QUIET, 0, isQuiet)));
+        },
+      };
+      assert.equal(await waitUntilStable(agent, 60_000), QUIET);
+      assert.deepEqual([asked, watching?.aborted], [calls, true]);
+    });
+  }
 
   test("polls an agent that accepts no more watchers, and is not misled by a lull", async () => {
     const answers = [BUSY, QUIET, BUSY, QUIET, QUIET];

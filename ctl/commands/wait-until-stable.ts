@@ -37,30 +37,32 @@ export async function waitUntilStable(
   prolongs?: (status: ClusterStatus) => boolean,
 ): Promise<ClusterStatus> {
   let end = Date.now() + limitMs;
-  let news: StatusNews | undefined;
+  const news = new StatusNews(agent, signal);
+  const next = () => news.next(Math.min(SILENCE_MAX_MS, end - Date.now()));
   try {
-    let status = await agent.getStatus();
-    let wasQuiet = false;
-    for (;;) {
+    for (let { status, isQuiet } = await next(); ; ) {
       const left = listUnderWay(status);
-      if (left.length === 0 && wasQuiet) return status;
-      wasQuiet = left.length === 0;
-      if (!wasQuiet && prolongs?.(status)) end = Date.now() + limitMs;
+      const isIdle = left.length === 0;
+      if (isIdle && isQuiet) return status;
+      if (!isIdle && prolongs?.(status)) end = Date.now() + limitMs;
       if (Date.now() >= end) {
-        const words = wasQuiet ? "the cluster has just become stable" : left.join("; ");
+        const words = isIdle ? "the cluster has just become stable" : left.join("; ");
         throw failed(`not done within ${limitMs / 1000} s: ${words}`);
       }
-      if (wasQuiet) {
+      if (isIdle) {
         await sleep(CONFIRM_AFTER_MS, undefined, { signal });
-        status = await agent.getStatus();
-      } else {
-        news ??= new StatusNews(agent, signal);
-        status = await news.next(Math.min(SILENCE_MAX_MS, end - Date.now()));
-      }
+        [status, isQuiet] = [await agent.getStatus(), true];
+      } else ({ status, isQuiet } = await next());
     }
   } finally {
-    news?.close();
+    news.close();
   }
+}
+
+interface News {
+  readonly status: ClusterStatus;
+  /** True if it needs no confirmation. */
+  readonly isQuiet: boolean;
 }
 
 /** The statuses that the agent sends by itself whenever something has changed. */
@@ -68,7 +70,7 @@ class StatusNews {
   readonly #agent: AgentClient;
   readonly #signal: AbortSignal | undefined;
   readonly #closing = new AbortController();
-  #unread: ClusterStatus | null = null;
+  #unread: News | null = null;
   #hasEnded = false;
   #wake = (): void => {};
 
@@ -76,8 +78,8 @@ class StatusNews {
     this.#agent = agent;
     this.#signal = signal;
     signal?.addEventListener("abort", () => this.close(), { once: true });
-    const note = (status: ClusterStatus): void => {
-      this.#unread = status;
+    const note: ShowStatus = (status, _eventsKept, isQuiet = false) => {
+      this.#unread = { status, isQuiet };
       this.#wake();
     };
     // An agent with too many watchers is polled instead. Any other error comes again in that call.
@@ -85,11 +87,11 @@ class StatusNews {
       this.#hasEnded = true;
       this.#wake();
     };
-    agent.watchStatus(note, this.#closing.signal).then(end, end);
+    agent.watchStatus(note, this.#closing.signal, true).then(end, end);
   }
 
   /** The newest unread status. If none comes within `limitMs`, the agent is asked for one. */
-  async next(limitMs: number): Promise<ClusterStatus> {
+  async next(limitMs: number): Promise<News> {
     if (this.#unread === null) {
       let timer: NodeJS.Timeout | undefined;
       await new Promise<void>((resolve) => {
@@ -99,9 +101,9 @@ class StatusNews {
       clearTimeout(timer);
     }
     this.#signal?.throwIfAborted();
-    const status = this.#unread;
+    const news = this.#unread;
     this.#unread = null;
-    return status ?? this.#agent.getStatus();
+    return news ?? { status: await this.#agent.getStatus(), isQuiet: false };
   }
 
   close(): void {

@@ -38,6 +38,7 @@ export { isPartOff } from "./queries/failed-parts.ts";
 export { findLeftRing, isPeerFenced, needsPing } from "./queries/fencing-due.ts";
 export {
   inspectedResources,
+  isMoveUnderWay,
   isStoppedHere,
   isWorkUnderWay,
   listDifferingFiles,

@@ -118,12 +118,14 @@ type Call = ServerWritableStream<ApiMessage, ApiMessage>;
 export class StatusWatch {
   readonly #calls = new Set<Call>();
   readonly #isBusy: () => boolean;
+  readonly #countResources: () => number;
   #waiting: (() => void)[] = [];
   #changeCount = 0;
   #changedAtMs = 0;
 
   /** `isBusy`: whether work is under way that computing a status might delay. */
-  constructor(isBusy = (): boolean => false) {
+  constructor(isBusy = (): boolean => false, countResources = (): number => 0) {
+    this.#countResources = countResources;
     this.#isBusy = isBusy;
   }
 
@@ -161,41 +163,46 @@ export class StatusWatch {
 
   async #follow(call: Call, parts: StatusSource, ended: Promise<void>): Promise<void> {
     const intervalMs = Math.min(Number(call.request["intervalMs"]) || 0, INTERVAL_MAX_MS);
+    const awaitsQuiet = call.request["awaitsQuiet"] === true;
+    if (awaitsQuiet) {
+      this.#changedAtMs = performance.now(); // Changes are not noted while nobody watches.
+      await this.#untilQuiet();
+    }
     let last = "";
     while (!call.cancelled) {
       const seenCount = this.#changeCount;
+      const isQuiet = awaitsQuiet && this.#quietInMs() <= 0;
       const reply = await parts.handle({ kind: "getStatus" });
       const eventsKept = parts.countEvents?.() ?? 0;
       if (reply.kind === "status" && !call.cancelled) {
         const told = parts.refused.addTo(reply.status);
-        const text = JSON.stringify({ ...told, nowWallMs: 0, counters: {}, eventsKept });
+        const text = JSON.stringify({ ...told, nowWallMs: 0, counters: {}, eventsKept, isQuiet });
         const status = encodeStatus({ ...told, nowWallMs: Date.now() });
-        const isTaken = text === last || call.write({ status, eventsKept });
+        const isTaken = text === last || call.write({ status, eventsKept, isQuiet });
         last = text;
         // A client that does not read gets the newest status once it does, and nothing piles up.
         if (!isTaken) await Promise.race([new Promise((done) => call.once("drain", done)), ended]);
       }
-      const count = reply.kind === "status" ? reply.status.resources.length : 0;
-      const patienceMs = Math.max(PATIENCE_MS, count * PATIENCE_OF_RESOURCE_MS);
-      await Promise.race([
-        Promise.all([this.#settled(seenCount, patienceMs), sleep(intervalMs)]),
-        ended,
-      ]);
+      await Promise.race([Promise.all([this.#settled(seenCount), sleep(intervalMs)]), ended]);
     }
   }
 
   /** Resolves at a quiet moment after something has changed since that count. */
-  async #settled(seenCount: number, patienceMs: number): Promise<void> {
+  async #settled(seenCount: number): Promise<void> {
     if (this.#changeCount === seenCount) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
-    const sinceMs = performance.now();
-    for (;;) {
-      const now = performance.now();
-      const isQuiet = now - this.#changedAtMs >= QUIET_MS && !this.#isBusy();
-      if (isQuiet || now - sinceMs >= patienceMs) return;
-      await sleep(QUIET_MS);
-    }
+    await this.#untilQuiet();
+  }
+
+  async #untilQuiet(): Promise<void> {
+    const patienceMs = Math.max(PATIENCE_MS, this.#countResources() * PATIENCE_OF_RESOURCE_MS);
+    const endMs = performance.now() + patienceMs;
+    while (this.#quietInMs() > 0 && performance.now() < endMs) await sleep(this.#quietInMs());
+  }
+
+  #quietInMs(): number {
+    return this.#isBusy() ? QUIET_MS : Math.ceil(this.#changedAtMs + QUIET_MS - performance.now());
   }
 }
 

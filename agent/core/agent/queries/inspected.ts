@@ -20,6 +20,7 @@ import { isActive } from "./active.ts";
 import { drainsInBackground } from "./drains.ts";
 import { viewAt } from "./effective-values.ts";
 import { isPartOff } from "./failed-parts.ts";
+import { hasManyResources, hasPeer } from "./ring-members.ts";
 
 /** Most differing files that are watched. Whoever fixes more than these will touch one of them. */
 const FILES_WATCHED = 16;
@@ -31,6 +32,15 @@ export function isWorkUnderWay(state: AgentState): boolean {
   const isHeldBack =
     !drainsInBackground(state) && state.asides.some(({ phase }) => phase === "draining");
   return isRunning || isWalking || isHeldBack || state.survey !== "done";
+}
+
+/** The same, and also between this node's steps of a large move, while the peer takes its own. */
+export function isMoveUnderWay(state: AgentState): boolean {
+  if (isWorkUnderWay(state)) return true;
+  if (!hasManyResources(state) || !hasPeer(state)) return false;
+  return state.peerHistory.resources.some(({ records }) =>
+    records.some(({ outcome }) => outcome.kind === "pending"),
+  );
 }
 
 /** The resources to inspect now; null: this node is too busy. */
