@@ -305,6 +305,11 @@ export function report(line: HeartbeatReport): void {
   const isDispensable = ["counters", "peerFacts", "packetsRefused"].includes(line.kind);
   if (isDispensable && output.writableLength > OUTPUT_BYTES_MAX) return;
   if (line.kind === "relayed" && output.writableLength > RELAYED_BYTES_MAX) return;
+  if (line.kind === "leaseHeld" || line.kind === "leaseReleased") {
+    // The answers for a group go in one write, so that the agent takes them in one turn.
+    output.cork();
+    process.nextTick(() => output.uncork());
+  }
   output.write(encodeHeartbeatLine(line));
 }
 

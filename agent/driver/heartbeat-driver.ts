@@ -86,6 +86,8 @@ export interface HeartbeatPorts {
 
 export type HeartbeatSettings = MembershipSettings & GuardSettings;
 
+type LeaseCommand = HeartbeatCommand & { readonly kind: "holdLease" | "releaseLease" };
+
 type Posted =
   | { readonly to: "membership"; readonly event: MembershipEvent }
   | { readonly to: "guard"; readonly event: GuardEvent };
@@ -110,6 +112,7 @@ function changesRecord(before: Guard, after: Guard): boolean {
 export class HeartbeatDriver {
   readonly #ports: HeartbeatPorts;
   readonly #queue: Posted[] = [];
+  readonly #leaseCommands: LeaseCommand[] = [];
   #membership: Membership;
   #guard: Guard;
   #isStepping = false;
@@ -214,7 +217,8 @@ export class HeartbeatDriver {
       case "holdLease":
       case "releaseLease":
         // After a stall the pipe is read first, but the sockets may hold news that matters.
-        this.#ports.afterInput(() => this.#performLease(command));
+        if (this.#leaseCommands.push(command) === 1)
+          this.#ports.afterInput(() => this.#performLeases());
         break;
       case "keepAddresses": {
         const addresses = command.ips.map((ip) => this.#ports.placeOf(ip, "").address);
@@ -254,18 +258,27 @@ export class HeartbeatDriver {
     }
   }
 
-  #performLease(command: HeartbeatCommand & { readonly kind: "holdLease" | "releaseLease" }): void {
+  /** The requests of a group come together, and share one look at the time and the deadlines. */
+  #performLeases(): void {
+    const commands = this.#leaseCommands.splice(0);
+    if (commands.some(({ kind }) => kind === "holdLease")) this.#passTime();
+    for (const one of commands) this.#queue.push({ to: "guard", event: this.#eventOf(one) });
+    this.#stepAll();
+  }
+
+  #eventOf(command: LeaseCommand): GuardEvent {
     const { requestId } = command;
     if (command.kind === "releaseLease") {
-      const place = this.#ports.placeOf(command.ip, command.nic);
-      this.#tellGuard({ kind: "releaseAsked", requestId, place });
-      return;
+      return {
+        kind: "releaseAsked",
+        requestId,
+        place: this.#ports.placeOf(command.ip, command.nic),
+      };
     }
     const { request, ring: askedIn, writtenAtMs } = command;
     const place = this.#ports.placeOf(request.ip, request.nic);
     const askedAt = this.#ports.instantOf(writtenAtMs);
-    this.#passTime();
-    this.#tellGuard({ kind: "leaseAsked", requestId, place, request, askedIn, askedAt });
+    return { kind: "leaseAsked", requestId, place, request, askedIn, askedAt };
   }
 
   #askAhead(request: LeaseRequest): void {
@@ -288,6 +301,10 @@ export class HeartbeatDriver {
 
   #post(posted: Posted): void {
     this.#queue.push(posted);
+    this.#stepAll();
+  }
+
+  #stepAll(): void {
     if (this.#isStepping) return;
     this.#isStepping = true;
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {

@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { InvariantError, messageOf, OCF_STATUS } from "../../../base/index.ts";
 import type {
   AddressRequest,
@@ -34,7 +35,7 @@ import {
   renderResourceAgentName,
 } from "../../core/model/index.ts";
 import type { OperationReport, OperationRunner } from "../../ports/index.ts";
-import { ABORTED, untilAborted, untilBeatMs, withTimeLimit } from "../clock.ts";
+import { ABORTED, untilAborted, untilBeatMs, withinMs, withTimeLimit } from "../clock.ts";
 import {
   type ActionPorts,
   findAction,
@@ -46,6 +47,8 @@ import {
 
 /** Longest wait for an agent's list of watches, which has to be cheap. */
 const WATCHES_MAX_MS = 1000;
+/** Longest time for which the report of a start waits for the leases of other addresses. */
+const OTHERS_HOLD_MAX_MS = 250;
 /** Least time for a start after somebody else's stop, which borrows the order of a monitor. */
 const START_AGAIN_MIN_MS = 40_000;
 /** Resources remembered; idle ones beyond it are forgotten, the oldest first. */
@@ -73,6 +76,8 @@ export class Executor implements OperationRunner {
   #starts = NO_STARTS;
   /** Jobs that wait for other starts; each returns true once it goes on. */
   #waiting: (() => boolean)[] = [];
+  #lastHold: Promise<unknown> = Promise.resolve();
+  #othersHold: Promise<void> | null = null;
   #isClosed = false;
 
   constructor(ports: ExecutorPorts) {
@@ -193,8 +198,9 @@ export class Executor implements OperationRunner {
     const end = "outcome" in found ? found : await this.#runJob(lane, job, found);
     this.#setStarts(noteEnded(this.#starts, orderId, isSuccess(end.outcome)));
     // All addresses are announced before the first report, which keeps the core busy.
-    const isAmongStarts = order.operation === "start" && this.#starts.open.length > 0;
-    if (isAmongStarts) await new Promise((resolve) => setImmediate(resolve));
+    const isAmongStarts =
+      /^(start|migrate_from)$/.test(order.operation) && this.#starts.open.length > 0;
+    if (isAmongStarts) await this.#untilOthersHold();
     if (job.cancel.signal.aborted || this.#isClosed) return;
     const now = performance.now();
     const { last, news } = decideReport(recurring?.last ?? NO_RUN, end, now);
@@ -209,6 +215,15 @@ export class Executor implements OperationRunner {
     // The processes of a server may change unnoticed; an address that is still there has not.
     const isWatched = news === null && this.#announcements.isWatched(order.resource);
     if (isActive && !isWatched && agent !== null) await this.#renewWatches(lane, job, agent);
+  }
+
+  /** Leases are granted in order, so the last request stands for all of them. */
+  #untilOthersHold(): Promise<void> {
+    this.#othersHold ??= withinMs(this.#lastHold, OTHERS_HOLD_MAX_MS).then(async () => {
+      await nextTurn();
+      this.#othersHold = null;
+    });
+    return this.#othersHold;
   }
 
   async #findAgent(order: OperationRequest): Promise<ResourceAgent | JobEnd> {
@@ -251,6 +266,7 @@ export class Executor implements OperationRunner {
     const hold: AddressTable["hold"] = async (request, options) => {
       if (!(await this.#until(() => mayHold(this.#starts, orderId)))) return HELD_BACK;
       const holding = table.hold(request, options);
+      this.#lastHold = holding.catch(() => null);
       this.#setStarts(noteHolding(this.#starts, orderId));
       const problem = await holding;
       if (problem !== null) return problem;
