@@ -14,7 +14,7 @@ import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
 import { listHelp } from "../ctl/describe/described-program.ts";
 import { compileMessages } from "../proto/compile-messages.ts";
-import { loadLazily } from "./load-lazily.ts";
+import { exportPlainly, loadLazily } from "./load-lazily.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 /** Programs that are read as a whole when they start. */
@@ -152,7 +152,7 @@ async function buildInParts(name, entryPoint) {
       target: options.target,
       supported: { "dynamic-import": false },
     });
-    const short = await transform(loadLazily(code), { minifyWhitespace: true });
+    const short = await transform(loadLazily(exportPlainly(code)), { minifyWhitespace: true });
     writeFileSync(join(fresh, basename(path)), short.code);
   }
   return { metafile };

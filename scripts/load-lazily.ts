@@ -17,3 +17,21 @@ const LAZILY =
 export function loadLazily(code: string): string {
   return `${code.replace(IMPORT, "var $1 = __lazily(() => ($1 = $2));")}${LAZILY}\n`;
 }
+
+const EXPORTS =
+  /^var stdin_exports = \{\};\n__export\(stdin_exports, \{\n([^}]*)\}\);\nmodule\.exports = .*$/m;
+const EXPORT = /^ {2}([\w$]+): \(\) => ([\w$.]+)/gm;
+
+/**
+ * Exports the functions of a part as plain members. esbuild puts two getters before each export,
+ * which cost time at every start and in every call. Variables keep one: they get their values later.
+ */
+export function exportPlainly(code: string): string {
+  const functions = new Set(code.match(/(?<=^(?:async )?function\*? )[\w$]+/gm));
+  const toMember = (_all: string, name: string, value: string): string =>
+    functions.has(value) ? `${name}: ${value}` : `get ${name}() { return ${value}; }`;
+  return code.replace(EXPORTS, (_all, members: string) => {
+    return `module.exports = { ${members.replace(EXPORT, toMember)} };
+Object.defineProperty(module.exports, "__esModule", { value: true });`;
+  });
+}

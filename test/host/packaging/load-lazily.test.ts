@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { transform } from "esbuild";
 import { suite, test } from "mocha";
-import { loadLazily } from "../../../scripts/load-lazily.ts";
+import { exportPlainly, loadLazily } from "../../../scripts/load-lazily.ts";
 
 /** A part that others import from. */
 const KIT = `
@@ -10,7 +10,7 @@ const KIT = `
   class Square { constructor(n) { this.n = n; } area() { return this.n ** 2; } }
   export const shapes = { Square };
   export const classOf = () => Thing;
-  export const call = (n) => n + 1;
+  export function call(n) { return n + 1; }
   export const tag = (texts, n) => texts.join(String(n));
   export const list = [1, 2];
   export const nothing = undefined;
@@ -49,7 +49,9 @@ const USES: readonly (readonly [expression: string, value: unknown])[] = [
 
 const toCommonJs = async (text: string): Promise<string> => {
   const { code } = await transform(text, { format: "cjs", platform: "node", target: "node20" });
-  return code;
+  const plain = exportPlainly(code);
+  assert.notEqual(plain, code);
+  return plain;
 };
 
 /** Loads a part that was made lazy; lists the parts that it loaded itself, in order. */
