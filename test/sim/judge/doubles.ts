@@ -261,10 +261,11 @@ export class Doubles {
     const { network, witness, tokenTimeoutMs } = this.#sim;
     const goesForMs = this.#now - resumedAtMs;
     if (isPaused || goesForMs <= WAKING_MS) return true;
-    if (network.isServiceOpen) return false;
     // Longer if its clock stood too, and the witness has not answered since (decision 0028).
     const isCutOff = witness !== null && witness.answeredAtMs[side] <= resumedAtMs;
     const hasLostTime = isCutOff && clockResumedAtMs === resumedAtMs;
+    // Off a segment, an open network does not let the peer ask for the address.
+    if (network.isServiceOpen && (network.path.hasArp || !hasLostTime)) return false;
     const unawareMs = hasLostTime ? witnessTimes(tokenTimeoutMs).holdMs : tokenTimeoutMs;
     return freezes > 0 || goesForMs <= unawareMs;
   }
