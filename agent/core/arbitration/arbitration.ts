@@ -172,6 +172,14 @@ export function noteVoice(state: Arbitration, voice: PeerVoice, now: Instant): A
   return { ...heard, peer: "lost", isProbing: true, nextProbeAt, lostUntilAt: now };
 }
 
+/**
+ * True when the peer's tokens hold its resources, so that it would report a takeover itself. A peer
+ * that counted as gone may have taken anything before it was heard again.
+ */
+export function isHeldByVoice({ peer, peerVoice }: Arbitration): boolean {
+  return peerVoice !== "silent" && peer !== "gone";
+}
+
 /** Half of the token timeout has passed in silence: begin to ask for the addresses. */
 export function noteSuspicion(
   state: Arbitration,

@@ -8,6 +8,7 @@ export {
   isAboutToDecide,
   isClaiming,
   isForbidden,
+  isHeldByVoice,
   isPeerSilent,
   isSilentEarly,
   isUndecided,

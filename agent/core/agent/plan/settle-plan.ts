@@ -1,6 +1,6 @@
 /** The DC's plan: when it is made again, and which starts are held back or passed by. */
 import { earliest, type Instant } from "../../../../base/index.ts";
-import { isAboutToDecide } from "../../arbitration/index.ts";
+import { isAboutToDecide, isHeldByVoice } from "../../arbitration/index.ts";
 import { findWhole } from "../../configuration/index.ts";
 import {
   type Action,
@@ -319,12 +319,16 @@ const TAKEOVER_MS = 1000;
 /** Lists the addresses that `next` brings to this node without recent evidence. */
 function listLateStarts(state: AgentState, next: Transition, now: Instant): readonly ResourceId[] {
   if (hasPeer(state) || hasFirmEvidence(state)) return [];
-  if (state.arbitration.peerVoice !== "silent") return [];
+  if (isHeldByVoice(state.arbitration)) return [];
   const isGone = state.arbitration.peer === "gone";
   const { name } = state.identity.local;
   const active = new Set(listActiveIds(state.localHistory));
+  // A blocked or unmanaged address keeps its place in the plan after it has gone from the host.
+  const stuck = (state.plan?.states ?? []).filter((one) => one.isBlocked || !one.isManaged);
+  const wasHere = (id: ResourceId): boolean =>
+    state.plan?.placements[id] === name && stuck.every(({ resource }) => resource !== id);
   const coming = [...listWatchedIds(state)].filter((id) => {
-    const isComing = next.placements[id] === name && state.plan?.placements[id] !== name;
+    const isComing = next.placements[id] === name && !wasHere(id);
     return isComing && !active.has(id) && (isGone || state.ownAtLoss.started.includes(id));
   });
   return coming.length > 0 && isGone && isTakeover(state, now) ? [] : coming;

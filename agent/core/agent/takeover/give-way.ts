@@ -1,7 +1,7 @@
 /** The three ways in which a node lets go of addresses that the peer has, or may take over. */
 
 import { earliest, type Instant, isSameAddress } from "../../../../base/index.ts";
-import { noteElsewhere } from "../../arbitration/index.ts";
+import { isHeldByVoice, noteElsewhere } from "../../arbitration/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import {
   type Constraint,
@@ -255,7 +255,7 @@ function listAddressesOn(state: AgentState, nic: string, now: Instant): readonly
  * A monitor has failed and the address could not be repaired, or a start has failed, perhaps
  * because another host answered. The peer may have taken the address over when its lease ran out
  * here. So it is probed like the peer's addresses, and started only if it stays silent: the single
- * probe of a start may get lost. If the peer is heard, it would report the address itself.
+ * probe of a start may get lost.
  */
 export function reprobeAfterFailure(
   state: AgentState,
@@ -267,7 +267,7 @@ export function reprobeAfterFailure(
   if (!isTelling(state, order) || hasPeer(state)) return withoutEffects(state);
   const { resource } = order;
   if (!hasFailedHere(state, resource)) return withoutEffects(state);
-  const doubted = state.arbitration.peerVoice === "silent" ? askAgain(state, resource, now) : state;
+  const doubted = isHeldByVoice(state.arbitration) ? state : askAgain(state, resource, now);
   if (state.kept.ids.includes(resource)) return withoutEffects(doubted);
   // Its monitor would repair it here once the nodes meet, although the peer may have it by then.
   return cancelRecurring(doubted, resource, () => true, now);
