@@ -99,6 +99,7 @@ export {
   editDistance,
   escapeXml,
   groupBy,
+  isSameContent,
   messageOf,
   oneLine,
   parseBoolean,

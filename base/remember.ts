@@ -20,14 +20,19 @@ export function rememberFor<Key extends object, Value extends object>(
 
 const TEXTS_MAX = 2048;
 
-/** Computes a value once for each text. When the cache is full, it begins again. */
-export function rememberByText<Value>(compute: (text: string) => Value): (text: string) => Value {
+/**
+ * Computes a value once for each text, which has to cover all that counts of further arguments.
+ * When the cache is full, it begins again.
+ */
+export function rememberByText<Value, Rest extends unknown[] = []>(
+  compute: (text: string, ...rest: Rest) => Value,
+): (text: string, ...rest: Rest) => Value {
   const known = new Map<string, Value>();
-  return (text) => {
+  return (text, ...rest) => {
     const found = known.get(text);
     if (found !== undefined) return found;
     if (known.size >= TEXTS_MAX) known.clear();
-    const value = compute(text);
+    const value = compute(text, ...rest);
     // A copy: a slice would keep the whole text that it was cut from in memory.
     known.set([...text].join(""), value);
     return value;
@@ -58,7 +63,8 @@ export function isSameJson(one: unknown, other: unknown): boolean {
     return one.length === other.length && one.every((item, at) => isSameJson(item, other[at]));
   }
   if (!isPlain(one) || !isPlain(other)) return false;
-  const [names, otherNames] = [Object.keys(one), Object.keys(other)];
+  const names = Object.keys(one);
+  const otherNames = Object.keys(other);
   return (
     names.length === otherNames.length &&
     names.every((name, at) => name === otherNames[at] && isSameJson(one[name], other[name]))

@@ -1,4 +1,6 @@
 /** Texts for people, and words for values. */
+import { isObject } from "./assert.ts";
+import { isSameJson } from "./remember.ts";
 
 /** Orders two texts by code units: the same on every host, whatever its locale. */
 export function compareText(a: string, b: string): number {
@@ -16,11 +18,21 @@ export function sortedText(texts: Iterable<string>): readonly string[] {
  * Undefined members are left out, as JSON does.
  */
 export function canonicalJson(value: unknown): string {
-  return JSON.stringify(value, (_key, inner: unknown) => {
-    if (inner === null || typeof inner !== "object" || Array.isArray(inner)) return inner;
-    const entries = Object.entries(inner).sort(([a], [b]) => compareText(a, b));
-    return Object.fromEntries(entries);
-  });
+  return JSON.stringify(withSortedKeys(value));
+}
+
+/** A copy, because `JSON.stringify` is several times slower with a replacer. */
+function withSortedKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  if (!isObject(value)) return value;
+  if (typeof value["toJSON"] === "function") return withSortedKeys(value["toJSON"]());
+  const names = Object.keys(value).sort();
+  return Object.fromEntries(names.map((name) => [name, withSortedKeys(value[name])]));
+}
+
+/** True when two values have the same `canonicalJson`. Quick for equal values of the same form. */
+export function isSameContent(one: unknown, other: unknown): boolean {
+  return isSameJson(one, other) || canonicalJson(one) === canonicalJson(other);
 }
 
 /**

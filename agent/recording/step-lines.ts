@@ -3,7 +3,7 @@
  * -c 16-` leaves the JSON. The first line names the node and its release. Then come the parts of
  * the state, then the steps, each with its event and the marks of its effects.
  */
-import { canonicalJson, digestText } from "../../base/index.ts";
+import { canonicalJson, digestText, isSameContent } from "../../base/index.ts";
 import type { AgentEffect, AgentEvent, MessagePacket } from "../core/model/index.ts";
 import { FILLER, type WrittenBytes } from "./stand-ins.ts";
 
@@ -94,7 +94,7 @@ export class EventShortener {
     const { ring, fromIncarnation, toIncarnation, ...rest } = packet;
     const last = this.#ends;
     this.#ends = { ring, fromIncarnation, toIncarnation };
-    const isSame = last !== null && canonicalJson(last) === canonicalJson(this.#ends);
+    const isSame = isSameContent(last, this.#ends);
     return isSame ? { ...rest, bytes } : { ...this.#ends, ...rest, bytes };
   }
 }

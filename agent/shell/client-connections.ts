@@ -68,7 +68,8 @@ export async function listConnections(ips: readonly string[], known: ReadonlySet
         const [, ip = "", port = "", remote, state] = TABLE_LINE.exec(line) ?? [];
         if (state === LISTENING) ports.add(port);
         if (state !== ESTABLISHED || !wanted.has(ip) || !ports.has(port)) continue;
-        const key = `${ip}:${port} ${remote}`;
+        // Joined into a new string: a template would keep its parts, and with them the whole page.
+        const key = [ip, ":", port, " ", remote].join("");
         if (found.size < LISTED_MAX || known.has(key)) found.add(key);
       }
     }

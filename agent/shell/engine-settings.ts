@@ -11,11 +11,14 @@ const LATE_COMPILE_FLAG = process.versions.v8.startsWith("11.")
   ? "--interrupt-budget=1500000"
   : "--invocation-count-for-turbofan=30000";
 
+/** The young generation is too small to share: waiting for other threads takes longer. */
+const OWN_THREAD_FLAG = "--no-parallel-scavenge";
+
 let isCompacting = false;
 
 /** Call it once, when the process starts. */
 export function tuneEngine(): void {
-  setFlagsFromString(`${HEAP_GROWTH_FLAG} ${LATE_COMPILE_FLAG}`);
+  setFlagsFromString(`${HEAP_GROWTH_FLAG} ${LATE_COMPILE_FLAG} ${OWN_THREAD_FLAG}`);
 }
 
 /**

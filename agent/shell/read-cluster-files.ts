@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { codeOf, digestText } from "../../base/index.ts";
+import { codeOf, digestText, rememberByText } from "../../base/index.ts";
 import type { ClusterConfig, Problem } from "../core/model/index.ts";
 import {
   type Authkeys,
@@ -116,7 +116,7 @@ function checkKeyFile(path: string): readonly Problem[] {
 
 /** Checks the text of a cluster.yaml; `path` names it in the problems. */
 export function parseClusterText(path: string, text: string): ReturnType<typeof parseClusterFile> {
-  const read = readYaml(parseDocument(text));
+  const read = readYamlText(text);
   if (read.kind === "bad") {
     const { found } = read;
     const expected = "must be YAML";
@@ -130,3 +130,6 @@ export function parseClusterText(path: string, text: string): ReturnType<typeof 
   });
   return { kind: "refused", problems };
 }
+
+/** Every inspection reads the file again. */
+const readYamlText = rememberByText((text) => readYaml(parseDocument(text)));

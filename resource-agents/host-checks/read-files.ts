@@ -22,7 +22,8 @@ export function readText(path: string): string {
 /** The names in a folder; empty when it cannot be read. */
 export function listFolder(path: string): string[] {
   try {
-    return readdirSync(path);
+    // Most folders of drop-ins do not exist, and an exception costs ten times the question.
+    return existsSync(path) ? readdirSync(path) : [];
   } catch {
     return [];
   }

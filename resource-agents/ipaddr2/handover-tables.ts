@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { groupBy, messageOf } from "../../base/index.ts";
+import { groupBy, messageOf, rememberByText } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { inRounds } from "../in-rounds.ts";
 import { loadTable, nftOf, type Ruleset, removeTable } from "../nft/index.ts";
@@ -68,7 +68,7 @@ async function loadShared(alike: readonly Rules[]): Promise<string | null> {
   if (problem !== null) return problem;
   mkdirSync(first.context.runFolder, { recursive: true });
   const own = noteOf(first.context, side);
-  for (const path of paths) rmSync(path, { force: true });
+  for (const path of paths.filter(existsSync)) rmSync(path, { force: true });
   writeFileSync(own, `${sinceBootMs()} ${table}`);
   for (const path of paths.slice(1)) linkSync(own, path);
   return null;
@@ -118,9 +118,12 @@ function noteOf({ runFolder, resource }: TableContext, side: Side): string {
 
 /** nft takes letters, digits and underscores; ids of resources may hold more. */
 export function tableName(ids: string, side: Side): string {
-  const digest = createHash("sha256").update(ids).digest("hex").slice(0, 12);
-  return `lb_handover_${side}_${digest}`;
+  return `lb_handover_${side}_${digestOf(ids)}`;
 }
+
+const digestOf = rememberByText((ids) =>
+  createHash("sha256").update(ids).digest("hex").slice(0, 12),
+);
 
 /** Monotonic milliseconds, the same for all processes of the host. */
 export function sinceBootMs(): number {

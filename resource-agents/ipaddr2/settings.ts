@@ -1,5 +1,5 @@
 import { isIP, isIPv4, SocketAddress } from "node:net";
-import { findNamedPath, HANDOVER_DEFAULT_S, PATHS } from "../../base/index.ts";
+import { findNamedPath, HANDOVER_DEFAULT_S, PATHS, rememberByText } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { parseInteger, parseOcfBoolean, textParameter } from "../contract.ts";
 import {
@@ -55,6 +55,12 @@ export interface IpSettings {
 
 /** Reads the parameters of an address without looking at the host. */
 export function readIpSettings(context: ResourceAgentContext): SettingsResult<IpSettings> {
+  return readOnce(JSON.stringify([context.parameters, context.network?.().implied]), context);
+}
+
+const readOnce = rememberByText((_text, context: ResourceAgentContext) => parseSettings(context));
+
+function parseSettings(context: ResourceAgentContext): SettingsResult<IpSettings> {
   const problems: string[] = [];
   const reading = { context, problems };
   const count = (name: string) => readInteger(reading, name, { min: 0, max: ARP_COUNT_MAX });

@@ -7,6 +7,7 @@ import { messageOf } from "../../base/index.ts";
 import { runCommand } from "../child-process.ts";
 import type { AddressRequest, AddressTable, KernelAddress } from "../contract.ts";
 import { type CommandResult, isDone } from "../contract.ts";
+import { oncePerTurn } from "../in-rounds.ts";
 import { announceAddress } from "./announce-address.ts";
 import { type NeighbourTable, parseNeighbours, whoHas } from "./neighbours.ts";
 import { parseShownNics, type ShownNic } from "./shown-nics.ts";
@@ -60,13 +61,17 @@ export function ipCommandTable(options: IpCommandOptions): AddressTable {
  * it is removed or expires: other resources, or the host's own address that came back after it.
  */
 export function keepSecondaries({ ip, nic }: Pick<AddressRequest, "ip" | "nic">): void {
+  if (!ip.includes(":")) promoteSecondaries(nic);
+}
+
+const promoteSecondaries = oncePerTurn((nic: string): void => {
   const path = `/proc/sys/net/ipv4/conf/${nic}/promote_secondaries`;
   try {
-    if (!ip.includes(":") && readFileSync(path, "utf8").trim() === "0") writeFileSync(path, "1");
+    if (readFileSync(path, "utf8").trim() === "0") writeFileSync(path, "1");
   } catch {
     // The interface has gone, or a container forbids it: the address is needed all the same.
   }
-}
+});
 
 function neighbourTable(options: IpCommandOptions): NeighbourTable {
   return {

@@ -1,5 +1,5 @@
 /** Changes that one side of a split has made: finding them, and making them again. */
-import { canonicalJson } from "../../../base/index.ts";
+import { isSameContent } from "../../../base/index.ts";
 import type { Change, Cib, NodeName, UnsharedChange } from "../model/index.ts";
 import { editCib } from "./change/apply-changes.ts";
 import { hasSameContent } from "./parse-cib.ts";
@@ -120,7 +120,7 @@ function asReplacing(
     const { id } = own;
     const twin = theirs.find((other) => other.kind === "createResource" && other.id === id);
     const wasDeleted = all.some((other) => other.kind === "deleteResource" && other.id === id);
-    const isClash = twin !== undefined && canonicalJson(twin) !== canonicalJson(own);
+    const isClash = twin !== undefined && !isSameContent(twin, own);
     return isClash && !wasDeleted ? [{ kind: "deleteResource", id }] : [];
   });
   return deletions.length === 0 ? null : { ...one, changes: [...deletions, ...one.changes] };

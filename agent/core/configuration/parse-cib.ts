@@ -1,6 +1,6 @@
 /** A configuration as a whole: read from outside, the first one, and its stamp. */
 
-import { canonicalJson, digestText } from "../../../base/index.ts";
+import { canonicalJson, digestText, isSameContent } from "../../../base/index.ts";
 import {
   CIB,
   type Cib,
@@ -95,5 +95,5 @@ function contentText(cib: Cib): string {
 }
 
 function isSameStamp(a: CibStamp, b: CibStamp): boolean {
-  return canonicalJson(a) === canonicalJson(b);
+  return isSameContent(a, b);
 }

@@ -40,20 +40,21 @@ function subtract(old: unknown, value: unknown): Difference {
   if (typeof value !== "object" || value === null) return value;
   if (typeof old !== "object" || old === null || Array.isArray(old) !== Array.isArray(value))
     return [value];
-  const [before, after] = [listMembers(old), listMembers(value)];
-  if (before.length !== after.length) return [value];
+  const before = listNames(old);
+  const after = listNames(value);
+  if (before.length !== after.length || after.some((name, at) => name !== before[at]))
+    return [value];
   const changed: [string, Difference][] = [];
-  for (const [at, [name, member]] of after.entries()) {
-    if (before[at]?.[0] !== name) return [value];
-    const difference = subtract(before[at][1], member);
+  for (const name of after) {
+    const difference = subtract(Reflect.get(old, name), Reflect.get(value, name));
     if (difference !== undefined) changed.push([name, difference]);
   }
   return changed.length === 0 ? undefined : Object.fromEntries(changed);
 }
 
 /** The members that JSON would have. */
-function listMembers(value: object): readonly (readonly [string, unknown])[] {
-  return Object.entries(value).filter((entry) => entry[1] !== undefined);
+function listNames(value: object): readonly string[] {
+  return Object.keys(value).filter((name) => Reflect.get(value, name) !== undefined);
 }
 
 function add(old: unknown, difference: Difference): unknown {
@@ -62,7 +63,9 @@ function add(old: unknown, difference: Difference): unknown {
   const next = (member: unknown, name: string | number): unknown =>
     Object.hasOwn(difference, name) ? add(member, difference[name]) : member;
   if (Array.isArray(old)) return old.map(next);
-  return Object.fromEntries(
-    Object.entries(old ?? {}).map(([name, one]) => [name, next(one, name)]),
-  );
+  const sum: Record<string, unknown> = isObject(old) ? { ...old } : {};
+  for (const name of Object.keys(difference)) {
+    if (Object.hasOwn(sum, name)) sum[name] = next(sum[name], name);
+  }
+  return sum;
 }

@@ -63,7 +63,9 @@ export function assignPlacements(input: SchedulerInput): Transition["placements"
 
 /** The primitives in clones, once each, as their agents are called for the first instance. */
 export function listCloned(input: SchedulerInput): readonly ClonedResource[] {
-  const present = readPresent(input);
+  // The results of operations take most of the reading, and change no definition.
+  const histories = input.histories.map((history) => ({ ...history, resources: [] }));
+  const present = readPresent({ ...input, histories });
   const instances = present.resources.flatMap((top) => (top.clone && top.children[0]) ?? []);
   return instances.flatMap(primitivesIn).flatMap((each) => {
     if (each.primitive === null) return [];

@@ -4,7 +4,7 @@
  *
  * This machine runs beside the agent's own, which hears only of changes: docs/decisions/0033.
  */
-import { canonicalJson, type Instant } from "../../../base/index.ts";
+import { canonicalJson, type Instant, isSameContent, isSameJson } from "../../../base/index.ts";
 import {
   type ClientReport,
   type Impact,
@@ -217,6 +217,8 @@ function change(step: ProberStep, changes: Partial<Prober>): ProberStep {
 }
 
 function withTurn(step: ProberStep, turn: Turn): ProberStep {
+  // Each count of the ports comes here for every address, mostly without news.
+  if (isSameJson(step.prober.turns.get(turn.probe.key), turn)) return step;
   return change(step, { turns: new Map(step.prober.turns).set(turn.probe.key, turn) });
 }
 
@@ -255,8 +257,7 @@ function followAddress(step: ProberStep, peer: ClientReport | null, now: Instant
   const noted = change(step, { traffic, ...(isLate && { stoodStillAt: now }) });
   const ports = [...(traffic?.otherPorts ?? []), ...(peer?.otherPorts ?? [])];
   const isSame = ports.length + otherPorts.length === 0;
-  const next =
-    isSame || canonicalJson(ports) === canonicalJson(otherPorts) ? noted : plan(noted, ports, now);
+  const next = isSame || isSameContent(ports, otherPorts) ? noted : plan(noted, ports, now);
   return tellErring(next);
 }
 
@@ -310,7 +311,7 @@ function tellErring(step: ProberStep): ProberStep {
       keys.includes(subjectKey(subject)) ? [] : toAnswer(subject, "gone"),
     ),
     ...erring.flatMap((one) => {
-      if (before.some((known) => canonicalJson(known) === canonicalJson(one))) return [];
+      if (before.some((known) => isSameContent(known, one))) return [];
       const impact: Impact = one.outcome === "failing" ? "most" : "some";
       return { ...toAnswer(one.subject, one.outcome), detail: one.detail, impact };
     }),
@@ -539,7 +540,7 @@ function tell(
     before?.impact === "most" && bad?.outcome === turn.bad?.outcome && (isBad || !isEvidence);
   const impact = judged === "unknown" && isAsBefore ? "most" : judged;
   const told = { outcome, detail, impact };
-  const isNews = canonicalJson(told) !== canonicalJson(before);
+  const isNews = !isSameContent(told, before);
   const isReported = isNews || isSuspect;
   // A result that the agent has not heard proves nothing to it.
   const streak = isReported ? turn.streak : Math.min(0, turn.streak);

@@ -1,5 +1,5 @@
 /** The state of the service watch, and the evidence that changes it. */
-import { canonicalJson, compareText, earliest, type Instant } from "../../../base/index.ts";
+import { compareText, earliest, type Instant, isSameContent } from "../../../base/index.ts";
 import {
   type ClientReport,
   type Departure,
@@ -277,7 +277,7 @@ function chooseFocus(watch: ServiceWatch, now: Instant): Pick<ServiceWatch, "foc
     .map(([key, everyMs]) => ({ key, everyMs }))
     .sort((a, b) => a.everyMs - b.everyMs || compareText(a.key, b.key))
     .slice(0, SUSPECTS_MAX);
-  const isSameFocus = canonicalJson(focus) === canonicalJson(watch.focus);
+  const isSameFocus = isSameContent(focus, watch.focus);
   return { focus: isSameFocus ? watch.focus : focus, bursts };
 }
 

@@ -8,7 +8,7 @@
  *
  * If both nodes run resources, each plays both roles.
  */
-import { canonicalJson, type Instant } from "../../../base/index.ts";
+import { type Instant, isSameContent } from "../../../base/index.ts";
 import type { PromiseReport, StoredPromises } from "../model/index.ts";
 
 const WRITE_AGAIN_MS = 5000;
@@ -71,7 +71,7 @@ export function exchangePromises(
   const report = { isSilent, request: next.request, isBound, granted };
   // A healthy pair exchanges nothing. But any report gets a reply, and a promise needs one to end.
   const known = state.sent ?? (peer === null && !isGiven ? EMPTY_REPORT : null);
-  if (!isPeerAble || canonicalJson(report) === canonicalJson(known)) {
+  if (!isPeerAble || isSameContent(report, known)) {
     const isSame = next.isHeld === state.isHeld && isGiven === state.isGiven;
     return { state: isSame && next.request === state.request ? state : next, report: null };
   }

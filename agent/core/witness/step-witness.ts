@@ -1,5 +1,5 @@
 /** Queries the store when a query is due, and draws the conclusions from its answers. */
-import { canonicalJson, earliest, type Instant } from "../../../base/index.ts";
+import { earliest, type Instant, isSameContent } from "../../../base/index.ts";
 import type {
   WitnessAnswer,
   WitnessQuery,
@@ -60,7 +60,7 @@ export function acceptAnswer(
     return { ...state, open: null, trouble };
   }
   const { records, wasWritten } = answer;
-  const isSame = canonicalJson(records.peer) === canonicalJson(state.records?.peer ?? null);
+  const isSame = isSameContent(records.peer, state.records?.peer ?? null);
   const hasWritten = wasWritten && open.query.write.own !== undefined;
   const separation = notePassed(state, records, now);
   const heard: Witness = {
@@ -130,7 +130,7 @@ function hasForgotten(
 ): boolean {
   if (trouble !== null || known === null) return true;
   const isLatest = records.own?.by === node && records.own.count === count;
-  return !(hasWritten || isLatest || canonicalJson(records.own) === canonicalJson(known.own));
+  return !(hasWritten || isLatest || isSameContent(records.own, known.own));
 }
 
 /** The last answer is so old that the peer may have won, and an older copy been restored since. */
@@ -218,7 +218,7 @@ function isUnaware({ keepsRecords, peer: name }: Witness, { peer }: WitnessRecor
 function isStillGood(state: Witness, facts: WitnessFacts, next: WitnessRecord): boolean {
   const { records, separation, isPeerAnswered, peer } = state;
   const own = records?.own ?? null;
-  if (own === null || canonicalJson({ ...next, count: own.count }) !== canonicalJson(own)) {
+  if (own === null || !isSameContent({ ...next, count: own.count }, own)) {
     return false;
   }
   if (separation !== null) return next.right === "sole" && records?.peer?.by !== peer;

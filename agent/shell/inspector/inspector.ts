@@ -118,7 +118,9 @@ export class Inspector {
   /** Resources whose check has not ended: it is under way, or was abandoned. */
   readonly #hanging = new Set<string>();
   #timer: NodeJS.Timeout | null = null;
+  /** The occasion of the last inspection, and that of the last tick. */
   #occasion = "";
+  #tickOccasion = "";
   #dueAtMs = 0;
   #pass = 0;
   /** True while a folder is full: a check every second clears the warning with its cause. */
@@ -160,9 +162,12 @@ export class Inspector {
     if (!this.#ports.isBusy()) void this.#ports.testSelf?.(false);
     const occasion = this.#ports.occasion();
     const isAsked = this.#askedId > this.#begunId;
+    // Many resources take seconds to inspect, so they wait until the changes have stopped.
+    const isChanging = this.#last.size > ADDRESSES_OF_TURN_MAX && occasion !== this.#tickOccasion;
+    this.#tickOccasion = occasion;
     const isDue =
       isAsked ||
-      occasion !== this.#occasion ||
+      (occasion !== this.#occasion && !isChanging) ||
       performance.now() >= this.#dueAtMs ||
       (this.#isHostAmiss && !hasTrouble((await this.#lookAtHost()).host));
     const orders = isDue ? this.#ports.resources() : null;

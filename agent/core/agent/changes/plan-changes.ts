@@ -1,5 +1,5 @@
 /** Requests for changes: passed on to the DC, and planned there. */
-import type { Instant } from "../../../../base/index.ts";
+import { groupBy, type Instant } from "../../../../base/index.ts";
 import { applyChanges } from "../../configuration/index.ts";
 import { estimateTimes } from "../../history/index.ts";
 import { isUnheard } from "../../messaging/index.ts";
@@ -121,11 +121,11 @@ function listTrials(
   without: Pick<Transition, "actions">,
 ): readonly MonitorTrial[] {
   const known = new Set(without.actions.flatMap(trialOf).map(keyOf));
+  const byResource = groupBy(actions, (action) => orderOf(action)?.resource);
   const isTouched = ({ resource }: OperationRequest, operation: string, node?: string): boolean =>
-    actions.some((action) => {
-      const order = orderOf(action);
+    (byResource.get(resource) ?? []).some((action) => {
       const isThere = node === undefined || action.node === node;
-      return isThere && order?.resource === resource && order.operation === operation;
+      return isThere && orderOf(action)?.operation === operation;
     });
   return actions
     .flatMap(trialOf)

@@ -4,7 +4,7 @@
  * winner. A change for which that is not possible is reported until somebody resolves it.
  */
 
-import { canonicalJson, type Instant } from "../../../../base/index.ts";
+import { canonicalJson, type Instant, isSameContent } from "../../../../base/index.ts";
 import {
   descendsFrom,
   isForGood,
@@ -151,7 +151,7 @@ function findMissing(state: AgentState, winner: Cib): readonly MissingChange[] {
 
 /** Notes the copies on the disk. An unchanged list keeps the state as it is. */
 export function listSetAside(state: AgentState, copies: readonly SetAsideCopy[]): AgentState {
-  const isSame = canonicalJson(copies) === canonicalJson(state.setAside);
+  const isSame = isSameContent(copies, state.setAside);
   return isSame ? state : { ...state, setAside: copies };
 }
 

@@ -3,7 +3,7 @@
  * the peer: with the whole result if it has changed, otherwise only with the time.
  */
 
-import { canonicalJson, groupBy, type Instant, type Obstacle } from "../../../../base/index.ts";
+import { groupBy, type Instant, isSameContent, type Obstacle } from "../../../../base/index.ts";
 import type { AgentEvent, Inspection } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
 import { watchAfterRing } from "../../service-watch/index.ts";
@@ -28,7 +28,7 @@ export function acceptInspection(
   const { inspection, wallMs } = found;
   const { here, isShared } = state.inspections;
   const hostHere = found.hostFacts ?? state.inspections.hostHere;
-  const isSame = here !== null && canonicalJson(here.inspection) === canonicalJson(inspection);
+  const isSame = here !== null && isSameContent(here.inspection, inspection);
   const known = { inspection, atWallMs: wallMs };
   const noted = withInspections(state, { here: known, hostHere, isShared: isSame && isShared });
   return inTurn(noted, [
@@ -133,7 +133,7 @@ function logWarnings(state: AgentState, before: Inspection | null, after: Inspec
 
 function logBlockers(state: AgentState, before: Inspection | null, after: Inspection): AgentStep {
   const is = listProblems(after, "blocks");
-  const isSame = canonicalJson(listProblems(before, "blocks")) === canonicalJson(is);
+  const isSame = isSameContent(listProblems(before, "blocks"), is);
   if (isSame) return withoutEffects(state);
   const first = is[0]?.problem;
   const line =

@@ -2,7 +2,7 @@
  * Carries the maintenance of backends over moves, reloads and crashes. Each running server is read
  * once a second and around its operations. The orders are stored, and shared with the peer.
  */
-import { canonicalJson, findServer, type Step } from "../../../../base/index.ts";
+import { findServer, isSameContent, type Step } from "../../../../base/index.ts";
 import {
   type BackendOrder,
   followBackends,
@@ -174,7 +174,7 @@ function keep(
 }
 
 function differs(one: object, other: object): boolean {
-  return one !== other && canonicalJson(one) !== canonicalJson(other);
+  return !isSameContent(one, other);
 }
 
 function takesOrders({ agent }: Pick<OperationRequest, "agent">): boolean {

@@ -9,10 +9,10 @@
  * The first two need no timer: the agent takes a turn each second on an idle node too.
  */
 import {
-  canonicalJson,
   earliest,
   type Instant,
   inTurn,
+  isSameContent,
   type ServedListener,
   type Step,
 } from "../../../../base/index.ts";
@@ -238,7 +238,7 @@ function loadHold(
   const listeners = [...hold.listeners.values()].flat();
   const rule = listeners.length === 0 ? null : { addresses, exempt, listeners };
   const isOld = rule !== null && now - hold.loadedAt >= holdAgainMs;
-  if (!isOld && canonicalJson(rule) === canonicalJson(hold.rule)) {
+  if (!isOld && isSameContent(rule, hold.rule)) {
     return only({ ...state, hold: { ...hold, isBusy: false } });
   }
   return only({ ...state, hold: { ...hold, rule, loadedAt: now } }, { kind: "loadHold", rule });
@@ -283,7 +283,7 @@ function withChanges(keys: Keys, text: string, adding: "+" | "-", sizeMax: numbe
   const next = new Set(keys);
   for (const [, sign, local, remote] of text.matchAll(/^([+-])(\S{13,37}) (\S{13,37})$/gm)) {
     // A new string: a part of the text would keep all of it in memory.
-    const key = `${local} ${remote}`;
+    const key = [local, remote].join(" ");
     if (sign !== adding) next.delete(key);
     else if (next.size < sizeMax) next.add(key);
   }

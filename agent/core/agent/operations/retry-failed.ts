@@ -7,7 +7,7 @@
  * Each wait is a share of the time since the first failure, so the waits grow.
  */
 
-import { canonicalJson, type Instant } from "../../../../base/index.ts";
+import { type Instant, isSameContent } from "../../../../base/index.ts";
 import {
   type Barred,
   isAnyDown,
@@ -82,8 +82,7 @@ export function retryFailed(state: AgentState, now: Instant): AgentStep {
     }),
   ];
   // A step that changes nothing is not recorded, and a standby may be barred for weeks.
-  const noted =
-    canonicalJson(retries) === canonicalJson(state.retries) ? state : { ...state, retries };
+  const noted = isSameContent(retries, state.retries) ? state : { ...state, retries };
   if (allowed.length === 0) return isDown ? checkSoon(noted, cases, now) : withoutEffects(noted);
   return inTurn(noted, [
     ...allowed.map((one) => (next: AgentState) => retry(next, one, now)),

@@ -43,7 +43,7 @@ export function enterHolding(record: readonly Holding[], entry: ResourceHistory)
     isPromoted: isPromoted(entry) || kept?.isPromoted === true,
     ip: ipOf(call ? { ...entry, lastCall: call } : entry) ?? before?.ip ?? null,
   };
-  return before ? record.map((one) => (one === before ? holding : one)) : [...record, holding];
+  return before ? record.with(record.indexOf(before), holding) : [...record, holding];
 }
 
 function decideState(

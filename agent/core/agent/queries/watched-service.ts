@@ -1,6 +1,6 @@
 /** The service as its watch sees it: what is watched, and what is wrong. */
 
-import { canonicalJson, type Instant, rememberFor } from "../../../../base/index.ts";
+import { type Instant, isSameContent, rememberFor } from "../../../../base/index.ts";
 import type {
   Cib,
   ClientReport,
@@ -113,8 +113,7 @@ export function hasSameWatchContext(a: AgentState, b: AgentState): boolean {
   const context = ["cib", "localHistory", "peerHistory", "meeting", "ring", "slowServers"] as const;
   const isSame = context.every((name) => a[name] === b[name]);
   const [before, after] = [a.serviceWatch.there, b.serviceWatch.there];
-  const arePagesSame =
-    before === after || canonicalJson(pagesOf(before)) === canonicalJson(pagesOf(after));
+  const arePagesSame = before === after || isSameContent(pagesOf(before), pagesOf(after));
   return (
     isSame && arePagesSame && a.survey === b.survey && a.inspections.there === b.inspections.there
   );
@@ -158,7 +157,8 @@ export function listServiceFaults({ serviceWatch }: AgentState, isHere: boolean)
 
 /** The worst fault of a node that has the clients, with what it means for them; null: none. */
 export function findWorstFault(state: AgentState, isHere: boolean) {
-  const faults = hasClients(state, isHere) ? listServiceFaults(state, isHere) : [];
+  const faults = listServiceFaults(state, isHere);
+  if (faults.length === 0 || !hasClients(state, isHere)) return null;
   const levels = (["failing", "unknown", "degraded"] as const).flatMap((level) => {
     const own = faults.filter((one) => levelOf(one) === level);
     return own[0] === undefined ? [] : [{ level, fault: own[0], faults: own }];

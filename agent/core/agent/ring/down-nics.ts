@@ -1,8 +1,9 @@
 /** Network interfaces of this host without a carrier, and which of them matter. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { listPrimitives, type ResourceId } from "../../model/index.ts";
+import type { ResourceId } from "../../model/index.ts";
 import { listConfigured } from "../queries/dead-nics.ts";
+import { findPrimitive } from "../queries/effective-values.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /** Most interfaces that are remembered: those of containers come and go under new names. */
@@ -39,7 +40,7 @@ export function noteAddress(
 ): AgentState {
   const { addressNics, cib } = state;
   if (addressNics.get(resource) === nic) return state;
-  const known = new Set(listPrimitives(cib).map(({ id }) => id));
-  const kept = [...addressNics].filter(([id]) => known.has(id));
-  return { ...state, addressNics: new Map([...kept, [resource, nic]]) };
+  const placed = new Map(addressNics);
+  for (const id of addressNics.keys()) if (findPrimitive(cib, id)?.id !== id) placed.delete(id);
+  return { ...state, addressNics: placed.set(resource, nic) };
 }

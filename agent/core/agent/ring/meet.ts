@@ -1,7 +1,7 @@
 /**
  * A ring of two: its channel, the meeting of its nodes, and the reports of the heartbeat process.
  */
-import { assert, canonicalJson, type Instant } from "../../../../base/index.ts";
+import { assert, type Instant, isSameContent } from "../../../../base/index.ts";
 import { listAncestors, stampOf } from "../../configuration/index.ts";
 import { openChannel, receivePacket, stepTime } from "../../messaging/index.ts";
 import {
@@ -295,7 +295,7 @@ export function noteRefused(
   const before = findPeerVersions(state.identity, state.heartbeat.refused);
   const noted = { ...state, heartbeat: { ...state.heartbeat, refused, speaks: ours } };
   const theirs = findPeerVersions(state.identity, refused);
-  const isKnown = canonicalJson(before) === canonicalJson(theirs);
+  const isKnown = isSameContent(before, theirs);
   if (theirs === null || isKnown) return withoutEffects(noted);
   const text = describeVersions(state.identity, { theirs, ours });
   return perform(noted, log("warning", "versionRefused", { text }));

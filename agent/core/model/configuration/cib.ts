@@ -1,4 +1,5 @@
 /** The replicated configuration. */
+import { rememberFor } from "../../../../base/index.ts";
 import type { NodeName } from "../names.ts";
 import { ALERT, type Alert } from "./alert.ts";
 import { CONSTRAINT } from "./constraint.ts";
@@ -138,11 +139,10 @@ export function renderCibVersion(version: CibVersion): string {
 
 /** All primitives of the CIB in definition order, members of groups included. */
 export function listPrimitives(cib: Cib): readonly Primitive[] {
-  // Asked several times in each step, and `flatMap` is ten times slower than a loop.
-  const primitives: Primitive[] = [];
-  for (const resource of cib.resources) primitives.push(...primitivesOf(resource));
-  return primitives;
+  return primitivesIn(cib.resources);
 }
+
+const primitivesIn = rememberFor((resources: Cib["resources"]) => resources.flatMap(primitivesOf));
 
 // Notes that are kept beside a configuration, on the disks and in messages.
 

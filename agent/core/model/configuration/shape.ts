@@ -229,15 +229,15 @@ function checkObject(
   }
   const ownKind = memberOf(place, value, "kind");
   if (kind !== null && ownKind.value !== kind) return expect(false, ownKind, kind);
+  const inside = depth === place.depth ? place : { ...place, depth };
   const isKnown = (name: string): boolean =>
     Object.hasOwn(members, name) || (name === "kind" && kind !== null);
   const unknown = Object.keys(value).filter((name) => !isKnown(name));
   return [
     ...unknown.map((name) => report(memberOf(place, value, name), "is not known")),
     ...Object.entries(members).flatMap(([name, member]) => {
-      const at = memberOf(place, value, name);
-      const isLeftOut = at.value === undefined && member.isOptional === true;
-      return isLeftOut ? [] : check(member, { ...at, depth });
+      const isLeftOut = member.isOptional === true && value[name] === undefined;
+      return isLeftOut ? [] : check(member, memberOf(inside, value, name));
     }),
   ];
 }

@@ -6,10 +6,12 @@ import {
   type Cib,
   type Clone,
   type ClusterStatus,
+  listPrimitives,
   type NameValues,
   type NodeName,
   type Primitive,
   primitivesOf,
+  type Resource,
   type ResourceId,
   withContents,
 } from "../../model/index.ts";
@@ -57,16 +59,23 @@ export function parametersIn(source: Source, primitive: Primitive): NameValues {
 
 /** All primitives in definition order, each with the parameters that its agent gets. */
 export function listPrimitivesFor(view: Viewpoint): readonly Primitive[] {
+  // The usual case costs nothing: the agent asks at every event while its peer is lost.
+  if (view.cib.resources.every(hasPlainParameters)) return listPrimitives(view.cib);
   const source = sourceFor(view);
   return view.cib.resources.flatMap((whole) => {
+    if (hasPlainParameters(whole)) return primitivesOf(whole);
     const parents = parentsIn(whole);
-    const isShared = parents.some(({ parameters }) => parameters !== undefined);
     return primitivesOf(whole).map((one) => {
-      // The usual case costs nothing: the agent asks at every event while its peer is lost.
-      if (!isShared && one.template === undefined && one.parameterSets === undefined) return one;
       return { ...one, parameters: resolveParameters(source, [one, ...parents]) };
     });
   });
+}
+
+function hasPlainParameters(whole: Resource): boolean {
+  return (
+    parentsIn(whole).every(({ parameters }) => parameters === undefined) &&
+    primitivesOf(whole).every((one) => one.template === undefined && !one.parameterSets)
+  );
 }
 
 /** Settings of a clone. They decide the ids of its instances, so rules on dates do not count. */
