@@ -440,6 +440,27 @@ export const DEFECTS: readonly Defect[] = [
     by: "agent-kill",
   },
   {
+    name: "a blocked address counts as still here",
+    file: "agent/plan/settle-plan.ts",
+    right: "one.isBlocked || !one.isManaged",
+    wrong: "false",
+    scenario: "path-cleanup-after-failed-stop",
+  },
+  {
+    name: "a word from a peer that counted as gone replaces the probes",
+    file: "arbitration/arbitration.ts",
+    right: 'peerVoice !== "silent" && peer !== "gone"',
+    wrong: 'peerVoice !== "silent"',
+    scenario: "path-address-lost-as-peer-is-heard",
+  },
+  {
+    name: "a stop that has timed out ends the drain",
+    file: "agent/drains/settle-drains.ts",
+    right: "held.has(resource) && !isStopped(resource)",
+    wrong: "held.has(resource)",
+    scenario: "drain-outlasts-late-stop",
+  },
+  {
     name: "a node relies on the peer's release after its own",
     file: "membership/step-membership.ts",
     right: 'state.stance !== null || state.word?.facts.state === "unwell"',

@@ -1,10 +1,10 @@
 /** When this node ends a drain, and when it stops forwarding: see `state/drains-part.ts`. */
 import {
-  canonicalJson,
   earliest,
   findServer,
   groupBy,
   type Instant,
+  isSameContent,
 } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import type {
@@ -14,7 +14,7 @@ import type {
   DrainReport,
   ResourceId,
 } from "../../model/index.ts";
-import { listActiveIds } from "../queries/active.ts";
+import { listActiveIds, newestRecordOf } from "../queries/active.ts";
 import { asideOf } from "../queries/asides.ts";
 import {
   drainEndsAt,
@@ -169,11 +169,15 @@ function findEnd(state: AgentState, drain: OwnDrain, now: Instant): End | null {
 
 function endDrains(state: AgentState, now: Instant): AgentStep {
   const changing = listChanging(state);
+  // A stop that has timed out leaves the address active in the history, although it may have gone.
+  const isStopped = (id: ResourceId) =>
+    newestRecordOf(state.localHistory, id)?.operation === "stop";
   const held = new Set(listActiveIds(state.localHistory));
+  const isBack = ({ resource }: OwnDrain): boolean => held.has(resource) && !isStopped(resource);
   const open = state.drains.draining.filter(
     ({ phase, resource }) => phase !== "ending" && !changing.has(resource),
   );
-  const ends = groupBy(open, (one) => (held.has(one.resource) ? "back" : findEnd(state, one, now)));
+  const ends = groupBy(open, (one) => (isBack(one) ? "back" : findEnd(state, one, now)));
   return inTurn(
     state,
     [...ends].flatMap(([end, all]) =>
@@ -256,7 +260,7 @@ function reservePorts(state: AgentState): AgentStep {
 /** The hello has the first report of a ring. */
 function share(state: AgentState, now: Instant): AgentStep {
   const told = drainReportOf(state, state.identity.local.name);
-  if (canonicalJson(told) === canonicalJson(state.drains.told)) return withoutEffects(state);
+  if (isSameContent(told, state.drains.told)) return withoutEffects(state);
   const noted = change(state, { told });
   const isOlder = hasMetPeer(state) && !drainsInBackground(state);
   if (state.meeting.sentHello === null || isOlder) return withoutEffects(noted);
