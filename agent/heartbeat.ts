@@ -27,6 +27,8 @@ const EARLY_COMPILE_FLAG = process.versions.v8.startsWith("11.")
   ? "--interrupt-budget=5000"
   : "--invocation-count-for-turbofan=300";
 
+const UNSETTLING: ReadonlySet<string> = new Set(["configure", "holdLease", "releaseLease"]);
+
 type Task = (heartbeat: RunningHeartbeat) => void;
 
 function main(): void {
@@ -49,7 +51,7 @@ function main(): void {
     onLine: (line) => {
       const command = parseHeartbeatCommand(line);
       if (command === null) return report({ kind: "warning", text: "command not understood" });
-      if (command.kind === "holdLease" || command.kind === "releaseLease") pauseOptimizer();
+      if (UNSETTLING.has(command.kind)) pauseOptimizer("settling");
       if (waiting === null && command.kind === "configure") void begin(command);
       else run((heartbeat) => heartbeat.perform(command));
     },

@@ -130,7 +130,7 @@ export function openAheadLink(
   };
   return {
     probe: ({ probeId, targets, waitMs }) => {
-      pauseOptimizer();
+      pauseOptimizer("takeover");
       // The first probe is that of a living peer: there is time for a fork.
       announcer ??= openAnnouncer();
       const answers = targets.map((target) =>

@@ -42,21 +42,28 @@ function moveToRootGroup(): boolean {
   }
 }
 
-/** Longer than a takeover of the profile `instant`, with the agent's part. */
-const UNOPTIMIZED_MS = 250;
-let optimizesAgain: NodeJS.Timeout | undefined;
+const UNOPTIMIZED_MS = {
+  /** Longer than a takeover of the profile `instant`, with the agent's part. */
+  takeover: 250,
+  /** After a start or a move, the states keep changing form, and each form is compiled anew. */
+  settling: 20_000,
+} as const;
+let pause: { readonly endsAtMs: number; readonly timer: NodeJS.Timeout } | null = null;
 
 /**
- * Keeps V8 from optimizing for a moment. It does so on this thread, for up to 15 ms at a time, and
+ * Keeps V8 from optimizing for a while. It does so on this thread, for up to 15 ms at a time, and
  * just when a takeover runs code that is seldom run.
  */
-export function pauseOptimizer(): void {
-  if (optimizesAgain === undefined) setFlagsFromString("--no-opt");
-  clearTimeout(optimizesAgain);
-  optimizesAgain = setTimeout(() => {
-    optimizesAgain = undefined;
+export function pauseOptimizer(during: keyof typeof UNOPTIMIZED_MS): void {
+  const endsAtMs = performance.now() + UNOPTIMIZED_MS[during];
+  if (pause === null) setFlagsFromString("--no-opt");
+  else if (pause.endsAtMs > endsAtMs) return;
+  clearTimeout(pause?.timer);
+  const end = (): void => {
+    pause = null;
     setFlagsFromString("--opt");
-  }, UNOPTIMIZED_MS).unref();
+  };
+  pause = { endsAtMs, timer: setTimeout(end, UNOPTIMIZED_MS[during]).unref() };
 }
 
 /** The time of day on this host `agoMs` ago, as people read it: `10:41:07`. */
