@@ -230,8 +230,11 @@ function closePools(state: AgentState, now: Instant): AgentStep {
 function stopForwarding(state: AgentState, now: Instant): AgentStep {
   const { forwarding, stopped, aloneAt } = state.drains;
   const { draining, problem } = drainReportOf(state, state.identity.peer.name);
-  const held = new Set(listActiveIds(state.localHistory));
-  const inHandover = listActiveIds(state.peerHistory).filter((resource) => held.has(resource));
+  // By the ownership record: a refresh erases the histories, also between the steps of a handover.
+  const listUnreleased = (host: "local" | "peer") =>
+    state.ownership[host].filter((one) => one.state !== "released").map(({ resource }) => resource);
+  const held = new Set(listUnreleased("local"));
+  const inHandover = listUnreleased("peer").filter((resource) => held.has(resource));
   const needed = new Set([...draining, ...inHandover]);
   // The clients of a host that has gone would wait for nothing.
   const isGone = state.ring?.reason === "tokenLost" || state.ring?.reason === "goodbye";
