@@ -206,9 +206,9 @@ export function ask(sim: Simulation, side: Side, request: ApiRequest): boolean {
     sim.meetings.noteUnblocked(host);
   }
   if (what === "stopNode") sim.unattended.noteStop(host);
-  if (isLook) sim.checks.forgetStops(null);
   if (request.kind === "command" && isLook && "resource" in request.command) {
     const { resource } = request.command;
+    sim.checks.noteCleanup(host, resource);
     if (resource !== null) sim.doubles.noteRefreshed(resource);
   }
   const dated = "atWallMs" in request ? { ...request, atWallMs: host.wallMs() } : request;

@@ -8,6 +8,7 @@ import {
   compareCibVersion,
   isSameRing,
   LINEAGE_MAX,
+  listPrimitives,
   type OperationOutcome,
   type OperationRequest,
   type ResourceId,
@@ -162,11 +163,18 @@ export class Checks {
     else this.#failedStops.add(key);
   }
 
-  /** Doubts about what a node stopped end with its processes, or when a person says so. */
-  forgetStops(host: Host | null): void {
-    const isOfHost = (key: string): boolean => host === null || key.startsWith(`${host.name} `);
+  /** A cleanup ends the doubts about the resource that it names; that of a group or of all, all. */
+  noteCleanup(host: Host, named: ResourceId | null): void {
+    const { cib } = host.disk.content;
+    const isSingle = cib !== null && listPrimitives(cib).some(({ id }) => id === named);
+    if (!isSingle) this.#failedStops.clear();
+    for (const { name } of this.#sim.hosts) this.#failedStops.delete(`${name} ${named}`);
+  }
+
+  /** Doubts about what a node stopped end with its processes. */
+  forgetStops(host: Host): void {
+    const isOfHost = (key: string): boolean => key.startsWith(`${host.name} `);
     for (const key of [...this.#failedStops]) if (isOfHost(key)) this.#failedStops.delete(key);
-    if (host === null) return;
     for (const key of [...this.#demotions]) if (isOfHost(key)) this.#demotions.delete(key);
     for (const key of [...this.#stopsUnderWay]) if (isOfHost(key)) this.#stopsUnderWay.delete(key);
   }

@@ -214,7 +214,14 @@ export class Doubles {
     const isUnanswered =
       this.#wasApart || isFresh || (ip !== null && this.#isLeft(other, resource));
     if (isUnanswered && this.#letsBothServe(other)) return "no answer could come";
-    return ip === null && this.#isUnended(other, resource) ? "a server that nothing ends" : null;
+    const isUnended = this.#isUnended(other, resource) || this.#endsStartAfterHang(host);
+    return ip === null && isUnended ? "a server that nothing ends" : null;
+  }
+
+  /** An agent that hung amid a start could not stop that server either. A watchdog could. */
+  #endsStartAfterHang({ agent }: Host): boolean {
+    const isWaking = agent !== null && this.#now - agent.resumedAtMs <= WAKING_MS;
+    return isWaking && this.#sim.config.watchdog === undefined;
   }
 
   /** Nobody can ask for a server: only a witness, a watchdog or the peer's tokens end it. */
@@ -260,7 +267,8 @@ export class Doubles {
   #isUnaware({ side, isPaused, freezes, resumedAtMs, clockResumedAtMs }: Host): boolean {
     const { network, witness, tokenTimeoutMs } = this.#sim;
     const goesForMs = this.#now - resumedAtMs;
-    if (isPaused || goesForMs <= WAKING_MS) return true;
+    // Off a segment a start does not ask again, so it rests on the last probe of the host.
+    if (isPaused || goesForMs <= (network.path.hasArp ? WAKING_MS : PROBE_AGE_MAX_MS)) return true;
     // Longer if its clock stood too, and the witness has not answered since (decision 0028).
     const isCutOff = witness !== null && witness.answeredAtMs[side] <= resumedAtMs;
     const hasLostTime = isCutOff && clockResumedAtMs === resumedAtMs;

@@ -96,6 +96,8 @@ export class AgentProcess {
   readonly startedAtMs: number;
   /** Since when the main loop stands still; null: it goes on. */
   hungAtMs: number | null = null;
+  /** When its last hang ended. */
+  resumedAtMs = Number.NEGATIVE_INFINITY;
   #isEnding = false;
   /** Its own; that of the host may still be the previous agent's. */
   #heartbeat: HeartbeatProcess | null = null;
@@ -252,6 +254,7 @@ export class AgentProcess {
   unhang(): void {
     if (!this.isHung || !this.life.isAlive) return;
     this.hungAtMs = null;
+    this.resumedAtMs = this.#ports.timeline.nowMs;
     this.life.resume(5);
   }
 
