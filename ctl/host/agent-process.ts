@@ -49,7 +49,11 @@ export function isUnitActive(): boolean {
 }
 
 /** As in lb-agent.service. */
-const MEMORY_SETTINGS = { NODE_OPTIONS: "--max-semi-space-size=4", MALLOC_ARENA_MAX: "1" };
+const MEMORY_SETTINGS = {
+  NODE_OPTIONS: "--max-semi-space-size=4",
+  MALLOC_ARENA_MAX: "1",
+  MALLOC_MMAP_THRESHOLD_: "131072",
+};
 
 /** Asks a running agent whether it has finished starting. */
 type AskIsUp = () => Promise<boolean>;
