@@ -4,10 +4,14 @@ import { messageOf } from "../../../base/index.ts";
 import { type AgentClient, connectAgent } from "../../../ctl/agent-client/connect.ts";
 import { findAgent } from "../../../ctl/agent-client/find-agent.ts";
 import { readPaths } from "../../../ctl/paths.ts";
-import type { Host } from "../index.ts";
 
 const WATCH_MAX_MS = 3000;
 const PERSON = { by: "test", command: "", terminal: "" };
+
+/** A host of the lab, or one with systemd. */
+interface Host {
+  readonly initPid: number | null | undefined;
+}
 
 /** The API of a host's agent; null: it does not answer. */
 export async function connectTo(host: Host): Promise<AgentClient | null> {

@@ -28,8 +28,6 @@ function main(): void {
     probeOnce(plan, (record, isLate) => {
       state.output += encodeProbe(record, isLate);
     });
-  });
-  everyMs(plan.intervalMs, () => {
     const owners = sampleOwners(state.hosts, holds);
     if (owners.join() === state.owners) return;
     state.owners = owners.join();

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 import { isIPv6 } from "node:net";
 
 /** Tells whether the host with this PID 1 holds the address, as its own kernel sees it. */
@@ -29,12 +29,23 @@ export function expandIpv6(address: string): string {
   return [...left, ...middle, ...right].map((group) => group.padStart(4, "0")).join("");
 }
 
+/** For all readings: `readFileSync` would allocate new buffers 400 times a second. */
+const PAGE = Buffer.alloc(4096);
+
 /** A host that is dead or dying has no network to read: it holds nothing. */
-function readNet(initPid: number, file: string): string {
+function readNet(initPid: number, name: string): string {
+  let file: number | undefined;
   try {
-    return readFileSync(`/proc/${initPid}/net/${file}`, "latin1");
+    file = openSync(`/proc/${initPid}/net/${name}`, "r");
+    let text = "";
+    for (let length = readSync(file, PAGE); length > 0; length = readSync(file, PAGE)) {
+      text += PAGE.toString("latin1", 0, length);
+    }
+    return text;
   } catch {
     return "";
+  } finally {
+    if (file !== undefined) closeSync(file);
   }
 }
 

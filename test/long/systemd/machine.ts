@@ -1,4 +1,4 @@
-import type { ChildProcess } from "node:child_process";
+import { type ChildProcess, execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { monotonicMs, pause } from "../../lab/clock.ts";
@@ -58,6 +58,9 @@ export class Machine {
     this.#room = room;
     this.#onChange = onChange;
     this.#folder = join(room.work, name);
+    // In memory: a host that waits for a disk which other tests keep busy answers late.
+    mkdirSync(this.#folder, { recursive: true });
+    execFileSync("mount", ["-t", "tmpfs", "-o", "mode=755", "lb-disk", this.#folder]);
     for (const part of ["work", "root"]) mkdirSync(join(this.#folder, part), { recursive: true });
     writeHostFiles(this.#upper, name, room.names);
     chmodSync(this.#upper, 0o755);

@@ -2,6 +2,7 @@ import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 import { activeNode, type Status } from "../../drill/status.ts";
 import { monotonicMs, pause } from "../../lab/clock.ts";
 import { orderedCommands, type ServerName, warmCommands } from "../../lab/guide-commands.ts";
+import { askStatus } from "../../lab/pair/watch-status.ts";
 import type { Machine } from "./machine.ts";
 import type { Recorder } from "./recorder.ts";
 
@@ -29,6 +30,7 @@ export const LIMIT_MS = 180_000;
 /** The same for a command of lbctl, in seconds. */
 export const WAIT = `--wait=${LIMIT_MS / 1000}`;
 const POLL_MS = 100;
+const POLL_MOST_MS = 250;
 
 /** Builds the cluster by lbctl alone, started and enabled by systemd; throws when it is not. */
 export async function foundCluster(pair: Pair): Promise<void> {
@@ -117,10 +119,12 @@ export async function until(
   limitMs: number,
   holds: () => boolean | Promise<boolean>,
 ): Promise<void> {
-  const end = monotonicMs() + limitMs;
+  const beganAt = monotonicMs();
   while (!(await holds())) {
-    if (monotonicMs() > end) throw new Error(`not within ${limitMs} ms: ${what}`);
-    await pause(20);
+    const waitedMs = monotonicMs() - beganAt;
+    if (waitedMs > limitMs) throw new Error(`not within ${limitMs} ms: ${what}`);
+    // Many questions start a program, so a long wait asks less often.
+    await pause(Math.min(POLL_MOST_MS, Math.max(20, waitedMs / 10)));
   }
 }
 
@@ -133,12 +137,8 @@ async function activeSeenBy(
   machine: Machine,
 ): Promise<{ readonly active?: string; readonly why: string }> {
   if (machine.initPid === null) return { why: `${machine.name} is down` };
-  const argv = ["lbctl", "status", "--output-format", "json"];
-  const { status, stdout, stderr } = await machine.run(argv, { timeoutMs: LIMIT_MS });
-  if (status !== 0) return { why: `lbctl status on ${machine.name}: ${stderr.trim()}` };
-  const parsed: unknown = JSON.parse(stdout);
-  if (!isStatus(parsed)) return { why: `lbctl status on ${machine.name}: no nodes or resources` };
-  return activeNode(parsed);
+  const { value, why } = await askStatus(machine);
+  return value === undefined ? { why: `${machine.name}: ${why}` } : activeNode(value);
 }
 
 function isStatus(value: unknown): value is Status {

@@ -1,7 +1,9 @@
 /** Each server in its distribution's unit, under the habits of an administrator. */
+
 import { monotonicMs } from "../../lab/clock.ts";
 import { type ServerName, VIRTUAL_IP } from "../../lab/guide-commands.ts";
 import { knockAll } from "../../lab/pair/clients.ts";
+import { askStatus } from "../../lab/pair/watch-status.ts";
 import { startCommand } from "../../lab/run-command.ts";
 import { tryFeatures } from "./features.ts";
 import { complain, complainOfFailures } from "./judge.ts";
@@ -161,7 +163,7 @@ async function tryHabits(pair: Pair, { name, packages, log }: Server): Promise<F
 async function untilBack({ machines }: Pair): Promise<Machine> {
   let active: Machine | undefined;
   await until("no host is aside", LIMIT_MS, async () => {
-    const { findings, resources } = await statusOn(machines[0]);
+    const { findings = [], resources = [] } = (await askStatus(machines[0])).value ?? {};
     const nodes = resources.find(({ id }) => id === "virtual_ip")?.nodes ?? [];
     active = machines.find(({ name }) => name === nodes.join());
     return active !== undefined && findings.every(({ code }) => code !== "stepped-aside");
