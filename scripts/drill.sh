@@ -27,7 +27,7 @@ for option in "$@"; do
 done
 bash scripts/setup.sh "${needs[@]}" >&2
 
-drill=(node --import=tsx test/drill/main.ts "$@")
+drill=(node --import=./scripts/typescript.mjs test/drill/main.ts "$@")
 if [ "$(id -u)" -eq 0 ] || [ "$has_lab" = no ]; then exec "${drill[@]}"; fi
 if ! refusal=$(unshare --map-root-user --net --mount true 2>&1); then
   echo "drill: this user may not make user namespaces ($refusal); run the drill as root" >&2

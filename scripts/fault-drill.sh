@@ -8,4 +8,4 @@ bash scripts/setup.sh drill >&2
 for option in "${@#--with=}"; do
   case $option in fencing | witness) bash scripts/setup.sh drill "$option" >&2 ;; esac
 done
-exec node --import=tsx test/drill/faults/main.ts "$@"
+exec node --import=./scripts/typescript.mjs test/drill/faults/main.ts "$@"

@@ -55,7 +55,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 mkdir -p "$output"
 output=$(readlink -f "$output")
-node --import=tsx packaging/generate/main.ts "$work/generated" \
+node --import=./scripts/typescript.mjs packaging/generate/main.ts "$work/generated" \
   "$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y-%m-%d)"
 
 stage() {

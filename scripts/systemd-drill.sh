@@ -17,6 +17,7 @@
 #               and kept. They do not follow later changes of the sources.
 #   --base DIR  the hosts' base trees, one for each release; built there when they are missing, and
 #               kept. Without it the tree is built for this run (a minute) and removed.
+#   --only-build  ends when those two folders are filled
 #   --form warm httpd runs on both hosts, and the address alone moves.
 #   --documents runs the commands of the documents for operators as they are printed
 #   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps
@@ -38,11 +39,13 @@ base=
 built=
 installed=no
 guest=no
+only_build=no
 main=test/long/systemd/main.ts
 arguments=()
 while [ $# -gt 0 ]; do
   case $1 in
     --base) base=${2:?--base needs a folder}; shift ;;
+    --only-build) only_build=yes ;;
     --installed) installed=yes ;;
     --release) release=${2:?--release needs a name}; shift ;;
     --older) [ -f "${2:?--older needs a file}" ] || fail "$2: not there"; older+=("$2"); shift ;;
@@ -185,10 +188,11 @@ package_as() {
   local tree=$work/sources-$1
   mkdir "$tree"
   tar -c --exclude=./node_modules --exclude='./dist*' --exclude=./packages ./* .npmrc | tar -x -C "$tree"
-  # Without .cache, where files come and go while other tests run.
+  # Only a link to .cache, where files come and go while other tests run.
   local modules=(node_modules/* node_modules/.bin node_modules/.package-lock.json)
   mkdir "$tree/node_modules"
   cp -al "${modules[@]}" "$tree/node_modules/" 2>/dev/null || cp -a "${modules[@]}" "$tree/node_modules/"
+  ln -s "$PWD/node_modules/.cache" "$tree/node_modules/"
   (
     cd "$tree"
     sed -i "s/\(\"version\": \)\"$version\"/\1\"$1\"/" package.json
@@ -228,7 +232,7 @@ package_foreign_node() {
 # Runs the drill on hosts made of the layer and the tree, and ends with its status.
 run_hosts() {
   unshare --net --mount --pid --fork --kill-child --mount-proc \
-    bash -c 'node --import=tsx "$0" "$@"; exit $?' "$main" \
+    bash -c 'node --import=./scripts/typescript.mjs "$0" "$@"; exit $?' "$main" \
     --base "$layer:$tree" --work "$work" --group "$group" \
     ${arguments[@]+"${arguments[@]}"} &
   child=$!
@@ -254,6 +258,7 @@ fi
 make_once "$tree" build_tree
 if [ -n "$child" ]; then wait "$child"; fi
 child=
+if [ "$only_build" = yes ]; then exit; fi
 
 layer=$work/layer
 if [ "$release" = el ]; then
@@ -273,7 +278,7 @@ if [ "$installed" = yes ]; then
   arguments+=(--packages "$work/packages")
 elif [ "$guest" = no ]; then
   # What the package installs, laid over the base as a layer of its own.
-  node --import=tsx packaging/generate/main.ts "$work/generated" "$(date -u +%Y-%m-%d)"
+  node --import=./scripts/typescript.mjs packaging/generate/main.ts "$work/generated" "$(date -u +%Y-%m-%d)"
   node scripts/stage-package.mjs deb "$layer" "$work/generated"
   mv "$layer/usr/lib/lb-cluster" "$work/programs"
   mkdir -p "$layer/usr/lib/lb-cluster"

@@ -10,4 +10,4 @@ if [ "$purpose" = drill ] && [ "$(id -u)" -ne 0 ]; then
 fi
 bash scripts/setup.sh "$purpose" >&2
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
-exec node --import=tsx test/long/packets/main.ts "$@"
+exec node --import=./scripts/typescript.mjs test/long/packets/main.ts "$@"

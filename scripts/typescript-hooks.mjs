@@ -1,7 +1,9 @@
 // Module hooks that remove the types from `.ts` files and change nothing else. They load the
 // sources in half of the time that tsx takes (decision 0001).
+
 import { hash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const CACHE = fileURLToPath(new URL("../node_modules/.cache/typescript/", import.meta.url));
@@ -31,7 +33,7 @@ let esbuild;
 
 async function compile(path) {
   const text = readFileSync(path, "utf8");
-  const options = { ...OPTIONS, sourcefile: path };
+  const options = { ...OPTIONS, sourcefile: basename(path) };
   const cached = CACHE + hash("sha256", JSON.stringify(options) + text);
   try {
     return readFileSync(cached, "utf8");

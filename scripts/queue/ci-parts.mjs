@@ -10,9 +10,6 @@ const RELEASES = ["", "75a1bef8", "34cac994", "f7565553"].map((commit) =>
   join(SHARED, "released", commit),
 );
 
-/** Leaves room for one other part on two cores: these allow no late request, even with 0.1.0. */
-const SYSTEMD_PAIR = { ...INSTALLING_PAIR, cores: 1.4 };
-
 const part = (name, seconds, uses, command) => ({ name, seconds, uses, command });
 const npmRun = (line, ...paths) => ["npm", "--silent", "run", ...line.split(" "), ...paths];
 const long = (line, ...paths) => npmRun(`test:long -- ${line}`, ...paths);
@@ -27,17 +24,22 @@ export function ciParts(work) {
   // The hosts with systemd build their trees and packages once.
   const built = ["--base", join(work, "trees"), "--packages", join(work, "packages")];
   const older = RELEASES.flatMap(listPackages).flatMap((file) => ["--older", file]);
-  const upgrades = long("systemd --only-older", ...built, ...older);
+  const onSystemd = (name, seconds, options, ...more) => ({
+    ...part(name, seconds, INSTALLING_PAIR, long(`systemd ${options}`, ...built, ...more)),
+    after: ["systemd-base"],
+  });
   const surface = (release) => ["node", join(release, "check-surface.mjs"), "bin/lbctl"];
   const later = [
     part("setup", 170, { cores: 1 }, ["bash", "scripts/setup.sh", "test", "export", "systemd"]),
+    // It counts as the longest, because the pairs with systemd wait for it.
+    part("systemd-base", 900, COMPUTING, long("systemd --only-build", ...built)),
     // The host tier runs the seeds before these.
     simulating("sim-hours", 600, "--seeds 10022-11000 --hours 20"),
     simulating("sim-pairs", 300, "--search 2"),
     simulating("sim", 60, "--hours 1 --focus handover"),
-    part("debian-13", 700, SYSTEMD_PAIR, long("systemd --release 13", ...built)),
-    needing(RELEASES.at(-1), part("upgrades", 600, SYSTEMD_PAIR, upgrades)),
-    part("life", 240, SYSTEMD_PAIR, long("systemd --init life-nginx", ...built)),
+    onSystemd("debian-13", 700, "--release 13"),
+    needing(RELEASES.at(-1), onSystemd("upgrades", 600, "--only-older", ...older)),
+    onSystemd("life", 240, "--init life-nginx"),
     part("faults", 270, PAIR, npmRun("drill -- faults --sequences 4 --seed 1")),
     part("packets", 140, { ...PAIR, ...COMPUTING }, long("packets --count 300000 --wire 100000")),
     needing(CORPUS, part("cib-export", 220, COMPUTING, long("cib-export --pcs-every=42", CORPUS))),
@@ -55,7 +57,7 @@ export function ciParts(work) {
     { ...part("quick", 90, { cores: 2 }, ["npm", "--silent", "test"]), hasTests: true },
     ...later.map((each) => ({
       ...each,
-      after: needsNodeAlone(each) ? ["quick"] : ["quick", "setup"],
+      after: needsNodeAlone(each) ? ["quick"] : ["quick", "setup", ...(each.after ?? [])],
     })),
   ];
 }

@@ -14,10 +14,10 @@ const SIMULATIONS = [
 const PATIENT = ["--timeout", "600000"];
 
 /** A pair of hosts waits most of its time. */
-export const PAIR = { cores: 0.4, pairs: 1 };
-export const INSTALLING_PAIR = { cores: 0.6, pairs: 1, installers: 1 };
+export const PAIR = { cores: 0.3, pairs: 1 };
+export const INSTALLING_PAIR = { cores: 0.4, pairs: 1, installers: 1 };
 /** Less than a core, because such a part has no deadline to miss. */
-export const COMPUTING = { cores: 0.6 };
+export const COMPUTING = { cores: 0.4 };
 
 /** From the table at the end of a whole run on two cores. An unlisted file starts early. */
 const LAB_SECONDS = JSON.parse(readFileSync(new URL("lab-seconds.json", import.meta.url), "utf8"));
@@ -35,14 +35,17 @@ function mochaPart(name, seconds, uses, words) {
 /** The tests that need Node.js alone, and the check unless mocha has arguments. */
 export function quickParts(words, work) {
   const prefix = unprivileged(work);
-  const uses = { cores: 0.4 };
+  // All at once: the tests of commands and of the shell wait for timers half of their time.
+  const uses = { cores: 0.3 };
   const tests = Object.entries({
-    agent: "{agent,base,proto,xml}/**/*.test.ts",
-    ctl: "{cockpit,ctl,resource-agents}/**/*.test.ts",
-    others: "test/**/*.test.ts",
+    shell: ["agent/shell/**/*.test.ts"],
+    agent: ["{agent,base,proto,xml}/**/*.test.ts", ...ignoring("agent/shell/**")],
+    commands: ["ctl/commands/**/*.test.ts"],
+    ctl: ["{cockpit,ctl,resource-agents}/**/*.test.ts", ...ignoring("ctl/commands/**")],
+    others: ["test/**/*.test.ts"],
   }).map(([name, files]) => {
     const others = ignoring(MARKED, HOST_FOLDERS, LAB, ...SIMULATIONS);
-    const part = mochaPart(`quick/${name}`, 60, uses, [...others, files, ...words]);
+    const part = mochaPart(`quick/${name}`, 60, uses, [...others, ...files, ...words]);
     return { ...part, command: [...prefix, ...part.command] };
   });
   const command = ["bash", "scripts/check.sh", "--no-tests"];
@@ -55,11 +58,10 @@ export function hostParts(words) {
     mochaPart(`host/${name}`, seconds, uses, [...PATIENT, ...files, ...words]);
   const elsewhere = ignoring(HOST_FOLDERS, LAB, ...SIMULATIONS, "node_modules/**");
   return [
-    part("conformance", 380, { cores: 0.4 }, ["test/host/conformance/**/*.test.ts"]),
-    // It takes 920 s beside lab files, but must follow the pairs with systemd, which need calm.
-    part("packaging", 580, INSTALLING_PAIR, ["test/host/packaging/**/*.test.ts"]),
+    part("conformance", 380, { cores: 0.3 }, ["test/host/conformance/**/*.test.ts"]),
+    part("packaging", 580, COMPUTING, ["test/host/packaging/**/*.test.ts"]),
     part("sim", 400, COMPUTING, SIMULATIONS),
-    part("others", 300, { cores: 0.4 }, [...elsewhere, MARKED]),
+    part("others", 300, { cores: 0.3 }, [...elsewhere, MARKED]),
   ];
 }
 

@@ -13,7 +13,12 @@ export interface GeneratedFiles {
 /** Makes them. */
 export function generateFiles(): GeneratedFiles {
   const folder = mkdtempSync(join(tmpdir(), "lb-generated-"));
-  const words = ["--import=tsx", "packaging/generate/main.ts", folder, "2026-11-21"];
+  const words = [
+    "--import=./scripts/typescript.mjs",
+    "packaging/generate/main.ts",
+    folder,
+    "2026-11-21",
+  ];
   const { status, stderr } = spawnSync(process.execPath, words, { encoding: "utf8" });
   if (status !== 0) throw new Error(`nothing was generated: ${stderr}`);
   return { folder, close: () => rmSync(folder, { recursive: true, force: true }) };
