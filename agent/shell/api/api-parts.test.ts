@@ -18,12 +18,14 @@ suite("clients that watch the status", () => {
   let dc: string;
   let events: number;
   let looks: number;
+  let isBusy: boolean;
 
   setup(async () => {
     folder = mkdtempSync(join(tmpdir(), "lb-watch-"));
     const socketPath = join(folder, "agent.sock");
     const nothing = { status: 5, reason: "" };
-    watch = new StatusWatch();
+    watch = new StatusWatch(() => isBusy);
+    isBusy = false;
     [dc, events, looks] = ["ip1", 3, 0];
     const opened = await openApiServer({
       socketPath,
@@ -55,14 +57,20 @@ suite("clients that watch the status", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  function open() {
+  function open(request: ApiMessage = {}) {
     const method = loadApiDefinition().service["WatchStatus"];
     assert.ok(method !== undefined);
     const metadata = new Metadata();
     metadata.set(PROTOCOL_METADATA, "1");
     const decode = (bytes: Buffer): ApiMessage => ({ ...method.responseDeserialize(bytes) });
     const { path, requestSerialize } = method;
-    const stream = client.makeServerStreamRequest(path, requestSerialize, decode, {}, metadata);
+    const stream = client.makeServerStreamRequest(
+      path,
+      requestSerialize,
+      decode,
+      request,
+      metadata,
+    );
     const next = async (): Promise<readonly [string, unknown]> => {
       const [message] = await once(stream, "data");
       return [decodeStatus(message.status).dc, message.eventsKept];
@@ -88,8 +96,19 @@ suite("clients that watch the status", () => {
     while (watch.isWatched) await new Promise((resolve) => setImmediate(resolve));
   });
 
+  test("are told that a status is quiet only when the work is over, if they ask", async () => {
+    isBusy = true;
+    const { stream } = open({ awaitsQuiet: true });
+    const isNextQuiet = async () => (await once(stream, "data"))[0].isQuiet;
+    assert.equal(await isNextQuiet(), false);
+    isBusy = false;
+    watch.noteChange();
+    assert.deepEqual([await isNextQuiet(), looks], [true, 2]);
+    stream.on("error", () => {}).cancel();
+  });
+
   test("are 16 at most", async () => {
-    const opened = Array.from({ length: 16 }, open);
+    const opened = Array.from({ length: 16 }, () => open());
     for (const { stream } of opened) stream.on("error", () => {});
     await Promise.all(opened.map(({ next }) => next()));
     const [error] = await once(open().stream, "error");
