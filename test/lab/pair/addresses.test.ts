@@ -19,6 +19,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const IPV6_ADDRESS = "fd33::20";
 const FOREIGN_ADDRESS = "192.168.33.77";
@@ -46,6 +47,7 @@ suite("pair: addresses and links", function () {
       "ip1 addr=192.168.33.18 addr=192.168.34.18 ip2 addr=192.168.33.19 addr=192.168.34.19";
     await formGuidePair(pair, words);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await pair?.lab.close();
   });

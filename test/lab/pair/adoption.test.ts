@@ -3,6 +3,7 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { VIRTUAL_IP } from "../index.ts";
 import { CA_FILE, DEVICE, Etcd } from "./etcd.ts";
 import { must, openPair, type Pair, run, untilStatus, untilTrue } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const SITE = "/var/www/shop";
 const NGINX = `pid /run/nginx.pid;
@@ -34,6 +35,7 @@ suite("pair: an nginx that was in production", function () {
     const secret = /^lbc2:\S+$/m.exec(await must(first, init))?.[0];
     assert.doesNotMatch(await must(second, "lbctl join -", `${secret}\n`), /same sites/);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await etcd?.stop();
     await pair?.lab.close();

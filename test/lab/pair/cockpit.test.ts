@@ -16,6 +16,7 @@ import {
   untilServing,
   untilStatus,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const PHONE = { width: 360, height: 740 };
 
@@ -39,6 +40,7 @@ suite("pair: the page in Cockpit", function () {
     page = await browser.newPage();
     page.setDefaultTimeout(PATIENCE_MS);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await browser?.close();
     for (const server of servers) server.close();

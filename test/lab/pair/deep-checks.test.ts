@@ -16,6 +16,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** Two members of a balancer, beside the client on the service network. */
 const MEMBERS = ["192.168.33.50", "192.168.33.51"] as const;
@@ -150,6 +151,7 @@ for (const [server, form] of [
       await untilServedBy(pair, "ip1");
     });
 
+    startEachTestSettled(() => pair);
     suiteTeardown(async () => {
       await members.end();
       await pair?.lab.close();

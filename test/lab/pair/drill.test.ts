@@ -19,6 +19,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** What the tests read of the command's JSON. */
 interface Report {
@@ -44,6 +45,7 @@ suite("pair: lbctl drill", function () {
     passive = pair.lab.peerOf(active);
     await untilReady();
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await pair?.lab.close();
   });
@@ -176,6 +178,7 @@ suite("pair: lbctl drill of what only a supervisor or a boot brings back", funct
     await untilQuiet(pair);
     for (const line of GUIDE_COMMANDS) await must(pair.first, line);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await pair?.lab.close();
   });

@@ -16,6 +16,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** Each is to be named within a minute. */
 const NAMED_MS = 60_000;
@@ -33,6 +34,7 @@ suite("pair: findings are the same everywhere, and no longer there than they las
     standby = active === pair.first ? pair.second : pair.first;
   });
 
+  startEachTestSettled(() => pair);
   suiteTeardown(() => pair?.lab.close());
 
   /** The finding, once the status of this host has it. */

@@ -22,6 +22,7 @@ import {
   untilTrue,
   whoServes,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const REAL_NFT = 'exec /tmp/real-nft "$@"';
 /** Stand-ins, not those versions: the machine's nft, which refuses what they refuse. */
@@ -95,6 +96,7 @@ suite("pair: the programs of the host", function () {
     await untilStatus(pair.first, "all works again", (status) => listFailures(status).length === 0);
   });
 
+  startEachTestSettled(() => pair);
   suiteTeardown(() => pair?.lab.close());
 
   for (const [version, script] of [

@@ -14,6 +14,7 @@ import {
   untilTrue,
   whoServes,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** How long a host stands still: beyond each timeout of the profile, and of a lease. */
 const PAUSE_MS = 3000;
@@ -31,6 +32,7 @@ suite("pair: in maintenance", function () {
     pair = await openPair();
     await formGuidePair(pair);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await pair?.lab.close();
   });

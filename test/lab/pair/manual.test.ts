@@ -5,6 +5,7 @@ import { findMissing } from "../../long/systemd/documents/document.ts";
 import { sectionsOf } from "../../long/systemd/documents/stand-ins.ts";
 import { warmCommands } from "../index.ts";
 import { formPair, holds, must, openPair, type Pair, untilQuiet, untilStatus } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** Each begins and ends with the address on ip1. */
 const SECTIONS = [
@@ -36,6 +37,7 @@ suite("pair: the commands of the operators' pages", function () {
     await untilQuiet(pair);
     if (!(await holds(pair.first))) await must(pair.first, "lbctl resource move virtual_ip ip1");
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await pair?.lab.close();
   });

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { killGroup } from "../index.ts";
 import { formPair, must, openPair, type Pair, until } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** The screen, the cursor and long lines as they were. */
 const LEAVE = "\u001b[?7h\u001b[?25h\u001b[?1049l";
@@ -76,6 +77,7 @@ suite("pair: lbctl mon on a terminal", function () {
     pair = await openPair();
     await formPair(pair);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     for (const terminal of opened) terminal.close();
     await pair?.lab.close();

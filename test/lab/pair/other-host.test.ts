@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import type { Host } from "../index.ts";
 import { formPair, must, openPair, type Pair, refused, run, untilTrue } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** Words that a shell would take apart or replace. */
 const ODD = `a  b 'c' "d" $HOME \`id\` \\ ; # é\nnext`;
@@ -44,6 +45,7 @@ suite("pair: --host runs a command on the other host", function () {
       $server -p 22 -o "SetEnv PATH=$PATH" && $server -p 23 -o "SetEnv PATH=/usr/bin:/bin"`,
     );
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(() => pair?.lab.close());
 
   test("before and after the command, with its output and its exit code", async () => {

@@ -19,6 +19,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** The client of the lab is the third machine. */
 const CLIENT_MAC = "02:00:00:00:0c:00";
@@ -51,6 +52,7 @@ suite("pair: others that have the address", function () {
     pair = await openPair();
     await formGuidePair(pair);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await pair?.lab.close();
   });

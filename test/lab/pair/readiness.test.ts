@@ -12,6 +12,7 @@ import {
   untilStatus,
   whoServes,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const CONF = "/etc/httpd/conf/httpd.conf";
 
@@ -28,6 +29,7 @@ suite("pair: the standby is known to be good", function () {
     await formGuidePair(pair);
   });
 
+  startEachTestSettled(() => pair);
   suiteTeardown(() => pair?.lab.close());
 
   /** Waits, longer than the nodes wait between two looks, until a node is in this state. */

@@ -19,6 +19,7 @@ import {
   untilTrue,
 } from "./pair.ts";
 import { beginRequest } from "./slow-request.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const IS_ALL = process.env["ROLLING"] === "all";
 const SERVERS: readonly ServerName[] = IS_ALL ? ["apache", "nginx", "haproxy"] : ["nginx"];
@@ -73,6 +74,7 @@ for (const server of SERVERS) {
       await untilQuiet(pair);
     });
 
+    startEachTestSettled(() => pair);
     suiteTeardown(() => pair?.lab.close());
 
     test("a restart rolls, and loses no request", async () => {

@@ -24,6 +24,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const TIMEOUT_S = 5;
 const WAIT_S = 12;
@@ -38,6 +39,7 @@ suite("pair: a host that cannot stop its resources resets itself", function () {
     watchdogs = await openMockWatchdogs(pair.lab, TIMEOUT_S);
     await formGuidePair(pair);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await watchdogs?.close();
     await pair?.lab.close();

@@ -12,6 +12,7 @@ import {
   untilServedBy,
   untilStatus,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 import {
   CLIENT_ADDRESSES,
   codesOf,
@@ -91,6 +92,7 @@ suite("pair: the service leaves a host that is alive and serves badly", function
     await formPair(pair);
   });
 
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     site?.close();
     await pair?.lab.close();

@@ -13,6 +13,7 @@ import {
   untilServing,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** A server with a certificate; both hosts get the same. */
 const TLS_CONF = `LoadModule socache_shmcb_module modules/mod_socache_shmcb.so
@@ -47,6 +48,7 @@ suite("pair: what lbctl status prints for a fault ends it", function () {
     await must(pair.first, "lbctl property set auto-recovery=false");
   });
 
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     // An operator waits a minute at most; on a busy machine this tells what has become of that.
     console.log(`  status: the slowest fault was named after ${(slowestMs / 1000).toFixed(1)} s`);

@@ -16,6 +16,7 @@ import {
   untilTrue,
 } from "./pair.ts";
 import { eventsSince } from "./recorded-events.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** Time between two tokens: a node may crash right after one, or right before the next. */
 const TOKEN_GAP_MS = 200;
@@ -53,6 +54,7 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
     watch = new Watch(pair.lab, { address: VIRTUAL_IP, timeoutMs: 300 });
     assert.ok(await watch.untilHealthy({ forMs: 1000, limitMs: PATIENCE_MS }));
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await watch?.close();
     await pair?.lab.close();

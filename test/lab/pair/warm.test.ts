@@ -18,6 +18,7 @@ import {
   untilTrue,
 } from "./pair.ts";
 import { beginRequest } from "./slow-request.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 import { connectTo } from "./watch-status.ts";
 
 const RESENT = "nstat -asz TcpExtTCPSynRetrans | awk '/^Tcp/ { printf $2 }'";
@@ -39,6 +40,7 @@ suite("pair: the server on both hosts, the address alone moves", function () {
     await untilServedBy(pair, "ip1");
   });
 
+  startEachTestSettled(() => pair);
   suiteTeardown(() => pair?.lab.close());
 
   /** Does the work under a client's requests, none of which may be lost; gives who has answered. */

@@ -12,6 +12,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 import {
   CLIENT_ADDRESSES,
   codesOf,
@@ -103,6 +104,7 @@ suite("pair: the service watch believes real clients", function () {
     for (const line of warmCommands("haproxy")) await must(pair.first, line);
   });
 
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     site?.close();
     await pair?.lab.close();

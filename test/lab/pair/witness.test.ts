@@ -16,6 +16,7 @@ import {
   untilStatus,
   whoServes,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 suite("pair: a witness decides between nodes that do not hear each other", function () {
   this.timeout(600_000);
@@ -37,6 +38,7 @@ suite("pair: a witness decides between nodes that do not hear each other", funct
     await untilServing(pair);
     watch = new Watch(pair.lab, { address: VIRTUAL_IP });
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await watch?.close();
     await etcd?.stop();

@@ -6,6 +6,7 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { fetchFile } from "../../../host/packaging/fetched-file.ts";
 import { repositoryRoot } from "../../index.ts";
 import { formPair, must, openPair, type Pair, run, untilQuiet, untilTrue } from "../pair.ts";
+import { startEachTestSettled } from "../starting-state.ts";
 import { failSpare, makeWatched, readMetrics } from "./watched-pair.ts";
 
 const TOOLS = join(repositoryRoot(), "packaging/pacemaker-tools");
@@ -20,6 +21,7 @@ suite("pair: programs made for Pacemaker", function () {
     await formPair(pair);
     await makeWatched(pair.first, call);
   });
+  startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await pair?.lab.close();
   });
