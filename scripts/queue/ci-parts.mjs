@@ -10,6 +10,9 @@ const RELEASES = ["", "75a1bef8", "34cac994", "f7565553"].map((commit) =>
   join(SHARED, "released", commit),
 );
 
+/** Leaves room for one other part: the agent of 0.1.0 gives its address up on a crowded machine. */
+const CALM_PAIR = { ...INSTALLING_PAIR, cores: 1.4 };
+
 const part = (name, seconds, uses, command) => ({ name, seconds, uses, command });
 const npmRun = (line, ...paths) => ["npm", "--silent", "run", ...line.split(" "), ...paths];
 const long = (line, ...paths) => npmRun(`test:long -- ${line}`, ...paths);
@@ -31,14 +34,17 @@ export function ciParts(work) {
   const surface = (release) => ["node", join(release, "check-surface.mjs"), "bin/lbctl"];
   const later = [
     part("setup", 170, { cores: 1 }, ["bash", "scripts/setup.sh", "test", "export", "systemd"]),
-    // It counts as the longest, because the pairs with systemd wait for it.
-    part("systemd-base", 900, COMPUTING, long("systemd --only-build", ...built)),
+    // It counts as the longest, because the pairs with systemd wait for it, and keeps their room.
+    part("systemd-base", 900, CALM_PAIR, long("systemd --only-build", ...built)),
     // The host tier runs the seeds before these.
     simulating("sim-hours", 600, "--seeds 10022-11000 --hours 20"),
     simulating("sim-pairs", 300, "--search 2"),
     simulating("sim", 60, "--hours 1 --focus handover"),
     onSystemd("debian-13", 700, "--release 13"),
-    needing(RELEASES.at(-1), onSystemd("upgrades", 600, "--only-older", ...older)),
+    needing(RELEASES.at(-1), {
+      ...onSystemd("upgrades", 800, "--only-older", ...older),
+      uses: CALM_PAIR,
+    }),
     onSystemd("life", 240, "--init life-nginx"),
     part("faults", 270, PAIR, npmRun("drill -- faults --sequences 4 --seed 1")),
     part("packets", 140, { ...PAIR, ...COMPUTING }, long("packets --count 300000 --wire 100000")),
