@@ -290,7 +290,7 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [node, id = ""]) => askChange(sim, sideOf(node), { kind: "deleteResource", id }),
   },
   {
-    form: /^ask (a|b): refresh (ip|web|db)$/,
+    form: /^ask (a|b): refresh (ip|web|db|copy)$/,
     run: (sim, [node, resource = ""]) => {
       const command = { kind: "refresh", resource, node: null } as const;
       ask(sim, sideOf(node), { kind: "command", command, by: "admin", atWallMs: 0 });

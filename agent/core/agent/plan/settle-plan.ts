@@ -25,6 +25,7 @@ import {
   type Walk,
 } from "../../transition/index.ts";
 import { listActiveIds } from "../queries/active.ts";
+import { hasFailedHere } from "../queries/addresses-elsewhere.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import { decideClaim, findWhetherTakesOver } from "../queries/claim.ts";
 import {
@@ -327,11 +328,20 @@ function listLateStarts(state: AgentState, next: Transition, now: Instant): read
   const stuck = (state.plan?.states ?? []).filter((one) => one.isBlocked || !one.isManaged);
   const wasHere = (id: ResourceId): boolean =>
     state.plan?.placements[id] === name && stuck.every(({ resource }) => resource !== id);
+  // A failed address was probed when it failed, but its recovery may have waited for another walk.
+  const isRecovered = (id: ResourceId): boolean =>
+    hasFailedHere(state, id) && next.actions.some((action) => isStartOf(action, id));
   const coming = [...listWatchedIds(state)].filter((id) => {
-    const isComing = next.placements[id] === name && !wasHere(id);
-    return isComing && !active.has(id) && (isGone || state.ownAtLoss.started.includes(id));
+    const isComing = next.placements[id] === name && !wasHere(id) && !active.has(id);
+    return isGone ? isComing || isRecovered(id) : isComing && state.ownAtLoss.started.includes(id);
   });
   return coming.length > 0 && isGone && isTakeover(state, now) ? [] : coming;
+}
+
+function isStartOf({ task }: Action, id: ResourceId): boolean {
+  return (
+    task.kind === "operation" && task.order.operation === "start" && task.order.resource === id
+  );
 }
 
 /**
