@@ -44,6 +44,8 @@ interface Loss {
   readonly hasPeerReleased: boolean;
   /** Extra time for which both nodes keep what they have, so that a fence device can act first. */
   readonly graceMs?: number;
+  /** The peer may have missed the last ring of two, and still be in the separation before it. */
+  readonly isUnconfirmed?: boolean;
 }
 
 /** The time since the last ring of two. */
@@ -192,7 +194,7 @@ export function noteSuspected(state: Witness): Witness {
 /** The peer is no longer a member, or has said more since then. */
 export function noteApart(
   state: Witness,
-  { ring, reason, hasPeerReleased, graceMs = 0 }: Loss,
+  { ring, reason, hasPeerReleased, graceMs = 0, isUnconfirmed = false }: Loss,
   now: Instant,
 ): Witness {
   const how = howGone(reason, hasPeerReleased);
@@ -200,7 +202,10 @@ export function noteApart(
   const freed = how === "goodbye" || how === "released" ? liftPromise(state) : state;
   const noted = reason === "evicted" ? stopRelying(freed) : freed;
   // Its own ring of one has a higher number than the last ring of two.
-  return part(noted, { how, afterRing: ring.seq - 1, graceMs }, now);
+  const apart = part(noted, { how, afterRing: ring.seq - 1, graceMs }, now);
+  // The peer may take this for a restart of the agent here, and then keeps what it has for longer.
+  const mayBeAwaited = reason === "evicted" || reason === "agentAway" || isUnconfirmed;
+  return mayBeAwaited ? passLater(apart, state.times.passesStartedMs, now) : apart;
 }
 
 function howGone(reason: RingReason, hasReleased: boolean): PeerGone {
@@ -236,16 +241,20 @@ function part(
   if (before === null) return { ...state, separation, askedAt: null };
   // Still the same separation: what was won in it counts.
   const { afterRing: since, won, isPassed, isOverruled } = before;
-  const same = { ...separation, afterRing: since, won, isPassed, isOverruled };
+  const passesAt = Math.max(before.passesAt, separation.passesAt);
+  const same = { ...separation, passesAt, afterRing: since, won, isPassed, isOverruled };
   return { ...state, separation: same, askedAt: null };
 }
 
 /** The peer was heard until now, although it is not a member: its time to let go begins again. */
 export function notePeerWord(state: Witness, now: Instant): Witness {
-  const { separation, times } = state;
+  return passLater(state, state.times.passesLostMs, now);
+}
+
+function passLater(state: Witness, waitMs: number, now: Instant): Witness {
+  const { separation } = state;
   if (separation === null) return state;
-  const passesMs = times.passesLostMs + withDrift(separation.graceMs);
-  const passesAt = Math.max(separation.passesAt, now + passesMs);
+  const passesAt = Math.max(separation.passesAt, now + waitMs + withDrift(separation.graceMs));
   return { ...state, separation: { ...separation, passesAt } };
 }
 
@@ -385,7 +394,7 @@ interface WitnessTimes {
   readonly keepsRestartedMs: number;
   /** After this time without a word from the peer it has let go, if it has no lease. */
   readonly passesLostMs: number;
-  /** The same, counted from its own start, for a node that has not heard its peer since. */
+  /** The same for a node whose restart the peer may await, counted from its start or eviction. */
   readonly passesStartedMs: number;
 }
 

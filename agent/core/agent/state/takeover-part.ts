@@ -90,7 +90,7 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     pingedAtEpoch: null,
     leasesEndAt: null,
     wouldTakeOver: false,
-    ownAtLoss: { started: [], promoted: [] },
+    ownAtLoss: NOTHING_OWN,
     unmanagedAtLoss: null,
     unplaced: [],
     prepared: { dueAt: null, isTold: false },
@@ -121,3 +121,6 @@ function witnessOf(
   const kind = { node: local.name, peer: peer.name, keepsRecords, leftRing };
   return initialWitness(kind, witnessTimes(tokenTimeoutMs), now, promises);
 }
+
+/** Nothing that the peer surely leaves to this node. */
+export const NOTHING_OWN: LeftToOthers = { started: [], promoted: [] };

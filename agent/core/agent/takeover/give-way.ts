@@ -34,9 +34,10 @@ import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import { listWatchedIds } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { OpenOrder } from "../state/operations-part.ts";
+import { NOTHING_OWN } from "../state/takeover-part.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { askAgain } from "../updates/takeover-updates.ts";
-import { doubtPeer, listOwn, NOTHING_OWN } from "./peer-lost.ts";
+import { doubtPeer, listOwn } from "./peer-lost.ts";
 
 // 1. The guard ends two owners (agent/core/guard/one-owner.ts). The agent tells it when to listen,
 // and stops what belongs to the addresses that it has ceded.

@@ -89,7 +89,7 @@ import {
 import { hasSameWatchContext, isLinkFlapping } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";
-import type { Release, TakeoverPart } from "../state/takeover-part.ts";
+import { NOTHING_OWN, type Release, type TakeoverPart } from "../state/takeover-part.ts";
 import { explainTakeoverHold } from "../status/describe-warnings.ts";
 import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
 import { notePeerSign } from "../updates/fencing-updates.ts";
@@ -140,6 +140,9 @@ export function takeoverAfterRing(
   const hasPeerReleased = change.hasPeerReleased && isFree;
   const loss = lossOf(state, change, now);
   const hasReleased = loss.hasReleased && hasPeerReleased;
+  // Until its hello, nothing shows that the peer's agent has seen this ring.
+  const isUnconfirmed = hasPeer(state) && state.meeting.peerHello === null;
+  const apart = { ...change, hasPeerReleased, graceMs, isUnconfirmed };
   return {
     ...own,
     // An evicted node was away for a token timeout or longer: nothing is surely its own.
@@ -148,7 +151,7 @@ export function takeoverAfterRing(
       ? { peerLeftUntilAt: now + loss.leftForMs, hasPeerLeftRecord: keepsRecord(state) }
       : {}),
     arbitration: noteLoss(arbitration, { ...loss, hasReleased }, now),
-    witness: witness && noteApart(witness, { ...change, hasPeerReleased, graceMs }, now),
+    witness: witness && noteApart(witness, apart, now),
     lastRelease: hasPeerReleased ? releaseOf(state, now) : null,
   };
 }
@@ -231,9 +234,6 @@ function lossOf(state: AgentState, parting: Parting, now: Instant): Loss {
     leftForMs: isUnwell && !hasPeerReleased ? HELD_FOR_AGENT_MAX_MS : 0,
   };
 }
-
-/** Nothing that the peer surely leaves to this node. */
-export const NOTHING_OWN: LeftToOthers = { started: [], promoted: [] };
 
 /**
  * Lists the resources that are only on this node when the ring of two ends, and those that the DC

@@ -24,6 +24,7 @@ import { listLeftHere } from "../queries/left-at-loss.ts";
 import { listActiveExclusive } from "../queries/ownership.ts";
 import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import { NOTHING_OWN } from "../state/takeover-part.ts";
 import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { notePeerSign } from "../updates/fencing-updates.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
@@ -135,7 +136,9 @@ function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
   const given = active.filter((id) => !left.has(id));
   if (given.length === 0) return withoutEffects(state);
   const arbitration = noteElsewhere(state.arbitration, addressesElsewhere(state, now), now);
-  const freed = withPlanDue({ ...state, arbitration, witness: noteLetGo(witness, now) });
+  // A store refuses the next renewal if the peer has taken over meanwhile. A gateway cannot.
+  const ownAtLoss = witness.keepsRecords ? state.ownAtLoss : NOTHING_OWN;
+  const freed = withPlanDue({ ...state, arbitration, ownAtLoss, witness: noteLetGo(witness, now) });
   return giveUpResources(freed, given, now);
 }
 
