@@ -146,7 +146,7 @@ export const DEFECTS: readonly Defect[] = [
     file: "agent/takeover/give-way.ts",
     right: "return intervalMs > 0 || listActiveIds(localHistory).includes(resource);",
     wrong: "return intervalMs > 0;",
-    scenario: "probe-fails-while-cut",
+    scenario: "probe-fails-at-takeover",
   },
   {
     name: "a silence from before a standstill counts",
