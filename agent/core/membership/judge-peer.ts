@@ -218,7 +218,8 @@ function isJustAwake(state: Membership, now: Instant): boolean {
 export function yieldsAddresses(state: Membership, now: Instant): boolean {
   if (state.hasGivenWay) return true;
   if (state.heardByPeerAt !== null || state.word?.isClaim !== true) return false;
-  return listen(state, now) !== "silent";
+  // The claim of a failed agent stays in its tokens, although nothing will follow from it.
+  return state.word.facts.state !== "unwell" && listen(state, now) !== "silent";
 }
 
 /** Judges how the peer is heard now. */
