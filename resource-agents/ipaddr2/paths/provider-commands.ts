@@ -15,6 +15,8 @@ const REFUSALS_MAX = 3;
 const PAUSE_STEP_MS = 1000;
 const PAUSE_MAX_MS = 3000;
 const POLL_MS = 100;
+/** An accepted assignment that has had no effect for this long may have been dropped. */
+const REASSIGN_MS = 45_000;
 
 /** The path of one address. Each command may take up to `maxMs()`. */
 export function openCommandPath(
@@ -63,6 +65,7 @@ export async function awaitProvider(
   };
   let refusal: string | null = "assign_command has not finished in time";
   let absence: string | null = null;
+  let leftAtAssignMs = leftMs();
   for (let turn = 1; leftMs() > 0; turn += 1) {
     const answer: string | null | undefined =
       refusal === null ? null : await inTime(path.attract());
@@ -74,6 +77,11 @@ export async function awaitProvider(
     // An accepted assignment counts as done if nothing can be found out to the very end.
     absence = found.to === "unknown" ? null : found.problem;
     if (refusal !== null && turn >= REFUSALS_MAX) break;
+    if (found.to === "elsewhere" && leftMs() > 0 && leftAtAssignMs - leftMs() >= REASSIGN_MS) {
+      leftAtAssignMs = leftMs();
+      // A provider that is still working on the first assignment may refuse or block this one.
+      void path.attract();
+    }
     await inTime(wait(Math.min(PAUSE_MAX_MS, turn * PAUSE_STEP_MS)));
   }
   return refusal ?? absence;

@@ -23,6 +23,7 @@ const DRAIN_LEAST_MS = 250;
 export const DRAIN_MOST_MS = 2000;
 const SILENT_MS = DRAIN_MOST_MS + DRAIN_LEAST_MS;
 const REFUSALS_MAX = 3;
+const REASSIGN_MS = 45_000;
 const MARK_VALID_MS = 120_000;
 
 /** Called once with what went wrong; null: nothing did. */
@@ -162,6 +163,8 @@ function arrive(call: AddressCall, done: Done): void {
   const ask = (turn: number, wasAccepted: boolean): void => {
     const isAccepted = wasAccepted || provider.assign(order.resource, host.side);
     const to = provider.whereTo(order.resource, host.side);
+    const isDropped = to === "elsewhere" && turn * path.startMs === REASSIGN_MS;
+    if (isDropped) provider.assign(order.resource, host.side);
     const isLate = 100 * turn * path.startMs >= order.timeoutMs * NETWORK_WAIT_PERCENT;
     const isRefused = !isAccepted && turn >= REFUSALS_MAX;
     const mayDecline = order.meta?.[MAY_DECLINE_META] === "true" && (isRefused || to !== "unknown");
