@@ -252,7 +252,8 @@ export class Checks {
     const [parent] = state.cib.lineage;
     if (parent !== undefined) this.#parents.set(next.digest, parent.digest);
     if (this.#descends(next.digest, old.digest)) return;
-    const { setAside, formerCib } = host.disk.content;
+    const { formerCib } = host.disk.content;
+    const setAside = [...host.disk.content.setAside, ...host.disk.owed];
     const isKnown = watched.unshared > 0 && watched.unshared < UNSHARED_MAX;
     const copies = isKnown && formerCib !== null ? [...setAside, formerCib] : setAside;
     const isKept = copies.some((cib) => this.#stampOf(cib).digest === old.digest);

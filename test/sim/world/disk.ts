@@ -55,6 +55,8 @@ export class SimulatedDisk {
   mood: DiskMood = "well";
   /** The last configuration that it was given was not written. */
   hasRefusedCib = false;
+  /** Copies to set aside that were refused. As in `ClusterDisk`, they precede any later write. */
+  readonly owed: Cib[] = [];
   readonly #dice: Dice;
   readonly #onCib: (cib: Cib) => void;
   #queue: Write[] = [];
@@ -98,6 +100,7 @@ export class SimulatedDisk {
         const land = (): void => {
           this.content.setAside.push(cib);
         };
+        if (this.mood === "failing") this.owed.push(cib);
         write("cib set aside", land, done);
       },
       dropSetAside: () => {}, // Its names are not those of files.
@@ -120,7 +123,8 @@ export class SimulatedDisk {
   abandon(): void {
     const [underWay] = this.#queue;
     this.#queue = [];
-    if (underWay !== undefined && this.#dice.happens(500)) underWay.land();
+    if (underWay !== undefined && this.#dice.happens(500)) this.#land(underWay);
+    this.owed.length = 0;
   }
 
   /**
@@ -138,6 +142,11 @@ export class SimulatedDisk {
     return formerCib;
   }
 
+  #land(write: Write): void {
+    this.content.setAside.push(...this.owed.splice(0));
+    write.land();
+  }
+
   #begin(kernel: Life): void {
     const [write] = this.#queue;
     if (write === undefined) return;
@@ -146,7 +155,7 @@ export class SimulatedDisk {
     kernel.after(this.#dice.between(least, most), () => {
       if (this.#queue[0] !== write) return;
       this.#queue.shift();
-      write.land();
+      this.#land(write);
       this.#begin(kernel);
       write.done(null);
     });

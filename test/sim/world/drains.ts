@@ -34,6 +34,7 @@ export class SimulatedDrains {
   readonly forwarding = new Map<ResourceId, string>();
   readonly #clockMs: () => number;
   #keeper: Keeper | null = null;
+  #isEndUntold = false;
 
   constructor(clockMs: () => number) {
     this.#clockMs = clockMs;
@@ -48,6 +49,7 @@ export class SimulatedDrains {
         if (order.what !== "end" && order.what !== "stopForwarding") return;
         const all = order.what === "end" ? this.draining : this.forwarding;
         for (const resource of order.resources) all.delete(resource);
+        this.#isEndUntold = true;
         life.after(ORDER_MS, () => this.#tell());
       },
     };
@@ -55,6 +57,8 @@ export class SimulatedDrains {
 
   begin(resource: ResourceId, terms: Omit<SimulatedDrain, "beganAtMs">): void {
     if (this.connections === 0) return;
+    // The real orders take turns, so the end of the last drain is reported first.
+    if (this.#isEndUntold) this.#tell();
     this.draining.set(resource, { ...terms, beganAtMs: this.#clockMs() });
     this.#tell();
   }
@@ -77,6 +81,7 @@ export class SimulatedDrains {
   }
 
   #tell(): void {
+    this.#isEndUntold = false;
     const [keeper, { connections }] = [this.#keeper, this];
     const draining = [...this.draining].map(([resource, { beganAtMs, ...terms }]) => {
       const ageMs = Math.round(this.#clockMs() - beganAtMs);

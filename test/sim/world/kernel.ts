@@ -119,6 +119,8 @@ export class SimulatedIp implements KernelAddresses {
   readonly #dice: Dice;
   #waiting: Run[] = [];
   #written = 0;
+  /** What `ip` has read and not done yet. It works in order, however long each task takes. */
+  readonly #input: (() => void)[] = [];
 
   constructor(host: Host, life: Life, dice: Dice) {
     this.#host = host;
@@ -156,12 +158,14 @@ export class SimulatedIp implements KernelAddresses {
     const isStuck = this.#host.troubles.has("ip of heartbeat");
     const silent = { kind: "unanswered", reason: "ip did not answer in time" } as const;
     const isLost = isStuck && this.#dice.happens(500);
-    // `ip` reads its input to the end, also when the process that wrote it has ended.
-    this.#host.programs.after(this.#dice.below(isStuck ? IP_TIMEOUT_MS : IP_MAX_MS + 1), () => {
+    this.#input.push(() => {
       const prefixLengths = isLost ? [] : this.#host.addresses.perform(task);
       if (isStuck) return;
       this.#life.run(() => answer({ kind: "answered", prefixLengths, problem: null }));
     });
+    // `ip` reads its input to the end, also when the process that wrote it has ended.
+    const takesMs = this.#dice.below(isStuck ? IP_TIMEOUT_MS : IP_MAX_MS + 1);
+    this.#host.programs.after(takesMs, () => this.#input.shift()?.());
     if (isStuck) this.#life.after(IP_TIMEOUT_MS, () => answer(silent));
   }
 }
