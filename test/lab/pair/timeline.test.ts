@@ -26,20 +26,21 @@ const QUEUE_LOOK_GAP_MS = 1000;
 const CLIENT_ERROR_MS = 60;
 
 /**
- * An outage is told from the beginning of a stop to the end of a start, as an upper bound. Clients
- * may be served during both, so this gives the time that the journal has for the two.
+ * An outage is told from the beginning of a planned stop to the end of a start, as an upper bound.
+ * Clients may be served during both, so this gives the times that the journal has for the two.
  */
-async function readEdgesMs(host: Host, fromWallMs: number, untilWallMs: number): Promise<number> {
+async function readEdges(host: Host, fromWallMs: number, untilWallMs: number) {
   const events = (await eventsSince(host, fromWallMs)).filter((one) => one.atWallMs <= untilWallMs);
   const stop = events.find(({ fields }) => fields["operation"] === "stop");
   const start = events.findLast(({ fields }) => fields["operation"] === "start");
-  return Number(stop?.fields["ranForMs"]) + Number(start?.fields["ranForMs"]);
+  return { stopMs: Number(stop?.fields["ranForMs"]), startMs: Number(start?.fields["ranForMs"]) };
 }
 
 /** The length of an interruption: a client that a busy machine holds up can only bound it. */
 interface Measured {
   readonly leastMs: number;
   readonly mostMs: number;
+  readonly servedAtWallMs: number;
 }
 
 suite("pair: what happened, by lbctl timeline and explain", function () {
@@ -75,6 +76,7 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
     return {
       leastMs: Math.max(0, lastedUntil - begunBy),
       mostMs: (last?.recoveredAt ?? 0) - (first?.lastGoodAt ?? 0),
+      servedAtWallMs: Date.now() - monotonicMs() + (last?.recoveredAt ?? 0),
     };
   }
 
@@ -98,8 +100,13 @@ suite("pair: what happened, by lbctl timeline and explain", function () {
     const toldMs = untilWallMs - fromWallMs;
     const allowedMs = Math.max(0.2 * client.mostMs, CLIENT_ERROR_MS) + errorMs;
     const { leastMs, mostMs } = client;
-    const figures = `${host.name}: told ${toldMs} ms, the client measured ${leastMs} to ${mostMs}`;
-    const edgesMs = what.isPlanned ? await readEdgesMs(host, fromWallMs, untilWallMs) : 0;
+    const { stopMs, startMs } = await readEdges(host, fromWallMs, untilWallMs);
+    // A start ends when the agent's own request is answered, which may be after the client's.
+    const servedInStartMs = Math.min(startMs, Math.max(0, untilWallMs - client.servedAtWallMs));
+    const edgesMs = (what.isPlanned ? stopMs : 0) + servedInStartMs;
+    const figures =
+      `${host.name}: told ${toldMs} ms, of which ${edgesMs} may have been served; ` +
+      `the client measured ${leastMs} to ${mostMs}`;
     assert.ok(toldMs >= leastMs - allowedMs && toldMs <= mostMs + allowedMs + edgesMs, figures);
   }
 
