@@ -142,6 +142,27 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "restart-without-address",
   },
   {
+    name: "the ownership record of a deaf peer counts as current",
+    file: "agent/takeover/peer-lost.ts",
+    right: "&& mayServeWithoutAddress(state)) return false;",
+    wrong: "&& mayServeWithoutAddress(state)) return true;",
+    scenario: "restart-after-unseen-promotion",
+  },
+  {
+    name: "the end of a veto frees the peer by an old ping",
+    file: "arbitration/arbitration.ts",
+    right: "if (isAllowed && !needsLastPing(state, now)) {",
+    wrong: "if (isAllowed) {",
+    scenario: "path-answers-as-witness-decides",
+  },
+  {
+    name: "a guard gives way to the claim of a dead agent",
+    file: "membership/judge-peer.ts",
+    right: 'return state.word.facts.state !== "unwell" && listen(',
+    wrong: "return listen(",
+    scenario: "claim-of-dead-agent",
+  },
+  {
     name: "a silence from before a failed probe counts",
     file: "agent/takeover/give-way.ts",
     right: "return intervalMs > 0 || listActiveIds(localHistory).includes(resource);",

@@ -63,6 +63,9 @@ export const VETOED_PROBE_GAP_MS = 1000;
  */
 export const SILENCE_COUNTS_MS = 400;
 
+/** The same where a host is pinged: unlike an address, it is not asked again by the start. */
+const HOST_SILENCE_COUNTS_MS = 300;
+
 /** All that is known of the peer and of the addresses that it may hold. */
 export interface Arbitration {
   readonly tokenTimeoutMs: number;
@@ -87,6 +90,8 @@ export interface Arbitration {
   readonly silentProbes: number;
   /** Last beginning or end of a probe; null: none has ended. */
   readonly probedAt: Instant | null;
+  /** Last end of a probe. */
+  readonly probeEndedAt: Instant;
   /** Time at which half of the needed silence was reached; null: it is not. */
   readonly halfSilentAt: Instant | null;
   /** A host has answered since the peer fell silent. */
@@ -129,6 +134,7 @@ export function initialArbitration(tokenTimeoutMs: number, now: Instant): Arbitr
     nextProbeAt: null,
     silentProbes: 0,
     probedAt: null,
+    probeEndedAt: now,
     halfSilentAt: null,
     wasAnswered: false,
     peerVoice: "silent",
@@ -285,6 +291,7 @@ export function noteProbed(
     lostUntilAt: Math.max(state.lostUntilAt, hearsAt),
     openProbeId: null,
     probedAt: now,
+    probeEndedAt: now,
     silentProbes: isSilent && isWhole ? state.silentProbes + 1 : 0,
     wasAnswered: state.wasAnswered || answered.length > 0,
     answers: state.targets.length === 0 ? [] : answered,
@@ -342,10 +349,11 @@ export function stepArbitration(
   veto: Veto,
 ): { readonly state: Arbitration; readonly probe: ProbeOrder | null } {
   const state = forgetOldSilence(given, now);
-  if (!isForbidden(veto) && isPeerSilent(state, now)) {
+  const isAllowed = !isForbidden(veto) && isPeerSilent(state, now);
+  if (isAllowed && !needsLastPing(state, now)) {
     return { state: { ...stopProbing(state), peer: "gone", freedAt: now }, probe: null };
   }
-  const isDue = state.nextProbeAt !== null && now >= state.nextProbeAt;
+  const isDue = isAllowed || (state.nextProbeAt !== null && now >= state.nextProbeAt);
   if (!state.isProbing || !isDue || state.openProbeId !== null || state.targets.length === 0) {
     return { state, probe: null };
   }
@@ -362,6 +370,11 @@ export function stepArbitration(
     state: { ...state, ...open },
     probe: { kind: "probeAddresses", probeId, targets, ...how },
   };
+}
+
+/** True if a veto has ended in the long gap between two pings. */
+function needsLastPing({ targets, probeEndedAt }: Arbitration, now: Instant): boolean {
+  return now - probeEndedAt > HOST_SILENCE_COUNTS_MS && targets.some(({ isHost }) => isHost);
 }
 
 function forgetOldSilence(state: Arbitration, now: Instant): Arbitration {

@@ -34,6 +34,7 @@ import {
   isAddressAgent,
   isInstant,
   type LeftToOthers,
+  listPrimitives,
   type PeerVoice,
   type ProbeAnswer,
   type ResourceHistory,
@@ -64,6 +65,7 @@ import {
 } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
+import { cloneOf } from "../queries/effective-values.ts";
 import {
   awaitsFencing,
   isFencingBacked,
@@ -180,9 +182,16 @@ function mayHoldUnawares(state: AgentState, { reason }: Parting, now: Instant): 
 function isReleaseComplete(state: AgentState, { reason }: Parting): boolean {
   if (reason !== "peerUnwell") return true;
   const addresses = new Set(listAddressIds(state.cib));
+  // The record does not show what a peer has taken over while it could not hear this node.
+  if (state.arbitration.peerVoice === "deaf" && mayServeWithoutAddress(state)) return false;
   const { peer } = state.ownership;
   if (peer.some((one) => one.state === "held" && addresses.has(one.resource))) return true;
   return !peer.some((one) => !addresses.has(one.resource) && isService(state, "peer", one));
+}
+
+function mayServeWithoutAddress({ cib }: AgentState): boolean {
+  if (listAddressIds(cib).length === 0) return true;
+  return listPrimitives(cib).some(({ id }) => cloneOf(cib, id)?.isPromotable === true);
 }
 
 function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
