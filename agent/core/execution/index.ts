@@ -181,11 +181,14 @@ export function noteOrder(starts: Starts, orderId: number, order: OperationReque
 
 /**
  * A handover, and a start where ARP proves nothing, take an address without asking who has it. Once
- * a stop waits behind one, the other node may have gone on alone, so it is held back.
+ * a stop waits behind one, the other node may have gone on alone, so it is held back. So is a start
+ * that waits for its turn: it has asked, but that may be long ago.
  */
 function holdBackUnchecked(starts: Starts, id: ResourceId): Starts {
   const open = starts.open.map((x) =>
-    x.isUnchecked && x.resource === id ? { ...x, before: null } : x,
+    x.resource === id && (x.isUnchecked || mayHold(starts, x.orderId) === null)
+      ? { ...x, before: null }
+      : x,
   );
   return { ...starts, open };
 }

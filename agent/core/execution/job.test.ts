@@ -53,12 +53,17 @@ suite("the calls of a job", () => {
     assert.deepEqual([mayHold(BOTH, 2), mayHold(noteHolding(BOTH, 1), 2)], [null, true]);
   });
 
-  test("a stop holds back the handover of its address, and no start", () => {
+  test("a stop holds back the handover of its address, and no start that has its turn", () => {
     const answers = ["migrate_from", "start"].map((operation) => {
       const begun = noteOrder(NO_STARTS, 1, { ...START, operation });
       return mayHold(noteOrder(begun, 2, { ...START, operation: "stop" }), 1);
     });
     assert.deepEqual(answers, [false, true]);
+  });
+
+  test("a stop holds back a start that still waits for the one before it", () => {
+    const stop = { ...START, resource: job.order.resource, operation: "stop" };
+    assert.equal(mayHold(noteHolding(noteOrder(BOTH, 3, stop), 1), 2), false);
   });
 
   test("a monitor reports changes only, a failure with the time since it was good", () => {
