@@ -201,11 +201,14 @@ export class Simulation {
     const host = this.hosts[side];
     const { agent } = host;
     this.write(host.name, "agent is restarted");
-    agent?.restart(() => {
+    if (agent === null) return;
+    const loadNext = (): void => {
       if (host.agent !== agent) return;
       this.#endAgent(host);
       this.#load(host, RESTART_WAIT_MS, isPeerFenced(agent.state()));
-    });
+    };
+    // The main loop handles the signal, so an agent that hangs tells its guard nothing.
+    agent.life.run(() => agent.restart(loadNext));
   }
 
   /** The heartbeat process dies; its agent ends at once, as it cannot work without. */

@@ -223,15 +223,10 @@ export class AgentProcess {
    * The agent is restarted on purpose: what runs stays for the next one, once operations under way
    * have ended (docs/decisions/0016). `onEnded` is called when the agent may exit.
    */
-  restart(onEnded: () => void): void {
-    // The main loop handles the signal, so an agent that hangs tells its guard nothing.
-    this.life.run(() => this.#leaveHolding(onEnded, 0));
-  }
-
-  #leaveHolding(onEnded: () => void, waitedMs: number): void {
+  restart(onEnded: () => void, waitedMs = 0): void {
     const isBusy = isWorkUnderWay(this.#driver.state());
     if (isBusy && waitedMs < RESTART_WAIT_MAX_MS) {
-      this.life.after(100, () => this.#leaveHolding(onEnded, waitedMs + 100));
+      this.life.after(100, () => this.restart(onEnded, waitedMs + 100));
       return;
     }
     this.#isEnding = true;
