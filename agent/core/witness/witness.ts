@@ -201,11 +201,23 @@ export function noteApart(
   // An owner that gives up all it has ends the promise made to it, and both nodes know that.
   const freed = how === "goodbye" || how === "released" ? liftPromise(state) : state;
   const noted = reason === "evicted" ? stopRelying(freed) : freed;
+  const staysReleased = reason === "evicted" && guardsRelease(state);
   // Its own ring of one has a higher number than the last ring of two.
-  const apart = part(noted, { how, afterRing: ring.seq - 1, graceMs }, now);
+  const apart = staysReleased
+    ? { ...noted, askedAt: null }
+    : part(noted, { how, afterRing: ring.seq - 1, graceMs }, now);
   // The peer may take this for a restart of the agent here, and then keeps what it has for longer.
   const mayBeAwaited = reason === "evicted" || reason === "agentAway" || isUnconfirmed;
   return mayBeAwaited ? passLater(apart, state.times.passesStartedMs, now) : apart;
+}
+
+/**
+ * True when the peer has released everything, and gets nothing back without a write to the store.
+ * So the store can decide at once, even if this node has released too.
+ */
+export function guardsRelease(state: Witness | null): boolean {
+  const { how, won } = state?.separation ?? {};
+  return state?.keepsRecords === true && how === "released" && won === null;
 }
 
 function howGone(reason: RingReason, hasReleased: boolean): PeerGone {
