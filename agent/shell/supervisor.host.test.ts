@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -118,4 +118,23 @@ suite("supervisor", () => {
       assert.deepEqual(logged, ["notifyFailed"]);
     });
   });
+});
+
+suite("the end of an agent", () => {
+  test("ends its helpers and a self-test under way, but not its guard", () => {
+    const script = `
+      const { spawn } = require("node:child_process");
+      const { once } = require("node:events");
+      const waiting = (name) => spawn(process.execPath, ["-e", "process.stdin.resume()", name]);
+      const all = [spawn("sh"), waiting("/lib/lb-self-test.cjs"), waiting("/lib/lb-heartbeat.cjs")];
+      import("./agent/shell/supervisor.ts").then(async ({ endTools }) => {
+        endTools();
+        for (const { stdin } of all) stdin.destroy();
+        const ends = await Promise.all(all.map((child) => once(child, "exit")));
+        console.log(JSON.stringify(ends.map(([, signal]) => signal)));
+      });`;
+    const words = ["--import=./scripts/typescript.mjs", "-e", script];
+    const signals = JSON.parse(execFileSync(process.execPath, words, { encoding: "utf8" }));
+    assert.deepEqual(signals, ["SIGKILL", "SIGKILL", null]);
+  }).timeout(120_000);
 });

@@ -253,14 +253,18 @@ async function raiseOwnSession(): Promise<void> {
 // Ends the helper programs before the agent does: systemd complains of each that outlives it.
 
 /** They would end by themselves, but only once the agent's end has closed their pipes. */
-const HELPER = /^(?:ip|sh|pidwait|arping|ping)$/;
+const HELPER = /^(?:ip|sh|pidwait|arping|ndptool|ping|conntrack)$/;
+/** Its process has the same name as the guard's, which has to stay. */
+const SELF_TEST = "/lb-self-test.cjs\0";
 const TOOLS_WAIT_MAX_MS = 500;
 const TOOLS_POLL_MS = 2;
 
 /** Kills the helpers with their children, and waits for them. Resource agents are left alone. */
 export function endTools(): void {
   const withChildren = (pid: number): number[] => [pid, ...childrenOf(pid).flatMap(withChildren)];
-  const isHelper = (pid: number): boolean => HELPER.test(readText(`/proc/${pid}/comm`).trim());
+  const isHelper = (pid: number): boolean =>
+    HELPER.test(readText(`/proc/${pid}/comm`).trim()) ||
+    readText(`/proc/${pid}/cmdline`).includes(SELF_TEST);
   const helpers = childrenOf(process.pid).filter(isHelper).flatMap(withChildren);
   for (const pid of helpers) signalOne(pid, "SIGKILL");
   const endsAt = performance.now() + TOOLS_WAIT_MAX_MS;
