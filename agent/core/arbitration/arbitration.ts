@@ -63,7 +63,7 @@ export const VETOED_PROBE_GAP_MS = 1000;
  */
 export const SILENCE_COUNTS_MS = 400;
 
-/** The same where a host is pinged: unlike an address, it is not asked again by the start. */
+/** Oldest unanswered ping that allows a takeover. A start repeats an ARP check, but no ping. */
 const HOST_SILENCE_COUNTS_MS = 300;
 
 /** All that is known of the peer and of the addresses that it may hold. */

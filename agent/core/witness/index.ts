@@ -2,10 +2,10 @@ export { exchangePromises, notePromisesWritten, type Promises, storePromises } f
 export { acceptAnswer, stepWitness, witnessDeadline } from "./step-witness.ts";
 export {
   FENCING_FIRST_MS,
-  guardsRelease,
   hasMissedGoodbye,
   initialWitness,
   isPeerGone,
+  isReleaseBinding,
   keepsUntil,
   mayKeep,
   mayTakeOver,

@@ -201,7 +201,7 @@ export function noteApart(
   // An owner that gives up all it has ends the promise made to it, and both nodes know that.
   const freed = how === "goodbye" || how === "released" ? liftPromise(state) : state;
   const noted = reason === "evicted" ? stopRelying(freed) : freed;
-  const staysReleased = reason === "evicted" && guardsRelease(state);
+  const staysReleased = reason === "evicted" && isReleaseBinding(state);
   // Its own ring of one has a higher number than the last ring of two.
   const apart = staysReleased
     ? { ...noted, askedAt: null }
@@ -215,7 +215,7 @@ export function noteApart(
  * True when the peer has released everything, and gets nothing back without a write to the store.
  * So the store can decide at once, even if this node has released too.
  */
-export function guardsRelease(state: Witness | null): boolean {
+export function isReleaseBinding(state: Witness | null): boolean {
   const { how, won } = state?.separation ?? {};
   return state?.keepsRecords === true && how === "released" && won === null;
 }

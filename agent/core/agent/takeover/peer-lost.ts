@@ -42,7 +42,7 @@ import {
 } from "../../model/index.ts";
 import {
   FENCING_FIRST_MS,
-  guardsRelease,
+  isReleaseBinding,
   mayTakeOver,
   noteApart,
   notePeerWord,
@@ -232,7 +232,7 @@ function lossOf(state: AgentState, parting: Parting, now: Instant): Loss {
   const isToBeFenced = isUnwell && mustFencePeer(state);
   const restartTurns = Math.ceil(HELD_FOR_AGENT_MAX_MS / state.identity.config.tokenTimeoutMs);
   const isAwaited = (isToBeFenced && !hasPeerReleased) || !isReleaseComplete(state, parting);
-  const joinTurns = reason === "evicted" && guardsRelease(witnessInForce(state)) ? 0 : 1;
+  const joinTurns = reason === "evicted" && isReleaseBinding(witnessInForce(state)) ? 0 : 1;
   const turns = isAwaited ? restartTurns : joinTurns;
   // A new cluster whose peer is said to be off has nothing that both nodes could start at once.
   const isNew = state.wasUnblocked && state.cib.resources.length === 0;
