@@ -5,6 +5,8 @@ export interface HostProcess {
   /** Pid outside, to signal it directly; and inside, as the host's own files name it. */
   readonly pid: number;
   readonly insidePid: number;
+  /** Outside. */
+  readonly parentPid: number;
   readonly name: string;
   readonly command: readonly string[];
 }
@@ -47,7 +49,8 @@ function describe(pid: number): HostProcess | undefined {
     const name = /^Name:\s+(.*)$/m.exec(status)?.[1] ?? "";
     const insidePid = Number(/^NSpid:.*\s(\d+)$/m.exec(status)?.[1] ?? pid);
     const command = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0").slice(0, -1);
-    return { pid, insidePid, name, command };
+    const parentPid = Number(/^PPid:\s+(\d+)$/m.exec(status)?.[1]);
+    return { pid, insidePid, parentPid, name, command };
   });
 }
 

@@ -7,6 +7,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 
 import type { AddressRequest } from "../../../resource-agents/contract.ts";
+import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { childrenOf } from "../host-lists.ts";
 import { type OpenAddressTable, openAddressTable } from "./address-table.ts";
 
 const NAMESPACE = `lbt-table-${process.pid}`;
@@ -39,6 +41,7 @@ suite("address table, on a real NIC in a namespace", () => {
   let leaseProblem: string | null = null;
   let isLate = false;
   let table: OpenAddressTable;
+  const others: OpenAddressTable[] = [];
 
   const open = (): OpenAddressTable =>
     openAddressTable({
@@ -83,6 +86,7 @@ suite("address table, on a real NIC in a namespace", () => {
   });
 
   teardown(() => {
+    for (const other of others.splice(0)) other.close();
     asked.length = 0;
     leaseProblem = null;
     isLate = false;
@@ -267,27 +271,31 @@ suite("address table, on a real NIC in a namespace", () => {
     assert.equal((await table.list()).filter((each) => each.ip.startsWith("10.78")).length, 0);
   });
 
-  function newestChild(): number {
-    const children = execFileSync("ps", ["--ppid", String(process.pid), "-o", "pid=,args="], {
-      encoding: "utf8",
-    });
-    const line = children.split("\n").findLast((each) => /\/ip -json -force -batch/.test(each));
-    return Number(line?.trim().split(" ")[0]);
+  /** Opens a second table, and finds its `ip`. Process ids wrap, so their order says nothing. */
+  async function openWithChild(): Promise<{ other: OpenAddressTable; pid: number }> {
+    const before = childrenOf(process.pid);
+    const other = open();
+    others.push(other);
+    await other.list();
+    const [pid, ...more] = childrenOf(process.pid).filter(
+      (each) =>
+        !before.includes(each) && readText(`/proc/${each}/cmdline`).includes("-json\0-force"),
+    );
+    assert.ok(pid !== undefined && more.length === 0, `new children: ${[pid, ...more]}`);
+    return { other, pid };
   }
 
   test("a child that stands still is replaced, and what it was asked is done", async () => {
-    const other = open();
+    const { other, pid } = await openWithChild();
     assert.equal(await other.hold(V4, { lease: false }), null);
-    process.kill(newestChild(), "SIGSTOP");
+    process.kill(pid, "SIGSTOP");
     assert.equal(await other.release(V4), null);
     assert.deepEqual(await shown(V4.ip), []);
-    other.close();
+    assert.ok(asked.includes("ipCommandFailed"));
   });
 
   test("a child that was killed is replaced", async () => {
-    const other = open();
-    await other.list();
-    const pid = newestChild();
+    const { other, pid } = await openWithChild();
     process.kill(pid, "SIGSTOP");
     const first = other.list();
     first.catch(() => {}); // It is awaited only after the kill.
@@ -297,8 +305,7 @@ suite("address table, on a real NIC in a namespace", () => {
     // The first may have been the cause, so only those behind it are asked again.
     await assert.rejects(first, /ip: SIGKILL/);
     assert.ok((await second).length > 0);
-    while (!asked.includes("ipCommandFailed"))
-      await new Promise((resolve) => setImmediate(resolve));
+    assert.ok(asked.includes("ipCommandFailed"));
     assert.ok((await other.list()).length > 0);
     other.close();
     assert.equal(await other.hold(V4, { lease: false }), "ip: closed");

@@ -92,7 +92,10 @@ class Members {
 
 /** The process that started the server's others, which come and go; undefined: it does not run. */
 function mainPid(host: Host, server: ServerName): number | undefined {
-  return pidsOf(host, BALANCERS[server].process).sort((a, b) => a - b)[0];
+  const pids = pidsOf(host, BALANCERS[server].process);
+  return host
+    .processes()
+    .find(({ pid, parentPid }) => pids.includes(pid) && !pids.includes(parentPid))?.pid;
 }
 
 /** From now on a host reaches the members no more, or does again. */
