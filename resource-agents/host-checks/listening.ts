@@ -91,12 +91,22 @@ export function isInTheWay(socket: ListeningSocket, wantedPort: WantedPort): boo
   return isWantedV4 && (socket.ip === "0.0.0.0" || (wanted === "0.0.0.0" && isV4(socket.ip)));
 }
 
-/** The processes that have the socket open; empty when its owner is not visible. */
+/**
+ * The processes that have the socket open; empty when its owner is not visible. A server's main
+ * process comes first, because ending a worker frees no port. It need not have the lowest id.
+ */
 export function findSocketOwners(inode: string): SocketOwner[] {
-  return readdirSync("/proc")
+  const pids = readdirSync("/proc")
     .filter((name) => /^[1-9][0-9]*$/.test(name))
-    .filter((pid) => hasSocket(Number(pid), inode))
-    .map((pid) => ({ pid: Number(pid), name: readText(`/proc/${pid}/comm`).trim() || "process" }));
+    .map(Number)
+    .filter((pid) => hasSocket(pid, inode));
+  const parentOf = (pid: number): number =>
+    Number(/^PPid:\t(\d+)$/m.exec(readText(`/proc/${pid}/status`))?.[1]);
+  const workers = new Set(pids.filter((pid) => pids.includes(parentOf(pid))));
+  return [...pids.filter((pid) => !workers.has(pid)), ...workers].map((pid) => ({
+    pid,
+    name: readText(`/proc/${pid}/comm`).trim() || "process",
+  }));
 }
 
 /**
