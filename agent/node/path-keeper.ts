@@ -1,5 +1,11 @@
 /** Runs `stepPaths` of the core on the paths of real resource agents. */
-import { messageOf, oneLine, secretValues, withoutSecrets } from "../../base/index.ts";
+import {
+  messageOf,
+  oneLine,
+  type PathName,
+  secretValues,
+  withoutSecrets,
+} from "../../base/index.ts";
 import type {
   ClientPath,
   NetworkFacts,
@@ -10,6 +16,8 @@ import { asProviderPath } from "../../resource-agents/index.ts";
 import {
   type AgentState,
   findGeneration,
+  findImpliedPath,
+  listProviderPaths,
   NO_PATHS,
   type PathAnswer,
   type PathCall,
@@ -17,7 +25,7 @@ import {
   pathsDeadline,
   stepPaths,
 } from "../core/agent/index.ts";
-import { renderResourceAgentName } from "../core/model/index.ts";
+import { type Cib, type ResourceId, renderResourceAgentName } from "../core/model/index.ts";
 import { openClock } from "../shell/clock.ts";
 import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
 
@@ -31,11 +39,19 @@ interface KeeperPorts extends ActionPorts {
   readonly state: () => AgentState | undefined;
 }
 
+/** What operations need to know of the paths in a configuration. */
+interface Configured {
+  readonly cib: Cib;
+  readonly implied: PathName;
+  readonly providers: readonly ResourceId[];
+}
+
 export class PathKeeper {
   readonly #ports: KeeperPorts;
   readonly #clock = openClock(() => this.#step(null));
   readonly #calls = new Map<number, AbortController>();
   #paths = NO_PATHS;
+  #configured: Configured | null = null;
   #isClosed = false;
 
   constructor(ports: KeeperPorts) {
@@ -52,20 +68,37 @@ export class PathKeeper {
     const state = this.#ports.state();
     if (state === undefined) return NO_NETWORK;
     const peerIp = state.identity.peer.addresses[0] ?? "";
-    return { implied: this.#paths.implied, generation: findGeneration(state), peerIp };
+    return {
+      implied: this.#readConfigured(state).implied,
+      generation: findGeneration(state),
+      peerIp,
+    };
   }
 
   /** The same agent; where it moves an address at a provider, an error there stops nothing. */
   wrap(agent: ResourceAgent): ResourceAgent {
     if (agent.pathOf !== undefined) return agent;
-    return asProviderPath(agent, (id) =>
-      this.#paths.tendings.some(({ order }) => order.resource === id),
-    );
+    return asProviderPath(agent, (id) => {
+      const state = this.#ports.state();
+      return state !== undefined && this.#readConfigured(state).providers.includes(id);
+    });
   }
 
   close(): void {
     this.#isClosed = true;
     for (const call of this.#calls.values()) call.abort();
+  }
+
+  /** Not part of the state of the checks: those are optional, and a failover needs this. */
+  #readConfigured(state: AgentState): Configured {
+    if (this.#configured?.cib === state.cib) return this.#configured;
+    const now = this.#clock.now();
+    this.#configured = {
+      cib: state.cib,
+      implied: findImpliedPath(state, now),
+      providers: listProviderPaths(state, now),
+    };
+    return this.#configured;
   }
 
   #step(answer: PathAnswer | null): void {

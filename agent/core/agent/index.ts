@@ -44,7 +44,7 @@ export {
   listDifferingFiles,
   restingResources,
 } from "./queries/inspected.ts";
-export { findGeneration } from "./queries/network-paths.ts";
+export { findGeneration, findImpliedPath } from "./queries/network-paths.ts";
 export { hasManyResources } from "./queries/ring-members.ts";
 export { listNeededMechanisms } from "./queries/self-tests.ts";
 export {
@@ -53,6 +53,7 @@ export {
   planUnitStop,
   withServerUnits,
 } from "./queries/servers.ts";
+export { listProviderPaths } from "./queries/tended-paths.ts";
 export {
   describeWatched,
   findPeerClients,

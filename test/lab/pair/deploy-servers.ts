@@ -130,6 +130,11 @@ export function testNginx(siteOf: () => Site, change: Change): void {
   });
 }
 
+/** Gives a command to the runtime API of a host's HAProxy, as an operator would. */
+export function tellHaproxy(host: Host, command: string): Promise<string> {
+  return must(host, `node -e '${TELL}' /run/lb-cluster/haproxy-*.sock '@1 ${command}'`);
+}
+
 export function testHaproxy(siteOf: () => Site, change: Change): void {
   test("a database behind a TCP listener gets no connection", async () => {
     const site = siteOf();
@@ -148,11 +153,9 @@ export function testHaproxy(siteOf: () => Site, change: Change): void {
   test("a backend stays in maintenance over a move, a deployment and two crashes", async () => {
     const site = siteOf();
     const [active, standby] = await byRole(site);
-    const tell = (host: Host, command: string) =>
-      must(host, `node -e '${TELL}' /run/lb-cluster/haproxy-*.sock '@1 ${command}'`);
     const untilServedBy = (ip: string, ports: string) =>
       untilTrue(`${ip} uses ${ports}`, async () => (await listPorts(site, ip)) === ports);
-    await tell(active, "set server t1/a state maint");
+    await tellHaproxy(active, "set server t1/a state maint");
     await must(active, `lbctl node standby ${active.name} --wait`);
     assert.equal(await listPorts(site, VIRTUAL_IP), "8082");
     await must(active, `lbctl node unstandby ${active.name} --wait`);
@@ -171,7 +174,7 @@ export function testHaproxy(siteOf: () => Site, change: Change): void {
       pidsOf(active, "haproxy").some((pid) => !killed.includes(pid)),
     );
     for (const ip of HOST_IPS) await untilServedBy(ip, "8082");
-    await tell(standby, "enable server t1/a");
+    await tellHaproxy(standby, "enable server t1/a");
     for (const ip of HOST_IPS) await untilServedBy(ip, "8081 8082");
   });
 

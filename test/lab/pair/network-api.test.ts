@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { text as readAll } from "node:stream/consumers";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { PROVIDER } from "../networks/index.ts";
+import { findPartFailure, prepareExceptions, throwIn } from "../planted-exceptions.ts";
 import { DEVICE, Etcd } from "./etcd.ts";
 import {
   listUncovered,
@@ -11,7 +12,7 @@ import {
   untilCalm,
   untilReached,
 } from "./network-pair.ts";
-import { must, run, setUp, startBoth, untilStatus } from "./pair.ts";
+import { must, run, setUp, startBoth, statusOf, untilStatus } from "./pair.ts";
 
 /** A model of an agent such as awsvip, which also says "not running" when the API fails. */
 const MODEL_AGENT = `#!/bin/sh
@@ -35,6 +36,7 @@ suite("pair: an address that a model of a provider moves", function () {
     await Promise.all([etcd.open(), setUp(pair, pair.network.nodes)]);
     for (const host of pair.lab.hosts) {
       await etcd.introduce(host);
+      await must(host, prepareExceptions(["stepPaths", "planCheck"]));
       const folder = `mount -t tmpfs tmpfs ${AGENTS}; mkdir ${AGENTS}/lab; cd ${AGENTS}/lab`;
       await must(host, `${folder}; cat >model; chmod +x model`, MODEL_AGENT);
       await must(host, `lbctl quorum device add ${DEVICE}`);
@@ -59,6 +61,19 @@ suite("pair: an address that a model of a provider moves", function () {
     assert.deepEqual(status.resources.find(({ id }) => id === "virtual_ip")?.nodes, [owner.name]);
     await untilReached(pair, owner);
     await tell("fail?false");
+    assert.equal((await tell("withdraw")).trim(), "nobody");
+    await untilReached(pair, owner);
+  });
+
+  test("the checks go on after an exception has cost them an answer", async () => {
+    const owner = await untilReached(pair);
+    await must(owner, throwIn("planCheck"));
+    await untilStatus(
+      owner,
+      "the exception is reported",
+      ({ findings }) => findPartFailure(findings, owner.name, "paths") !== undefined,
+    );
+    await must(owner, throwIn());
     assert.equal((await tell("withdraw")).trim(), "nobody");
     await untilReached(pair, owner);
   });
@@ -98,8 +113,10 @@ suite("pair: an address that a model of a provider moves", function () {
     assert.equal(failures, 0);
   });
 
-  test("with an agent that is declared a path, a crash fails over once the API works", async () => {
+  /** Replaces the address by a plain one, and an agent that moves it. */
+  async function declarePath(): Promise<void> {
     const { first, network } = pair;
+    if ((await statusOf(first)).resources.some(({ id }) => id === "provider")) return;
     const lines = [
       "lbctl resource delete virtual_ip --wait",
       "lbctl resource create provider ocf:lab:model meta moves-address=true --group service",
@@ -107,6 +124,22 @@ suite("pair: an address that a model of a provider moves", function () {
       "lbctl status wait",
     ];
     await must(first, lines.join(" && "));
+  }
+
+  test("an address beside a declared path starts and moves while the checks are broken", async () => {
+    const { hosts } = pair.lab;
+    for (const host of hosts) await must(host, throwIn("stepPaths"));
+    await declarePath();
+    const owner = await untilReached(pair);
+    await must(owner, `lbctl node standby ${owner.name} --wait`);
+    await untilReached(pair, pair.network.peerOf(owner));
+    for (const host of hosts) await must(host, throwIn());
+    await must(owner, `lbctl node unstandby ${owner.name} --wait`);
+  });
+
+  test("with an agent that is declared a path, a crash fails over once the API works", async () => {
+    const { first, network } = pair;
+    await declarePath();
     await untilCalm(first);
     const owner = await untilReached(pair);
     const standby = network.peerOf(owner);

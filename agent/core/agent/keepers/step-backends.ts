@@ -14,9 +14,11 @@ import {
   type Cib,
   listPrimitives,
   type OperationRequest,
+  type PartFailure,
   type ResourceId,
   type ResourceNote,
 } from "../../model/index.ts";
+import { failureOf } from "../queries/failed-parts.ts";
 import { isWorkUnderWay, restingResources } from "../queries/inspected.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -36,6 +38,7 @@ interface Backends extends StoredBackends {
   readonly cib: Cib | null;
   readonly hasServer: boolean;
   readonly isBusy: boolean;
+  readonly failure: PartFailure | null;
 }
 
 /** The events. `turn` comes after each turn of the agent. */
@@ -71,6 +74,7 @@ export const NO_BACKENDS: Backends = {
   cib: null,
   hasServer: false,
   isBusy: false,
+  failure: null,
 };
 
 /** Advances the care for backends by one event. */
@@ -126,13 +130,18 @@ export function listBackendNotes(
   return noteBackends(own, problems.get(resource) ?? "");
 }
 
-/** A plan that begins may move the clients, so the servers are read at once. */
+/**
+ * Reads the servers at once when a plan begins, which may move the clients, and after an exception,
+ * which may have ended the regular readings.
+ */
 function follow(state: Backends, agent: AgentState): BackendsStep {
   const { cib } = agent;
   const hasServer = state.cib === cib ? state.hasServer : listPrimitives(cib).some(takesOrders);
   const isBusy = hasServer && isWorkUnderWay(agent);
-  if (state.cib === cib && state.isBusy === isBusy) return { state, effects: [] };
-  const next = { ...state, cib, hasServer, isBusy };
+  const failure = failureOf(agent, "backends");
+  const isSame = state.cib === cib && state.isBusy === isBusy && state.failure === failure;
+  if (isSame) return { state, effects: [] };
+  const next = { ...state, cib, hasServer, isBusy, failure };
   return { state: next, effects: readAll(next, 0) };
 }
 

@@ -6,21 +6,16 @@
  *   waiting ──due──▶ whereTo (owner) or check (standby) ──▶ waiting
  *                       └──clients go elsewhere──▶ attract ──▶ waiting
  */
-import {
-  earliest,
-  type Instant,
-  inTurn,
-  type PathName,
-  type Step,
-} from "../../../../base/index.ts";
+import { earliest, type Instant, inTurn, type Step } from "../../../../base/index.ts";
 import {
   isAddressAgent,
   type NameValues,
   type OperationRequest,
   type ResourceId,
 } from "../../model/index.ts";
+import { failureOf } from "../queries/failed-parts.ts";
 import { isWorkUnderWay } from "../queries/inspected.ts";
-import { findGeneration, findImpliedPath, PATH_ATTRIBUTES } from "../queries/network-paths.ts";
+import { findGeneration, PATH_ATTRIBUTES } from "../queries/network-paths.ts";
 import { listTendedPaths, type TendedPath } from "../queries/tended-paths.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -34,7 +29,14 @@ const DOWN_LEAST_MS = 15_000;
 /** The second check of a new owner: a call of the former one may still have been on its way. */
 const ARRIVAL_MS = 2000;
 
-const INPUTS = ["localHistory", "peerHistory", "ring", "survey", "isDropping"] as const;
+const INPUTS = [
+  "localHistory",
+  "peerHistory",
+  "ring",
+  "survey",
+  "isDropping",
+  "failedParts",
+] as const;
 
 /** One call of a `ClientPath`. It gets one answer, unless it is cancelled or there is no path. */
 export interface PathCall {
@@ -86,7 +88,6 @@ export interface Paths {
     ResourceId,
     { readonly kind: Trouble["kind"]; readonly untilAt: Instant }
   >;
-  readonly implied: PathName;
   readonly seen: AgentState | null;
   readonly nextId: number;
 }
@@ -97,7 +98,6 @@ type PathStep = Step<Paths, PathEffect>;
 export const NO_PATHS: Paths = {
   tendings: [],
   reported: new Map(),
-  implied: "segment",
   seen: null,
   nextId: 1,
 };
@@ -129,7 +129,9 @@ function follow(paths: Paths, agent: AgentState, now: Instant): PathStep {
   if (seen?.cib === agent.cib && INPUTS.every((name) => seen[name] === agent[name])) {
     return { state: paths, effects: [] };
   }
-  const known = new Map(paths.tendings.map((one) => [one.key, one]));
+  // After an exception they start over too: the answer that one waits for may be lost.
+  const isIntact = seen === null || failureOf(seen, "paths") === failureOf(agent, "paths");
+  const known = new Map(isIntact ? paths.tendings.map((one) => [one.key, one]) : []);
   const tendings = listTendedPaths(agent, now).map((tended, index): Tending => {
     const { order, role } = tended;
     const key = `${order.resource} ${role} ${agent.ring?.ring.seq} ${order.digest}`;
@@ -140,9 +142,8 @@ function follow(paths: Paths, agent: AgentState, now: Instant): PathStep {
   const ended = paths.tendings.filter((one) => !tendings.includes(one));
   const isTended = (id: ResourceId): boolean => tendings.some(({ order }) => order.resource === id);
   const reported = new Map([...paths.reported].filter(([id]) => isTended(id)));
-  const implied = findImpliedPath(agent, now);
   return {
-    state: { tendings, reported, implied, seen: agent, nextId: nextId + tendings.length },
+    state: { tendings, reported, seen: agent, nextId: nextId + tendings.length },
     effects: [
       ...ended.map(({ id }) => ({ kind: "cancel", id }) as const),
       ...[...paths.reported.keys()]

@@ -10,8 +10,13 @@ import {
 import type { AgentState } from "../state/agent-state.ts";
 
 /** True from an exception in an optional part of this node until its restart. */
-export function isPartOff({ failedParts }: AgentState, part: OptionalPart): boolean {
-  return failedParts.here.some(({ failure }) => failure.part === part && failure.isOff);
+export function isPartOff(state: AgentState, part: OptionalPart): boolean {
+  return failureOf(state, part)?.isOff === true;
+}
+
+/** The recent failure of a part of this node: a new object after each exception and each restart. */
+export function failureOf({ failedParts }: AgentState, part: OptionalPart): PartFailure | null {
+  return failedParts.here.find(({ failure }) => failure.part === part)?.failure ?? null;
 }
 
 export function explainFailedParts({ failedParts, identity }: AgentState): readonly Finding[] {

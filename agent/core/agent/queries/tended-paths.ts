@@ -30,15 +30,19 @@ export interface TendedPath {
   readonly ranksOwners: boolean;
 }
 
-/** Empty on a plain segment. An agent of a provider counts only beside an address with a lease. */
+/** The resources that move an address at a provider. They count only beside one with a lease. */
+export function listProviderPaths(state: AgentState, now: Instant): readonly ResourceId[] {
+  if (listAddresses(viewOf(state, now)).length === 0) return [];
+  return listPathResources(state, now).flatMap(({ id, path }) => (path === "api" ? id : []));
+}
+
+/** Empty on a plain segment. */
 export function listTendedPaths(state: AgentState, now: Instant): readonly TendedPath[] {
   const view = viewOf(state, now);
-  const addresses = listAddresses(view);
-  const named = addresses.filter(({ parameters }) => {
+  const named = listAddresses(view).filter(({ parameters }) => {
     return !PATHS[findNamedPath(parameters) ?? "segment"].isArpEvidence;
   });
-  const others = addresses.length === 0 ? [] : listPathResources(state, now);
-  const ids = [...named, ...others.filter(({ path }) => path === "api")].map(({ id }) => id);
+  const ids = [...named.map(({ id }) => id), ...listProviderPaths(state, now)];
   const unmanaged = ids.length === 0 ? new Set() : listUnmanaged(state, now);
   return ids.flatMap((id) => {
     const order = planOperationOn(view, id, "start");
