@@ -34,7 +34,8 @@ export function prepareExceptions(
   })(${name});`;
   const head = shellWord(`"use strict"; ${functions.map(wrap).join("")}`);
   const [path, copy] = [shellWord(program), `${FOLDER}.cjs`];
-  return `echo ${head} | cat - ${path} >${copy} && mount --bind ${copy} ${path}`;
+  const write = `{ sed '/^#!/!Q' ${path}; echo ${head}; sed '1{/^#!/d}' ${path}; }`;
+  return `${write} >${copy} && chmod +x ${copy} && mount --bind ${copy} ${path}`;
 }
 
 /** From now on these functions throw, and no others. */

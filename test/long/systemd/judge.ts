@@ -12,6 +12,8 @@ export const AFTERWARDS_MS = 3000;
  * docs/reference/measurements.md has what it takes on a calm one.
  */
 const MOVE_MAX_MS = 5000;
+/** A lost host, on a busy machine: the token timeout, and starting the resources. */
+export const TAKEOVER_MAX_MS = 10_000;
 /** In the warm form both hold the address for a while on purpose, and one of them answers. */
 const HANDOVER_MAX_MS = 3000;
 

@@ -151,7 +151,12 @@ async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
 }
 
 async function drill(pair: Pair, options: Options): Promise<boolean> {
-  const cases = choose(CASES, options.names);
+  const chosen = choose(CASES, options.names);
+  const cases = chosen.filter(({ form = pair.form }) => form === pair.form);
+  for (const { name, form } of chosen.filter((each) => !cases.includes(each))) {
+    if (options.names.includes(name)) throw new Error(`case "${name}": expected --form ${form}`);
+    say(`left out: ${name}, which needs --form ${form}`);
+  }
   await foundCluster(pair);
   await untilReady(pair);
   for (const machine of pair.machines) await show(pair, machine, SHOW_UNIT);

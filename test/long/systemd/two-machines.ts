@@ -6,13 +6,15 @@ import { Recorder } from "./recorder.ts";
 /** What the two hosts and the client, this process, are connected by. */
 export const BRIDGE = "br-lb";
 const CLIENT_ADDRESS = "192.168.33.1/24";
+/** Without one, a bridge borrows that of a port, and loses frames when that host goes down. */
+const CLIENT_MAC = "02:00:00:00:0c:00";
 export const NAMES = [
   { name: "ip1", address: "192.168.33.18" },
   { name: "ip2", address: "192.168.33.19" },
 ] as const;
 
 /** Where outages are measured. */
-const PATIENCE_MS = 100;
+export const PATIENCE_MS = 100;
 
 /** The options in which scripts/systemd-drill.sh says where things are, for `parseArgs`. */
 export const ROOM_OPTIONS = {
@@ -32,7 +34,7 @@ export interface TwoMachines {
 export async function makeNetwork(): Promise<void> {
   await mustRun(["ip", "-batch", "-"], {
     input:
-      `link set lo up\nlink add ${BRIDGE} type bridge mcast_snooping 0\n` +
+      `link set lo up\nlink add ${BRIDGE} address ${CLIENT_MAC} type bridge mcast_snooping 0\n` +
       `addr add ${CLIENT_ADDRESS} dev ${BRIDGE}\nlink set ${BRIDGE} up\n`,
   });
 }

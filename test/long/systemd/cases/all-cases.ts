@@ -7,13 +7,25 @@ import {
   isOnly,
   moved,
   stayed,
+  TAKEOVER_MAX_MS,
 } from "../judge.ts";
 import type { Machine } from "../machine.ts";
 import type { Outcome } from "../outcome.ts";
-import { LIMIT_MS, type Pair, type Parts, show, statusOn, until, untilReady } from "../pair.ts";
-import { cutWithFencing, cutWithWitness } from "./cut-cases.ts";
+import {
+  type Form,
+  LIMIT_MS,
+  type Pair,
+  type Parts,
+  show,
+  statusOn,
+  until,
+  untilReady,
+} from "../pair.ts";
+import { cutWithFencing, cutWithWitness, loseWitnessThenStandby } from "./cut-cases.ts";
 import { agentsDown, nodeMissing, stopWithoutAgent } from "./fail-static-cases.ts";
 import { idleCost } from "./idle-case.ts";
+import { optionalParts } from "./optional-parts-case.ts";
+import { slowProvider } from "./provider-case.ts";
 import { systemdUnit } from "./unit-case.ts";
 import { watchdogUnit } from "./watchdog-case.ts";
 
@@ -22,12 +34,12 @@ export interface Case {
   readonly name: string;
   readonly promise: string;
   readonly runsDefault: number;
+  /** Absent: it applies to both forms. */
+  readonly form?: Form;
   readonly run: (pair: Pair, parts: Parts) => Promise<Outcome>;
 }
 
 const POLL_MS = 500;
-/** A lost host, on a busy machine: the token timeout, and starting the resources. */
-const TAKEOVER_MAX_MS = 10_000;
 
 /** How the status line of a unit ends that was stopped. */
 const LEFT = /^left the cluster cleanly after \d+ ms: \w/;
@@ -172,6 +184,26 @@ export const CASES: readonly Case[] = [
     promise: "a witness is added, decides a full cut, and is removed: no request fails",
     runsDefault: 1,
     run: cutWithWitness,
+  },
+  {
+    name: "witness-then-standby",
+    promise: "the witness goes down, and the standby loses power 30 s later: no request fails",
+    runsDefault: 1,
+    run: loseWitnessThenStandby,
+  },
+  {
+    name: "optional-parts",
+    promise: "an exception in each optional part: reported, no request fails, a failover works",
+    runsDefault: 1,
+    run: optionalParts,
+  },
+  {
+    name: "slow-provider",
+    promise:
+      "a provider refuses a move, then needs 40 s: lbctl fails, then waits; no request fails",
+    runsDefault: 1,
+    form: "warm",
+    run: slowProvider,
   },
   {
     name: "reboot",

@@ -1,8 +1,8 @@
-/** A full cut between the hosts, decided by real devices on the client's side of the network. */
+/** Hosts that lose each other, with real devices on the client's side of the network. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { monotonicMs } from "../../../lab/clock.ts";
+import { monotonicMs, pause } from "../../../lab/clock.ts";
 import { openPowerSwitches } from "../../../lab/devices/power-switches.ts";
 import { CA_FILE, DEVICE, Etcd } from "../../../lab/pair/etcd.ts";
 import { mustRun, type RunOptions, runCommand, startCommand } from "../../../lab/run-command.ts";
@@ -12,6 +12,8 @@ import type { Outcome } from "../outcome.ts";
 import { LIMIT_MS, type Pair, type Parts, show, statusOn, until, untilReady } from "../pair.ts";
 
 const CLIENT = "192.168.33.1";
+/** Longer than any lease of a witness. */
+const BETWEEN_FAULTS_MS = 30_000;
 
 /** This process is the client. */
 const client = {
@@ -48,7 +50,37 @@ export async function cutWithFencing(pair: Pair, { active, passive }: Parts): Pr
 }
 
 /** An etcd, asked over TLS, lets the active host go on. */
-export async function cutWithWitness(pair: Pair, { active, passive }: Parts): Promise<Outcome> {
+export function cutWithWitness(pair: Pair, parts: Parts): Promise<Outcome> {
+  const { passive } = parts;
+  return withWitness(pair, parts, async () => {
+    await isolate(pair.machines, "on");
+    await until("the witness is against the standby", LIMIT_MS, async () =>
+      (await statusOn(passive)).findings.some(({ code }) => code === "witness-withholds"),
+    );
+    await isolate(pair.machines, "off");
+  });
+}
+
+/** The standby's promise lets the active host go on without a lease. */
+export function loseWitnessThenStandby(pair: Pair, parts: Parts): Promise<Outcome> {
+  const standby = switchedHostOf(parts.passive);
+  return withWitness(pair, parts, async (etcd) => {
+    await etcd.stop();
+    await pause(BETWEEN_FAULTS_MS);
+    await standby.crash();
+    await pause(BETWEEN_FAULTS_MS);
+    await show(pair, parts.active, "lbctl status");
+    await etcd.start();
+    await standby.boot();
+  });
+}
+
+/** Adds a witness for the time of a fault that the client must not notice. */
+async function withWitness(
+  pair: Pair,
+  { active, passive }: Parts,
+  strike: (etcd: Etcd) => Promise<void>,
+): Promise<Outcome> {
   const at = monotonicMs();
   const folder = makeFolder();
   const etcd = new Etcd({ folder, client });
@@ -60,11 +92,7 @@ export async function cutWithWitness(pair: Pair, { active, passive }: Parts): Pr
       /State: +Connected/.test((await machine.run(["lbctl", "quorum", "device", "status"])).stdout),
     );
   }
-  await isolate(pair.machines, "on");
-  await until("the witness is against the standby", LIMIT_MS, async () =>
-    (await statusOn(passive)).findings.some(({ code }) => code === "witness-withholds"),
-  );
-  await isolate(pair.machines, "off");
+  await strike(etcd);
   await untilReady(pair);
   const remove = `lbctl quorum device remove && rm ${CA_FILE}`;
   await changeFiles(pair, [passive, active], { line: remove, input: "" });
