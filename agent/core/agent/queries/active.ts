@@ -1,4 +1,5 @@
 import { type Instant, OCF_STATUS, rememberFor } from "../../../../base/index.ts";
+import { isFoundActive } from "../../history/index.ts";
 import {
   type Cib,
   isAddressAgent,
@@ -79,10 +80,15 @@ export function hasSucceeded({ outcome }: Pick<OperationRecord, "outcome">): boo
  * True when the last thing known is that the resource is promoted here, may be, or is on its way to
  * or from it. Doubt means promoted.
  */
-export function isPromoted({ records }: ResourceHistory): boolean {
+export function isPromoted(entry: ResourceHistory): boolean {
+  return findPromoted(entry) === true;
+}
+
+/** The same; null: no operation has shown the role. */
+export function findPromoted({ records }: ResourceHistory): boolean | null {
   const telling = records.filter(({ outcome }) => outcome.kind !== "notSpawned");
   const ordered = telling.toSorted((a, b) => a.callId - b.callId);
-  return ordered.reduce((wasPromoted, record) => tellPromoted(record) ?? wasPromoted, false);
+  return ordered.reduce<boolean | null>((was, record) => tellPromoted(record) ?? was, null);
 }
 
 /**
@@ -133,7 +139,10 @@ function tellPromoted(record: OperationRecord): boolean | null {
     case "start":
       return hasSucceeded(record) ? false : null;
     case "monitor":
-      return outcome.kind === "exited" ? PROMOTED.has(outcome.status) : null;
+      if (outcome.kind !== "exited") return null;
+      if (PROMOTED.has(outcome.status)) return true;
+      // Most agents report a failure in the same way in both roles.
+      return isFoundActive(outcome.status) || !isRunningStatus(outcome.status) ? false : null;
     default:
       return null;
   }

@@ -16,12 +16,12 @@ import type {
 import type { Holding } from "../../replication/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import {
+  findPromoted,
   historyOf,
   ipOf,
   isActive,
   isExclusive,
   isFenceDevice,
-  isPromoted,
   newestRecord,
   newestRecordOf,
 } from "./active.ts";
@@ -40,7 +40,8 @@ export function enterHolding(record: readonly Holding[], entry: ResourceHistory)
     resource: entry.resource,
     state: decideState(entry, newest, before),
     wasActive: hasResult(newest) ? isActive(entry) : kept?.wasActive === true,
-    isPromoted: isPromoted(entry) || kept?.isPromoted === true,
+    // After a failed probe it may have either role.
+    isPromoted: (findPromoted(entry) ?? hasResult(newest)) || kept?.isPromoted === true,
     ip: ipOf(call ? { ...entry, lastCall: call } : entry) ?? before?.ip ?? null,
   };
   return before ? record.with(record.indexOf(before), holding) : [...record, holding];
