@@ -96,7 +96,7 @@ export interface AddressCall {
   /** True once the call was told to end. */
   readonly isAborted: () => boolean;
   readonly hold: (then: Told) => void;
-  readonly release: (then: Told) => void;
+  readonly release: (then: () => void) => void;
   readonly isLeased: () => boolean;
   readonly announce: () => void;
   /** True when the other host answers for the address, asked for in that time. */
@@ -140,7 +140,7 @@ export function actOnAddress(call: AddressCall, done: Done): void {
     case "monitor":
       if (isHere) monitor(call, done);
       else if (order.intervalMs > 0 || !call.isLeased()) done(NOT_RUNNING);
-      else call.release((problem) => done(problem === null ? NOT_RUNNING : endOf(problem)));
+      else call.release(() => done(NOT_RUNNING));
       return;
     default:
       done(endOf(order.operation === "reload" && !isHere ? "not running" : null));
@@ -198,9 +198,7 @@ function monitor(call: AddressCall, done: Done): void {
   host.handovers.clearSilence(order.resource, DRAIN_MOST_MS);
   if (order.intervalMs > 0) done(endOf(null));
   else if (host.handovers.phaseOf(order.resource) === "draining") {
-    remove(call, (problem) => {
-      done(problem === null ? { ...NOT_RUNNING, reason: "handed over" } : endOf(problem));
-    });
+    remove(call, () => done({ ...NOT_RUNNING, reason: "handed over" }));
   } else {
     // A fresh agent takes over the renewal, or the address of its predecessor would run out.
     call.hold((problem) => done(endOf(problem)));
@@ -215,9 +213,9 @@ function stop(call: AddressCall, done: Done): void {
       const closesPools = order.meta?.[CLOSES_POOLS_META] === "true";
       host.drains.begin(order.resource, { limitMs, leastMs: DRAIN_MOST_MS, closesPools });
     }
-    remove(call, (problem) => {
+    remove(call, () => {
       host.handovers.clearSilence(order.resource, 0);
-      done(endOf(problem));
+      done(endOf(null));
     });
   };
   const isHere = host.active.has(order.resource);
@@ -232,10 +230,10 @@ function drainLimitOf({ meta }: OperationRequest): number | null {
   return text === undefined ? null : Number(text);
 }
 
-function remove({ host, order, release }: AddressCall, then: Told): void {
-  release((problem) => {
+function remove({ host, order, release }: AddressCall, then: () => void): void {
+  release(() => {
     host.deactivate(order.resource); // What was not leased is removed by the agent itself.
-    if (problem === null) host.handovers.forgetMark(order.resource);
-    then(problem);
+    host.handovers.forgetMark(order.resource);
+    then();
   });
 }

@@ -349,7 +349,8 @@ export class AgentProcess {
       report: (report) => {
         this.#take({ kind: "operationReported", report, wallMs: host.wallMs() });
       },
-      askLease: (want, ip, then) => this.#leases[want](ip, then),
+      holdLease: (ip, then) => this.#leases.hold(ip, then),
+      releaseLease: (ip, then) => this.#leases.release(ip, then),
       isLeased: (ip) => this.#leases.isLeased(ip),
       isOwnedElsewhere: (ip, waitMs) =>
         network.path.hasArp &&

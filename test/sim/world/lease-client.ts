@@ -66,10 +66,11 @@ export class LeaseClient {
     });
   }
 
-  release(ip: string, then: Told): void {
-    const requestId = this.#open((problem) => {
-      if (problem === null) this.#leased.delete(ip);
-      then(problem);
+  /** Any answer ends the renewal. What the guard could not delete, the agent's own `ip` does. */
+  release(ip: string, then: () => void): void {
+    const requestId = this.#open(() => {
+      this.#leased.delete(ip);
+      then();
     });
     this.#ports.send({ kind: "releaseLease", requestId, ip, nic: "eth0" });
   }

@@ -71,8 +71,9 @@ export interface RunnerPorts {
   readonly life: Life;
   readonly dice: Dice;
   readonly report: (report: OperationReport) => void;
-  /** Has the heartbeat process hold or release an address; null, or why it did not. */
-  readonly askLease: (want: "hold" | "release", ip: string, then: Told) => void;
+  /** Has the heartbeat process hold an address; null, or why it did not. */
+  readonly holdLease: (ip: string, then: Told) => void;
+  readonly releaseLease: (ip: string, then: () => void) => void;
   readonly isLeased: (ip: string) => boolean;
   readonly provider: SimulatedProvider;
   readonly path: () => SimulatedPath;
@@ -336,14 +337,14 @@ export class SimulatedRunner implements OperationRunner {
   }
 
   #addressCall(job: Job, ip: string, hasTimedOut: boolean): AddressCall {
-    const { host, life, dice, askLease, isLeased, onAnnounced, isOwnedElsewhere } = this.#ports;
+    const { host, life, dice, releaseLease, isLeased, onAnnounced, isOwnedElsewhere } = this.#ports;
     const { order, recurring } = job;
     host.addresses.name(ip, order.resource);
     return {
       ...{ order, ip, host, life, dice, path: this.#ports.path() },
       isAborted: () => hasTimedOut || recurring?.isCancelled === true,
       hold: (then) => this.#holdInOrder(job.orderId, ip, then),
-      release: (then) => askLease("release", ip, then),
+      release: (then) => releaseLease(ip, then),
       isLeased: () => isLeased(ip),
       provider: this.#ports.provider,
       isChangeWaiting: () =>
@@ -366,7 +367,7 @@ export class SimulatedRunner implements OperationRunner {
       then(null);
     };
     once(mayHold, () => {
-      this.#ports.askLease("hold", ip, (problem) =>
+      this.#ports.holdLease(ip, (problem) =>
         problem === null ? once(mayStay, stay) : then(problem),
       );
       this.#setStarts(noteHolding(this.#starts, orderId));
