@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { mock } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { suite, test } from "mocha";
 import { OCF_STATUS } from "../../../base/index.ts";
 import {
@@ -20,12 +22,15 @@ interface Troubles {
   readonly look?: ResourceId;
   readonly hold?: ResourceId;
   readonly stop?: ResourceId;
+  /** Its lease comes some turns of the event loop after the others. */
+  readonly late?: ResourceId;
 }
 
 /** Hands starts over, each behind the one before it; what was done, and what was reported. */
 async function startAll(troubles: Troubles, startsByHold: boolean) {
   const done: string[] = [];
   const reports: OperationReport[] = [];
+  let doneBeforeReports: readonly string[] = [];
   const asked: (() => void)[] = [];
   const addresses: AddressTable = {
     list: async () => [],
@@ -38,6 +43,7 @@ async function startAll(troubles: Troubles, startsByHold: boolean) {
         await new Promise<void>((resolve) => asked.push(resolve));
       }
       for (const answer of asked.splice(0)) answer();
+      for (let turn = 0; troubles.late === ip && turn < 3; turn++) await nextTurn();
       return troubles.hold === ip ? "refused" : null;
     },
     release: async ({ ip }) => {
@@ -54,6 +60,7 @@ async function startAll(troubles: Troubles, startsByHold: boolean) {
       addresses,
       runCommand: async () => ({ kind: "notSpawned", reason: "nothing is run here" }),
       report: (report) => {
+        if (reports.length === 0) doneBeforeReports = [...done];
         reports.push(report);
         if (reports.length === IDS.length) resolve();
       },
@@ -70,7 +77,7 @@ async function startAll(troubles: Troubles, startsByHold: boolean) {
     const how = outcome.kind === "exited" ? String(outcome.status) : outcome.kind;
     return `${IDS[orderId]} ${wasHeldBack === true ? "left undone" : how}`;
   });
-  return { done, told: told.sort() };
+  return { done, doneBeforeReports, told: told.sort() };
 }
 
 function orderOf(resource: ResourceId, behind: readonly ResourceId[]): OperationRequest {
@@ -129,6 +136,15 @@ suite("starts that are handed over together", () => {
     const { done, told } = await startAll({}, true);
     assert.deepEqual(done, [...HOLDS, ...ANNOUNCEMENTS]);
     assert.deepEqual(told, ["a 0", "b 0", "c 0", "d 0"]);
+  });
+
+  test("all are announced before the first is reported, also if the last lease is late", async () => {
+    // The wait has a limit, which a busy machine must not reach.
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const { doneBeforeReports } = await startAll({ late: "d" }, true).finally(() =>
+      mock.timers.reset(),
+    );
+    assert.deepEqual(doneBeforeReports, [...HOLDS, ...ANNOUNCEMENTS]);
   });
 
   test("behind one that fails before it holds anything nothing is held", async () => {
