@@ -22,6 +22,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups";
 const CIB_FILE = "/var/lib/lb-cluster/cib.json";
@@ -260,6 +261,7 @@ suite("pair: mistakes of people", function () {
       await Promise.all(pair.lab.hosts.map((host) => must(host, "lbctl cluster destroy")));
       await formGuidePair(pair);
     });
+    startEachTestSettled(() => pair);
 
     for (const [line, ...says] of CHANGE_ROWS) {
       test(line, () => refusedWithoutTrace(pair.second, line, { status: 2, says }));

@@ -18,6 +18,7 @@ import {
   untilQuiet,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const [CONFIG, KEYS] = ["/etc/haproxy/haproxy.cfg", "/etc/haproxy/tls/tickets.key"];
 const VIRTUAL_IP6 = "fd33::20";
@@ -85,6 +86,7 @@ suite("pair: the connections and sessions of clients", function () {
     active = (await holds(pair.first)) ? pair.first : pair.second;
   }
 
+  startEachTestSettled(() => pair);
   setup(findActive);
 
   suiteTeardown(async () => {

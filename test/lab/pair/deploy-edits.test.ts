@@ -14,6 +14,7 @@ import {
   statusAt,
 } from "./deploy-site.ts";
 import { must, refused, run, statusOf, untilTrue } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const IS_LONG = process.env["LB_DEPLOY"] !== undefined;
 const RESTORE = "lbctl resource draft webserver --restore";
@@ -55,6 +56,7 @@ suite("pair: a deployment keeps a person's work", function () {
   });
 
   suiteTeardown(() => site?.close());
+  startEachTestSettled(() => site);
 
   const ways = [
     [0, "SIGINT"],

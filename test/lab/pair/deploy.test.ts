@@ -18,6 +18,7 @@ import {
   untilWhole,
 } from "./deploy-site.ts";
 import { agentPid, holds, must, refused, run, until, untilStatus } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const WANTED = process.env["LB_DEPLOY"]?.split(",");
 const IS_LONG = WANTED !== undefined;
@@ -53,6 +54,7 @@ for (const server of SERVERS) {
     });
 
     suiteTeardown(() => site?.close());
+    startEachTestSettled(() => site);
 
     test("a tenant that is added on the active host is served by both", async () => {
       const [active] = await byRole(site);

@@ -15,6 +15,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const IS_ALL = process.env["DRAINING"] === "all";
 const IPV6 = "fd33::20";
@@ -91,6 +92,7 @@ function describeDraining(server: ServerName, address: string): void {
   });
 
   suiteTeardown(() => site?.close());
+  startEachTestSettled(() => site);
 
   setup(async () => {
     await untilTrue(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { setup, suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { type Host, openPowerSwitches, type PowerSwitches, VIRTUAL_IP } from "../index.ts";
 import {
   formGuidePair,
@@ -18,6 +18,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const CLIENT = "192.168.33.1";
 
@@ -44,6 +45,8 @@ suite("pair: a lost node is fenced", function () {
     await switches?.close();
     await pair?.lab.close();
   });
+  setup(whole); // A fenced host may still be off.
+  startEachTestSettled(() => pair);
 
   /** The node that serves, once both are there. */
   async function whole(): Promise<Host> {

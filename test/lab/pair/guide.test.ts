@@ -20,6 +20,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 function withoutTimes(status: string): string {
   return status.replace(/(Last interruption|.*Last updated).*\n/g, "").replace(/\d+ s ago/g, "ago");
@@ -35,6 +36,7 @@ suite("pair: the vendor's guide, word for word", function () {
   suiteTeardown(async () => {
     await pair?.lab.close();
   });
+  startEachTestSettled(() => pair, { formingTests: 2 });
 
   const modeOf = (host: Host, path: string): string => {
     const { mode } = statSync(`/proc/${host.initPid}/root${path}`);

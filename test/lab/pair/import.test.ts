@@ -13,6 +13,7 @@ import {
   untilServedBy,
   untilServing,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const OLD_CLUSTERS = join(import.meta.dirname, "../../support/old-clusters");
 
@@ -57,6 +58,7 @@ for (const { name, folder, files, resources, settings } of PAIRS) {
     suiteTeardown(async () => {
       await pair?.lab.close();
     });
+    startEachTestSettled(() => pair, { formingTests: 2 });
 
     test("without an agent the two files are written, and the other host joins", async () => {
       const { first, second } = pair;

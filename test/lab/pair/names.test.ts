@@ -6,6 +6,7 @@ import { CCS_LINES } from "../guide-commands.ts";
 import { GUIDE_COMMANDS, type Host } from "../index.ts";
 import { repositoryRoot } from "../repository-root.ts";
 import { must, openPair, type Pair, run, untilQuiet, untilServing } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const TOOLS = join(repositoryRoot(), "packaging/pacemaker-tools");
 const INIT_SCRIPT = join(repositoryRoot(), "packaging/old-services/init-script");
@@ -24,6 +25,7 @@ suite("pair: tools of Pacemaker by their names", function () {
   suiteTeardown(async () => {
     await pair?.lab.close();
   });
+  startEachTestSettled(() => pair, { formingTests: 1 });
 
   test("the guide's ccs lines and services make one cluster, once the key is shared", async () => {
     const { first, second, lab } = pair;

@@ -13,6 +13,7 @@ import {
   untilReached,
 } from "./network-pair.ts";
 import { must, run, setUp, startBoth, statusOf, untilStatus } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** A model of an agent such as awsvip, which also says "not running" when the API fails. */
 const MODEL_AGENT = `#!/bin/sh
@@ -48,6 +49,7 @@ suite("pair: an address that a model of a provider moves", function () {
     await etcd?.stop();
     await pair?.network.close();
   });
+  startEachTestSettled(() => pair, { isRouted: true });
 
   const tell = (words: string) => pair.network.onRouter(`curl -fs ${PROVIDER}/${words}`);
 

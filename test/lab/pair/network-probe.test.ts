@@ -11,6 +11,7 @@ import {
   untilReached,
 } from "./network-pair.ts";
 import { holds, must, refused, run, untilStatus, untilTrue } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 /** Exit status of curl for a connection that is refused. */
 const REFUSED = 7;
@@ -23,6 +24,7 @@ suite("pair: behind a balancer, on a network that answers every ARP request", fu
     pair = await openNetworkPair("probe");
   });
   suiteTeardown(() => pair?.network.close());
+  startEachTestSettled(() => pair, { formingTests: 1, isRouted: true });
 
   const probe = async ({ name }: Host): Promise<number | undefined> => {
     const url = `192.168.33.${name === "ip1" ? 18 : 19}:${PROBE_PORT}`;

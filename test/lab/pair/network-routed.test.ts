@@ -11,6 +11,7 @@ import {
   untilReached,
 } from "./network-pair.ts";
 import { must, pidsOf, refused, setUp, startBoth, untilStatus } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 suite("pair: in two subnets, with the FRR of examples/routed", function () {
   this.timeout(300_000);
@@ -25,6 +26,7 @@ suite("pair: in two subnets, with the FRR of examples/routed", function () {
     await switches?.close();
     await pair?.network.close();
   });
+  startEachTestSettled(() => pair, { formingTests: 1, isRouted: true });
 
   const killBgpd = (host: Host) => process.kill(pidsOf(host, "bgpd")[0] ?? Number.NaN, "SIGKILL");
 

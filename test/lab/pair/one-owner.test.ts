@@ -16,6 +16,7 @@ import {
   untilStatus,
   untilTrue,
 } from "./pair.ts";
+import { startEachTestSettled } from "./starting-state.ts";
 
 const AGENT_PORTS = { cutUdpPorts: [5405, 5406] };
 const VIRTUAL_IP6 = "fd33::20";
@@ -98,6 +99,7 @@ suite("pair: one owner", function () {
     await formPair(pair);
     await create("v6", `ip=${VIRTUAL_IP6} cidr_netmask=64`);
   });
+  startEachTestSettled(() => pair);
   setup(async () => {
     active = await untilServing(pair);
     standby = pair.lab.peerOf(active);

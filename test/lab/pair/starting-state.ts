@@ -3,16 +3,29 @@ import { setup } from "mocha";
 import { NO_FAULTS } from "../switch.ts";
 import { type Pair, untilQuiet } from "./pair.ts";
 
+interface Exceptions {
+  /** The suite's first tests, which form the pair, and so start without one. */
+  readonly formingTests?: number;
+  /** The hosts reach each other only through a router. */
+  readonly isRouted?: boolean;
+}
+
 /**
  * For a suite whose tests share a pair. Each test starts with both hosts up and online, a whole
  * network, and no operation under way. Otherwise the suite ends there, so that later tests are not
  * blamed for what an earlier one left.
  */
-export function startEachTestSettled(getPair: () => Pair): void {
-  setup("the state that the previous test left", async () => {
+export function startEachTestSettled(
+  getPair: () => Pair,
+  { formingTests = 0, isRouted = false }: Exceptions = {},
+): void {
+  setup("the state that the previous test left", async function () {
+    const { currentTest } = this;
+    if (currentTest?.parent?.tests.slice(0, formingTests).includes(currentTest)) return;
+    const faults = { ...NO_FAULTS, cutHosts: isRouted };
     const pair = getPair();
     const down = pair.lab.hosts.filter(({ isUp }) => !isUp).map(({ name }) => name);
-    assert.deepEqual({ down, faults: pair.lab.faults }, { down: [], faults: NO_FAULTS });
+    assert.deepEqual({ down, faults: pair.lab.faults }, { down: [], faults });
     await untilQuiet(pair);
   });
 }
