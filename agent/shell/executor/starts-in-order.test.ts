@@ -138,7 +138,7 @@ suite("starts that are handed over together", () => {
     assert.deepEqual(told, ["a 0", "b 0", "c 0", "d 0"]);
   });
 
-  test("all are announced before the first is reported, also if the last lease is late", async () => {
+  test("all are announced before the first report, also if the last lease is late", async () => {
     // The wait has a limit, which a busy machine must not reach.
     mock.timers.enable({ apis: ["setTimeout"] });
     const { doneBeforeReports } = await startAll({ late: "d" }, true).finally(() =>

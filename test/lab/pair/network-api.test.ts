@@ -128,7 +128,7 @@ suite("pair: an address that a model of a provider moves", function () {
     await must(first, lines.join(" && "));
   }
 
-  test("an address beside a declared path starts and moves while the checks are broken", async () => {
+  test("an address beside a declared path starts and moves with broken checks", async () => {
     const { hosts } = pair.lab;
     for (const host of hosts) await must(host, throwIn("stepPaths"));
     await declarePath();

@@ -14,7 +14,7 @@ export function isPartOff(state: AgentState, part: OptionalPart): boolean {
   return failureOf(state, part)?.isOff === true;
 }
 
-/** The recent failure of a part of this node: a new object after each exception and each restart. */
+/** The recent failure of a part of this node: a new object after each exception and restart. */
 export function failureOf({ failedParts }: AgentState, part: OptionalPart): PartFailure | null {
   return failedParts.here.find(({ failure }) => failure.part === part)?.failure ?? null;
 }
