@@ -6,7 +6,7 @@ import { repositoryRoot } from "./repository-root.ts";
 
 const FOLDER = "/run/planted";
 
-/** A function that each optional part needs. Without the status, no failure could be read. */
+/** One function of each optional part. The status is separate, because it reports the others. */
 export const PART_FUNCTIONS: Readonly<Record<Exclude<OptionalPart, "status">, string>> = {
   watch: "settleWatch",
   inspection: "acceptInspection",

@@ -67,7 +67,7 @@ suite("pair: an address that a model of a provider moves", function () {
     await untilReached(pair, owner);
   });
 
-  test("the checks go on after an exception has cost them an answer", async () => {
+  test("the path checks resume after an exception in the handling of an answer", async () => {
     const owner = await untilReached(pair);
     await must(owner, throwIn("planCheck"));
     await untilStatus(

@@ -3,8 +3,8 @@ import { setup } from "mocha";
 import { NO_FAULTS } from "../switch.ts";
 import { type Pair, untilQuiet } from "./pair.ts";
 
-interface Exceptions {
-  /** The suite's first tests, which form the pair, and so start without one. */
+interface SuiteOptions {
+  /** Number of tests at the start of the suite that form the pair. They are not checked. */
   readonly formingTests?: number;
   /** The hosts reach each other only through a router. */
   readonly isRouted?: boolean;
@@ -17,7 +17,7 @@ interface Exceptions {
  */
 export function startEachTestSettled(
   getPair: () => Pair,
-  { formingTests = 0, isRouted = false }: Exceptions = {},
+  { formingTests = 0, isRouted = false }: SuiteOptions = {},
 ): void {
   setup("the state that the previous test left", async function () {
     const { currentTest } = this;

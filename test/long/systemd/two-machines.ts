@@ -6,7 +6,7 @@ import { Recorder } from "./recorder.ts";
 /** What the two hosts and the client, this process, are connected by. */
 export const BRIDGE = "br-lb";
 const CLIENT_ADDRESS = "192.168.33.1/24";
-/** Without one, a bridge borrows that of a port, and loses frames when that host goes down. */
+/** Fixed, because a bridge otherwise takes the MAC address of a port, which goes with its host. */
 const CLIENT_MAC = "02:00:00:00:0c:00";
 export const NAMES = [
   { name: "ip1", address: "192.168.33.18" },
