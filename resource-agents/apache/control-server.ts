@@ -64,7 +64,6 @@ import {
   isStopped,
   makeFolder,
   readPidFile,
-  removeForeignPidFile,
   type ServerProcess,
 } from "../server-process/processes/find-processes.ts";
 import { explainEnd, startUntilServing } from "../server-process/server-agent.ts";
@@ -102,6 +101,7 @@ export async function startServer(server: Server): Promise<ResourceAgentResult> 
     launch: () => launch(server),
     explain: () => explainStatus(server),
     isInVain: () => refusesStatus(server),
+    pidFile: server.config?.pidFile ?? null,
     errorLog: server.config?.errorLog ?? null,
     diagnose: (reason) => diagnose(server, reason),
   });
@@ -134,7 +134,6 @@ export async function makeRunFolders({ context, config, environment }: Server): 
 
 async function launch(server: Server): Promise<ResourceAgentResult | null> {
   const { context, settings, environment, options } = server;
-  if (server.config?.pidFile != null) removeForeignPidFile(context, server.config.pidFile);
   const args = ["-f", settings.configFile, ...options, "-k", "start"];
   const log = markLog(server.config?.errorLog ?? null);
   const { binary, gracefulMs } = settings;

@@ -134,7 +134,7 @@ export function findMasterOrLeft(identity: NginxIdentity, pidFile: string | null
   return findKnownParent({
     key: serverKey(identity),
     binary: identity.binary,
-    isOwn: (known) => isMasterOf(withTitle(known).args, identity),
+    isOwn: (known) => isMasterOf(withTitle(known, known.pid).args, identity),
     search: () => findNginxProcesses(identity, pidFile),
   });
 }
@@ -145,11 +145,13 @@ export function findMasterOrLeft(identity: NginxIdentity, pidFile: string | null
  * is still in `pidFile` or in memory.
  */
 function findNginxProcesses(identity: NginxIdentity, pidFile: string | null): ServerProcesses {
-  const all = listProcesses(identity.binary).map(withTitle).filter(hasTitle);
+  const running = listProcesses(identity.binary);
+  const namedId = pidFile === null ? null : readPidFile(pidFile);
+  const all = running.map((each) => withTitle(each, namedId)).filter(hasTitle);
   const masters = all.filter(({ args }) => isMasterOf(args, identity));
   const masterIds = new Set(masters.map(({ pid }) => pid));
   const byId = new Map(all.map((each) => [each.pid, each]));
-  const groups = deadGroups(identity, pidFile, byId);
+  const groups = deadGroups(identity, namedId, byId);
   const isOwn = (each: RunningProcess): boolean =>
     masterIds.has(each.pid) ||
     masterIds.has(each.parentPid) ||
@@ -199,11 +201,12 @@ function hasTitle({ args }: RunningProcess): boolean {
 }
 
 /**
- * With `master_process off` one process serves, and takes no title. It gets that of a master here.
+ * Gives the title of a master to a server that lacks it. A master writes its id, `masterId`, to the
+ * PID file before it takes its title. With `master_process off` one process serves and takes none.
  * A test, a signal and a start that has not opened its ports look the same, but wait for no events.
  */
-function withTitle(found: RunningProcess): RunningProcess {
-  if (hasTitle(found) || !waitsForEvents(found.pid)) return found;
+function withTitle(found: RunningProcess, masterId: number | null): RunningProcess {
+  if (hasTitle(found) || (found.pid !== masterId && !waitsForEvents(found.pid))) return found;
   return { ...found, args: [`${MASTER_TITLE}${found.args.join(" ")}`] };
 }
 
@@ -224,9 +227,9 @@ function isMaster(args: readonly string[]): boolean {
 /** Groups whose leader was this server's master and is dead. */
 function deadGroups(
   identity: NginxIdentity,
-  pidFile: string | null,
+  namedId: number | null,
   alive: ReadonlyMap<number, RunningProcess>,
 ): ReadonlySet<number> {
-  const last = [lastParentId(serverKey(identity)), pidFile === null ? null : readPidFile(pidFile)];
+  const last = [lastParentId(serverKey(identity)), namedId];
   return new Set(last.flatMap((pid) => (pid === null || alive.has(pid) ? [] : [pid])));
 }

@@ -10,12 +10,7 @@ import {
   SUCCEEDED,
 } from "../contract.ts";
 import { deadlineOf, endMaster } from "./processes/end-server.ts";
-import {
-  isAlive,
-  removeForeignPidFile,
-  type ServerProcess,
-  type ServerProcesses,
-} from "./processes/find-processes.ts";
+import { isAlive, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
 import {
   type ServerKind,
   type StopSettings,
@@ -108,6 +103,7 @@ function start<Settings extends StopSettings, Server extends MasterServer>(
   kind: MasterKind<Settings, Server>,
   server: Server,
 ): Promise<ResourceAgentResult> {
+  const { pidFile, errorLog } = kind.filesOf(server);
   return startUntilServing({
     context: server.context,
     name: kind.name,
@@ -116,7 +112,8 @@ function start<Settings extends StopSettings, Server extends MasterServer>(
     stop: () => stop(kind, server),
     launch: () => launch(kind, server),
     explain: () => kind.explainServing(server),
-    errorLog: kind.filesOf(server).errorLog,
+    pidFile,
+    errorLog,
   });
 }
 
@@ -128,7 +125,6 @@ async function launch<Settings extends StopSettings, Server extends MasterServer
   const words = await kind.prepareStart(server);
   if ("status" in words) return words;
   const { pidFile } = kind.filesOf(server);
-  removeForeignPidFile(context, pidFile);
   const { binary, environment, gracefulMs } = settings;
   const { reloadSignal, gracefulSignal } = kind;
   const command = kind.staysInForeground?.(server)

@@ -29,6 +29,7 @@ import { findComplaint, markLog, readSince } from "./complaints.ts";
 import { deadlineOf, RESERVE_MS } from "./processes/end-server.ts";
 import {
   allOf,
+  clearPidFile,
   findProcessAge,
   listFamily,
   type ServerProcess,
@@ -297,6 +298,8 @@ export interface StartableServer {
    * True when it works but will keep giving the same wrong answer, so that waiting is pointless.
    */
   readonly isInVain?: () => Promise<boolean>;
+  /** Null when it is not known. */
+  readonly pidFile: string | null;
   /** Null when it logs to no file. */
   readonly errorLog: string | null;
   /** The result for a server that has ended right after its start, with that reason. */
@@ -326,7 +329,7 @@ export async function startUntilServing(server: StartableServer): Promise<Resour
     const stopped = await server.stop();
     if (stopped.status !== OCF_STATUS.ok) return stopped;
   }
-  const problem = await server.launch();
+  const problem = clearPidFile(context, server.pidFile, server.find) ? await server.launch() : null;
   if (problem !== null) return problem;
   const result = await untilServing(server, endsAt);
   if (result !== null) return result;

@@ -206,15 +206,24 @@ export function readPidFile(path: string): number | null {
 }
 
 /**
- * Removes the PID file before a start, when the server is known not to run. It would mislead
- * people, and httpd takes any live process in it for itself and refuses to start. An empty one,
- * which `nginx -t` leaves, has an SELinux label that the confined server may not write to.
+ * Removes the PID file before a start. It would mislead people, and httpd takes any live process in
+ * it for itself and refuses to start. An empty one, which `nginx -t` leaves, has an SELinux label
+ * that the confined server may not write to.
+ *
+ * Returns false and keeps the file if somebody else has just started the server: logrotate and
+ * `systemctl reload` find it by this file.
  */
-export function removeForeignPidFile({ log }: ResourceAgentContext, path: string): void {
-  if (statOf(path)?.isFile() !== true) return;
-  if (readPidFile(path) !== null)
-    log(`pid file "${path}": names no process of this server, removed`);
+export function clearPidFile(
+  { log }: Pick<ResourceAgentContext, "log">,
+  path: string | null,
+  find: () => ServerProcesses,
+): boolean {
+  if (path === null || statOf(path)?.isFile() !== true) return true;
+  const pid = readPidFile(path);
+  if (pid !== null && isLiveId(pid) && find().parent !== null) return false;
   rmSync(path, { force: true });
+  if (pid !== null) log(`pid file "${path}": names no process of this server, removed`);
+  return true;
 }
 
 /** Removes a PID file that names a dead process. One that names a live process is left alone. */
