@@ -98,7 +98,9 @@ function refused(cause: RefusedPackets["cause"], from = "192.0.2.2"): Edit {
 
 function slow(isHere: boolean, forMs: number): Edit {
   const times = { forMs, toldAt: NOW, calledAt: NOW };
-  return set({ slowServers: [{ resource: WEB.id, isHere, ...times, isBeingStopped: false }] });
+  return set({
+    slowServers: [{ resource: WEB.id, isHere, ...times, isConfirmed: true, isBeingStopped: false }],
+  });
 }
 
 function declinedMove(): Edit {

@@ -31,6 +31,14 @@ function wait(state: AgentState, times: readonly number[]) {
   return { state: next, effects };
 }
 
+/** The same as the peer reports it, with the last report at `NOW`. */
+function hear(state: AgentState, times: readonly number[]): AgentState {
+  return times.reduce(
+    (next, forMs) => acceptPeerWaiting(next, { resource: "web", forMs }, NOW).state,
+    state,
+  );
+}
+
 function nameOf(effect: AgentEffect): string {
   return effect.kind === "log" ? effect.event : effect.kind;
 }
@@ -39,12 +47,19 @@ suite("connections that wait for a server", () => {
   test("make the monitor be called at once, and every 5 s while it lasts", () => {
     const { effects } = wait(withServer(), [1050, 2050, 3050, 4050, 5050, 6050, 0, 0]);
     assert.deepEqual(effects, [
-      ["serverSlow", "monitorNow"],
-      ...[[], [], [], []],
+      ["monitorNow"],
+      ["serverSlow"],
+      ...[[], [], []],
       ["monitorNow"],
       ["serverTakesConnections"],
       [],
     ]);
+  });
+
+  test("alarm nobody if they are gone at the next look, as in a burst of requests", () => {
+    assert.deepEqual(wait(withServer(), [1050, 0]).effects, [["monitorNow"], []]);
+    assert.deepEqual(explainSlow(wait(withServer(), [1050]).state, NOW), []);
+    assert.deepEqual(explainSlow(hear(withServer(), [1050]), NOW), []);
   });
 
   test("make the service watch look closer at its pages", () => {
@@ -77,11 +92,11 @@ suite("connections that wait for a server", () => {
   }
 
   test("are told to people on both nodes, and forgotten when nobody repeats it", () => {
-    const here = wait(withServer(), [2000]).state;
+    const here = wait(withServer(), [1000, 2000]).state;
     const words = "is busy or hangs. Connections have waited for 2 s. A health check is running";
     const told = (state: AgentState, now = NOW) => explainSlow(state, now).map(({ text }) => text);
-    assert.deepEqual(told(here), [`web on ip1 ${words}`]);
-    const there = acceptPeerWaiting(withServer(), { resource: "web", forMs: 2000 }, NOW).state;
+    assert.deepEqual(told(here, NOW + 1000), [`web on ip1 ${words}`]);
+    const there = hear(withServer(), [1000, 2000]);
     assert.deepEqual(told(there), [`web on ip2 ${words}`]);
     assert.deepEqual(told(there, NOW + 5000), []);
     const over = acceptPeerWaiting(there, { resource: "web", forMs: 0 }, NOW + 1000).state;
@@ -90,7 +105,7 @@ suite("connections that wait for a server", () => {
 
   test("mean that it is busy once its monitor would have found out that it hangs", () => {
     const told = (state: AgentState) => explainSlow(state, NOW).map(({ text }) => text);
-    const long = acceptPeerWaiting(withServer(), { resource: "web", forMs: 44_000 }, NOW).state;
+    const long = hear(withServer(), [43_000, 44_000]);
     const waited = "Connections have waited for 44 s";
     const busy = `has more clients than it can serve. ${waited}`;
     assert.deepEqual(told(long), [`web on ip2 ${busy}`]);

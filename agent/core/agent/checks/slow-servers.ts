@@ -1,14 +1,15 @@
 /**
  * Servers that leave connections waiting in the kernel's queue. That is no failure yet, because a
- * busy server does it too. This node calls the monitor at once, which tells busy from hung, and the
- * status shows the server as slow meanwhile.
+ * busy server does it too. This node calls the monitor at once, which tells busy from hung. The
+ * time in a first report is only an upper bound. So the status and the journal show the server as
+ * slow once the next look, or a failed monitor, has confirmed it.
  *
- *   taken ──waits for `answer-within`──▶ slow ──taken again, or stopped──▶ taken
+ *   taken ──waits for `answer-within`──▶ slow ──▶ confirmed ──taken again, or stopped──▶ taken
  */
 
 import type { Instant } from "../../../../base/index.ts";
 import { readDurationMs } from "../../configuration/index.ts";
-import type { ResourceId } from "../../model/index.ts";
+import type { OperationReport, ResourceId } from "../../model/index.ts";
 import { historyOf } from "../queries/active.ts";
 import { findPrimitive, metaOf } from "../queries/effective-values.ts";
 import { isFailingThere } from "../queries/hanging-copies.ts";
@@ -36,20 +37,21 @@ export function acceptWaiting(
   const news = { kind: "connectionsWait", resource, forMs: isSlow ? forMs : 0 } as const;
   const share = (next: AgentState): AgentStep => send(next, news, now);
   if (!isSlow) {
-    const over = log("info", "serverTakesConnections", { resource });
-    return inTurn(withEnd(state, resource, true), [(next) => perform(next, over), share]);
+    const over = known?.isConfirmed ? [log("info", "serverTakesConnections", { resource })] : [];
+    return inTurn(withEnd(state, resource, true), [(next) => perform(next, ...over), share]);
   }
   const isCalled = known === undefined || now - known.calledAt >= CALL_EVERY_MS;
   const calledAt = isCalled ? now : known.calledAt;
   const told = { forMs, toldAt: now, calledAt, isBeingStopped: false };
-  const slow: SlowServer = { resource, isHere: true, ...told };
-  const isNews = known === undefined;
+  const slow: SlowServer = {
+    resource,
+    isHere: true,
+    isConfirmed: known?.isConfirmed ?? false,
+    ...told,
+  };
   return inTurn(withSlow(state, slow), [
     (next) => runOptional(next, "watch", now, () => doubtPages(next, resource, now)),
-    (next) =>
-      isNews
-        ? perform(next, log("warning", "serverSlow", { resource, forMs }))
-        : withoutEffects(next),
+    (next) => (known === undefined ? withoutEffects(next) : confirm(next, resource, now)),
     (next) => (isCalled ? perform(next, { kind: "monitorNow", resource }) : withoutEffects(next)),
     share,
   ]);
@@ -64,7 +66,27 @@ export function acceptPeerWaiting(
   if (findPrimitive(state.cib, resource) === null) return withoutEffects(state);
   if (forMs === 0) return withoutEffects(withEnd(state, resource, false));
   const told = { forMs, toldAt: now, calledAt: now, isBeingStopped: false };
-  return withoutEffects(withSlow(state, { resource, isHere: false, ...told }));
+  const isConfirmed = findSlow(state, resource, false) !== undefined;
+  return withoutEffects(withSlow(state, { resource, isHere: false, isConfirmed, ...told }));
+}
+
+/** Call it before the report is logged: the timeline dates an outage by the waiting before it. */
+export function confirmByFailure(
+  state: AgentState,
+  { orderId, lastGoodMsAgo }: OperationReport,
+  now: Instant,
+): AgentStep {
+  const resource = state.orders.get(orderId)?.order.resource;
+  const isFailedMonitor = resource !== undefined && lastGoodMsAgo !== undefined;
+  return isFailedMonitor ? confirm(state, resource, now) : withoutEffects(state);
+}
+
+function confirm(state: AgentState, resource: ResourceId, now: Instant): AgentStep {
+  const slow = findSlow(state, resource, true);
+  if (slow === undefined || slow.isConfirmed) return withoutEffects(state);
+  const forMs = Math.round(slow.forMs + (now - slow.toldAt));
+  const confirmed = withSlow(state, { ...slow, isConfirmed: true });
+  return perform(confirmed, log("warning", "serverSlow", { resource, forMs }));
 }
 
 /** Forgets a slow server that has failed, once it is stopped or works again. */

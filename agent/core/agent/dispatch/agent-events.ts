@@ -38,7 +38,7 @@ import {
 import { closeQuery } from "../checks/open-queries.ts";
 import { acceptPartFailures, runOptional, switchOff } from "../checks/optional-parts.ts";
 import { endFileChange } from "../checks/replace-cluster-file.ts";
-import { acceptPeerWaiting, acceptWaiting } from "../checks/slow-servers.ts";
+import { acceptPeerWaiting, acceptWaiting, confirmByFailure } from "../checks/slow-servers.ts";
 import { endTrial } from "../checks/try-monitor.ts";
 import {
   acceptAnswers,
@@ -179,6 +179,7 @@ function acceptReport(
   now: Instant,
 ): AgentStep {
   return inTurn(state, [
+    (next) => confirmByFailure(next, event.report, now),
     (next) => acceptOperation(next, event.report, { now, wallMs: event.wallMs }),
     (next) => noteDecline(next, state.orders.get(event.report.orderId)?.order, now),
     (next) => reprobeAfterFailure(next, state.orders.get(event.report.orderId), now),

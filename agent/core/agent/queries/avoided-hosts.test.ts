@@ -41,7 +41,13 @@ function stateOf({ here, there, slow, isClone }: Situation): AgentState {
   const resources = [isClone ? CLONE : WEB, ADDRESS];
   const cib: Cib = { ...emptyCib(["ip1", "ip2"]), resources };
   const slowServers = slow.map((isHere): SlowServer => {
-    const told = { forMs: 2000, toldAt: NOW, calledAt: NOW, isBeingStopped: false };
+    const told = {
+      forMs: 2000,
+      toldAt: NOW,
+      calledAt: NOW,
+      isConfirmed: true,
+      isBeingStopped: false,
+    };
     return { resource: "web", isHere, ...told };
   });
   const { localHistory, peerHistory } = state;

@@ -104,6 +104,8 @@ export interface SlowServer {
   readonly toldAt: Instant;
   /** Time of the last call of its monitor; for a server of the peer, of the peer's last report. */
   readonly calledAt: Instant;
+  /** False after the first look, which may have hit a burst of connections. */
+  readonly isConfirmed: boolean;
   /** No client waits any more, because the server has failed and is being stopped. */
   readonly isBeingStopped: boolean;
 }

@@ -226,7 +226,7 @@ export function listSlow(
   now: Instant,
 ): readonly { readonly resource: ResourceId; readonly node: NodeName; readonly forMs: number }[] {
   return slowServers
-    .filter(({ toldAt, isBeingStopped }) => !isBeingStopped && now - toldAt < TOLD_FOR_MS)
+    .filter((slow) => slow.isConfirmed && !slow.isBeingStopped && now - slow.toldAt < TOLD_FOR_MS)
     .map(({ resource, isHere, forMs, toldAt }) => {
       const { name: node } = isHere ? identity.local : identity.peer;
       return { resource, node, forMs: forMs + (now - toldAt) };
