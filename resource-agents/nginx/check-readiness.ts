@@ -33,7 +33,7 @@ import {
   describeNginx,
   findFittingUnit,
   findServingWorkers,
-  isConfigTest,
+  isTestOrStart,
   type NginxServer,
   processesOf,
   testNginxConfig,
@@ -59,7 +59,7 @@ export async function checkNginxReadiness(
     ...checkLoadedPairs(config.certificates, refusals),
     ...checkPlaces(context, boundListens(config), {
       ...processes,
-      isPassing: (pid) => isConfigTest(pid, settings.binary),
+      isPassing: (pid) => isTestOrStart(pid, settings),
     }),
     ...(await checkFolders([pidFolder])),
     ...(await checkFolders(

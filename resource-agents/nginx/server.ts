@@ -187,9 +187,15 @@ export function isMasterOf(
   return given === configFile || (!given.startsWith("/") && configFile.endsWith(`/${given}`));
 }
 
-/** True for `nginx -t`, which opens the ports of its configuration and ends. */
-export function isConfigTest(pid: number, binary: string): boolean {
-  return readProcess(pid, binary)?.args.some((word) => /^-[qvV]*[tT]/.test(word)) ?? false;
+/**
+ * True for a process whose ports are no obstacle: `nginx -t` opens them and ends, and a start opens
+ * them before it becomes this server's master.
+ */
+export function isTestOrStart(pid: number, identity: NginxIdentity): boolean {
+  const found = readProcess(pid, identity.binary);
+  if (found === null) return false;
+  const titled = withTitle(found, null);
+  return !hasTitle(titled) || isMasterOf(titled.args, identity);
 }
 
 function serverKey({ binary, configFile }: NginxIdentity): string {

@@ -447,6 +447,33 @@ suite("inspection of what resources need", function () {
     );
   });
 
+  for (const [name, lastBlocked, reported] of [
+    ["is not reported if it is gone at the next look", 2, []],
+    ["is reported by the next look, even if operations go on", 99, [BLOCKER]],
+  ] as const) {
+    test(`a blocker that appears during an operation ${name}`, async () => {
+      let checks = 0;
+      const checkReadiness = async () => {
+        checks += 1;
+        return checks > 1 && checks <= lastBlocked ? [BLOCKER] : [];
+      };
+      const findings = await new Promise((resolve) => {
+        const inspector = openInspector({
+          ...portsWith(async () => ({ ...AGENT, checkReadiness })),
+          resources: () => [EXAMPLE_ORDER],
+          isBusy: () => false,
+          occasion: () => String(checks), // An operation ends during each check.
+          onInspected: ({ resources }) => {
+            if (checks === 1) return;
+            inspector.close();
+            resolve(resources[0]?.findings);
+          },
+        });
+      });
+      assert.deepEqual([findings, checks], [reported, 3]);
+    });
+  }
+
   test("a node that gets busy leaves off, and looks at all of it afterwards", async () => {
     const looks: string[] = [];
     let isBusy = false;

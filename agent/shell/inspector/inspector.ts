@@ -261,11 +261,21 @@ export class Inspector {
         turn.map((order) => this.#inspect(order, isCopied(order) ? coming.copied : coming.all)),
       );
       if (this.#abort.signal.aborted) return null;
+      if (hasNewTrouble(before, found) && this.#isDisturbed()) {
+        // A move or a restart looks like trouble for a moment. The next inspection decides.
+        this.#dueAtMs = 0;
+        return null;
+      }
       // A change that affects these may also affect the skipped ones.
       if (resting.length > 0 && !isDeepStrictEqual(found, before)) this.#dueAtMs = 0;
       resources.push(...found);
     }
     return resources;
+  }
+
+  /** True when the cluster has acted on this node since the inspection began. */
+  #isDisturbed(): boolean {
+    return this.#ports.isBusy() || this.#ports.occasion() !== this.#occasion;
   }
 
   /** Empty while the previous facts are still recent, or while the node is busy. */
@@ -372,6 +382,13 @@ function hasTrouble(host: HostInspection): boolean {
 /** A start would fail here, or something runs that should not. */
 function isAmiss({ findings, isStray = false }: ResourceInspection): boolean {
   return isStray || findings.some(({ severity }) => severity === "blocks");
+}
+
+function hasNewTrouble(
+  before: readonly (ResourceInspection | undefined)[],
+  found: readonly ResourceInspection[],
+): boolean {
+  return found.some((one, at) => isAmiss(one) && !isAmiss(before[at] ?? one));
 }
 
 /** The peer gets it in one message, which has a limit: resources beyond it are not compared. */
