@@ -30,7 +30,7 @@ import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { AsideAsker } from "../state/aside-part.ts";
 import { findReadiness } from "../status/describe-status.ts";
 import { answer } from "../updates/answer.ts";
-import { ASIDES_MAX, orderAside } from "../updates/aside-updates.ts";
+import { ASIDES_MAX, makeRoom, orderAside } from "../updates/aside-updates.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
@@ -60,8 +60,8 @@ export function acceptAsideOrder(
   if (order.forMs === 0) {
     return inTurn(state, [(next) => orderAside(next, order, now), tell({ phase: "over" })]);
   }
-  if (findAside(state, order.id) === null && state.asides.length >= ASIDES_MAX) {
-    const text = `${ASIDES_MAX} orders to step aside were just given; try again in a minute`;
+  if (findAside(state, order.id) === null && makeRoom(state.asides) === null) {
+    const text = `${ASIDES_MAX} orders to step aside are under way; try again in a minute`;
     return tell({ phase: "refused", reason: "too-many", text })(state);
   }
   const asideAskers = [...state.asideAskers, { requestId, id: order.id, endsAt: now + ANSWER_MS }];

@@ -10,6 +10,13 @@ import { send } from "./ring-updates.ts";
 /** Most orders that are known at a time. */
 export const ASIDES_MAX = 32;
 
+/** At the limit, drops the oldest order that has ended. Null: all are still under way. */
+export function makeRoom(asides: readonly Aside[]): readonly Aside[] | null {
+  if (asides.length < ASIDES_MAX) return asides;
+  const oldest = asides.find(hasEnded);
+  return oldest === undefined ? null : asides.filter((one) => one !== oldest);
+}
+
 /** Gives, renews or ends an order, on either node. `findAside` tells how far it has got. */
 export function orderAside(state: AgentState, order: AsideOrder, now: Instant): AgentStep {
   const noted = noteAsideOrder(state, order, now);
@@ -24,10 +31,11 @@ export function noteAsideOrder(state: AgentState, given: AsideOrder, now: Instan
     const renewed = { ...known, order: { ...known.order, forMs }, askedAt: now };
     return { ...state, asides: state.asides.map((one) => (one === known ? renewed : one)) };
   }
-  if (forMs === 0 || state.asides.length >= ASIDES_MAX) return state;
+  const others = makeRoom(state.asides);
+  if (forMs === 0 || others === null) return state;
   const waitMs = Math.min(given.waitMs, ASIDE_MAX_MS);
   const order = { ...given, forMs, waitMs, drainMs: Math.min(given.drainMs, DRAIN_MAX_MS) };
   const progress = { phase: "waiting", reason: "", text: "", connections: 0 } as const;
   const aside: Aside = { order, ...progress, sinceAt: now, askedAt: now };
-  return { ...state, asides: [...state.asides, aside] };
+  return { ...state, asides: [...others, aside] };
 }
