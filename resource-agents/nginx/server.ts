@@ -159,7 +159,10 @@ function findNginxProcesses(identity: NginxIdentity, pidFile: string | null): Se
   const found = sortOut(all.filter(isOwn));
   // A worker that was just forked still has its master's title, but is not a master.
   const hasMaster = found.parent !== null && masterIds.has(found.parent.pid);
-  return hasMaster ? found : { parent: null, others: allOf(found) };
+  if (hasMaster) return found;
+  // A master that is just starting has neither workers nor a process group of its own.
+  const parent = masters.find(({ pid }) => pid === namedId) ?? null;
+  return { parent, others: allOf(found).filter((each) => each !== parent) };
 }
 
 /** Ids of the workers that take new connections: those that are ending have another title. */

@@ -1,11 +1,12 @@
 /** systemd or an administrator starts a server at the moment at which the cluster acts on it. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 import { type ActionOptions, TestHost } from "./host.ts";
 import { type TestNginx, writeNginxConfig } from "./nginx-files.ts";
-import { endAll, isRunning, processesOf, startMuted, until } from "./server-children.ts";
+import { endAll, isRunning, processesOf, until } from "./server-children.ts";
 
 const PORT = 18580;
 
@@ -26,7 +27,9 @@ suite("an nginx that has written its PID file, and has no title yet", function (
     web = writeNginxConfig(join(host.folder, `nginx${number}`), { port: PORT });
     logPipe = join(web.folder, "log-pipe");
     host.command("mkfifo", logPipe);
-    pid = startMuted(host, ["nginx", "-c", web.configFile, "-e", logPipe, "-g", "daemon off;"]);
+    const words = ["nginx", "-c", web.configFile, "-e", logPipe, "-g", "daemon off;"];
+    // Debian's nginx writes the file even before the master leads a process group of its own.
+    pid = Number(spawn("ip", [...host.enter, ...words], { stdio: "ignore" }).pid);
     await until(() => processesOf(host, "nginx").includes(pid));
     mkdirSync(dirname(web.pidFile), { recursive: true });
     writeFileSync(web.pidFile, `${pid}\n`);
