@@ -13,6 +13,7 @@ import {
   handoverUnitOf,
   isUnitActive,
   listFolder,
+  stopNotesOf,
   unitOfProcess,
 } from "../../resource-agents/host-checks/index.ts";
 import { signalOne } from "../../resource-agents/server-process/processes/end-server.ts";
@@ -57,7 +58,7 @@ export class UnitStops {
 
   constructor(ports: UnitStopPorts) {
     this.#ports = ports;
-    this.#folder = join(ports.runFolder, "stopping");
+    this.#folder = stopNotesOf(ports.runFolder);
     // A guard that the last agent has started may outlive its resource, and must get its answer.
     if (existsSync(this.#folder)) this.#listen().catch((error) => this.#complain("", error));
   }

@@ -17,7 +17,13 @@ import {
   type Watch,
   warns,
 } from "../contract.ts";
-import { activeLinkOf, disableCommand, overridePath, readText } from "../host-checks/index.ts";
+import {
+  activeLinkOf,
+  disableCommand,
+  overridePath,
+  readText,
+  unlessStopping,
+} from "../host-checks/index.ts";
 
 const POLL_MIN_MS = 20;
 const POLL_MAX_MS = 500;
@@ -114,7 +120,8 @@ async function reload(context: ResourceAgentContext, unit: string): Promise<Reso
     const reason = `unit "${unit}": has no ExecReload, expected one for a reload`;
     return failed(OCF_STATUS.unimplemented, reason);
   }
-  const refused = await tellSystemd(context, ["reload", "--", unit]);
+  const refused = await unlessStopping(context, unit, tellSystemd(context, ["reload", "--", unit]));
+  if (refused === "stopping") return SUCCEEDED; // The start after that stop reads the files.
   if (refused !== null) return failed(OCF_STATUS.error, refused);
   return monitor(context, unit);
 }

@@ -66,6 +66,8 @@ export {
   overridePath,
   RUNTIME_UNITS,
   readUnitState,
+  stopNotesOf,
   UNIT_FOLDERS,
   unitOfProcess,
+  unlessStopping,
 } from "./systemd-units.ts";

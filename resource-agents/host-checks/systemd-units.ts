@@ -1,6 +1,6 @@
 import { lstatSync } from "node:fs";
 import { join } from "node:path";
-import { type Obstacle, warns } from "../contract.ts";
+import { type Obstacle, type ResourceAgentContext, warns } from "../contract.ts";
 import { listFolder, readLink, readText, statOf } from "./read-files.ts";
 
 /** Folders of units and of the links that enable them, highest priority first. */
@@ -104,6 +104,29 @@ export function unitOfProcess(pid: number): string | null {
 /** The unit that holds up a stop of this service until the agent has handed the address over. */
 export function handoverUnitOf(unit: string): string {
   return `lb-handover@${unit}`;
+}
+
+/** Where lb-handover@ keeps a note, named after the unit, while it holds up a stop. */
+export function stopNotesOf(runFolder: string): string {
+  return join(runFolder, "stopping");
+}
+
+const NOTE_POLL_MS = 100;
+
+/**
+ * Awaits a job of a unit, unless somebody stops or restarts the unit. systemd would queue the job
+ * behind that stop, and the stop waits for the action that awaits the job.
+ */
+export async function unlessStopping<Result>(
+  { runFolder, signal, wait }: Pick<ResourceAgentContext, "runFolder" | "signal" | "wait">,
+  unit: string,
+  job: Promise<Result>,
+): Promise<Result | "stopping"> {
+  const ended = job.then(() => true);
+  while (!(await Promise.race([ended, wait(NOTE_POLL_MS)])) && !signal.aborted) {
+    if (statOf(join(stopNotesOf(runFolder), unit))?.isFile() === true) return "stopping";
+  }
+  return job;
 }
 
 /**

@@ -13,6 +13,7 @@ import {
   RUNTIME_UNITS,
   readText,
   unitOfProcess,
+  unlessStopping,
 } from "../host-checks/index.ts";
 import { signalAll } from "./processes/end-server.ts";
 import { allOf, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
@@ -101,12 +102,15 @@ export async function askToReload(
   signal: NodeJS.Signals,
 ): Promise<string | null> {
   const unit = context.reloadsBySignal ? null : findRunningUnit(parent);
-  if (unit === null) {
-    signalAll([parent], signal);
-    return null;
+  if (unit !== null) {
+    const job = context.run("systemctl", ["reload", "--", unit]);
+    const result = await unlessStopping(context, unit, job);
+    if (result !== "stopping") {
+      return isDone(result) ? null : `systemctl reload ${unit}: ${explainFailure(result)}`;
+    }
   }
-  const result = await context.run("systemctl", ["reload", "--", unit]);
-  return isDone(result) ? null : `systemctl reload ${unit}: ${explainFailure(result)}`;
+  signalAll([parent], signal);
+  return null;
 }
 
 /** The unit that runs a server like a child of the agent, with the limits of lb-agent.service. */
