@@ -1,8 +1,9 @@
 /** A copy of this host's file system to install packages into; this host's own stays as it is. */
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { LABS_FOLDER } from "../../lab/stale-labs.ts";
 
 /** Stands in for systemd, which does not run here: keeps what it was asked. */
 const SYSTEMCTL = `#!/bin/sh
@@ -37,6 +38,7 @@ export class Overlay {
   constructor(systemd: "mocked" | "stopped" = "mocked") {
     this.#systemd = systemd;
     for (const name of ["upper", "work", "root"]) mkdirSync(join(this.folder, name));
+    hideLabs(join(this.folder, "upper"));
     const mock = `rm -f /usr/bin/systemctl && cat >/usr/bin/systemctl <<'END'
 ${SYSTEMCTL}
 END
@@ -109,6 +111,13 @@ END
       return [{ path, isGone }, ...(found.isDirectory() ? this.#changed(path) : [])];
     });
   }
+}
+
+/** The copy has its own process ids, so a drill there would take running labs for abandoned. */
+function hideLabs(upper: string): void {
+  const labs = join(upper, LABS_FOLDER);
+  execFileSync("install", ["-d", "-m", "1777", dirname(labs)]);
+  execFileSync("mknod", [labs, "c", "0", "0"]);
 }
 
 /** The stand-in for systemd, the mount point, and what package managers keep. */
