@@ -273,7 +273,7 @@ export class Inspector {
     return resources;
   }
 
-  /** True when the cluster has acted on this node since the inspection began. */
+  /** True when an operation or a change has overlapped the inspection. */
   #isDisturbed(): boolean {
     return this.#ports.isBusy() || this.#ports.occasion() !== this.#occasion;
   }
