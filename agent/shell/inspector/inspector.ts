@@ -388,7 +388,10 @@ function hasNewTrouble(
   before: readonly (ResourceInspection | undefined)[],
   found: readonly ResourceInspection[],
 ): boolean {
-  return found.some((one, at) => isAmiss(one) && !isAmiss(before[at] ?? one));
+  return found.some((one, at) => {
+    const last = before[at];
+    return last !== undefined && !isAmiss(last) && isAmiss(one);
+  });
 }
 
 /** The peer gets it in one message, which has a limit: resources beyond it are not compared. */

@@ -43,12 +43,8 @@ export function acceptWaiting(
   const isCalled = known === undefined || now - known.calledAt >= CALL_EVERY_MS;
   const calledAt = isCalled ? now : known.calledAt;
   const told = { forMs, toldAt: now, calledAt, isBeingStopped: false };
-  const slow: SlowServer = {
-    resource,
-    isHere: true,
-    isConfirmed: known?.isConfirmed ?? false,
-    ...told,
-  };
+  const isConfirmed = known?.isConfirmed ?? false;
+  const slow: SlowServer = { resource, isHere: true, isConfirmed, ...told };
   return inTurn(withSlow(state, slow), [
     (next) => runOptional(next, "watch", now, () => doubtPages(next, resource, now)),
     (next) => (known === undefined ? withoutEffects(next) : confirm(next, resource, now)),
@@ -70,7 +66,10 @@ export function acceptPeerWaiting(
   return withoutEffects(withSlow(state, { resource, isHere: false, isConfirmed, ...told }));
 }
 
-/** Call it before the report is logged: the timeline dates an outage by the waiting before it. */
+/**
+ * A failed monitor confirms that a server is slow. This must be logged before the failure, because
+ * the timeline takes the start of the outage from it.
+ */
 export function confirmByFailure(
   state: AgentState,
   { orderId, lastGoodMsAgo }: OperationReport,
