@@ -158,6 +158,19 @@ suite("changes that a split has cost", () => {
     assert.deepEqual(giveWay(unstandby, winner).again, [], "an older release does not say when");
   });
 
+  test("a command without effect is not made again after a later one that the DC has", () => {
+    const asker = { from: "here", requestId: 1 } as const;
+    const repeat = (state: AgentState, change: Change): AgentState => {
+      const commit = { asker, changes: [change], by: BY, atWallMs: 1 };
+      return { ...state, unshared: withUnshared(state, commit, state.cib) };
+    };
+    const meeting = { ...start.meeting, madeThere: [] };
+    const state = changeAlone(repeat({ ...start, meeting }, standby("")), standby("on"));
+    assert.deepEqual(giveWay(state, state.cib).again, []);
+    const winner = changed(state.cib, standby(""));
+    assert.equal(giveWay(repeat(state, standby("on")), winner).again.length, 1);
+  });
+
   test("what was created is missing until it is there, and so is what came after it", () => {
     const create = exampleCreate("a");
     const meta: Change = { kind: "setResourceMeta", ids: ["a"], values: { priority: "1" } };

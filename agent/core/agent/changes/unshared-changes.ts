@@ -138,7 +138,9 @@ function findMissing(state: AgentState, winner: Cib): readonly MissingChange[] {
   const kept = meeting.madeThere;
   const isLost = ({ stamp, isRepeated }: UnsharedChange): boolean =>
     isRepeated === true ? kept !== null : !descendsFrom(winner, stamp);
-  const lost = unshared.filter(isLost);
+  // A command without effect must not undo a later one that the winner already has.
+  const lastShared = unshared.findLastIndex((one) => one.isRepeated !== true && !isLost(one));
+  const lost = unshared.filter((one, at) => isLost(one) && !(one.isRepeated && at < lastShared));
   if (lost.length === 0) return [];
   if (kept !== null) {
     const isKeptCut = kept.length >= UNSHARED_MAX;
