@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { initialAgent, stepAgent } from "../core/agent/index.ts";
+import { applyChanges, stampOf } from "../core/configuration/index.ts";
 import type { AgentEvent, Change, HeartbeatReport, MessagePacket } from "../core/model/index.ts";
 import { Recorder } from "./recorder.ts";
 import { replayRecording } from "./replay-recording.ts";
@@ -255,6 +256,34 @@ suite("secrets in a recording", () => {
     assert.ok(!file.includes(former.digest));
     assert.equal(replayRecording(file).kind, "same");
   });
+
+  for (const parameters of [create.parameters, {}]) {
+    const kind = "password" in parameters ? "with" : "without";
+    test(`a configuration ${kind} one may arrive after its digest was written`, () => {
+      const changes = [{ ...create, parameters }];
+      const context = { stamp: { by: "", atWallMs: 0 }, nodes: ["ip1", "ip2"] };
+      const next = applyChanges(EXAMPLE_START.cib, changes, context);
+      assert.ok(next.kind === "changed");
+      // A crash has left the change in the list, and the configuration only on the peer.
+      const unshared = [{ stamp: stampOf(next.cib), changes: [], command: "", by: "", at: "" }];
+      const { step, close, state, recorder } = openAgent(undefined, { ...EXAMPLE_START, unshared });
+      const receive = (sequence: number, message: object): void => {
+        for (const packet of packetsOf(message, 9000))
+          step({ kind: "packetReceived", packet: { ...packet, sequence, ack: sent() } }, 3);
+      };
+      const sent = () => (state().channel?.nextSequence ?? 1) - 1;
+      startPair(step);
+      const history = { node: "ip2", resources: [], failcounts: [], attributes: {} };
+      const hello = { memberForMs: 9, wasDc: true, active: [], history, release: "0.4.0" };
+      receive(1, { kind: "hello", stamp: stampOf(next.cib), ...hello });
+      while (recorder.work(3)) {}
+      receive(2, { kind: "cib", commitId: 0, cib: next.cib });
+      assert.notEqual(state().adopting, null);
+      const files = close();
+      assert.match(files.join(), /writeCib/);
+      for (const file of files) assert.equal(replayRecording(file).kind, "same");
+    });
+  }
 
   test("none is written that the peer says in two packets", () => {
     const { step, close } = openAgent();

@@ -146,7 +146,10 @@ export class Recorder implements StepRecorder {
     // A digest may appear in an earlier step than the configuration that it belongs to.
     if (this.#learned < this.#waiting.length) {
       const next = this.#waiting[this.#learned++];
+      const { revision } = this.#standIns;
       if (next !== undefined) this.#digests.learn(next.state);
+      // One file must not have two stand-ins for one digest: a replay would take them for two.
+      if (this.#standIns.revision !== revision) this.endFile();
       return true;
     }
     // Without an open file the step is left out. The next file begins once no text is in transit.
@@ -157,7 +160,7 @@ export class Recorder implements StepRecorder {
     return true;
   }
 
-  /** Ends the file, because it is full or could not be written. The next step begins a new one. */
+  /** Ends the file. The next step begins a new one. */
   endFile(): void {
     this.#written = null;
     this.#stateWriter = null;

@@ -52,6 +52,7 @@ export class StandIns {
   /** Names of parameters that the metadata of agents marks as secret. */
   readonly #names = new Set<string>();
   #hasFiles = false;
+  #revision = 0;
   /** Digests of configurations that this core has held; a replay computes them again. */
   readonly #ownStamps = new Set<string>();
   readonly #makeStandIn: (secret: string, count: number) => string;
@@ -66,6 +67,11 @@ export class StandIns {
     return this.#bySecret.size > 0 || this.#digests.size > 0 || this.#hasFiles;
   }
 
+  /** Rises when a digest gets another stand-in, because its configuration has arrived after it. */
+  get revision(): number {
+    return this.#revision;
+  }
+
   /** Parameters of these names are secrets from now on. */
   addNames(names: readonly string[]): void {
     for (const name of names) this.#names.add(name);
@@ -78,8 +84,10 @@ export class StandIns {
 
   /** As `addDigest`, for the digest of a whole configuration. */
   addStamp(real: string, shown: string): void {
+    const wasForeign = this.#digests.has(real) && !this.#ownStamps.has(real);
     this.#ownStamps.add(real);
-    this.addDigest(real, shown);
+    if (wasForeign) this.#revision += 1;
+    if (wasForeign || real !== shown) this.#digests.set(real, shown);
   }
 
   /** The text to write for the value of a member with this name. */
