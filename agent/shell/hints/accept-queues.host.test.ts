@@ -104,6 +104,29 @@ suite("connections that a server does not accept", function () {
     assert.ok(told.every(([owner, forMs]) => owner === "web" && forMs > 0));
   });
 
+  test("are not told while a queue that is never empty turns over quickly", async () => {
+    // Node.js accepts one connection in each turn of its loop. This server is its own client, and
+    // fills its queue to 40 whenever 10 are left.
+    const { pid } = await start(`${SERVER}
+      let queued = 0;
+      const fill = () => {
+        for (; queued < 40; queued++) {
+          const client = require("node:net").connect(server.address().port, "127.0.0.1");
+          client.on("error", () => {}).resume();
+        }
+      };
+      server.on("listening", fill).on("connection", () => --queued <= 10 && fill());`);
+    // On a busy machine the server may really stall, so this waits for a time in which it does not.
+    queues.watch("web", [pid]);
+    const isTold = async (): Promise<boolean> => {
+      await sleep(LOOKS_MS);
+      return told.splice(0).some(([, forMs]) => forMs > 0);
+    };
+    for (let tries = 0; await isTold(); tries++) assert.ok(tries < 40, "it is always called slow");
+    process.kill(pid, "SIGSTOP");
+    await until(() => told.some(([, forMs]) => forMs > 0));
+  });
+
   test("are not told of another server", async () => {
     const [web, other] = [await start(SERVER), await start(SERVER)];
     queues.watch("web", [web.pid]);

@@ -10,9 +10,18 @@ import { childrenOf } from "../host-lists.ts";
 /** Interval of the polls of the queues, in step with the agent's other timers. */
 const LOOK_MS = 1000;
 /** A queue counts as stuck if it holds connections at two polls this far apart. */
-const SURE_AFTER_MS = 50;
+const SURE = { polls: 1, gapMs: 50 };
+/**
+ * A busy server's queue may never be empty, although no connection waits for long. It flows if it
+ * gets shorter in one of these polls, and the host has had so many times its length in new
+ * connections since the last look. That count alone may be another server's.
+ */
+const BRISK = { polls: 10, gapMs: 10, turnovers: 5 };
 /** Time after which the sockets are looked up again: a reload may have opened other ports. */
 const SOCKETS_KEPT_MS = 60_000;
+
+/** The lengths of the accept queues that are not empty, by the inode of their socket. */
+type Queues = ReadonlyMap<string, number>;
 
 interface Server {
   readonly pids: readonly number[];
@@ -49,6 +58,7 @@ export class AcceptQueues {
   readonly #count = new ConnectionCount();
   /** The count at the last poll, if no connection waited then. */
   #countWhenEmpty: string | null = null;
+  #countAtLook = this.#count.read();
   #timer: NodeJS.Timeout | null = null;
 
   /**
@@ -140,27 +150,36 @@ export class AcceptQueues {
   #look(): void {
     this.#timer = null;
     this.#findNewSockets();
-    const waiting = this.#findWaiting();
-    this.#tellWaiting(waiting);
-    const doubtful = waiting.flatMap(([owner, { isTold }]) => (isTold ? [] : [owner]));
-    if (doubtful.length === 0) {
-      this.#arm();
-      return;
-    }
-    this.#timer = setTimeout(() => {
-      this.#timer = null;
-      const still = this.#findWaiting().filter(([owner]) => doubtful.includes(owner));
-      for (const [, server] of still) server.isTold = true;
-      this.#tellWaiting(still);
-      this.#arm();
-    }, SURE_AFTER_MS);
+    const count = this.#count.read();
+    const opened = Number(count) - Number(this.#countAtLook ?? count);
+    this.#countAtLook = count;
+    const queues = this.#readQueues(count);
+    const isBrisk = [...queues.values()].some((length) => length * BRISK.turnovers <= opened);
+    const waiting = this.#findWaiting(queues);
+    if (waiting.length > 0 && isBrisk) this.#confirm(queues, opened, BRISK);
+    else if (waiting.some(([, { isTold }]) => !isTold)) this.#confirm(queues, opened, SURE);
+    else this.#tellWaiting(waiting);
   }
 
-  /** Servers with waiting connections. The waiting time of all others is reset. */
-  #findWaiting(): readonly (readonly [string, Server])[] {
-    const waiting = this.#findWaitingSockets();
+  /** Polls again, and reports the servers with a queue that has neither emptied nor flowed. */
+  #confirm(before: Queues, opened: number, { polls, gapMs }: typeof SURE): void {
+    this.#timer = setTimeout(() => {
+      this.#timer = null;
+      const stuck = [...this.#readQueues(this.#count.read())].filter(([inode, length]) => {
+        const last = before.get(inode);
+        return last !== undefined && (length >= last || last * BRISK.turnovers > opened);
+      });
+      const queues = new Map(stuck);
+      const waiting = this.#findWaiting(queues);
+      if (waiting.length === 0 || polls === 1) this.#tellWaiting(waiting);
+      else this.#confirm(queues, opened, { polls: polls - 1, gapMs });
+    }, gapMs);
+  }
+
+  /** The servers that have one of these queues. The waiting time of all others is reset. */
+  #findWaiting(queues: Queues): readonly (readonly [string, Server])[] {
     return [...this.#servers].filter(([owner, server]) => {
-      if ([...(server.sockets ?? [])].some((inode) => waiting.has(inode))) return true;
+      if ([...(server.sockets ?? [])].some((inode) => queues.has(inode))) return true;
       server.emptyAtMs = performance.now();
       if (server.isTold) this.#tell(owner, 0);
       server.isTold = false;
@@ -169,18 +188,20 @@ export class AcceptQueues {
   }
 
   /** Reading a table walks all sockets of the kernel, so it is done only after a new connection. */
-  #findWaitingSockets(): ReadonlySet<string> {
-    const count = this.#count.read();
-    if (count !== null && count === this.#countWhenEmpty) return new Set();
-    const waiting = new Set(this.#tables.flatMap((table) => table.findWaiting()));
-    this.#countWhenEmpty = waiting.size === 0 ? count : null;
-    return waiting;
+  #readQueues(count: string | null): Queues {
+    if (count !== null && count === this.#countWhenEmpty) return new Map();
+    const queues = new Map(this.#tables.flatMap((table) => table.findWaiting()));
+    this.#countWhenEmpty = queues.size === 0 ? count : null;
+    return queues;
   }
 
+  /** Ends a look. */
   #tellWaiting(waiting: readonly (readonly [string, Server])[]): void {
-    for (const [owner, { isTold, emptyAtMs }] of waiting) {
-      if (isTold) this.#tell(owner, Math.round(performance.now() - emptyAtMs));
+    for (const [owner, server] of waiting) {
+      server.isTold = true;
+      this.#tell(owner, Math.round(performance.now() - server.emptyAtMs));
     }
+    this.#arm();
   }
 }
 
@@ -248,14 +269,15 @@ class ListenTable {
     return found;
   }
 
-  /** Inodes of sockets whose connections wait to be accepted. */
-  findWaiting(): readonly string[] {
+  /** Inodes of sockets whose connections wait to be accepted, with the number of those. */
+  findWaiting(): readonly (readonly [string, number])[] {
     if (this.#wantedBytes === 0) return [];
     const text = this.#read(this.#wantedBytes);
     if (!ANY_WAITING.test(text)) return [];
     return text.split("\n").flatMap((line) => {
       const [, queue = "0", inode = ""] = ROW.exec(line) ?? [];
-      return Number.parseInt(queue, 16) > 0 ? [inode] : [];
+      const length = Number.parseInt(queue, 16);
+      return length > 0 ? [[inode, length] as const] : [];
     });
   }
 
