@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "mocha";
 import { BY_NAME, type ProbeState, subjectKey } from "../model/index.ts";
 import { listFaults, mayUseOldAddress, type View } from "./compare-hosts.ts";
+import { listReasonsToLeave } from "./table-inputs.ts";
 
 function viewOf(...states: readonly ProbeState[]): View {
   return {
@@ -45,4 +46,25 @@ test("a gateway error suggests an old address only where backends answer by name
     [suggests("502", BY_NAME), suggests("502", ""), suggests("500", BY_NAME)],
     [true, false, false],
   );
+});
+
+test("a move for dropped clients names the lost route, even before that is proven", () => {
+  const stateOf = (kind: ProbeState["subject"]["kind"], rest: Partial<ProbeState>): ProbeState => ({
+    subject: { kind, resource: kind === "gateway" ? "" : "web", name: "any", port: 80 },
+    ...{ outcome: "ok", detail: "", certainty: "proven", impact: "none", wasBetter: false },
+    ...{ sinceAt: 5000, goodAt: 4900, provenAt: 6000, heardAt: 6000, ...rest },
+  });
+  const reasons = (route: Partial<ProbeState>) => {
+    const gateway = stateOf("gateway", { outcome: "noRoute", wasBetter: true, ...route });
+    const active = viewOf(
+      stateOf("clients", { outcome: "dropped" }),
+      stateOf("wayBack", {}),
+      gateway,
+    );
+    const standby = viewOf(stateOf("gateway", { certainty: "assumed", provenAt: null }));
+    return listReasonsToLeave(active, standby).map(({ outcome }) => outcome);
+  };
+  assert.deepEqual(reasons({ impact: "most" }), ["noRoute", "dropped"]);
+  assert.deepEqual(reasons({ impact: "none" }), ["dropped"]);
+  assert.deepEqual(reasons({ impact: "most", wasBetter: false }), ["dropped"]);
 });

@@ -17,6 +17,7 @@ import {
   type View,
 } from "./compare-hosts.ts";
 import { type CauseInput, type ClientInput, type Decision, decide } from "./decision-table.ts";
+import { isMet } from "./tracks.ts";
 
 /**
  * The verdict on a deep check that failed here. `onlyHere`: the peer would serve clients better.
@@ -43,7 +44,16 @@ export function listReasonsToLeave(own: View, other: View): readonly ProbeState[
     return moves(clientInputOf(fault), isProven ? causeInputOf(fault) : "other", failures);
   });
   const isGuess = ({ subject }: ProbeState): number => Number(subject.kind === "clients");
-  return reasons.map(({ probeState }) => probeState).sort((a, b) => isGuess(a) - isGuess(b));
+  const proven = reasons.map(({ probeState }) => probeState);
+  // Dropped clients may be proven before the lost route that explains them.
+  const routes = proven.some(isGuess)
+    ? faults.map(({ probeState }) => probeState).filter(isLostRoute)
+    : [];
+  return [...new Set([...proven, ...routes])].sort((a, b) => isGuess(a) - isGuess(b));
+}
+
+function isLostRoute(probeState: ProbeState): boolean {
+  return probeState.outcome === "noRoute" && probeState.wasBetter && isMet(probeState);
 }
 
 /**
