@@ -33,6 +33,7 @@ interface MasterSettings extends StopSettings {
 }
 
 interface MasterServer<Settings = MasterSettings> {
+  readonly config: unknown;
   readonly context: ResourceAgentContext;
   readonly settings: Settings;
 }

@@ -25,6 +25,7 @@ import {
 } from "../contract.ts";
 import { checkSharedPorts } from "../host-checks/index.ts";
 import { answerOrStill, type BackendGroup, withGroups } from "../web-checks/index.ts";
+import { askAsLoaded, type DescribedServer } from "./ask-as-loaded.ts";
 import { askUntilStarted } from "./await-start.ts";
 import { findComplaint, markLog, readSince } from "./complaints.ts";
 import { deadlineOf, RESERVE_MS } from "./processes/end-server.ts";
@@ -103,7 +104,7 @@ export interface ServerKind<Settings extends StopSettings, Server> {
 }
 
 /** The resource agent for one kind of server. */
-export function serverAgent<Settings extends StopSettings, Server>(
+export function serverAgent<Settings extends StopSettings, Server extends DescribedServer>(
   kind: ServerKind<Settings, Server>,
 ): ResourceAgent {
   const checked =
@@ -255,7 +256,7 @@ async function findSecondServer<Settings extends StopSettings, Server>(
 }
 
 /** Asks the server and, from level 10, runs its deep checks. If those fail, probes its backends. */
-export async function monitorServer<Settings extends StopSettings, Server>(
+export async function monitorServer<Settings extends StopSettings, Server extends DescribedServer>(
   kind: ServerKind<Settings, Server>,
   context: ResourceAgentContext,
   settings: Settings,
@@ -268,11 +269,13 @@ export async function monitorServer<Settings extends StopSettings, Server>(
     const reason = `${kind.name} of "${kind.showConfig(settings)}": not running`;
     return failed(OCF_STATUS.notRunning, reason);
   }
-  const server = await kind.describeToMonitor(context, settings);
-  const asked = { context, find: () => kind.findProcesses(server), url: kind.statusUrlOf(server) };
-  const problem = await askUntilStarted(context, {
-    ask: () => answerOrStill(kind.explainServing(server), asked),
-    ageMs: () => (isGone() ? null : findProcessAge(parent.pid)),
+  const described = await kind.describeToMonitor(context, settings);
+  const { server, problem } = await askAsLoaded(described, parent.pid, (one) => {
+    const asked = { context, find: () => kind.findProcesses(one), url: kind.statusUrlOf(one) };
+    return askUntilStarted(context, {
+      ask: () => answerOrStill(kind.explainServing(one), asked),
+      ageMs: () => (isGone() ? null : findProcessAge(parent.pid)),
+    });
   });
   // A server that ended while it was asked has stopped rather than failed.
   if (problem !== null) return failed(isGone() ? OCF_STATUS.notRunning : OCF_STATUS.error, problem);
