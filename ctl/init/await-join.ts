@@ -219,7 +219,11 @@ async function serveMember(session: Session, status: ClusterStatus): Promise<boo
   await tellPeer(session, status, `${id} working`);
   const bring = async (): Promise<void> => {
     await refuseUnread(session, cib);
-    for (const server of listServers(cib)) await deploy(session, server.id, force !== undefined);
+    await deployAll(
+      session,
+      listServers(cib).map((one) => one.id),
+      force !== undefined,
+    );
     await shareCertbot(session);
     await session.withAgent((agent) => agent.apply([{ kind: "deleteConstraints", ids: holds }]));
   };
@@ -252,6 +256,26 @@ async function refuseUnread(session: Session, cib: Cib): Promise<void> {
   const found = readiness.find(({ node }) => node === localNode)?.findings ?? [];
   const unread = found.find(({ code }) => code === "files-unread");
   if (unread !== undefined) throw failed(`${unread.text}; first: ${unread.fix}`);
+}
+
+/**
+ * One server's stock configuration may have the port that another needs, until it gets its own
+ * files. So those that fail are tried again, as long as another one has succeeded.
+ */
+async function deployAll(
+  session: Session,
+  ids: readonly string[],
+  isForced: boolean,
+): Promise<void> {
+  const errors = new Map<string, CtlError>();
+  for (const id of ids) {
+    const error = await orError(deploy(session, id, isForced));
+    if (error instanceof CtlError) errors.set(id, error);
+  }
+  const [first] = errors.values();
+  if (first === undefined) return;
+  if (errors.size === ids.length) throw first;
+  await deployAll(session, [...errors.keys()], isForced);
 }
 
 function deploy(session: Session, id: string, isForced: boolean): Promise<void> {

@@ -201,7 +201,8 @@ export class Leader {
     const added = revision.files === plan.inForce ? [] : chooseBackends(olds, next, "new");
     // The plan has tried the backends of files that were on a disk at that time.
     if (isRollback) await this.#judge(request.isForced, await findDown(host, own, added));
-    const probing = planProbes(olds, next, plan.wishes);
+    // A new host's stock ports had no clients. On the leader, another server may have them.
+    const probing = planProbes(plan.sparesLeader ? [] : olds, next, plan.wishes);
     const [fresh, twin] = [ifRuns(plan, node), ifRuns(plan, this.#other(node))];
     const [former] = await Promise.all([this.#listTrials(plan, next, probing), sleep(SETTLE_MS)]);
     const findDownBackend = async () =>
