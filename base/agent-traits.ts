@@ -129,6 +129,8 @@ export interface ServerTraits {
   readonly policyModule: keyof typeof CONNECT_BOOLEANS;
   /** A line of its configuration that makes it record what clients get. */
   readonly recordLine: string;
+  /** The same on Debian, where it differs. */
+  readonly debianRecordLine?: string;
   /** Its backends take orders while it runs. */
   readonly hasBackendOrders: boolean;
 }
@@ -154,6 +156,7 @@ export const SERVERS: readonly ServerTraits[] = [
     config: ["configfile", "-f"],
     policyModule: "httpd",
     recordLine: String.raw`CustomLog logs/access_log "%h %t \"%r\" %>s"`,
+    debianRecordLine: "CustomLog /var/log/apache2/access.log combined",
     hasBackendOrders: false,
   },
   {

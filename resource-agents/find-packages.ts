@@ -7,8 +7,6 @@ const ARGUMENTS_MAX = 500;
 const QUERY_MAX_MS = 60_000;
 const OUTPUT_BYTES_MAX = 64_000_000;
 
-export { isDebian };
-
 /** The package of each path that has one. */
 export function findPackages(paths: readonly string[]): Record<string, string> {
   const options = {

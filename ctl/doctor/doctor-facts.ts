@@ -10,6 +10,7 @@ import { runCommand } from "../../resource-agents/child-process.ts";
 import {
   findBootGap,
   type HostsLine,
+  isDebian,
   listFolder,
   readHostsLines,
   readSysctl,
@@ -102,7 +103,7 @@ export async function readDoctorFacts(statusUrls: readonly URL[]): Promise<Docto
     enabledManagers: enabled(MANAGER_UNITS),
     selinux,
     hasWatchdog: listFolder("/dev").some((name) => /^watchdog\d*$/.test(name)),
-    isDebian: readText("/etc/debian_version") !== "",
+    isDebian: isDebian(),
     pages: pages.flat(),
     versions,
     nonlocalBind: readSysctl("net.ipv4.ip_nonlocal_bind") ?? "",

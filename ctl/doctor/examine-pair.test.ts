@@ -38,6 +38,12 @@ test("doctor: a server that records nothing gets the line that would help", () =
   const [finding] = checkRecords({ clients, resources });
   assert.deepEqual([finding?.code, finding?.affects], ["no-client-record", "nothing"]);
   assert.match(finding?.fix ?? "", /access_log /);
+  // Debian's httpd has no folder `logs`, and would not start with it.
+  const httpd = [{ ...known, id: "web:0", agent: "ocf:heartbeat:apache" }];
+  const fixOn = (isDebian: boolean) =>
+    checkRecords({ clients, resources: httpd }, isDebian)[0]?.fix;
+  assert.match(fixOn(false) ?? "", /CustomLog logs\//);
+  assert.match(fixOn(true) ?? "", /CustomLog \/var\/log\/apache2\//);
 });
 
 test("doctor: what the agents have said is not said again", () => {

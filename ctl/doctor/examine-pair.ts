@@ -8,6 +8,7 @@ import {
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { findServerVariant } from "../../base/index.ts";
+import { isDebian } from "../../resource-agents/host-checks/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError } from "../ctl-error.ts";
 import { checkPeerName } from "./check-host.ts";
@@ -82,10 +83,14 @@ function isOfSelfTest(code: string): boolean {
 }
 
 /** Reports the servers that record nothing, each with the line that would make it do so. */
-export function checkRecords({ clients, resources }: Pick<ClusterStatus, "clients" | "resources">) {
+export function checkRecords(
+  { clients, resources }: Pick<ClusterStatus, "clients" | "resources">,
+  isOnDebian = isDebian(),
+) {
   return (clients?.unrecorded ?? []).map((resource) => {
     const agent = resources.find(({ id }) => withoutNumber(id) === resource)?.agent ?? "";
-    const line = findServerVariant(agent)?.recordLine;
+    const server = findServerVariant(agent);
+    const line = (isOnDebian && server?.debianRecordLine) || server?.recordLine;
     return doctorFinding("no-client-record", {
       resource,
       text:

@@ -6,9 +6,10 @@ import { resolve } from "node:path";
 import { listOutermost } from "../../agent/core/deployment/index.ts";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { assert, isSameAddress, isWithin, OCF_STATUS, serverNamed } from "../../base/index.ts";
-import { findPackages, isDebian } from "../../resource-agents/find-packages.ts";
+import { findPackages } from "../../resource-agents/find-packages.ts";
 import {
   disableCommand,
+  isDebian,
   isTouched,
   listFolder,
   readListening,

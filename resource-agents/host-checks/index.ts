@@ -48,6 +48,7 @@ export { parseArping } from "./parse-arping.ts";
 export {
   areUnchanged,
   type FileStamps,
+  isDebian,
   isOlder,
   isTouched,
   listFolder,
