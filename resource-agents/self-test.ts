@@ -5,6 +5,7 @@ import { type Mechanism, type MechanismResult, parseJson } from "../base/index.t
 import { runCommand } from "./child-process.ts";
 import { isDone } from "./contract.ts";
 import { findProgram } from "./find-program.ts";
+import { inheritedNodeFlags } from "./host-checks/own-node.ts";
 import { isDebian, listFolder } from "./host-checks/read-files.ts";
 import { describeResult } from "./node-attributes.ts";
 import { type AdvisedHost, withAdvice } from "./self-test-advice.ts";
@@ -17,7 +18,8 @@ export async function runSelfTest(
   programFolder: string,
   mechanisms: readonly Mechanism[],
 ): Promise<readonly MechanismResult[]> {
-  const words = ["--net", process.execPath, join(programFolder, "lb-self-test.cjs"), ...mechanisms];
+  const node = [process.execPath, ...inheritedNodeFlags()];
+  const words = ["--net", ...node, join(programFolder, "lb-self-test.cjs"), ...mechanisms];
   const ended = await runCommand("unshare", words, { timeoutMs: TEST_MAX_MS });
   const results = isDone(ended) ? parseJson(ended.stdout) : null;
   if (Array.isArray(results)) return results.map((one) => withAdvice(one, describeHost()));

@@ -22,7 +22,7 @@
 #   --documents runs the commands of the documents for operators as they are printed
 #   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
-#               selinux-alone, selinux, itco, i6300esb
+#               selinux-alone, selinux, itco, i6300esb; in selinux-join the first host is emulated too
 # Debian only, as root. Exit 0: all as promised, 1: not, 2: could not run, 130: interrupted.
 # All runs in network, mount and process namespaces of its own: what is left when they end is the
 # work folder and the hosts' control groups, and both are removed.

@@ -57,7 +57,13 @@ export function listSubjects(
 export async function noteUnsavedLabels(folders: readonly string[]): Promise<readonly Note[]> {
   if (folders.length === 0) return [];
   // -F includes the types that a plain restorecon spares and a full relabel does not.
-  const said = await RUNNER.run("restorecon", ["-n", "-v", "-F", "--", ...folders]);
+  // In its own domain it may write to a pipe, but not to the socket that Node.js gives a child.
+  const said = await RUNNER.run("sh", [
+    "-c",
+    'restorecon -n -v -F -- "$@" | cat',
+    "sh",
+    ...folders,
+  ]);
   const line = /^Would relabel (.+) from \w+:\w+:((?:httpd|haproxy)_\w+)\S* to \w+:\w+:(\w+)/gm;
   return [...(said.kind === "exited" ? said.stdout : "").matchAll(line)]
     .filter(([, , type, saved]) => type !== saved)
@@ -98,12 +104,14 @@ function planChange({ kind, subject, text, line, undo }: SettingChange): InitSte
   return { ...step, key: `${kind} ${subject}`, undo: [command("sh", "-c", undo)] };
 }
 
-/** All in one transaction, because each takes seconds. They stay with the folders in an undo. */
+/**
+ * They stay with the folders in an undo. `semanage import` would be faster, but it reorders rules,
+ * and succeeds without any where the policy keeps it from reading our socket.
+ */
 function planRules(rules: readonly SettingChange[]): readonly InitStep[] {
   if (rules.length === 0) return [];
-  const input = rules.map(({ line }) => `${line.replace(/^semanage /, "")}\n`).join("");
   const text = `add the SELinux rules for ${rules.map(({ subject }) => subject).join(", ")}`;
-  return [{ text, run: [{ words: ["semanage", "import"], input }] }];
+  return [{ text, run: rules.map(({ line }) => command("sh", "-c", line)) }];
 }
 
 function leaveToOperator({ line }: SettingChange): InitStep {

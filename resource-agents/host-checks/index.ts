@@ -44,6 +44,7 @@ export {
   showHostPort,
   withoutBrackets,
 } from "./local-addresses.ts";
+export { inheritedNodeFlags } from "./own-node.ts";
 export { parseArping } from "./parse-arping.ts";
 export {
   areUnchanged,

@@ -9,7 +9,7 @@ import { pathsOf, type SitePath } from "./site-path.ts";
 export const SELINUX_FS = "/sys/fs/selinux";
 const BOOLEANS = { httpd: /^(?:httpd_|nis_enabled$)/, haproxy: /^(?:haproxy_|nis_enabled$)/ };
 /** A folder here is created and labelled again at each boot. */
-const VOLATILE = /^\/(?:run|var\/run|dev|proc)(?:\/|$)/;
+const VOLATILE = /^\/(?:run|var\/run|var\/lock|dev|proc)(?:\/|$)/;
 const PATHS_AT_ONCE = 500;
 
 /** The policy's module for a server: nginx runs under that of httpd. */

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { CONNECT_BOOLEANS, selinuxCommand } from "../../base/index.ts";
 import { blocks, isDone, type Obstacle, type ResourceAgentContext, warns } from "../contract.ts";
-import { listFolder } from "../host-checks/index.ts";
+import { inheritedNodeFlags, listFolder } from "../host-checks/index.ts";
 import { checkWrittenLabels } from "./selinux-files.ts";
 import { isEnforcing, type PolicyModule, SELINUX_FS } from "./selinux-state.ts";
 import type { SitePath } from "./site-path.ts";
@@ -74,7 +74,8 @@ async function checkPortLabels(
   const key = JSON.stringify([name, tries, readFileSync(join(root, SELINUX_FS, "status"), "hex")]);
   const known = answers.get(binary);
   if (known?.key === key) return known.found;
-  const words = ["-e", TRY_PORTS, `system_u:system_r:${name}_t:s0`, CONTROL, ...tries];
+  const label = `system_u:system_r:${name}_t:s0`;
+  const words = [...inheritedNodeFlags(), "-e", TRY_PORTS, label, CONTROL, ...tries];
   const said = await context.run(process.execPath, words, { timeoutMs: ANSWER_MAX_MS });
   const unknown = [warns(`SELinux: could not find out which ports ${name}_t may use`)];
   if (said.kind !== "exited") return unknown;

@@ -20,7 +20,10 @@ export interface GuestPair {
 }
 
 /** One thing that is tried; it throws when it is not as promised, and returns what it saw. */
-export type Step = readonly [promise: string, run: (pair: GuestPair) => Promise<string>];
+export type Step<Pair = GuestPair> = readonly [
+  promise: string,
+  run: (pair: Pair) => Promise<string>,
+];
 
 /** Runs a command line on a host; throws when it fails. */
 export function type(host: Machine | Guest, line: string, input = ""): Promise<string> {

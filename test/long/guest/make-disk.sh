@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the package into a copy of the tree, WORK/root, which the other host boots from too, and
-# makes the guest's disk of it. Here the policy is built and the files are labelled in seconds; the
+# makes the guests' disks of it. Here the policy is built and the files are labelled in seconds; a
 # guest would need minutes. Usage: make-disk.sh TREE LAYER WORK, in a mount namespace of its own.
 set -euo pipefail
 tree=$1 layer=$2 work=$3
@@ -60,10 +60,8 @@ printf '[Service]\nExecStartPre=-/usr/sbin/modprobe virtio_net\n' \
 printf '[Service]\nTimeoutStartSec=600\nWatchdogSec=0\n' >"$units/lb-agent.service.d/lab.conf"
 
 printf '%s\n' '127.0.0.1 localhost' '192.168.33.18 ip1' '192.168.33.19 ip2' >"$root/etc/hosts"
-echo 192.168.33.19/24 >"$root/etc/lab-address"
-echo ip2 | tee "$root/etc/hostname" >"$root/var/www/html/index.html"
+touch "$root"/etc/{lab-address,hostname,machine-id}
 echo '/dev/vda / ext4 defaults 0 0' >"$root/etc/fstab"
-tr -d - </proc/sys/kernel/random/uuid >"$root/etc/machine-id"
 
 inside mktirfs -o /boot/lab.img -m no -M no --include-modules=crc32c_generic,virtio_blk,ext4 \
   "$(ls "$root/usr/lib/modules")"
@@ -71,5 +69,10 @@ mv "$root/boot/lab.img" "$work/initrd.img"
 mv "$root"/boot/vmlinuz-* "$work/vmlinuz"
 umount "$root/proc"
 inside sh -c 'cd /etc/selinux/default && setfiles -F -c policy/policy.* contexts/files/file_contexts /'
-mke2fs -q -t ext4 -d "$root" "$work/disk.raw" 2G >/dev/null
+for host in ip1=192.168.33.18 ip2=192.168.33.19; do
+  echo "${host#*=}/24" >"$root/etc/lab-address"
+  echo "${host%=*}" | tee "$root/etc/hostname" >"$root/var/www/html/index.html"
+  tr -d - </proc/sys/kernel/random/uuid >"$root/etc/machine-id"
+  mke2fs -q -t ext4 -d "$root" "$work/${host%=*}.raw" 2G >/dev/null
+done
 : >"$root/etc/machine-id"

@@ -6,8 +6,9 @@ import { type GuestPair, moveTo, type Step, type, until, untilServedBy } from ".
 
 /** What a denial names when it concerns the cluster. Debian's boot has some of its own. */
 const OURS = /lb[-_]|lbctl|node|execmem|httpd|apache|nginx|haproxy|logrotate/;
-/** Debian's own script for logrotate looks at /proc, and does without. */
-const OF_DEBIAN = /logrotate_t:s0 tcontext=\S+:proc_t:s0 tclass=filesystem/;
+/** Debian's logrotate looks at /proc, and its semanage relabels each module. Both do without. */
+const OF_DEBIAN =
+  /logrotate_t:s0 tcontext=\S+:proc_t:s0 tclass=filesystem|relabelfrom .*:semanage_t:/;
 const PORTS = "/etc/apache2/ports.conf";
 const LISTEN = `echo Listen 18088 >>${PORTS}`;
 const UNLISTEN = `sed -i /18088/d ${PORTS}`;
@@ -33,7 +34,6 @@ export const ALONE_STEPS: readonly Step[] = [
     "servers start confined, and deployments mind labels",
     (pair) => runAlone(pair, "servers-alone"),
   ],
-  ["the steps of join let pages and uploads work", (pair) => runAlone(pair, "joined-site")],
   ["nothing of all that was denied", findDenials],
 ];
 
@@ -157,7 +157,7 @@ async function failOverToPeer(pair: GuestPair): Promise<string> {
   return "ip1 serves";
 }
 
-async function findDenials({ guest }: GuestPair): Promise<string> {
+export async function findDenials({ guest }: Pick<GuestPair, "guest">): Promise<string> {
   const log = await type(guest, "dmesg; journalctl --boot --output=cat --grep='avc: ' || true");
   const denials = log.split("\n").filter((line) => /avc: +denied/.test(line));
   const isExpected = (line: string) => OF_DEBIAN.test(line) || line.includes("src=18088");

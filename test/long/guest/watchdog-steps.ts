@@ -25,7 +25,7 @@ const SPARE_MS = 4 * TOKEN_MS + 2000;
 const FACTS = "/sys/class/watchdog/watchdog0";
 const SIGNAL = "systemctl kill --kill-whom=main lb-agent --signal";
 
-export function watchdogSteps(board: Board): readonly Step[] {
+export function watchdogSteps(board: Exclude<Board, "none">): readonly Step[] {
   return [
     ["the cluster sets the timeout, and knows when the reset comes", (pair) => arm(pair, board)],
     ["a restart of the agent", (pair) => survive(pair, "systemctl restart lb-agent")],
@@ -36,7 +36,7 @@ export function watchdogSteps(board: Board): readonly Step[] {
   ];
 }
 
-async function arm(pair: GuestPair, board: Board): Promise<string> {
+async function arm(pair: GuestPair, board: Exclude<Board, "none">): Promise<string> {
   const { identity, timeoutS } = DEVICES[board];
   const onBoth = (line: string) => Promise.all([type(pair.peer, line), type(pair.guest, line)]);
   await type(pair.guest, "udevadm settle --timeout=600");

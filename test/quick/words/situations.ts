@@ -463,6 +463,36 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
     ),
     inspected("there", {}, { facts: [ENFORCING] }),
   ],
+  "the active host has lost an SELinux label": [
+    inspected(
+      "here",
+      {},
+      {
+        facts: [ENFORCING, { kind: "sysctl", name: "SELinux label of /opt/logs", value: "usr_t" }],
+        findings: [{ severity: "blocks", problem: "SELinux denies its log", remedy: "" }],
+      },
+    ),
+    inspected(
+      "there",
+      {},
+      {
+        facts: [
+          ENFORCING,
+          { kind: "sysctl", name: "SELinux label of /opt/logs", value: "httpd_log_t" },
+        ],
+      },
+    ),
+  ],
+  "the standby has got an SELinux rule for a log": [
+    inspected("here", {}, { facts: [ENFORCING] }),
+    inspected(
+      "there",
+      {},
+      {
+        facts: [ENFORCING, { kind: "sysctl", name: "SELinux rule /opt/log", value: "httpd_log_t" }],
+      },
+    ),
+  ],
   "a map was changed at run time": [
     inspected(
       "here",

@@ -30,6 +30,18 @@ suite("short words", () => {
     );
   });
 
+  test("the SELinux settings of a host that cannot start its server are not advised", () => {
+    const { findings } = statuses.get("the active host has lost an SELinux label") ?? assert.fail();
+    assert.ok(findings.some(({ code }) => code === "drift"));
+    assert.doesNotMatch(findings.map(({ fix }) => fix).join(), /usr_t/);
+  });
+
+  test("a rule that has cured the standby is advised for the active host, not taken back", () => {
+    const status = statuses.get("the standby has got an SELinux rule for a log");
+    const finding = status?.findings.find(({ code }) => code === "selinux-differs");
+    assert.equal(finding?.fix, "on ip1: semanage fcontext -a -t httpd_log_t /opt/log");
+  });
+
   test("each event that has words has an example in examples.ts", () => {
     const codesOf = (events: ReturnType<typeof listEvents>) => events.map(({ code }) => code);
     assert.deepEqual(codesOf(listSilentEvents().filter((one) => wordsOf(one) !== null)), []);

@@ -17,13 +17,20 @@ export function explainSelinux(state: AgentState): readonly Finding[] {
   const [first] = differing;
   if (first === undefined || !hasComparableSelinux(state)) return [];
   const isHere = holdsAddress(state, true);
-  if (isHere === holdsAddress(state, false)) return [];
+  if (isHere === holdsAddress(state, false) || isBlocked(state, isHere)) return [];
   const { local, peer } = state.identity;
   const [active, node] = isHere ? [local.name, peer.name] : [peer.name, local.name];
+  // Readiness advises such a rule for a mislabelled log, and the other host needs it as well.
+  const isStandbyAhead = differing.every(
+    ({ setting, here, there }) =>
+      setting.kind === "rule" && (isHere ? here : there) === "" && /^httpd_/.test(here + there),
+  );
   const commands = differing
     .slice(0, COMMANDS_MAX)
     .map(({ setting, here, there }) =>
-      isHere ? selinuxCommand(setting, there, here) : selinuxCommand(setting, here, there),
+      isHere !== isStandbyAhead
+        ? selinuxCommand(setting, there, here)
+        : selinuxCommand(setting, here, there),
     );
   const more = differing.length > 1 ? ` and ${differing.length - 1} more` : "";
   return [
@@ -31,9 +38,15 @@ export function explainSelinux(state: AgentState): readonly Finding[] {
       node,
       summary: `SELinux differs on ${node}`,
       text: `${node} differs from ${active}, which serves: ${first.name}${more}`,
-      fix: `on ${node}: ${commands.join("; ")}`,
+      fix: `on ${isStandbyAhead ? active : node}: ${commands.join("; ")}`,
     }),
   ];
+}
+
+/** The settings of a host that could not start its server again must not spread. */
+function isBlocked({ inspections }: AgentState, isHere: boolean): boolean {
+  const { resources = [] } = inspections[isHere ? "here" : "there"]?.inspection ?? {};
+  return resources.some(({ findings }) => findings.some(({ severity }) => severity === "blocks"));
 }
 
 /** A host without SELinux reports no settings, and an older release only some. */
