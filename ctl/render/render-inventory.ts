@@ -24,7 +24,7 @@ const COMPARED: Readonly<Record<ListedItem["compared"], string>> = {
 
 export function renderInventory({ resource, isRefused, items }: ListedSite, node: string): string {
   const titles = ["KIND", "COPIED", "COMPARED", "PATH"];
-  const rows = [titles, ...items.map(toRow)];
+  const rows = [titles, ...withoutCovered(items).map(toRow)];
   const widths = titles
     .slice(0, -1)
     .map((_title, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0));
@@ -33,6 +33,19 @@ export function renderInventory({ resource, isRefused, items }: ListedSite, node
     ...rows.map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join("  ")),
     ...(isRefused ? ["The server refuses its configuration, so this list is incomplete."] : []),
   ].join("\n");
+}
+
+/** A folder's row stands for the files in it that are treated in the same way. */
+function withoutCovered(items: readonly ListedItem[]): readonly ListedItem[] {
+  const trees = new Map(items.filter(({ form }) => form === "tree").map((one) => [one.path, one]));
+  const findTree = (path: string): ListedItem | undefined => {
+    const folder = path.slice(0, Math.max(0, path.lastIndexOf("/")));
+    return folder === "" ? undefined : (trees.get(folder) ?? findTree(folder));
+  };
+  return items.filter(({ path, form, isMissing, kind, notCopied, compared }) => {
+    const tree = form === "tree" || isMissing ? undefined : findTree(path);
+    return tree?.kind !== kind || tree.notCopied !== notCopied || tree.compared !== compared;
+  });
 }
 
 function toRow(item: ListedItem): readonly string[] {

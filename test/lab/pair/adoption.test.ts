@@ -45,6 +45,7 @@ suite("pair: an nginx that was in production", function () {
     const files = await must(pair.first, "lbctl resource files");
     assert.match(files, /^certificates +yes +yes +\/etc\/nginx\/site.pem$/m);
     assert.match(files, /^content +yes +yes +\/var\/www\/shop\/ \(2 files/m);
+    assert.doesNotMatch(files, /nginx\.conf/, "the row of its folder stands for it");
     assert.match(files, /^writable +no .*\/shop\/uploads\/$/m);
     assert.equal((await run(pair.first, "lbctl resource files virtual_ip")).status, 2);
     assert.match(await must(pair.first, "lbctl drift --now"), /^No differences .* ago$/m);
