@@ -19,6 +19,8 @@ import { endGuard, pauseOptimizer, requestRealtime } from "./shell/heartbeat/ind
 import { HEARTBEAT_LINE_MAX, parseHeartbeatCommand } from "./wire/index.ts";
 
 const UNSETTLING: ReadonlySet<string> = new Set(["configure", "holdLease", "releaseLease"]);
+/** The shortest token timeout that outlasts a run of V8's optimizer (docs/decisions/0043). */
+const OPTIMIZED_FROM_MS = 500;
 
 type Task = (heartbeat: RunningHeartbeat) => void;
 
@@ -33,6 +35,7 @@ function main(): void {
     waiting === null ? process.exit(0) : run((heartbeat) => heartbeat.end(how));
   const begin = async (configure: Configure): Promise<void> => {
     waiting = [];
+    if (configure.config.tokenTimeoutMs < OPTIMIZED_FROM_MS) tuneEngine("heartbeatShortTimeout");
     // Two guards never renew one address.
     if (configure.runFolder !== undefined) await endGuard(configure.runFolder, "SIGUSR2");
     running = runHeartbeat(configure, scheduling);

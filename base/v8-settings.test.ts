@@ -30,6 +30,11 @@ suite(`the settings of V8 on Node.js ${process.versions.node}`, () => {
     assert.equal(isOptimizedAfter(heartbeatStart, heartbeatBusy, heartbeatIdle), true);
   });
 
+  test("none ever does with a short token timeout", () => {
+    const { heartbeatStart, heartbeatShortTimeout, heartbeatIdle } = SETTINGS;
+    assert.equal(isOptimizedAfter(heartbeatStart, heartbeatShortTimeout, heartbeatIdle), false);
+  });
+
   test("the unit has the agent's flags", () => {
     const unit = new URL("../packaging/systemd/lb-agent.service", import.meta.url);
     const [, flag] = /^Environment=NODE_OPTIONS=(\S+)/m.exec(readFileSync(unit, "utf8")) ?? [];

@@ -1,6 +1,7 @@
 /**
  * Every setting of V8 that the programs use. Decisions 0015 and 0043 have the reasons, and
- * `v8-settings.test.ts` tries them on the Node.js that runs the tests.
+ * `v8-settings.test.ts` tries them on the Node.js that runs the tests. `npm run bench -- engine`
+ * measures what each gains.
  *
  * A flag that a V8 does not know keeps the process from starting if it is on the command line. So
  * only those stand there that cannot be set later.
@@ -43,10 +44,11 @@ export function v8Settings(version: string) {
       // A second optimizing compiler of newer versions, which `--no-opt` does not stop.
       "--no-maglev",
     ],
-    /** The optimizer blocks the only thread for up to 15 ms at a time. */
+    /** The optimizer blocks the only thread, on a slow and busy host for over 200 ms. */
+    heartbeatShortTimeout: ["--max-optimized-bytecode-size=0"],
     heartbeatBusy: ["--no-opt"],
     heartbeatIdle: ["--opt"],
     /** Collects garbage early, so that files and their lists do not pile up in memory. */
-    deployStart: ["--optimize-for-size", "--semi-space-growth-factor=1"],
+    deployStart: ["--optimize-for-size"],
   } as const;
 }

@@ -51,8 +51,8 @@ const UNOPTIMIZED_MS = {
 let pause: { readonly endsAtMs: number; readonly timer: NodeJS.Timeout } | null = null;
 
 /**
- * Keeps V8 from optimizing for a while. It does so on this thread, for up to 15 ms at a time, and
- * just when a takeover runs code that is seldom run.
+ * Keeps V8 from optimizing for a while. It does so on this thread, and just when a takeover runs
+ * code that is seldom run.
  */
 export function pauseOptimizer(during: keyof typeof UNOPTIMIZED_MS): void {
   const endsAtMs = performance.now() + UNOPTIMIZED_MS[during];
