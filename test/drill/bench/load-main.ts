@@ -1,10 +1,11 @@
 // `bench load`: the processor time of a request in a pair, against the same server on a bare host.
-// Short runs take turns, so that other work on the machine affects all alike. A second bare server
-// is the control: its ratio shows the error of the method.
+// The clients take turns many times a second, because a shared machine's speed changes from one
+// second to the next. A second bare server is the control: its ratio shows the error of the method.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { loadavg } from "node:os";
 import { resolve } from "node:path";
+import { text as readText } from "node:stream/consumers";
 import { Command, Option } from "commander";
 import { messageOf } from "../../../base/index.ts";
 import { type Host, type Lab, openLab, repositoryRoot, VIRTUAL_IP } from "../../lab/index.ts";
@@ -18,6 +19,9 @@ import { untilReady } from "../status.ts";
 import { wholeNumber } from "./whole-number.ts";
 
 const LIMIT_MS = 120_000;
+const RUN_SECONDS = 3;
+/** A client's pause of two turns stays below the 40 ms of a delayed acknowledgement. */
+const TURN_MS = 15;
 const QUIET = { printer: { ...makePrinter("text"), say: () => {} }, timeoutMs: LIMIT_MS };
 /** Client and server share one core: wake-ups across cores vary by more than is to be measured. */
 const CORE =
@@ -75,8 +79,8 @@ async function main(): Promise<void> {
   const settings: Settings = new Command("npm run bench -- load")
     .description("measures the processor time of a request, against the bare server")
     .addOption(new Option("--servers <names...>", "the servers").choices(names).default(names))
-    .option("--runs <n>", "runs of one second against each host", wholeNumber, 60)
-    .option("--warm <seconds>", "time of full load in which the code is compiled", wholeNumber, 90)
+    .option("--runs <n>", "runs with a second for each host", wholeNumber, 12)
+    .option("--warm <seconds>", "time of full load in which the code is compiled", wholeNumber, 75)
     .option("--seconds <n>", "time of full load over which our processes are read", wholeNumber, 30)
     .option("--programs <folder>", "a built checkout to measure", repositoryRoot())
     .parse()
@@ -94,7 +98,7 @@ async function main(): Promise<void> {
         pair: await open(true),
         control: await open(false),
       };
-      await runLoad(targets.pair, "", settings.warm);
+      await startLoad(targets.pair, "", settings.warm).cost;
       for (const [name, words] of Object.entries(CLIENTS)) {
         console.log(`${server}, ${name}: ${await compare(targets, words, settings)}`);
       }
@@ -116,7 +120,7 @@ async function startTarget(lab: Lab, server: Server, isPair: boolean): Promise<T
   } else {
     await mustShow(host, `ip address add ${VIRTUAL_IP}/32 dev eth0 && ${start}`, QUIET);
   }
-  await runLoad({ lab, host, pids: [] }, "", 1);
+  await startLoad({ lab, host, pids: [] }, "", 1).cost;
   const pids = host.processes().flatMap(({ name, pid }) => (name === server ? pid : []));
   for (const pid of pids) execFileSync("taskset", ["-apc", CORE, String(pid)]);
   return { lab, host, pids };
@@ -124,17 +128,11 @@ async function startTarget(lab: Lab, server: Server, isPair: boolean): Promise<T
 
 async function compare(targets: Targets, words: string, settings: Settings): Promise<string> {
   const before = sampleCost(targets.pair.host);
-  await runLoad(targets.pair, words, settings.seconds);
+  await startLoad(targets.pair, words, settings.seconds).cost;
   const after = sampleCost(targets.pair.host);
   const percent = (100 * (totalCpuMs(after) - totalCpuMs(before))) / (after.atMs - before.atMs);
-  const order: (keyof Targets)[] = ["bare", "pair", "control"];
   const rounds: Record<keyof Targets, number>[] = [];
-  for (let run = 0; run < settings.runs; run++) {
-    const round = { bare: 0, pair: 0, control: 0 };
-    for (const name of order) round[name] = await runLoad(targets[name], words, 1);
-    rounds.push(round);
-    order.push(...order.splice(0, 1));
-  }
+  for (let run = 0; run < settings.runs; run++) rounds.push(await runInTurns(targets, words));
   const ratioOf = (name: keyof Targets) => showRatio(rounds.map((one) => one[name] / one.bare));
   return (
     `bare ${meanOf(rounds.map(({ bare }) => bare)).toFixed(1)} µs a request; ` +
@@ -147,20 +145,49 @@ async function compare(targets: Targets, words: string, settings: Settings): Pro
  * Microseconds of server and kernel for each request. Over veth, the server's kernel receives a
  * packet within the client's system call, so the client's system time counts too.
  */
-async function runLoad({ lab, host, pids }: Target, words: string, seconds: number) {
+async function runInTurns({ bare, pair, control }: Targets, words: string) {
+  const loads = [bare, pair, control].map((target) => startLoad(target, words, RUN_SECONDS));
+  let turn = 0;
+  const turns = setInterval(() => {
+    const next = loads[turn++ % loads.length];
+    for (const load of loads) if (load !== next) load.signal("SIGSTOP");
+    next?.signal("SIGCONT");
+  }, TURN_MS);
+  const costs = await Promise.all(loads.map(({ cost }) => cost)).finally(() =>
+    clearInterval(turns),
+  );
+  // The kernel counts a process's time exactly, but only samples how much of it is user time. That
+  // share is the same work for all three clients.
+  const clientUs = meanOf(costs.map(({ clientUserUs }) => clientUserUs));
+  const [bareUs = 0, pairUs = 0, controlUs = 0] = costs.map(({ totalUs }) => totalUs - clientUs);
+  return { bare: bareUs, pair: pairUs, control: controlUs };
+}
+
+/** Starts a client. `cost` has the times of one request, once it has ended. */
+function startLoad({ lab, host, pids }: Target, words: string, seconds: number) {
   const serverMs = (): number => pids.reduce((sum, pid) => sum + ownCpuMs(pid), 0);
   const beforeMs = serverMs();
-  const line = `echo 1 >/proc/sys/net/ipv4/tcp_tw_reuse; TIMEFORMAT='system %S'
+  const line = `exec 2>&1; echo 1 >/proc/sys/net/ipv4/tcp_tw_reuse; TIMEFORMAT='times %U %S'
     time taskset -c ${CORE} wrk -t1 -c20 -d${seconds}s ${words} http://${VIRTUAL_IP}/`;
-  const timeoutMs = LIMIT_MS + 1000 * seconds;
-  const { stdout, stderr } = await lab.client.run("bash", ["-c", line], { timeoutMs });
-  const usedMs = serverMs() - beforeMs;
-  const requests = Number(/(\d+) requests in/.exec(stdout)?.[1] ?? 0);
-  if (requests === 0 || stdout.includes("Non-2xx")) throw new DrillError(`wrk: ${stdout}${stderr}`);
-  // This fails if the address has moved, which would make the measured server look cheap.
-  await mustShow(host, `ip address show up | grep -qF ${VIRTUAL_IP}/`, QUIET);
-  await mustShow(host, ": >/var/log/httpd/access.log", QUIET);
-  return (1000 * (usedMs + 1000 * Number(/system ([\d.]+)/.exec(stderr)?.[1]))) / requests;
+  const client = lab.client.spawn("bash", ["-c", line]);
+  const { pid, stdout } = client;
+  if (pid === undefined || stdout === null) throw new DrillError("wrk: did not start");
+  const cost = readText(stdout).then(async (said) => {
+    const usedUs = 1000 * (serverMs() - beforeMs);
+    const requests = Number(/(\d+) requests in/.exec(said)?.[1] ?? 0);
+    if (requests === 0 || said.includes("Non-2xx")) throw new DrillError(`wrk: ${said}`);
+    // This fails if the address has moved, which would make the measured server look cheap.
+    const check = `ip address show up | grep -qF ${VIRTUAL_IP}/ && : >/var/log/httpd/access.log`;
+    await mustShow(host, check, QUIET);
+    const [, userUs = 0, systemUs = 0] = (/times (\S+) (\S+)/.exec(said) ?? []).map(
+      (time) => 1e6 * Number(time),
+    );
+    return { totalUs: (usedUs + userUs + systemUs) / requests, clientUserUs: userUs / requests };
+  });
+  const signal = (name: NodeJS.Signals): void => {
+    if (client.exitCode === null && client.signalCode === null) process.kill(-pid, name);
+  };
+  return { cost, signal };
 }
 
 /** The geometric mean, and twice its standard error. */
