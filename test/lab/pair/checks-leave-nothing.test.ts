@@ -2,11 +2,12 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { httpdConf, httpdFlavour } from "../httpd-files.ts";
-import { type Host, VIRTUAL_IP } from "../index.ts";
+import { type Host, repositoryRoot, VIRTUAL_IP } from "../index.ts";
 import { formPair, must, openPair, type Pair, run, untilQuiet } from "./pair.ts";
 
-const LIST =
-  "find /etc /var /run /tmp -xdev -name lb-cluster -prune -o -printf '%p %y %u:%g %m\\n'";
+/** The checkout may lie below these folders, and other tests write their caches into it. */
+const LIST = `find /etc /var /run /tmp -xdev -name lb-cluster -prune \\
+  -o -samefile '${repositoryRoot()}' -prune -o -printf '%p %y %u:%g %m\\n'`;
 /** A folder with another owner, a dangling link, and a file to read in a folder that is written. */
 const FOLDERS = `mkdir -p '/var/the shop/bodies' /var/elsewhere /var/log/shop/deep/er
   mkdir -p /etc/apache2; rm /etc/httpd/conf/httpd.conf

@@ -14,6 +14,7 @@ import {
   setUp,
   startBoth,
   untilStatus,
+  untilTrue,
 } from "./pair.ts";
 import { startEachTestSettled } from "./starting-state.ts";
 
@@ -30,9 +31,14 @@ suite("pair: an interrupted change on both hosts", function () {
   this.timeout(600_000);
   let pair: Pair;
   const readBoth = (name: string) => pair.lab.hosts.map((one) => one.readFile(`${FOLDER}/${name}`));
+  const countStarts = () =>
+    pair.lab.hosts.flatMap(
+      (one) => one.readFile("/var/log/lb-cluster/agent.log")?.match(/"agentStarted"/g) ?? [],
+    ).length;
 
   /** The command waits for an agent's restart after each write, and is killed during that wait. */
   async function interrupt(line: string, name: string, writes: number): Promise<void> {
+    const startsBefore = countStarts();
     const command = pair.first.spawn("bash", ["-c", `lbctl ${line} & read; kill -9 $!; wait`]);
     for (let count = 0; count < writes; count++) {
       const before = readBoth(name).join();
@@ -47,6 +53,15 @@ suite("pair: an interrupted change on both hosts", function () {
     }
     command.stdin?.end("\n");
     await once(command, "exit");
+    // The last restart goes on without the command. Its old agent may have the finding already.
+    await untilTrue("the agent has restarted", async () => countStarts() >= startsBefore + writes);
+    for (const host of pair.lab.hosts) {
+      await untilStatus(
+        host,
+        "the agents have met",
+        ({ dc, nodes }) => dc !== "" && nodes.every(({ isOnline }) => isOnline),
+      );
+    }
   }
 
   async function followAdvice(code: string): Promise<void> {
