@@ -10,6 +10,6 @@ cd "$(dirname "$(readlink -f "$0")")/.."
 PATH=$PATH:/usr/sbin:/sbin
 bash scripts/setup.sh export >&2
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
-tsx=$PWD/node_modules/tsx/dist/loader.mjs main=$PWD/test/long/cib-export/main.ts
+loader=$PWD/scripts/typescript.mjs main=$PWD/test/long/cib-export/main.ts
 cd "$called_from"
-exec node --import="$tsx" "$main" "$@"
+exec node --import="$loader" "$main" "$@"

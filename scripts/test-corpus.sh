@@ -6,6 +6,6 @@ called_from=${INIT_CWD:-$PWD}
 cd "$(dirname "$(readlink -f "$0")")/.."
 bash scripts/setup.sh sim >&2
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
-tsx=$PWD/node_modules/tsx/dist/loader.mjs main=$PWD/test/quick/scheduler/corpus/main.ts
+loader=$PWD/scripts/typescript.mjs main=$PWD/test/quick/scheduler/corpus/main.ts
 cd "$called_from"
-exec node --import="$tsx" "$main" "$@"
+exec node --import="$loader" "$main" "$@"

@@ -24,7 +24,7 @@
 #   rolling               rolling restart and change of the timing, for all three servers
 #   draining              planned moves under lasting connections: three servers, IPv4 and IPv6
 #   programs              each program of a host in turn is missing, fails or hangs
-#   selinux               an emulated host that enforces Debian's policy
+#   selinux               emulated hosts that enforce Debian's policy
 #   watchdogs             an emulated host with iTCO, then with i6300esb
 #   deploy                all deployments of the three servers, certbot, and large revisions
 #   documents             the commands of the installation and maintenance pages, under systemd
@@ -59,7 +59,7 @@ case ${1:-}/$count in
   draining/1) npm run -s build && DRAINING=all mocha test/lab/pair/draining.test.ts "${@:2}"; exit ;;
   programs/1) npm run -s build && PROGRAMS=each mocha test/lab/pair/host-programs.test.ts "${@:2}"; exit ;;
   keepalived/1) npm run -s build && LB_KEEPALIVED=all mocha test/lab/pair/beside-keepalived.test.ts "${@:2}"; exit ;;
-  node-22/1 | node-packaged/1) exec bash scripts/test-on-node.sh "${1#node-}" ;;
+  node-22/1 | node-packaged/1) exec bash scripts/with-node.sh "${1#node-}" sh -c 'bash scripts/test.sh && bash scripts/drill.sh' ;;
   npm-git/1)
     prefix=$(mktemp -d)
     trap 'rm -rf "$prefix"' EXIT
@@ -114,7 +114,7 @@ for name in "$@"; do
     documents) words=(drill -- systemd --documents) ;;
     ansible) words=(test:long -- systemd --playbook) ;;
     debian-*) words=(test:long -- systemd --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
-    selinux) words=(test:long -- guest selinux-alone selinux) ;;
+    selinux) words=(test:long -- guest selinux-join selinux-alone selinux) ;;
     watchdogs) words=(test:long -- guest itco i6300esb) ;;
     *) words=(test:long -- "$name") ;;
   esac

@@ -1,9 +1,18 @@
 // Everything that continuous integration runs. `run-queue.mjs` describes the members of a part.
+import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { SHARED } from "./run-all.mjs";
-import { COMPUTING, hostParts, INSTALLING_PAIR, labParts, PAIR } from "./tier-parts.mjs";
+import {
+  COMPUTING,
+  hostParts,
+  INSTALLING_PAIR,
+  labParts,
+  PAIR,
+  SIMULATING,
+} from "./tier-parts.mjs";
 
+const SETUP = ["bash", "scripts/setup.sh", "test", "export", "systemd"];
 const CORPUS = join(SHARED, "scheduler-corpus");
 /** The first release is in that folder itself, and each later one in a folder below it. */
 const RELEASES = ["", "75a1bef8", "34cac994", "f7565553", "95316526"].map((commit) =>
@@ -13,13 +22,19 @@ const RELEASES = ["", "75a1bef8", "34cac994", "f7565553", "95316526"].map((commi
 /** Leaves room for one other part: the agent of 0.1.0 gives its address up on a crowded machine. */
 const CALM_PAIR = { ...INSTALLING_PAIR, cores: 1.4 };
 
+/** The simulator needs about half the time on the Node.js of lb-cluster-node that it needs on 20. */
+const FASTER_NODE =
+  spawnSync("micromamba", ["--version"]).status === 0
+    ? ["bash", "scripts/with-node.sh", "packaged"]
+    : [];
+
 const part = (name, seconds, uses, command) => ({ name, seconds, uses, command });
 const npmRun = (line, ...paths) => ["npm", "--silent", "run", ...line.split(" "), ...paths];
 const long = (line, ...paths) => npmRun(`test:long -- ${line}`, ...paths);
 const needing = (needs, each) => ({ ...each, needs });
 const simulating = (name, seconds, options) => ({
-  ...part(name, seconds, { idleCores: 1 }, npmRun(`sim -- --workers 1 ${options}`)),
-  limitSeconds: 7200, // It may have to wait for all other parts.
+  ...part(name, seconds, {}, npmRun(`sim -- --workers 1 ${options}`)),
+  ...SIMULATING,
 });
 
 /** All parts: the quick tests first, and the system packages before those that need them. */
@@ -33,7 +48,6 @@ export function ciParts(work) {
   });
   const surface = (release) => ["node", join(release, "check-surface.mjs"), "bin/lbctl"];
   const later = [
-    part("setup", 170, { cores: 1 }, ["bash", "scripts/setup.sh", "test", "export", "systemd"]),
     // It counts as the longest, because the pairs with systemd wait for it, and keeps their room.
     part("systemd-base", 900, CALM_PAIR, long("systemd --only-build", ...built)),
     // The host tier runs the seeds before these.
@@ -58,14 +72,21 @@ export function ciParts(work) {
     ...hostParts([]),
     ...labParts([]),
   ];
-  const needsNodeAlone = ({ name }) => /^(setup|sim.*|host\/sim)$/.test(name);
   return [
     { ...part("quick", 90, { cores: 2 }, ["npm", "--silent", "test"]), hasTests: true },
-    ...later.map((each) => ({
-      ...each,
-      after: needsNodeAlone(each) ? ["quick"] : ["quick", "setup", ...(each.after ?? [])],
-    })),
+    { ...part("setup", 170, { cores: 1 }, SETUP), after: ["quick"] },
+    // At the usual priority: a simulator that fetched it would make the others wait.
+    { ...part("node", 1000, {}, [...FASTER_NODE, "true"]), after: ["quick"] },
+    ...later.map((each) =>
+      isSimulation(each)
+        ? { ...each, command: [...FASTER_NODE, ...each.command], after: ["quick", "node"] }
+        : { ...each, after: ["quick", "setup", ...(each.after ?? [])] },
+    ),
   ];
+}
+
+function isSimulation({ name }) {
+  return /^(sim.*|host\/sim)$/.test(name);
 }
 
 function listPackages(release) {

@@ -41,9 +41,11 @@ export async function runAll(listParts) {
     if (signal.aborted) return { name, outcome: "not run" };
     if (!existsSync(needs)) return { name: `${name}: no ${needs}`, outcome: "left out" };
     console.log(`== ${name}: started at ${Math.round(process.uptime())} s`);
-    crowding.noteStart();
+    const isCounted = !("idleCores" in part.uses);
+    if (isCounted) crowding.noteStart();
     const onFailure = (line) => console.log(`== ${name}: ${line}`);
     const result = await runPart(part, { folder, signal, onFailure });
+    if (isCounted) crowding.noteEnd();
     console.log(renderPart(result));
     return result;
   };

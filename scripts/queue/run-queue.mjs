@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const ROUNDING = 1e-6;
 /** This many parts run however crowded the machine is, which may be due to other work. */
-const RUNNING_LEAST = 3;
+const RUNNING_LEAST = 2;
 const ASK_AGAIN_MS = 500;
 
 /**
@@ -25,7 +25,7 @@ export async function runQueue(parts, budget, run, hasRoom = () => true) {
   for (;;) {
     const ready = [...waiting].filter(({ after = [] }) => after.every(isCleared));
     const idleCount = [...running.keys()].filter(({ uses }) => "idleCores" in uses).length;
-    const isCrowded = running.size - idleCount >= RUNNING_LEAST && !hasRoom(idleCount);
+    const isCrowded = running.size - idleCount >= RUNNING_LEAST && !hasRoom();
     const next = chooseNext(
       isCrowded ? ready.filter(ignoresCrowding) : ready,
       [...running.keys()],

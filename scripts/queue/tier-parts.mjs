@@ -18,6 +18,8 @@ export const PAIR = { cores: 0.3, pairs: 1 };
 export const INSTALLING_PAIR = { cores: 0.4, pairs: 1, installers: 1 };
 /** Less than a core, because such a part has no deadline to miss. */
 export const COMPUTING = { cores: 0.4 };
+/** It may have to wait for all other parts. Three on two cores end at about the same time. */
+export const SIMULATING = { uses: { idleCores: 0.6 }, limitSeconds: 7200 };
 
 /** From the table at the end of a whole run on two cores. An unlisted file starts early. */
 const LAB_SECONDS = JSON.parse(readFileSync(new URL("lab-seconds.json", import.meta.url), "utf8"));
@@ -60,7 +62,7 @@ export function hostParts(words) {
   return [
     part("conformance", 380, { cores: 0.3 }, ["test/host/conformance/**/*.test.ts"]),
     part("packaging", 580, COMPUTING, ["test/host/packaging/**/*.test.ts"]),
-    part("sim", 400, COMPUTING, SIMULATIONS),
+    { ...part("sim", 400, {}, SIMULATIONS), ...SIMULATING },
     part("others", 300, { cores: 0.3 }, [...elsewhere, MARKED]),
   ];
 }

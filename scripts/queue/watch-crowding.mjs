@@ -1,31 +1,59 @@
 // Tells whether the machine has room for another part. The shares in the budget fit a fast machine.
-// On a slow one, idle pairs alone would take most of the time, and hosts would miss their deadlines.
+// On a slow one, hosts would miss their deadlines, and the whole run would take longer: a pair that
+// waits for a processor still sends heartbeats, runs monitors and is polled.
 import { readFileSync } from "node:fs";
 
-const SAMPLE_EVERY_MS = 100;
-/** The load average would lag by a minute. */
-const SAMPLES_KEPT = 80;
-/** A part that has just started needs a moment to show its load. */
-const SAMPLES_AFTER_START = 30;
-const RUNNABLE_PER_CORE = 3.5;
+const SAMPLE_EVERY_MS = 500;
+/** Longer than most lulls of a test, and than a new part needs to show its load. */
+const RECENT_SAMPLES = 12;
+/** Long enough to hold both the calm and the busy phases of most parts. */
+const SAMPLES_KEPT = 480;
+/** About what one more pair takes on a slow machine. */
+const SPARE_CORES_LEAST = 0.5;
+/** A lull is enough to start this many parts. More would overload the machine when it ends. */
+const PARTS_IN_LULL_MAX = 3;
+/** Leaves room for the peaks of the parts. */
+const USUAL_LOAD_MAX = 0.85;
 
-/** `hasRoom` is given the number of parts that only use idle time, which do not count. */
 export function watchCrowding(cores) {
-  const samples = [];
+  let samples = [];
   let sinceStart = 0;
+  let parts = 0;
+  let before = readTicks();
   setInterval(() => {
-    // One of the runnable tasks is this process.
-    samples.push(Number(/(\d+)\//.exec(readFileSync("/proc/loadavg", "utf8"))?.[1]) - 1);
-    if (samples.length > SAMPLES_KEPT) samples.shift();
+    const now = readTicks();
+    const sample = { busy: now.busy - before.busy, all: now.all - before.all, parts };
+    samples = [...samples, sample].slice(-SAMPLES_KEPT);
     sinceStart += 1;
+    before = now;
   }, SAMPLE_EVERY_MS).unref();
   return {
     noteStart: () => {
+      parts += 1;
       sinceStart = 0;
     },
-    hasRoom: (idleParts) => {
-      const runnable = samples.reduce((sum, one) => sum + one, 0) / samples.length;
-      return sinceStart >= SAMPLES_AFTER_START && runnable - idleParts < cores * RUNNABLE_PER_CORE;
+    noteEnd: () => {
+      parts -= 1;
     },
+    hasRoom: () => sinceStart >= RECENT_SAMPLES && hasRoom(samples, { cores, parts }),
   };
+}
+
+/** True if a part may start beside `parts` others. A sample has CPU ticks and a part count. */
+export function hasRoom(samples, { cores, parts }) {
+  const sum = (some, of) => some.reduce((total, one) => total + of(one), 0);
+  const recent = samples.slice(-RECENT_SAMPLES);
+  const load = sum(recent, ({ busy }) => busy) / sum(recent, ({ all }) => all);
+  const isLull = cores * (1 - load) >= SPARE_CORES_LEAST;
+  const loadOfPart = sum(samples, ({ busy }) => busy) / sum(samples, (one) => one.all * one.parts);
+  const usuallyFits = (parts + 1) * loadOfPart <= USUAL_LOAD_MAX;
+  return parts < PARTS_IN_LULL_MAX ? isLull || usuallyFits : isLull && usuallyFits;
+}
+
+/** The time of the simulators counts as spare, because they give way. */
+function readTicks() {
+  const ticks = readFileSync("/proc/stat", "utf8").split(/\s+/, 9).slice(1).map(Number);
+  const [, nice, , idle] = ticks;
+  const all = ticks.reduce((sum, one) => sum + one);
+  return { busy: all - nice - idle, all };
 }

@@ -1,4 +1,4 @@
-import { pause } from "../lab/index.ts";
+import { monotonicMs, pause, pollPauseMs } from "../lab/clock.ts";
 import { DrillError } from "./drill-error.ts";
 import type { DrillHost, DrillPair } from "./drill-pair.ts";
 
@@ -79,17 +79,18 @@ export function activeNode(status: Status): { readonly active?: string; readonly
  * Returns its name; throws with the last thing that was amiss.
  */
 export async function untilReady(pair: DrillPair, limitMs: number): Promise<string> {
-  const end = Date.now() + limitMs;
+  const beganAt = monotonicMs();
   for (;;) {
+    const askedAt = monotonicMs();
     const seen = await Promise.all(pair.hosts.map(readStatus));
     const found = seen.map(({ status, why }) => (status ? activeNode(status) : { why }));
     const [first, second] = found.map((one) => ("active" in one ? one.active : undefined));
     if (first !== undefined && first === second) return first;
-    if (Date.now() > end) {
+    if (monotonicMs() - beganAt > limitMs) {
       const why = found.map((one) => one.why).filter((text) => text !== "");
       const reason = [...new Set(why)].join("; ") || `${first} or ${second}: the nodes disagree`;
       throw new DrillError(`cluster not ready after ${limitMs / 1000} s: ${reason}`);
     }
-    await pause(POLL_INTERVAL_MS);
+    await pause(Math.max(POLL_INTERVAL_MS, pollPauseMs({ beganAt, askedAt })));
   }
 }

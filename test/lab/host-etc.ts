@@ -1,7 +1,8 @@
 /** The /etc of a host that is made on this machine: its programs' files, none of its choices. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { rootCertificates } from "node:tls";
 import { CHANGING_GROUP, READING_GROUP } from "../../proto/sockets.ts";
 import { ordinaryUser } from "./ordinary-user.ts";
 
@@ -39,6 +40,7 @@ export function writeNames(etc: string, name: string, names: readonly NamedAddre
 export function addMachineEtc(etc: string): void {
   for (const folder of EMPTY) mkdirSync(join(etc, folder), { recursive: true });
   copyFromMachine(etc);
+  shrinkTrustStore(join(etc, "ssl/certs"));
   writeFileSync(join(etc, "nsswitch.conf"), "passwd: files\ngroup: files\nhosts: files dns\n");
   writeFileSync(join(etc, "group"), groupFile());
 }
@@ -51,6 +53,19 @@ function copyFromMachine(etc: string): void {
       ? 'cp -a -t "$0" -- "$@"'
       : 'tar -c --ignore-failed-read -- "$@" | tar -x --no-same-owner -C "$0"';
   execFileSync("sh", ["-c", copy, etc, ...entries], { cwd: "/etc", stdio: "pipe" });
+}
+
+/**
+ * No host reaches a public server, and HAProxy spends most of each start and check on parsing the
+ * public authorities. One stays, because TLS clients refuse an empty bundle.
+ */
+function shrinkTrustStore(folder: string): void {
+  // A link would lead to the machine's own store.
+  const isOwn = (path: string) => lstatSync(path, { throwIfNoEntry: false })?.isDirectory();
+  if (!isOwn(dirname(folder)) || !isOwn(folder)) return;
+  rmSync(folder, { recursive: true });
+  mkdirSync(folder);
+  writeFileSync(join(folder, "ca-certificates.crt"), `${rootCertificates[0]}\n`);
 }
 
 function hostsFile(names: readonly NamedAddress[]): string {

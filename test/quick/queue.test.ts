@@ -46,7 +46,7 @@ suite("the queue of tests", () => {
     assert.equal(last, "+first +idle -first +second -idle -second +large -large +small -small");
   });
 
-  test("on a crowded machine three parts run, and a pair with systemd does not wait", () => {
+  test("on a crowded machine two parts run, and a pair with systemd does not wait", () => {
     const parts = [..."abcde"].map((name) => ({
       name,
       seconds: 1,
@@ -61,7 +61,17 @@ suite("the queue of tests", () => {
         return { outcome: "passed" };
       }, () => false);
       console.log(...events);`);
-    assert.equal(last, "+a +b +c +e -a -b +d -c -e -d");
+    assert.equal(last, "+a +b +e -a -b +c -e +d -c -d");
+  });
+
+  test("a lull starts a third part, and a fourth only where parts are light", () => {
+    const { last } = evaluate(`import { hasRoom } from "./scripts/queue/watch-crowding.mjs";
+      const ask = (parts, usual, recent) => {
+        const sample = (_, at) => ({ busy: at < 400 ? usual : recent, all: 100, parts });
+        return hasRoom(Array.from({ length: 420 }, sample), { cores: 2, parts });
+      };
+      console.log([ask(2, 90, 90), ask(2, 90, 40), ask(3, 90, 40), ask(3, 50, 40)].join());`);
+    assert.equal(last, "false,true,false,true");
   });
 
   test("a run that passes adds up its tests and leaves nothing", () => {

@@ -22,6 +22,9 @@ function __copy(source) {
 }
 `;
 
+/** Node.js 26 is faster without the helpers. */
+export const NEEDS_FAST_COPIES = Number.parseInt(process.versions.node, 10) < 26;
+
 /** With this value of `supported`, esbuild turns each spread into the calls that are replaced. */
 export const WITHOUT_SPREAD = { "object-rest-spread": false };
 

@@ -8,7 +8,7 @@ import { build, type Plugin } from "esbuild";
 
 import { type RunOrder, readReport, WORKER_FLAGS } from "./batch.ts";
 import type { Defect } from "./defects.ts";
-import { WITHOUT_SPREAD, withFastCopies } from "./fast-copies.ts";
+import { NEEDS_FAST_COPIES, WITHOUT_SPREAD, withFastCopies } from "./fast-copies.ts";
 import { DENSE_SEED_FIRST, protectionOf } from "./faults/protection.ts";
 
 /** A defect may make the core turn on the spot: a seed is over after so much processor time. */
@@ -40,12 +40,13 @@ export async function bundleSimulator(outfile: string, defect: Defect | null): P
     bundle: true,
     platform: "node",
     target: "node20",
-    supported: WITHOUT_SPREAD,
+    supported: NEEDS_FAST_COPIES ? WITHOUT_SPREAD : {},
     write: false,
     logLevel: "error",
     plugins: defect === null ? [] : [planting(defect)],
   });
-  writeFileSync(outfile, withFastCopies(outputFiles[0]?.text ?? ""));
+  const text = outputFiles[0]?.text ?? "";
+  writeFileSync(outfile, NEEDS_FAST_COPIES ? withFastCopies(text) : text);
 }
 
 function planting(defect: Defect): Plugin {

@@ -17,8 +17,8 @@ const DENSE_SEEDS = 21;
 /** Seeds with long calm times between faults. `test:long` runs 60. */
 const SPARSE_SEEDS = [1, 2, 6, 7, 18, 29];
 
-/** A machine that is busy with much else takes minutes for what a quiet one does in seconds. */
-const BUSY_MAX_MS = 1_800_000;
+/** These tests run at the lowest priority, so they may have to wait for all others. */
+const BUSY_MAX_MS = 7_200_000;
 
 const REPEATED = { seed: DENSE_SEED_FIRST, tokenTimeoutMs: 5000, onLine: null } as const;
 

@@ -48,10 +48,14 @@ export class Site {
     this.lab = lab;
     [this.rhel, this.debian] = lab.hosts;
     const program = join(repositoryRoot(), "test/lab/examples/outside/serve.ts");
-    this.#outside = lab.client.spawn(process.execPath, ["--import=tsx", program], {
-      stdio: ["pipe", "pipe", "inherit"],
-      cwd: repositoryRoot(),
-    });
+    this.#outside = lab.client.spawn(
+      process.execPath,
+      ["--import=./scripts/typescript.mjs", program],
+      {
+        stdio: ["pipe", "pipe", "inherit"],
+        cwd: repositoryRoot(),
+      },
+    );
     const { stdout } = this.#outside;
     if (stdout === null) throw new Error("the process outside has no standard output");
     createInterface({ input: stdout }).on("line", (line) => {

@@ -201,7 +201,14 @@ export class NetworkLab {
     const { address, ip2 } = this.layout;
     const root = repositoryRoot();
     const program = join(root, "test/lab/networks/provider-model.ts");
-    const words = ["--import=tsx", program, ROUTER, address, `ip1=${IP1}`, `ip2=${ip2}`];
+    const words = [
+      "--import=./scripts/typescript.mjs",
+      program,
+      ROUTER,
+      address,
+      `ip1=${IP1}`,
+      `ip2=${ip2}`,
+    ];
     this.#children.push(
       this.lab.client.spawn(process.execPath, words, { cwd: root, stdio: "ignore" }),
     );

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Cib, ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
+import { monotonicMs, pollPauseMs } from "../clock.ts";
 import {
   GUIDE_COMMANDS,
   type Host,
@@ -123,19 +124,25 @@ export async function refused(host: Host, line: string, refusal: Refusal): Promi
   return text;
 }
 
-/** Asks again and again until `probe` gives a value; a failure says what it gave last. */
+/**
+ * Asks again and again until `probe` gives a value; a failure says what it gave last. `isCheap`:
+ * the probe spends its time waiting, not computing.
+ */
 export async function until<Value>(
   what: string,
   probe: () => Promise<{ readonly value?: Value; readonly why: string }>,
   limitMs = PATIENCE_MS,
+  { isCheap = false } = {},
 ): Promise<Value> {
-  const beganAt = Date.now();
+  const beganAt = monotonicMs();
   for (;;) {
+    const askedAt = monotonicMs();
     const { value, why } = await probe();
     if (value !== undefined) return value;
-    const waitedMs = Date.now() - beganAt;
+    const waitedMs = monotonicMs() - beganAt;
     if (waitedMs > limitMs) assert.fail(`not within ${limitMs / 1000} s: ${what}; last: ${why}`);
-    await pause(Math.min(POLL_MOST_MS, Math.max(POLL_LEAST_MS, waitedMs * POLL_SHARE)));
+    const usualMs = Math.min(POLL_MOST_MS, Math.max(POLL_LEAST_MS, waitedMs * POLL_SHARE));
+    await pause(isCheap ? usualMs : Math.max(usualMs, pollPauseMs({ beganAt, askedAt })));
   }
 }
 
@@ -183,7 +190,7 @@ export function untilStatus(
     if (value === undefined) return { why };
     return holds(value) ? { value, why: "" } : { why: describe(value) };
   };
-  return until(`${host.name}: ${what}`, probe, limitMs);
+  return until(`${host.name}: ${what}`, probe, limitMs, { isCheap: true });
 }
 
 /** The configuration, as programs read it. */

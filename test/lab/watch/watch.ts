@@ -70,7 +70,7 @@ export class Watch {
     };
     const root = repositoryRoot();
     const program = join(root, "test", "lab", "watch", "main.ts");
-    const args = ["--import=tsx", program, JSON.stringify(this.#plan)];
+    const args = ["--import=./scripts/typescript.mjs", program, JSON.stringify(this.#plan)];
     const stdio = ["pipe", "pipe", "inherit"] as const;
     this.#process = pair.client.spawn(process.execPath, args, { cwd: root, stdio: [...stdio] });
     this.#process.stdin?.on("error", () => {});

@@ -52,7 +52,7 @@ async function send(
   const addresses = ["192.168.33.18", "192.168.33.19"];
   const target = { authkeyHex: "ef".repeat(32), clusterName: "webcluster" };
   const flood: Flood = { ...target, seed, count, addresses, port: PORT };
-  const args = ["--import=tsx", "test/long/packets/send-damaged.ts"];
+  const args = ["--import=./scripts/typescript.mjs", "test/long/packets/send-damaged.ts"];
   const input = JSON.stringify(flood);
   const { status, stderr } = await lab.client.run("node", args, {
     input,

@@ -1,6 +1,6 @@
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 import { activeNode, type Status } from "../../drill/status.ts";
-import { monotonicMs, pause } from "../../lab/clock.ts";
+import { monotonicMs, pause, pollPauseMs } from "../../lab/clock.ts";
 import { orderedCommands, type ServerName, warmCommands } from "../../lab/guide-commands.ts";
 import { askStatus } from "../../lab/pair/watch-status.ts";
 import type { Machine } from "./machine.ts";
@@ -66,6 +66,15 @@ export async function statusOn(machine: Machine): Promise<ClusterStatus> {
   throw new Error(`lbctl status on ${machine.name}: no status`);
 }
 
+/** True if `lbctl` shows such a status. For polls: it starts only once the agent's API agrees. */
+export async function showsStatus(
+  machine: Machine,
+  holds: (status: ClusterStatus) => boolean,
+): Promise<boolean> {
+  const { value } = await askStatus(machine);
+  return (value === undefined || holds(value)) && holds(await statusOn(machine));
+}
+
 function isWholeStatus(value: unknown): value is ClusterStatus {
   return isStatus(value) && "warnings" in value && "pending" in value;
 }
@@ -120,11 +129,11 @@ export async function until(
   holds: () => boolean | Promise<boolean>,
 ): Promise<void> {
   const beganAt = monotonicMs();
-  while (!(await holds())) {
+  for (let askedAt = beganAt; !(await holds()); askedAt = monotonicMs()) {
     const waitedMs = monotonicMs() - beganAt;
     if (waitedMs > limitMs) throw new Error(`not within ${limitMs} ms: ${what}`);
-    // Many questions start a program, so a long wait asks less often.
-    await pause(Math.min(POLL_MOST_MS, Math.max(20, waitedMs / 10)));
+    const usualMs = Math.min(POLL_MOST_MS, Math.max(20, waitedMs / 10));
+    await pause(Math.max(usualMs, pollPauseMs({ beganAt, askedAt })));
   }
 }
 

@@ -45,7 +45,7 @@ export class Recorder {
     const root = repositoryRoot();
     const program = join(root, "test", "lab", "watch", "main.ts");
     const plan = JSON.stringify({ ...this.#plan, hosts: [] });
-    const argv = [process.execPath, "--import=tsx", program, plan];
+    const argv = [process.execPath, "--import=./scripts/typescript.mjs", program, plan];
     this.#process = startCommand(argv, { cwd: root, stdio: ["pipe", "pipe", "inherit"] });
     this.#process.stdin?.on("error", () => {}); // It ends with the drill.
     if (this.#process.stdout === null) throw new Error("watch: no output");

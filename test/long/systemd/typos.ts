@@ -3,7 +3,7 @@ import { monotonicMs } from "../../lab/clock.ts";
 import { VIRTUAL_IP } from "../../lab/guide-commands.ts";
 import type { Machine } from "./machine.ts";
 import type { Outcome } from "./outcome.ts";
-import { LIMIT_MS, type Pair, show, statusOn, until, untilReady, WAIT } from "./pair.ts";
+import { LIMIT_MS, type Pair, show, showsStatus, until, untilReady, WAIT } from "./pair.ts";
 
 /** Ends a hang. lb-handover would give up by itself after 90 s. */
 const SYSTEMCTL = "timeout 80 systemctl";
@@ -78,10 +78,9 @@ export async function tryTyposOnEl(pair: Pair): Promise<Outcome> {
 
 /** Once the cluster has given up, corrects the file. Returns the time until the first answer. */
 async function repair(machine: Machine, { unit, ip, port }: Server, verb: string): Promise<number> {
-  await until(`${unit} has failed on ${machine.name}`, LIMIT_MS, async () => {
-    const { failcounts } = await statusOn(machine);
-    return failcounts.some(({ node }) => node === machine.name);
-  });
+  await until(`${unit} has failed on ${machine.name}`, LIMIT_MS, () =>
+    showsStatus(machine, ({ failcounts }) => failcounts.some(({ node }) => node === machine.name)),
+  );
   const request = `exec 3<>/dev/tcp/${ip}/${port} &&
     printf "GET / HTTP/1.0\\r\\n\\r\\n" >&3 && read <&3`;
   // Without lb-cluster too, systemd refuses a start for 10 s after five failures.
@@ -98,9 +97,10 @@ async function untilGuarded({ machines }: Pair, unit: string): Promise<void> {
     await until(`the cluster runs ${unit} on ${machine.name}`, LIMIT_MS, async () => {
       const test = `systemctl is-active ${unit} && systemctl is-active lb-handover@${unit}`;
       if ((await machine.run(["sh", "-c", test])).status !== 0) return false;
-      const { findings, readiness } = await statusOn(machine);
-      const isReady = readiness.every(({ state }) => state === "active" || state === "ready");
-      return isReady && findings.every(({ code }) => code !== "stepped-aside");
+      return showsStatus(machine, ({ findings, readiness }) => {
+        const isReady = readiness.every(({ state }) => state === "active" || state === "ready");
+        return isReady && findings.every(({ code }) => code !== "stepped-aside");
+      });
     });
     await machine.must(["systemctl", "reset-failed", unit]);
   }

@@ -28,9 +28,12 @@ export async function slowProvider(pair: Pair, parts: Parts): Promise<Outcome> {
   const root = repositoryRoot();
   const model = [join(root, "test/lab/networks/provider-model.ts"), ROUTER, ADDRESS];
   const hosts = NAMES.map((one) => `${one.name}=${one.address}`);
-  const provider = startCommand([process.execPath, "--import=tsx", ...model, ...hosts], {
-    cwd: root,
-  });
+  const provider = startCommand(
+    [process.execPath, "--import=./scripts/typescript.mjs", ...model, ...hosts],
+    {
+      cwd: root,
+    },
+  );
   const recorder = new Recorder(ADDRESS, PATIENCE_MS);
   recorder.follow(pair.machines);
   try {

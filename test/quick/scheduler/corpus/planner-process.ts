@@ -30,3 +30,4 @@ process.on("message", (text: string) => {
   process.send?.(JSON.stringify(planDocument(JSON.parse(text))));
 });
 process.on("disconnect", () => process.exit());
+process.send?.("ready");

@@ -29,7 +29,7 @@ export class Planner {
   #child: ChildProcess | null = null;
 
   async plan(request: PlanRequest): Promise<Planned> {
-    const child = this.#child ?? startChild();
+    const child = this.#child ?? (await startChild());
     this.#child = child;
     const answer = await ask(child, JSON.stringify(request));
     if (typeof answer !== "string") return answer;
@@ -44,9 +44,18 @@ export class Planner {
   }
 }
 
-function startChild(): ChildProcess {
+/** Resolves once the sources are loaded: that time is no part of the first plan's. */
+function startChild(): Promise<ChildProcess> {
   const entry = fileURLToPath(new URL("./planner-process.ts", import.meta.url));
-  return fork(entry, { stdio: ["ignore", "ignore", "pipe", "ipc"] });
+  const child = fork(entry, { stdio: ["ignore", "ignore", "pipe", "ipc"] });
+  child.stderr?.pipe(process.stderr);
+  return new Promise((resolve, reject) => {
+    child.once("close", () => reject(new Error("the planner ended before it was ready")));
+    child.once("message", () => {
+      child.stderr?.unpipe().resume();
+      resolve(child);
+    });
+  });
 }
 
 /** The plan, or why there is none. */
