@@ -107,6 +107,33 @@ suite("simulated fencing", () => {
     assert.equal(sim.fenceDevice.hasLied, false);
   });
 
+  test("the time in which a lie is believed runs on the clock of the node that was told it", () => {
+    const { sim, active, standby } = settled(8, "lies");
+    ask(sim, standby.side, { kind: "fencing", what: "reboot", node: active.name, by: "test" });
+    sim.runUntil(60_000, () => standby.agent?.state().fencing.open?.phase === "confirming");
+    for (let pauses = 0; pauses < 6; pauses += 1) {
+      sim.pause(standby.side, true);
+      sim.runMs(400);
+      sim.resume(standby.side);
+      sim.runMs(650);
+    }
+    sim.fenceDevice.mood = "fails";
+    sim.partition(1);
+    sim.runMs(3000);
+    assert.deepEqual([active.active.has("ip"), standby.active.has("ip")], [true, true]);
+  });
+
+  test("a lie that was found out frees nothing in a later cut", () => {
+    const { sim, active, standby } = settled(8, "lies");
+    ask(sim, standby.side, { kind: "fencing", what: "reboot", node: active.name, by: "test" });
+    sim.runMs(8000);
+    assert.equal(sim.fenceDevice.hasLied, false);
+    sim.fenceDevice.mood = "fails";
+    sim.partition(1);
+    sim.runMs(20_000);
+    assert.deepEqual([active.active.has("ip"), standby.active.has("ip")], [true, false]);
+  });
+
   test("a node that was lost and is back as it was has not been fenced", () => {
     const { sim, active, standby } = settled(9, "lies");
     const fencing = () => standby.agent?.state().fencing;

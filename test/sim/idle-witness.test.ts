@@ -23,6 +23,22 @@ test("an idle pair writes nothing to its witness, and each node says that it is 
   assert.deepEqual(said(), [false, true]);
 });
 
+test("a query ends although the socket of a hung agent has overflowed", () => {
+  const settings = { seed: 3, tokenTimeoutMs: 1000, isSupervised: true, onLine: null };
+  const sim = new Simulation({ ...settings, quorum: TWO_NODE, witness: "etcd" });
+  const [host] = sim.hosts;
+  const openId = () => host.agent?.state().witness?.open?.askId;
+  sim.startNode(0);
+  sim.runUntil(10_000, () => openId() !== undefined);
+  const askId = openId() ?? assert.fail("no query");
+  sim.hangAgent(0);
+  for (let packets = 0; packets < 200; packets++) host.agent?.life.receive(() => {});
+  sim.runMs(1000);
+  sim.unhangAgent(0);
+  sim.runMs(3000);
+  assert.notEqual(openId(), askId);
+});
+
 for (const tokenTimeoutMs of [200, 1000, 5000]) {
   test(`a node whose heartbeat process hangs keeps its right (token ${tokenTimeoutMs} ms)`, () => {
     const settings = { seed: 3, tokenTimeoutMs, isSupervised: true, onLine: null };

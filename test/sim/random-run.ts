@@ -25,7 +25,7 @@ import {
 } from "./faults/protection.ts";
 import { networkOf, PROVIDER_FAULT } from "./faults/provider-faults.ts";
 import { hasServiceFaults, SERVES_BADLY, WATCH_ON } from "./faults/service-faults.ts";
-import { breakActiveHost, loseActiveAgent } from "./faults/single-faults.ts";
+import { breakActiveHost, crashActiveHost, loseActiveAgent } from "./faults/single-faults.ts";
 import { beginWitnessFault } from "./faults/witness-faults.ts";
 import {
   ADDRESSES,
@@ -209,6 +209,7 @@ class RandomRun {
     this.#awaitStable("after the last fault", false);
     this.#repair();
     this.#awaitStable("after the repair", true);
+    if (this.#focusKind === null) this.#failOverAndBack();
     for (const { agent } of sim.hosts) agent?.end();
     return this.#result();
   }
@@ -363,6 +364,14 @@ class RandomRun {
     const side = this.#side();
     for (const request of [...freeRequests(this.#layout.resources), ...repairRequests()]) {
       ask(this.sim, side, request);
+    }
+  }
+
+  /** Whatever the faults have left behind on either host must not keep it from taking over. */
+  #failOverAndBack(): void {
+    for (const which of ["first", "second"]) {
+      crashActiveHost(this.sim);
+      this.#awaitStable(`after the ${which} crash of the repaired pair`, true);
     }
   }
 

@@ -83,6 +83,10 @@ const COMMANDS: readonly Command[] = [
   },
   { form: /^unplug (a|b)$/, run: (sim, [node]) => sim.unplug(sideOf(node), 1) },
   { form: /^plug in (a|b)$/, run: (sim, [node]) => sim.unplug(sideOf(node), -1) },
+  {
+    form: /^cut service link of (a|b)$/,
+    run: (sim, [node]) => sim.cutServiceLink(sideOf(node), 1),
+  },
   { form: /^cut frames of (a|b)$/, run: (sim, [node]) => sim.cutFrames(sideOf(node), 1) },
   { form: /^heal frames of (a|b)$/, run: (sim, [node]) => sim.cutFrames(sideOf(node), -1) },
   {

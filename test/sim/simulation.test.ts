@@ -225,6 +225,22 @@ suite("checks", () => {
     assert.throws(() => other.activate("ip", "192.0.2.10"), Violation);
   });
 
+  test("an address that a renewal has put back may meet a start, for 0.1 s only", () => {
+    const { sim, side } = settled();
+    sim.hosts[side].putBack.add("ip");
+    const { addresses } = sim.hosts[side === 0 ? 1 : 0];
+    const request = {
+      ip: "192.0.2.10",
+      prefixLength: 24,
+      nic: "eth0",
+      broadcast: null,
+      label: null,
+    };
+    addresses.name(request.ip, "ip");
+    addresses.perform({ kind: "add", request, lifetimeSec: 1, isFresh: true });
+    assert.throws(() => sim.runMs(500), /ip has two owners for 100 ms/);
+  });
+
   test("a server on both nodes of one ring is found", () => {
     const { sim, side } = settled();
     const other = sim.hosts[side === 0 ? 1 : 0];

@@ -1,7 +1,8 @@
 // One fault at a time, on a calm pair. Some promises hold only while the other host is well, which
-// is rare among random faults. So a run begins with these.
+// is rare among random faults. So a run begins and ends with these.
 
 import type { Dice } from "../dice.ts";
+import { outageMaxMs } from "../judge/limits.ts";
 import type { Simulation } from "../simulation.ts";
 import { HOST_FAULTS } from "../world/service-probes.ts";
 import { ask } from "./workload.ts";
@@ -27,6 +28,15 @@ export function loseActiveAgent(sim: Simulation, dice: Dice): void {
   sim.cannotStart[side] = false;
   sim.unhangAgent(side);
   sim.startNode(side);
+}
+
+/** The active host crashes, and boots once clients are served again or the bound has passed. */
+export function crashActiveHost(sim: Simulation): void {
+  const { side } = findHolder(sim);
+  sim.crash(side);
+  sim.runMs(1000);
+  sim.runUntil(sim.timeline.nowMs + outageMaxMs(sim), () => sim.availability.isServed);
+  sim.boot(side);
 }
 
 /** The active host serves badly, in each way in turn. An operator resets the watch after each. */

@@ -87,6 +87,7 @@ export class Availability {
     const { timeline, hosts } = this.#sim;
     if (timeline.nowMs - this.#sampledAtMs < SAMPLE_MS) return;
     this.#sampledAtMs = timeline.nowMs;
+    if (hosts.every(({ agent }) => agent?.life.isRunning)) this.#earlier.clear();
     for (const record of this.records) record.sample();
     for (const host of hosts) this.#standbys[host.side].sample(host);
     for (const site of this.#sites.values()) {

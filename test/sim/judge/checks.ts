@@ -135,6 +135,7 @@ export class Checks {
   noteRun(host: Host, order: OperationRequest): void {
     this.notifications.noteRun(host, order);
     this.#sim.handovers.noteRun(host, order);
+    this.#sim.availability.records[host.side].noteRun(order);
     if (order.operation === "stop") this.#stopsUnderWay.add(`${host.name} ${order.resource}`);
     if (order.operation === "demote") this.#demotions.add(`${host.name} ${order.resource}`);
     if (!["start", "promote", "migrate_from"].includes(order.operation)) return;

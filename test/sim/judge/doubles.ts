@@ -36,6 +36,8 @@ const LOSS_FACTOR = 4;
 const RESTART_MAX_MS = 3000;
 /** After a pause with its clock, a host may take an old notice for a fresh one for this long. */
 const STALE_NOTICE_MS = 1000;
+/** An address is gone this long after the witness has stopped allowing it. */
+const REMOVAL_MS = 500;
 
 /** Operations that a stop or demotion for a lost lease does not wait for. */
 const PREEMPTED = / (notify|promote)$/;
@@ -61,6 +63,8 @@ interface Double {
   calmMs: number;
   /** The same for which a guard has not been there to act. */
   unguardedMs: number;
+  /** Since when the witness has been able to end it; null: it is not. */
+  arbitratedSinceMs: number | null;
   /** True once any of them has run. */
   wasTimed: boolean;
   /** How fast these three run until the next event. */
@@ -91,6 +95,8 @@ export class Doubles {
   wasOverruled = false;
   #wasEverUnblocked = false;
   #lookedAtMs = 0;
+  /** When the hosts could last not probe each other. */
+  #serviceCutAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(sim: Simulation) {
     this.#sim = sim;
@@ -121,6 +127,7 @@ export class Doubles {
       heardMs: 0,
       calmMs: 0,
       unguardedMs: 0,
+      arbitratedSinceMs: null,
       rates: [0, 0, 0],
     } as const;
     this.#open.set(resource, { ip, excuse, ...clocks });
@@ -176,6 +183,7 @@ export class Doubles {
     this.#lookedAtMs = this.#now;
     for (const [resource, double] of this.#open) this.#time(resource, double, lastedMs);
     const { fenceDevice, hosts, checks, network } = this.#sim;
+    if (!network.isServiceOpen) this.#serviceCutAtMs = this.#now;
     if (this.#interrupted.size > 0 && checks.areMet()) this.#interrupted.clear();
     for (const { side, troubles, agent } of hosts) {
       if (troubles.size > 0 && troubles.has("ip of heartbeat")) this.#ipHungAtMs[side] = this.#now;
@@ -185,7 +193,7 @@ export class Doubles {
     if (!fenceDevice.hasLied && !this.wasOverruled && this.#saidStopped.size === 0) return;
     // A lie that is told while they see each other is believed once they do not.
     if (hosts.some((host) => checks.isFencing(host)) || !checks.areMet()) return;
-    const lieAgeMs = this.#now - fenceDevice.liedAtMs;
+    const lieAgeMs = Math.min(...hosts.map((host) => fenceDevice.lieAgeMs(host)));
     fenceDevice.hasLied &&= lieAgeMs <= fallsSilentMs(this.#sim.tokenTimeoutMs);
     this.wasOverruled = false;
     this.#saidStopped.clear();
@@ -208,10 +216,33 @@ export class Doubles {
     if (isLate || double.unguardedMs > HELD_FOR_AGENT_MAX_MS) {
       this.#fail(`resource ${resource} stays active on both nodes`);
     }
+    this.#timeAfterPause(resource, double);
     // Within its ring a handover has a limit of its own: see handovers.ts.
     const isHanded =
       handovers.isShared(resource) && this.#sim.hosts.every((host) => checks.isPaired(host));
     double.rates = isHanded ? [0, 0, 0] : this.#ratesOf(resource, double);
+  }
+
+  /** After a pause, a store ends two owners even if they have no contact. */
+  #timeAfterPause(resource: ResourceId, double: Double): void {
+    if (double.excuse !== "a host stood still" || double.ip === null) return;
+    const { checks, hosts, witness, fenceDevice, tokenTimeoutMs } = this.#sim;
+    const isBound = (host: Host): boolean =>
+      !this.#letsBothServe(host) &&
+      isGuarding(host, resource) &&
+      !host.addresses.isEndless(resource);
+    const isArbitrated =
+      witness?.isStore === true &&
+      // Only the winner can write a lost record of its victory again.
+      Math.min(...witness.answeredAtMs) > witness.lostAtMs &&
+      checks.areHostsWell() &&
+      hosts.every(isBound) &&
+      !this.#isSaidOff(resource);
+    double.arbitratedSinceMs = isArbitrated ? (double.arbitratedSinceMs ?? this.#now) : null;
+    const graceMs = fenceDevice.isInForce ? FENCING_FIRST_MS : 0;
+    const limitMs = witnessTimes(tokenTimeoutMs).holdMs + graceMs + REMOVAL_MS;
+    if (this.#now - (double.arbitratedSinceMs ?? this.#now) <= limitMs) return;
+    this.#fail(`${resource} has two owners ${limitMs} ms after a pause, despite the witness`);
   }
 
   #ratesOf(resource: ResourceId, { ip }: Double): Double["rates"] {
@@ -246,9 +277,19 @@ export class Doubles {
     const last = this.#interrupted.get(resource);
     if (last === undefined || last.agent !== host.agent || last.double.ip === null) return null;
     if (network.path.hasArp && network.isServiceOpen) return null;
-    if (fenceDevice.isInForce || !this.#letsBothServe(other)) return null;
+    const couldBeTold = fenceDevice.isInForce || !this.#letsBothServe(other);
+    if (couldBeTold && !this.#outlastsPause(other, last.double)) return null;
     const sinceMs = Math.max(last.atMs, ...host.hangsUntilMs.values());
     return this.#now - sinceMs <= RESTART_MAX_MS ? last.double : null;
+  }
+
+  /**
+   * True while a host whose clock stood may still have the address, by the limit in failures.md.
+   * The store cannot warn the other host then, because that one rightly has the lease.
+   */
+  #outlastsPause({ clockResumedAtMs }: Host, { excuse }: Double): boolean {
+    const { holdMs } = witnessTimes(this.#sim.tokenTimeoutMs);
+    return excuse === "a host stood still" && this.#now - clockResumedAtMs <= holdMs;
   }
 
   /** How long after the decision an address may reach the kernel of this host. */
@@ -263,7 +304,8 @@ export class Doubles {
     { resource, ip }: Pick<ActiveResource, "resource" | "ip">,
   ): Excuse | null {
     const { checks, fenceDevice, network, witness } = this.#sim;
-    if (host.putBack.has(resource)) return "a renewal of what was gone";
+    if ([host, other].some(({ putBack }) => putBack.has(resource)))
+      return "a renewal of what was gone";
     const isAlone = !checks.areMet();
     const canBeAsked = ip !== null && network.path.hasArp;
     const isOutOfReach = !canBeAsked || !network.isServiceOpen || this.#wasApart || other.isPaused;
@@ -347,12 +389,14 @@ export class Doubles {
     const { network, witness, tokenTimeoutMs, fenceDevice } = this.#sim;
     const goesForMs = this.#now - resumedAtMs - (addsMs - ADDING_MS);
     // Off a segment a start does not ask again, so it rests on the last probe of the host.
-    if (isPaused || goesForMs <= (network.path.hasArp ? WAKING_MS : PROBE_AGE_MAX_MS)) return true;
+    const probeAgeMs = network.path.hasArp ? WAKING_MS : PROBE_AGE_MAX_MS;
+    if (isPaused || goesForMs <= probeAgeMs) return true;
     // Longer if its clock stood too, and the witness has not answered since (decision 0028).
     const isCutOff = witness !== null && witness.answeredAtMs[side] <= resumedAtMs;
     const hasLostTime = isCutOff && clockResumedAtMs === resumedAtMs;
     // Off a segment, an open network does not let the peer ask for the address.
-    if (network.isServiceOpen && (network.path.hasArp || !hasLostTime)) return false;
+    const wasOpen = network.isServiceOpen && this.#now - this.#serviceCutAtMs > probeAgeMs;
+    if (wasOpen && (network.path.hasArp || !hasLostTime)) return false;
     const graceMs = fenceDevice.isInForce ? FENCING_FIRST_MS : 0;
     const unawareMs = hasLostTime ? witnessTimes(tokenTimeoutMs).holdMs + graceMs : tokenTimeoutMs;
     return freezes > 0 || goesForMs <= unawareMs;
@@ -373,7 +417,8 @@ export class Doubles {
     if (witness === null || !mayPromiseEnd(this.#sim, hosts[otherSide(owner.side)])) return false;
     // Clocks may be fast by 1 %.
     const isSilent = this.#now - witness.answeredAtMs[owner.side] >= 0.99 * PROMISE_TIMEOUT_MS;
-    return isSilent && owner.disk.content.promises?.isHeld === true;
+    // A gateway keeps no record that would show the standby when the owner has last reached it.
+    return (isSilent || !witness.isStore) && owner.disk.content.promises?.isHeld === true;
   }
 
   get #now(): number {

@@ -111,7 +111,8 @@ export class Drains {
         (resource) => !peer.active.has(resource) && !peer.drains.draining.has(resource),
       );
     // An address that is arriving or leaving waits for its network.
-    const isMoving = hosts.every(({ active }) => active.has("ip"));
+    const { isReceiving } = this.#sim.availability.records[host.side];
+    const isMoving = isReceiving || hosts.every(({ active }) => active.has("ip"));
     const isAble = areWell && !isMoving && network.provider.mood === "works";
     const sinceMs = this.#overdueSinceMs[host.side] ?? timeline.nowMs;
     this.#overdueSinceMs[host.side] = isAble && (isLate || isInVain) ? sinceMs : null;

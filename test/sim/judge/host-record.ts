@@ -3,13 +3,14 @@
 
 import { isSuccess } from "../../../agent/core/execution/index.ts";
 import type {
+  Cib,
   OperationOutcome,
   OperationRequest,
   ResourceId,
 } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
-import type { Side } from "../world/network.ts";
+import { otherSide, type Side } from "../world/network.ts";
 
 const NEVER = Number.NEGATIVE_INFINITY;
 
@@ -34,6 +35,8 @@ export class HostRecord {
   readonly stopFailedAtMs = new Map<ResourceId, number>();
   readonly #sim: Simulation;
   readonly #side: Side;
+  #unwritten: { cib: Cib | null; over: Cib | null; agent: Host["agent"] } | null = null;
+  #receiver: Host["agent"] = null;
 
   constructor(sim: Simulation, side: Side) {
     this.#sim = sim;
@@ -42,6 +45,24 @@ export class HostRecord {
 
   get host(): Host {
     return this.#sim.hosts[this.#side];
+  }
+
+  /** The configuration in force: an agent also adopts one that its own disk could not take. */
+  get cib(): Cib | null {
+    const { agent, disk } = this.host;
+    const shared = this.#unwritten;
+    return shared?.agent === agent && shared.over === disk.content.cib
+      ? shared.cib
+      : disk.content.cib;
+  }
+
+  /** True while this host takes an address in a handover, which may wait for the network. */
+  get isReceiving(): boolean {
+    return this.#receiver !== null && this.#receiver === this.host.agent;
+  }
+
+  noteRun({ operation }: OperationRequest): void {
+    if (operation === "migrate_from") this.#receiver = this.host.agent;
   }
 
   sample(): void {
@@ -61,10 +82,20 @@ export class HostRecord {
     if (fenceDevice.mood !== "works") this.fenceFaultAtMs = nowMs;
     if (network.provider.mood !== "works") this.providerFaultAtMs = nowMs;
     if (host.troubles.size > 0) this.resourceFaultAtMs = nowMs;
+    this.#sampleUnwritten();
+  }
+
+  #sampleUnwritten(): void {
+    const { hosts, meetings } = this.#sim;
+    const { agent, disk } = this.host;
+    const [over, cib] = [disk.content.cib, hosts[otherSide(this.#side)].disk.content.cib];
+    const isBehind = (cib?.version.epoch ?? 0) > (over?.version.epoch ?? 0);
+    if (isBehind && meetings.isOver) this.#unwritten = { cib, over, agent };
   }
 
   noteEnd({ resource, operation }: OperationRequest, outcome: OperationOutcome): void {
     const { nowMs } = this.#sim.timeline;
+    if (operation === "migrate_from") this.#receiver = null;
     if (operation === "start") this.stopFailedAtMs.delete(resource);
     if (isSuccess(outcome)) return;
     if (operation === "start") this.startFailedAtMs = nowMs;

@@ -14,7 +14,7 @@ import {
   PROVIDER_WAIT_MS,
   RECOVERY_BACKOFF_MS,
 } from "./limits.ts";
-import { textOf } from "./unattended.ts";
+import { lowestThreshold, textOf } from "./unattended.ts";
 
 /** A fault this long before a release, and two token timeouts, may be the reason for it. */
 const BEFORE_RELEASE_MS = 3000;
@@ -94,7 +94,7 @@ const SWITCHES = "maintenance|maintenance-mode|stop-all-resources|shutdown-lock"
 const SWITCHED_OFF = new RegExp(`"(${SWITCHES})":"(true|on)"|"is-managed":"false"|"Stopped"`);
 
 function isExcluded({ sim, site, host, own }: Case): boolean {
-  const { cib } = host.disk.content;
+  const { cib } = own;
   if (cib === null || sim.isNodeStopped(host.side)) return true;
   if (own.stopOrderedAtMs >= host.agentStartedAtMs) return true;
   const ids = listPrimitives(cib).map(({ id }) => id);
@@ -120,10 +120,10 @@ function mustGuardServe({ sim, site, host, peer, own, theirs }: Case): boolean {
 }
 
 function hasFailure({ host, own, nowMs }: Case): boolean {
-  const { cib } = host.disk.content;
+  const { cib } = own;
   if (host.troubles.size > 0 || host.disk.mood !== "well" || cib === null) return true;
   if (percentServed(host) < 100) return true;
-  const hasThreshold = /"migration-threshold":"[1-9]/.test(textOf(cib));
+  const hasThreshold = Number.isFinite(lowestThreshold(cib));
   const faultAtMs = Math.max(own.resourceFaultAtMs, own.guardAwayAtMs);
   const failedAtMs = Math.max(own.startFailedAtMs, hasThreshold ? faultAtMs : -1);
   if (failedAtMs < host.agentStartedAtMs) return false;

@@ -148,6 +148,10 @@ export class Unattended {
     const isTroubled =
       peer.troubles.size > 0 || peer.disk.mood !== "well" || checks.isStopping(peer);
     if (isTroubled || failedUnder === peer.agent) return "failures on the peer";
+    const { cib, resourceFaultAtMs } = this.#sim.availability.records[peer.side];
+    const isAtThreshold = (peer.agent?.failedMonitors ?? 0) >= lowestThreshold(cib);
+    if (resourceFaultAtMs >= peer.agentStartedAtMs && isAtThreshold)
+      return "the peer's migration threshold";
     // If the owner does not serve either, availability.ts demands the takeover.
     const { workingAt } = this.#seen[otherSide(peer.side)];
     if (this.#seen[peer.side].notReadyAt > workingAt - VERDICT_MS) return "the peer was not ready";
@@ -224,6 +228,12 @@ function mayBar(cib: Cib | null, { side, name }: Host): boolean {
     (one) => one.kind === "location" && "node" in one && one.node === name && one.score < 0,
   );
   return isBanned || UNMANAGED.test(textOf(cib)) || textOf(cib).includes('"Stopped"');
+}
+
+/** Infinity if none is set. */
+export function lowestThreshold(cib: Cib | null): number {
+  const found = textOf(cib).matchAll(/"migration-threshold":"([1-9]\d*)"/g);
+  return Math.min(...Array.from(found, ([, count]) => Number(count)));
 }
 
 const TEXTS = new WeakMap<Cib, string>();

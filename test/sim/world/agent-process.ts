@@ -222,6 +222,10 @@ export class AgentProcess {
     return this.#runner.longestQueue();
   }
 
+  get failedMonitors(): number {
+    return this.#runner.failedMonitors;
+  }
+
   /**
    * The agent is restarted on purpose: what runs stays for the next one, once operations under way
    * have ended (docs/decisions/0016). `onEnded` is called when the agent may exit.
@@ -290,7 +294,10 @@ export class AgentProcess {
     if (host.heartbeat !== null) {
       host.heartbeat.handOver();
       this.#isReplacingGuard = true;
-      this.life.after(10, () => this.#startHeartbeat());
+      // It is the new heartbeat process that waits, so a hang of the agent does not hold it up.
+      host.programs.after(10, () => {
+        if (this.life.isAlive) this.#startHeartbeat();
+      });
       return;
     }
     const state = this.#driver.state();
@@ -323,6 +330,8 @@ export class AgentProcess {
       report: (report) => this.#takeReport(report),
     });
     host.heartbeat = this.#heartbeat;
+    // The real process reads all that the agent has sent while the old one was ending.
+    if (state.claims) this.#heartbeat.send({ kind: "advertise", facts, claims: true });
   }
 
   #takeReport(report: HeartbeatReport): void {
@@ -456,8 +465,9 @@ export class AgentProcess {
     const { host, witness } = this.#ports;
     let isOpen = true;
     const end = (answer: WitnessAnswer): void => {
+      // Unlike a datagram, neither the answer nor the timeout is lost while the agent hangs.
       if (isOpen)
-        this.life.receive(() => this.#driver.post({ kind: "witnessAnswered", askId, answer }));
+        this.life.run(() => this.#driver.post({ kind: "witnessAnswered", askId, answer }));
       isOpen = false;
     };
     witness?.ask(host.side, query, end);

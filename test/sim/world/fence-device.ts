@@ -29,8 +29,6 @@ export class FenceDevice {
   isInForce = false;
   /** It has said that a host is off which runs, and the hosts have not met since. */
   hasLied = false;
-  /** When it last gave such an answer. */
-  liedAtMs = Number.NEGATIVE_INFINITY;
   /** By how much the program is slower than usual, as on busy hosts. */
   slowness = 1;
   /** When the last command that it has left without an answer runs into its timeout. */
@@ -41,6 +39,8 @@ export class FenceDevice {
   fenced = 0;
   /** The last command of each agent process, unless that has succeeded. */
   readonly #open = new WeakMap<object, "under way" | "failed">();
+  /** When each agent process last got a false answer, by the clock of its host. */
+  readonly #liedAtMs = new WeakMap<object, number>();
   readonly #sim: Simulation;
   readonly #dice: Dice;
 
@@ -51,6 +51,11 @@ export class FenceDevice {
 
   lastCommandOf({ agent }: Host): "under way" | "failed" | null {
     return (agent && this.#open.get(agent)) ?? null;
+  }
+
+  /** The age of the last false answer to this host's agent. Its clock may have stood since. */
+  lieAgeMs(host: Host): number {
+    return host.clockMs() - (this.#liedAtMs.get(host.agent ?? host) ?? Number.NEGATIVE_INFINITY);
   }
 
   /** Ends in one call of `tell`, also where nothing has been done, unless the asker is dead. */
@@ -77,7 +82,7 @@ export class FenceDevice {
       if (mood === "works") this.#switch(order);
       if (mood === "lies") this.hasLied = true;
       kernel.after(this.#dice.below(VERIFY_MOST_MS), () => {
-        if (mood === "lies") this.liedAtMs = timeline.nowMs;
+        if (mood === "lies") this.#liedAtMs.set(caller, asker.clockMs());
         done(mood === "fails" ? { kind: "failed", reason: "refused" } : { kind: "done" });
       });
     });

@@ -119,6 +119,8 @@ interface Lane {
 
 /** The operation runner of one agent process. */
 export class SimulatedRunner implements OperationRunner {
+  /** Number of recurring monitors that have failed, for the checks. */
+  failedMonitors = 0;
   readonly #ports: RunnerPorts;
   /** Whether a call that was killed had done its work. */
   readonly #killDice: Dice;
@@ -260,6 +262,9 @@ export class SimulatedRunner implements OperationRunner {
     if (recurring?.isCancelled === true) return;
     const { last, news } = decideReport(recurring?.last ?? NO_RUN, end, this.#ports.host.clockMs());
     if (recurring !== null) {
+      const isExpected =
+        end.outcome.kind === "exited" && end.outcome.status === order.expectedStatus;
+      if (!isExpected) this.failedMonitors += 1;
       recurring.last = last;
       this.#rearm(lane, recurring, end.wasRepaired);
     }

@@ -46,6 +46,8 @@ export class SimulatedWitness {
   readonly answeredAtMs: [number, number] = [0, 0];
   /** Transactions that changed something: etcd keeps each of them. */
   revision = 0;
+  /** When it has last lost records, in whatever way. */
+  lostAtMs = Number.NEGATIVE_INFINITY;
   /** When an older copy of the data was put back. */
   #putBackAtMs = Number.NEGATIVE_INFINITY;
   #records: Records = [null, null];
@@ -92,6 +94,7 @@ export class SimulatedWitness {
   /** The data is lost; there may be a copy of an earlier day. */
   lose(how: "all" | "sinceBackup"): void {
     this.#records = how === "all" ? [null, null] : this.#backup;
+    this.lostAtMs = this.#timeline.nowMs;
     if (how === "sinceBackup") this.#putBackAtMs = this.#timeline.nowMs;
   }
 
