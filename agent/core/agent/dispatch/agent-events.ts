@@ -83,7 +83,7 @@ import { acceptPeerPause, notePause } from "../ring/node-pauses.ts";
 import { acceptAddress } from "../ring/stray-address.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { type RingChange, SYNC_COMMIT_ID } from "../state/ring-part.ts";
-import { repeatAnnouncements } from "../takeover/announce-again.ts";
+import { announceRemaining, repeatAnnouncements } from "../takeover/announce-again.ts";
 import { acceptOwners, reprobeAfterFailure } from "../takeover/give-way.ts";
 import {
   acceptProbe,
@@ -322,7 +322,7 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
     case "actionDone":
       return noteActionEnd(state, message);
     case "history":
-      return acceptHistory(state, message, now);
+      return acceptPeerResult(state, message, now);
     case "attributes":
       return acceptAttributes(state, message.attributes);
     case "inspection":
@@ -376,6 +376,17 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
     default: // A newer release may say what this one does not understand.
       return dropEvent(state);
   }
+}
+
+function acceptPeerResult(
+  state: AgentState,
+  message: PeerMessage & { readonly kind: "history" },
+  now: Instant,
+): AgentStep {
+  return inTurn(state, [
+    (next) => acceptHistory(next, message, now),
+    (next) => announceRemaining(next, state, message.resource),
+  ]);
 }
 
 /** One text of the peer: a message, or a batch of them. */

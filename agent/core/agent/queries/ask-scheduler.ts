@@ -14,6 +14,7 @@ import {
 } from "../../model/index.ts";
 import { describePresent, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { listOpenHandovers } from "./active.ts";
 import { withoutDoubted } from "./addresses-elsewhere.ts";
 import { withAvoided } from "./avoided-hosts.ts";
 import { withDeclinedMoves } from "./declined-moves.ts";
@@ -37,7 +38,10 @@ export function schedulerInput(state: AgentState, now: Instant): SchedulerInput 
       { name: local.name, presence: "online" },
       { name: peer.name, presence: peerPresence, ...leftByPeer },
     ],
-    histories: [state.localHistory, peerHistory].map((one) => withoutSlowStarts(state, one)),
+    histories: [
+      withLoneArrivals(state.localHistory, peerHistory),
+      withLoneArrivals(peerHistory, state.localHistory),
+    ].map((one) => withoutSlowStarts(state, one)),
     isQuorate: countVotes(state, now).isQuorate,
     hadQuorum: state.wereBothSeen,
     dc: isDcHere(state) ? local.name : peer.name,
@@ -98,6 +102,28 @@ function withoutSlowStarts(
     return { ...entry, records: entry.records.filter((record) => !isStarting(record)) };
   });
   return { ...history, resources };
+}
+
+/**
+ * The scheduler learns of a handover from the source's `migrate_to`, which a new agent there has
+ * forgotten. An address that is still arriving then has to count as starting, not as stopped.
+ */
+function withLoneArrivals(target: NodeHistory, source: NodeHistory): NodeHistory {
+  const open = listOpenHandovers(target);
+  if (open.length === 0) return target;
+  const known = new Set(listOpenHandovers(source));
+  const asStart = (record: OperationRecord): OperationRecord =>
+    record.operation === "migrate_from" && record.outcome.kind === "pending"
+      ? { ...record, operation: "start" }
+      : record;
+  const resources = target.resources.map((entry) => {
+    const isLone = !known.has(entry.resource) && open.includes(entry.resource);
+    if (!isLone || entry.records.every((record) => asStart(record) === record)) return entry;
+    return { ...entry, records: entry.records.map(asStart) };
+  });
+  return resources.every((entry, at) => entry === target.resources[at])
+    ? target
+    : { ...target, resources };
 }
 
 function isStarting({ operation, outcome }: OperationRecord): boolean {

@@ -7,9 +7,9 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { isAddressAgent, type ResourceHistory } from "../../model/index.ts";
+import { isAddressAgent, type ResourceHistory, type ResourceId } from "../../model/index.ts";
 import { hasSucceeded } from "../queries/active.ts";
-import { listContestable } from "../queries/ownership.ts";
+import { isReleased, listContestable } from "../queries/ownership.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { perform, withoutEffects } from "../updates/effects.ts";
@@ -45,6 +45,24 @@ function arrivedAt({ records, lastCall }: ResourceHistory): Instant | null {
   const last = changes.toSorted((a, b) => a.callId - b.callId).at(-1);
   const isArrival = last?.operation === "start" || last?.operation === "migrate_from";
   return isArrival && hasSucceeded(last) ? last.changedAt : null;
+}
+
+/**
+ * Announces an address that both nodes had, once the peer has released it. After a handover that
+ * went wrong, clients would stay with the peer. One that has arrived here was announced then.
+ */
+export function announceRemaining(
+  state: AgentState,
+  before: AgentState,
+  id: ResourceId,
+): AgentStep {
+  const wasOnBoth = [before.ownership.peer, state.ownership.local].every((record) =>
+    record.some(({ resource, ip, wasActive }) => resource === id && ip !== null && wasActive),
+  );
+  if (!wasOnBoth || !isReleased(state, "peer", id)) return withoutEffects(state);
+  const own = state.localHistory.resources.find(({ resource }) => resource === id);
+  if (own !== undefined && arrivedAt(own) !== null) return withoutEffects(state);
+  return perform(state, { kind: "announceAgain", resources: [id] });
 }
 
 /** Announces this node's addresses when another host may have announced them since. */
