@@ -25,7 +25,7 @@ import {
   type Walk,
 } from "../../transition/index.ts";
 import { listActiveIds } from "../queries/active.ts";
-import { hasFailedHere } from "../queries/addresses-elsewhere.ts";
+import { hasFailedHere, lacksArpEvidence } from "../queries/addresses-elsewhere.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import { decideClaim, findWhetherTakesOver } from "../queries/claim.ts";
 import {
@@ -327,6 +327,8 @@ function waitsFor(actions: readonly Action[], action: Action, id: number): boole
 
 /** A plan within this time after the peer was found gone is the takeover itself. */
 const TAKEOVER_MS = 1000;
+/** The same where only pings were the evidence: a start repeats an ARP check, but no ping. */
+const PINGED_TAKEOVER_MS = 100;
 
 /** Lists the addresses that `next` brings to this node without recent evidence. */
 function listLateStarts(state: AgentState, next: Transition, now: Instant): readonly ResourceId[] {
@@ -362,7 +364,9 @@ function isStartOf({ task }: Action, id: ResourceId): boolean {
 function isTakeover(state: AgentState, now: Instant): boolean {
   const { freedAt, reason } = state.arbitration;
   if (now - freedAt >= TAKEOVER_MS) return false;
-  if (reason === "peerUnwell" || decideClaim(state, now)) return true;
+  if (reason === "peerUnwell") return true;
+  if (now - freedAt >= PINGED_TAKEOVER_MS && lacksArpEvidence(state, now)) return false;
+  if (decideClaim(state, now)) return true;
   // Asking again is of use only if it ends in a claim.
   return listEvidence(state, now).length === 0 || !findWhetherTakesOver(state, now);
 }

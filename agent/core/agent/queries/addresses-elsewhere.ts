@@ -19,7 +19,7 @@ import { hasSucceeded, newestRecord } from "./active.ts";
 import { cloneOf, metaOf, viewOf } from "./effective-values.ts";
 import { listPathResources, traitsIn } from "./network-paths.ts";
 import { isHeld, isReleased, listUnreleasedIds } from "./ownership.ts";
-import { hasPeer } from "./ring-members.ts";
+import { hasPeer, isMeetingOver } from "./ring-members.ts";
 
 /** The resources that are an address, with the parameters that they have on one node. */
 export function listAddresses(view: Viewpoint): readonly Primitive[] {
@@ -143,9 +143,11 @@ export function hasFailedHere({ localHistory }: AgentState, resource: ResourceId
 
 /**
  * True when an address that has gone may be put back in place. A lost peer may have taken it over.
- * That needs as many probes as a takeover, and a repair sends only one.
+ * That needs as many probes as a takeover, and a repair sends at most one. So a peer that has just
+ * come back must first say what it holds.
  */
 export function mayRepairHere(state: AgentState): boolean {
+  if (!isMeetingOver(state)) return false;
   const { arbitration } = state;
   const hasLeft = arbitration.reason === "goodbye" && decidePresence(arbitration) === "offline";
   return hasPeer(state) || hasLeft;
