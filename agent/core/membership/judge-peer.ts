@@ -230,6 +230,8 @@ function isJustAwake(state: Membership, now: Instant): boolean {
 export function yieldsAddresses(state: Membership, now: Instant): boolean {
   if (state.hasGivenWay) return true;
   if (state.heardByPeerAt !== null || state.word?.isClaim !== true) return false;
+  // Tokens that begin later show that a cut or a pause has ended. The peer may hear this node next.
+  if (state.word.since - state.startedAt >= hearingMs(state.settings)) return false;
   // Up to release 0.4.0, the claim of a failed agent stays in its tokens.
   return state.word.facts.state !== "unwell" && listen(state, now) !== "silent";
 }

@@ -195,6 +195,7 @@ export interface Membership {
   readonly signal: CustodyChange["signal"];
   /** The guard's stance while it keeps addresses without an agent; null: it does not. */
   readonly stance: CustodyChange["stance"];
+  readonly startedAt: Instant;
   /** Before this time the agent is too new, or too recently unwell, to accept an offer. */
   readonly steadyAt: Instant;
   /** Rounds of farewell still to send; null: not leaving. */
@@ -243,6 +244,7 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     exclusive: state.exclusive,
     signal: state.signal,
     stance: state.stance,
+    startedAt: state.startedAt,
     steadyAt: state.steadyAt,
     farewellsLeft: state.farewellsLeft,
     ring: state.ring,

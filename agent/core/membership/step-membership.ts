@@ -53,6 +53,7 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
     exclusive: [],
     signal: null,
     stance: null,
+    startedAt: now,
     steadyAt: now + STEADY_AFTER_MS,
     farewellsLeft: null,
     ring: { representative: settings.localId, seq: settings.ringSeqFloor },
