@@ -1,6 +1,7 @@
 export { exchangePromises, notePromisesWritten, type Promises, storePromises } from "./promises.ts";
 export { acceptAnswer, stepWitness, witnessDeadline } from "./step-witness.ts";
 export {
+  endOverruling,
   FENCING_FIRST_MS,
   hasMissedGoodbye,
   initialWitness,

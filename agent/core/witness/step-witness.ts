@@ -247,10 +247,14 @@ function rightToRenew(state: Witness, facts: WitnessFacts, now: Instant): Witnes
   return records?.own !== null || isHeld ? rightOf(facts) : "none";
 }
 
-/** The peer has left this ring and taken over, and this node has not noticed yet. */
+/**
+ * The peer has left this ring and taken over, and this node has not concluded that yet. That takes
+ * an answer after the loss of the peer, and a write before it would erase the victory.
+ */
 function isAhead({ records, separation, peer }: Witness, { ringSeq }: WitnessFacts): boolean {
   const own = records?.own ?? null;
-  return separation === null && own !== null && own.by === peer && own.ring > ringSeq;
+  if (own?.by !== peer || separation?.isPassed === true) return false;
+  return own.ring > (separation?.afterRing ?? ringSeq);
 }
 
 function canTake(state: Witness, facts: WitnessFacts, now: Instant): boolean {

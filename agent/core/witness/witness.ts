@@ -217,7 +217,19 @@ export function noteApart(
     : part(noted, { how, afterRing: ring.seq - 1, graceMs }, now);
   // The peer may take this for a restart of the agent here, and then keeps what it has for longer.
   const mayBeAwaited = reason === "evicted" || reason === "agentAway" || isUnconfirmed;
-  return mayBeAwaited ? passLater(apart, state.times.passesStartedMs, now) : apart;
+  const waiting = mayBeAwaited ? passLater(apart, state.times.passesStartedMs, now) : apart;
+  return reason === "evicted" ? suspendVictory(waiting, now) : waiting;
+}
+
+/**
+ * The guard has told the peer that nothing is held here, so the peer may have won since. A victory
+ * counts again after a renewal, which the store refuses in that case.
+ */
+function suspendVictory(state: Witness, now: Instant): Witness {
+  const { separation, keepsRecords } = state;
+  if (!keepsRecords || separation === null || separation.won === null) return state;
+  const suspended = { ...separation, won: "lease", keepsUntilAt: now } as const;
+  return { ...state, heldUntilAt: null, separation: suspended };
 }
 
 /**
@@ -308,6 +320,12 @@ export function overrule(state: Witness): Witness {
   if (state.separation === null) return state;
   const separation = { ...state.separation, isOverruled: true };
   return { ...liftPromise(state), separation, askedAt: null };
+}
+
+/** The peer has turned out to be on. */
+export function endOverruling(state: Witness): Witness {
+  const { separation } = state;
+  return { ...state, separation: separation && { ...separation, isOverruled: false } };
 }
 
 /** This node is no longer bound by its promise. */

@@ -50,6 +50,7 @@ export function isPeerFenced({ arbitration: { offSince, isOffByGoodbye } }: Agen
  */
 export function isUnblocked(state: AgentState): boolean {
   if (!state.wasUnblocked || hasPeer(state)) return false;
+  if (state.witness?.separation?.isOverruled === false) return false;
   return state.arbitration.peerVoice === "silent" && state.leftToPeer.length === 0;
 }
 

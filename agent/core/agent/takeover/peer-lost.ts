@@ -41,6 +41,7 @@ import {
   type RingReason,
 } from "../../model/index.ts";
 import {
+  endOverruling,
   FENCING_FIRST_MS,
   isReleaseBinding,
   mayTakeOver,
@@ -154,6 +155,8 @@ export function takeoverAfterRing(
   // Until its hello, nothing shows that the peer's agent has seen this ring.
   const isUnconfirmed = hasPeer(state) && state.meeting.peerHello === null;
   const apart = { ...change, hasPeerReleased, graceMs, isUnconfirmed };
+  // The guard has left the addresses to a peer that it hears, whatever an operator has said of it.
+  const isPeerOn = change.reason === "evicted" && arbitration.peerVoice !== "silent";
   return {
     ...own,
     faultAtLoss: change.reason === "peerUnwell" ? judgeStandby(state, true).fault : null,
@@ -163,7 +166,7 @@ export function takeoverAfterRing(
       ? { peerLeftUntilAt: now + loss.leftForMs, hasPeerLeftRecord: keepsRecord(state) }
       : {}),
     arbitration: noteLoss(arbitration, { ...loss, hasReleased }, now),
-    witness: witness && noteApart(witness, apart, now),
+    witness: witness && noteApart(isPeerOn ? endOverruling(witness) : witness, apart, now),
     lastRelease: hasPeerReleased ? releaseOf(state, now) : null,
   };
 }

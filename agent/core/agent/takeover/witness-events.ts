@@ -173,9 +173,15 @@ function isActing({ walk, isFencingDue }: AgentState): boolean {
   return walk !== null && (!isFencingDue || isWalkBusy(walk));
 }
 
-/** A winner keeps its right while it waits for the peer's watchdog, or the wait begins again. */
+/**
+ * A winner keeps its right while it waits for the peer's watchdog, or listens for the peer after an
+ * eviction. Otherwise the wait for a victory would begin again.
+ */
 function isAboutToTake({ witness, arbitration }: AgentState, now: Instant): boolean {
-  return (witness?.separation?.won ?? null) !== null && isPeerSilent(arbitration, now);
+  if ((witness?.separation?.won ?? null) === null) return false;
+  const { reason, peerVoice, lostUntilAt } = arbitration;
+  const isListening = reason === "evicted" && peerVoice === "silent" && now < lostUntilAt;
+  return isListening || isPeerSilent(arbitration, now);
 }
 
 /** Everything except the witness allows this node to take over. */
