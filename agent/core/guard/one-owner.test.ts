@@ -101,6 +101,21 @@ suite("guard: one owner", () => {
     assert.equal(holder.run(1500), 0);
   });
 
+  for (const localId of [1, 2]) {
+    test(`node ${localId} gives way although it restarts the address after each notice`, () => {
+      const holder = new Holder(localId);
+      const place = { name: `${ADDRESS} e0`, address: ADDRESS, ip: ADDRESS, nic: "e0" };
+      holder.run(700);
+      holder.peerSays = [{ nic: "e0", addresses: ADDRESS, tookOver: false }];
+      for (let round = 0; round < 5 && holder.guard.holdings.length > 0; round++) {
+        holder.post({ kind: "releaseAsked", requestId: 9, place });
+        holder.hold(1, "e0");
+        holder.run(ROUND_MS);
+      }
+      assert.equal(holder.guard.owning.ceded.length, 1);
+    });
+  }
+
   test("the same address on another link is no double", () => {
     const holder = new Holder(2);
     holder.peerSays = [{ nic: "e1", addresses: ADDRESS, tookOver: true }];

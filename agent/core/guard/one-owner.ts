@@ -8,6 +8,9 @@
 //
 // A contested address is not named in notices. So the peer has either given way before this node
 // does, or has nothing to give way to: never both. test/host/model/one-owner.pml checks that.
+//
+// A restart of the address does not begin the rule again. A contest goes on while the address is
+// down. A host that has heard nothing says that it has restarted, and the peer gives way at once.
 
 import { andThen, type Instant, sortedText, unchanged } from "../../../base/index.ts";
 import {
@@ -46,13 +49,18 @@ const CEDED_MS = 3000;
 const CEDED_IN_TURN_MS = 30_000;
 /** Addresses that one round names, unless the peer is heard: each notice is a broadcast. */
 export const NAMED_MAX = 20;
+/** The notice with which a host promises to ignore the peer's notices for `UNHEARD_MS`. */
+const RESTARTED = "restarted";
+/** A host that has heard the peer within this time is not deaf, and makes no such promise. */
+const HEARS_MS = 10_000;
 
 /** Takes in the agent's view of the owners, or whether the peer's tokens come in time. */
 export function noteOwning(state: Guard, change: Partial<Owning>, now: Instant): GuardStep {
   const next = { ...state, owning: { ...state.owning, ...change } };
   const { roundAt, isListening } = next.owning;
   // No round comes to a standby. One left from an old doubt would begin amid its takeover.
-  if (!isInDoubt(next)) return unchanged(isListening ? next : withOwning(next, { roundAt: null }));
+  const agreed = { roundAt: isListening ? roundAt : null, firstHeldAt: {}, peerHeardAt: null };
+  if (!isInDoubt(next)) return unchanged(withOwning(next, agreed));
   return unchanged(withOwning(next, { roundAt: roundAt ?? now + FIRST_ROUND_MS }));
 }
 
@@ -75,17 +83,21 @@ export function runRound(state: Guard, now: Instant): GuardStep {
   const dueAt = roundDueAt(state);
   if (dueAt === null || now < dueAt) return unchanged(state);
   if (!isInDoubt(state)) return rest(withOwning(state, { roundAt: null }));
-  const held = listHeld(state).map(({ place }) => place);
+  const judged = listJudged(state).map(({ place }) => place);
   const { ceded, contests, round } = state.owning;
-  if (held.length + ceded.length === 0) return rest(state);
-  const named = held.filter(({ name }) => contests.every((each) => each.name !== name));
+  if (judged.length + ceded.length === 0) return rest(state);
+  const named = judged.filter(({ name }) => contests.every(({ place }) => place.name !== name));
+  const restarts = listRestarts(state, now);
+  const restartSaidAt = restarts.length > 0 ? now : state.owning.restartSaidAt;
+  const heldAts = listHeld(state).map(({ place, lease }) => [place.name, lease?.heldAt ?? now]);
+  const firstHeldAt = { ...Object.fromEntries(heldAts), ...state.owning.firstHeldAt };
   const said = { roundAt: now + ROUND_MS, saidAt: now, round: round + 1, isListening: true };
   const exchange = {
     kind: "exchangeNotices",
-    say: listSaid(state, named, now),
-    listenFor: listAwaited([...held, ...ceded.map(({ place }) => place)]),
+    say: [...listSaid(state, named, now), ...restarts],
+    listenFor: listAwaited([...judged, ...ceded.map(({ place }) => place)]),
   } as const;
-  return { state: withOwning(state, said), effects: [exchange] };
+  return { state: withOwning(state, { ...said, firstHeldAt, restartSaidAt }), effects: [exchange] };
 }
 
 /** Draws the conclusions from what the peer has said. */
@@ -97,10 +109,9 @@ export function hearPeer(
   if (!isInDoubt(state) || state.isLeaving) return unchanged(state);
   const words = indexWords(heard, askedAt);
   const hearsManyAt = heard.some(({ addresses }) => addresses === "") ? now : null;
-  const judged = listHeld(state).map((holding) => ({
-    place: holding.place,
-    ...judge(state, holding, words.get(keyOf(holding.place)), now),
-  }));
+  const judged = listJudged(state).map((one) => ({ ...one, ...judge(state, one, words, now) }));
+  const isHeard = judged.some(({ place }) => words.has(keyOf(place)));
+  const peerHeardAt = isHeard ? now : state.owning.peerHeardAt;
   const having = (verdict: Verdict["verdict"]): readonly AddressPlace[] =>
     judged.filter((each) => each.verdict === verdict).map(({ place }) => place);
   const given = having("givesWay");
@@ -108,12 +119,12 @@ export function hearPeer(
     ...listStillCeded(withOwning(state, { hearsManyAt }), words, now),
     ...given.map((place) => ({ place, heardAt: now })),
   ];
-  const contests = judged.flatMap(({ place: { name }, contest }) =>
-    contest === null ? [] : [{ name, ...contest }],
+  const contests = judged.flatMap(({ place, contest }) =>
+    contest === null ? [] : [{ ...contest, place }],
   );
   const stayed = having("stays").map(({ ip }) => ip);
   const isNews = given.length + stayed.length > 0 || ceded.length !== state.owning.ceded.length;
-  const noted = withOwning(state, { ceded, contests, hearsManyAt });
+  const noted = withOwning(state, { ceded, contests, hearsManyAt, peerHeardAt });
   return andThen({ state: noted, effects: isNews ? [tellAgent(noted, stayed)] : [] }, (next) =>
     andThen(giveWay(next, given, now), (rest) =>
       stayed.length > 0 && isKeeper(rest) ? announceAll(rest) : unchanged(rest),
@@ -127,31 +138,56 @@ interface Word {
   readonly tookOver: boolean;
 }
 
+/** An address that the rule applies to. `heldAt` null: it was removed amid its contest. */
+interface Judged {
+  readonly place: AddressPlace;
+  readonly heldAt: Instant | null;
+}
+
 interface Verdict {
   /** `stays`: the peer has stopped saying that it holds the address. */
   readonly verdict: "givesWay" | "stays" | "none";
   readonly contest: { readonly namedAt: Instant; readonly heardAt: Instant } | null;
 }
 
-/** The rule, for one address that is held here. */
-function judge(state: Guard, holding: Holding, word: Word | undefined, now: Instant): Verdict {
+/** The rule, for one address. */
+function judge(
+  state: Guard,
+  { place, heldAt }: Judged,
+  words: ReadonlyMap<string, Word>,
+  now: Instant,
+): Verdict {
   const { owning, settings } = state;
-  const contest = owning.contests.find(({ name }) => name === holding.place.name) ?? null;
-  // What the peer said before the address came here is no double.
-  const sinceAt = Math.max(contest?.heardAt ?? 0, holding.lease?.heldAt ?? now);
+  const word = words.get(keyOf(place));
+  const contest = owning.contests.find((one) => one.place.name === place.name) ?? null;
+  // What the peer said before the address first came here is no double.
+  const sinceAt = contest?.heardAt ?? owning.firstHeldAt[place.name] ?? heldAt ?? now;
   if (word === undefined || word.at <= sinceAt || now - word.at > FRESH_MS) {
     if (contest === null) return { verdict: "none", contest };
     const { namedAt, heardAt } = contest;
     // A peer that has missed a round may stand still with its clock, and give way when it goes on.
     const isSilent = word === undefined || owning.saidAt - word.at > FRESH_MS;
     const isOver = now - namedAt >= CONTEST_MS || (isSilent && owning.hearsManyAt === null);
-    return { verdict: "stays", contest: isOver ? null : { namedAt, heardAt } };
+    return {
+      verdict: heldAt === null ? "none" : "stays",
+      contest: isOver ? null : { namedAt, heardAt },
+    };
   }
+  // An address that is down stays contested, and goes in the first round after its return.
+  const waits = { verdict: "none", contest } as const;
+  const giveUp: Verdict = heldAt === null ? waits : { verdict: "givesWay", contest: null };
   const here = { nodeId: settings.localId, recency: Number(owning.tookOver) };
   const there = { nodeId: settings.peerId, recency: Number(word.tookOver) };
+  if (staysBefore(there, here)) {
+    const { restartSaidAt } = owning;
+    const isIgnored = restartSaidAt !== null && word.at - restartSaidAt <= UNHEARD_MS;
+    return isIgnored ? { verdict: "none", contest: null } : giveUp;
+  }
+  const restart = words.get(keyOf({ nic: place.nic, address: RESTARTED }));
+  const hasRestarted = restart !== undefined && now - restart.at <= FRESH_MS;
   const namedAt = contest?.namedAt ?? owning.saidAt;
   const isUnheard = word.at - namedAt > UNHEARD_MS;
-  if (staysBefore(there, here) || isUnheard) return { verdict: "givesWay", contest: null };
+  if (isUnheard || hasRestarted) return giveUp;
   return { verdict: "none", contest: { namedAt, heardAt: word.at } };
 }
 
@@ -169,6 +205,28 @@ function listHeld(state: Guard): readonly Holding[] {
       ({ lease, place }) =>
         lease !== null && place.nic !== "lo" && !owning.handed.includes(place.address),
     );
+}
+
+function listJudged(state: Guard): readonly Judged[] {
+  const held = listHeld(state).map(({ place, lease }) => ({
+    place,
+    heldAt: lease?.heldAt ?? null,
+  }));
+  const names = new Set(held.map(({ place }) => place.name));
+  const removed = state.owning.contests.filter(({ place }) => !names.has(place.name));
+  return [...held, ...removed.map(({ place }) => ({ place, heldAt: null }))];
+}
+
+/** A notice for each link with an address that has come back since the last round. */
+function listRestarts(state: Guard, now: Instant): readonly HoldNotice[] {
+  const { firstHeldAt, saidAt, peerHeardAt, tookOver } = state.owning;
+  if (peerHeardAt !== null && now - peerHeardAt < HEARS_MS) return [];
+  const nics = listHeld(state)
+    .filter(
+      ({ place, lease }) => lease !== null && lease.heldAt > saidAt && place.name in firstHeldAt,
+    )
+    .map(({ place }) => place.nic);
+  return sortedText(new Set(nics)).map((nic) => ({ nic, addresses: RESTARTED, tookOver }));
 }
 
 /** Many addresses are named in turn, and all together in one notice for a peer with the same. */
@@ -203,7 +261,9 @@ function listAwaited(places: readonly AddressPlace[]): readonly HoldNotice[] {
   const together = listTogether(places).filter(
     ({ addresses }) => places.length > 1 || addresses === "",
   );
-  return [...single, ...together].flatMap(({ nic, addresses }) => [
+  const nics = sortedText(new Set(places.map(({ nic }) => nic)));
+  const restarts = nics.map((nic) => ({ nic, addresses: RESTARTED }));
+  return [...single, ...together, ...restarts].flatMap(({ nic, addresses }) => [
     { nic, addresses, tookOver: false },
     { nic, addresses, tookOver: true },
   ]);

@@ -16,6 +16,7 @@ const CASES = [
   ["one-owner", "", null],
   ["one-owner", "NAMES_CONTESTED", /assertion violated \(holds\[0\]\|\|holds\[1\]\)/],
   ["one-owner", "NEVER_UNHEARD", /assertion violated \(audible<30\)/],
+  ["one-owner", "RESTARTS_UNBOUND", /assertion violated \(holds\[0\]\|\|holds\[1\]\)/],
   ["witness-lease", "", null],
   ["witness-lease", "FORGETS_KERNEL", /assertion violated \(stays==0\)/],
   ["witness-lease", "COUNTS_FROM_ANSWER", /assertion violated \(stays==0\)/],
