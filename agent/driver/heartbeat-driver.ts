@@ -230,7 +230,7 @@ export class HeartbeatDriver {
         this.#tellGuard({ kind: "termsTold", terms: command.terms });
         break;
       case "boundLeases":
-        this.#tellGuard({ kind: "leasesBound", forMs: command.forMs });
+        this.#tellGuard({ ...command, kind: "leasesBound" });
         break;
       case "viewOwners": {
         const spell = (ips: readonly string[] = []) =>

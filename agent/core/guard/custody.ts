@@ -11,13 +11,17 @@
 // agents at once releases nothing.
 
 import { andThen, earliest, type Instant, unchanged } from "../../../base/index.ts";
-import type { AddressPlace, KeepingTerms, PeerCustody } from "../model/index.ts";
+import {
+  type AddressPlace,
+  type KeepingTerms,
+  type PeerCustody,
+  TWO_OWNERS_MAX_MS,
+} from "../model/index.ts";
 import {
   decideCustody,
   holdsAny,
   listShared,
   REASONS,
-  SHARED_MAX_MS,
   type Trigger,
   type Verdict,
 } from "./decide-custody.ts";
@@ -38,9 +42,14 @@ import {
 import { refuseRenewal } from "./renew-leases.ts";
 import { advanceAttempt, restore, settleUndertaking } from "./restore-addresses.ts";
 import { releasePlaces } from "./take-turns.ts";
+import { findRightEnd } from "./witness-bound.ts";
 
 /** A member gets this long to accept before this node leaves the ring. */
 const ACCEPT_WAIT_MS = 250;
+/** Notices end two owners before this time, on networks that carry them. */
+const SHARED_MAX_MS = 2000;
+/** Time for the peer to hear that this agent has failed, so that only one of them gives way. */
+const SHARED_MIN_MS = 250;
 
 /** True when the guard goes on without its agent, instead of releasing or ending at once. */
 export function mayKeep({ custody, feeding, isLeaving }: Guard): boolean {
@@ -83,7 +92,7 @@ export function becomeAttended(state: Guard): Guard {
     phase: { name: "attended" },
     attempt: NO_ATTEMPT,
     isServerDown: false,
-    sharedSince: null,
+    sharedUntil: null,
     decision: null,
     told: "",
   });
@@ -94,7 +103,7 @@ function becomeReleased(state: Guard, phase: Absence): Guard {
   const next = withCustody(state, {
     phase: { ...phase, name: "released" },
     attempt: NO_ATTEMPT,
-    sharedSince: null,
+    sharedUntil: null,
     told: "",
   });
   if (!phase.hasEnded || isNeededByPeer(state)) return { ...next, isUnwellUntold: true };
@@ -104,7 +113,7 @@ function becomeReleased(state: Guard, phase: Absence): Guard {
 /** Ends every step of the guard: gathers the facts, decides, acts, and updates the tokens. */
 export function settleCustody(given: Guard, now: Instant): GuardStep {
   if (given.isLeaving) return unchanged(given);
-  const state = settleUndertaking(given, now);
+  const state = noteShared(settleUndertaking(given, now), now);
   const gathered = state.custody.phase.name === "attended" ? unchanged(state) : gather(state, now);
   const acted = andThen(gathered, (next) => enforceCustody(next, null, now));
   return andThen(acted, (next) => tellCustody(next, now));
@@ -124,11 +133,21 @@ function advancePhase(state: Guard, now: Instant): Guard {
   return withCustody(state, { phase: { ...phase, name: "standby" } });
 }
 
+/** Two owners count from the first token that shows them, whenever the agents fail. */
+function noteShared(state: Guard, now: Instant): Guard {
+  const { peer, sharedSince } = state.custody;
+  const isKnown = sharedSince !== null && now - sharedSince < TWO_OWNERS_MAX_MS;
+  if (isKnown || peer.holds.length === 0 || listShared(state).length === 0) return state;
+  return withCustody(state, { sharedSince: now });
+}
+
 /** Times two owners. The host that stays announces its addresses, as its agent would. */
 function trackShared(state: Guard, now: Instant): GuardStep {
   const isShared = listShared(state).length > 0;
-  if (isShared === (state.custody.sharedSince !== null)) return unchanged(state);
-  const next = withCustody(state, { sharedSince: isShared ? now : null });
+  const { sharedSince, sharedUntil } = state.custody;
+  if (isShared === (sharedUntil !== null)) return unchanged(state);
+  const dueAt = Math.max((sharedSince ?? now) + SHARED_MAX_MS, now + SHARED_MIN_MS);
+  const next = withCustody(state, { sharedUntil: isShared ? dueAt : null });
   return isShared ? unchanged(next) : announceAll(next);
 }
 
@@ -159,7 +178,9 @@ export function enforceCustody(state: Guard, trigger: Trigger | null, now: Insta
 function release(state: Guard, verdict: Verdict, now: Instant): GuardStep {
   const { phase } = state.custody;
   const isUnbound = verdict.reason === "witnessExpired" && phase.name === "attended";
-  const from = isUnbound ? withCustody({ ...state, boundAt: null }, { termsDueAt: null }) : state;
+  const from = isUnbound
+    ? withCustody({ ...state, boundAt: null }, { termsDueAt: null, rightEndsAt: null })
+    : state;
   const step = releasePlaces(from, verdict.places, explainRelease(state, verdict, now));
   if (phase.name === "attended" || !isKeeper(state) || state.isLeaving) return step;
   return holdsAny(step.state) ? step : { ...step, state: becomeReleased(step.state, phase) };
@@ -195,11 +216,10 @@ function publish(state: Guard, { action, reason, places }: Verdict): GuardStep {
 
 /** The next time at which the custody changes by itself; null: none. */
 export function custodyDueAt({ custody, boundAt, watch }: Guard): Instant | null {
-  const { phase, sharedSince, attempt } = custody;
+  const { phase, sharedUntil, attempt, rightEndsAt } = custody;
   if (phase.name === "attended") return null;
-  const sharedUntil = sharedSince === null ? null : sharedSince + SHARED_MAX_MS;
   const times = [phase.offersAt, phase.leavesRingAt, boundAt, sharedUntil, attempt.dueAt];
-  return earliest(times.filter((at) => at !== null && at > watch.lookedAt));
+  return earliest([...times, rightEndsAt].filter((at) => at !== null && at > watch.lookedAt));
 }
 
 /** Has the tokens state this guard's facts, unless two working agents share a ring. */
@@ -217,7 +237,7 @@ function tellCustody(state: Guard, now: Instant): GuardStep {
         !cloned.includes(address) && !state.owning.handed.includes(address),
     )
     .map(({ place }) => place.ip);
-  const holds = namesAll ? heldAddresses(state) : exclusive;
+  const holds = namesAll ? listNamed(state) : exclusive;
   const stance = phase.name === "keeping" ? "keeps" : phase.name === "offering" ? "offers" : null;
   const isAway = !isAttended && (now >= phase.leavesRingAt || !state.isPeerHeard);
   const isAsking = attempt.step === "asking" && undertaking === null;
@@ -232,6 +252,18 @@ function tellCustody(state: Guard, now: Instant): GuardStep {
   };
 }
 
+/**
+ * An address whose removal is unconfirmed is named only where the peer relies on its absence.
+ * Otherwise a guard that serves would give way to one that has expired, or is about to.
+ */
+function listNamed(state: Guard): readonly string[] {
+  const { phase, undertaking } = state.custody;
+  if (phase.name !== "attended" || undertaking !== null) return heldAddresses(state);
+  return state.holdings
+    .filter(({ lease, turns }) => lease !== null || turns[0]?.kind === "add")
+    .map(({ place }) => place.ip);
+}
+
 /** Takes in the agent's terms, and removes adopted addresses that it does not want. */
 export function acceptTerms(state: Guard, { unconfirmed, ...terms }: KeepingTerms): GuardStep {
   const { adopted, peer } = state.custody;
@@ -242,7 +274,8 @@ export function acceptTerms(state: Guard, { unconfirmed, ...terms }: KeepingTerm
 }
 
 /** Takes in the peer's last token. Any token ends the belief that it is fenced. */
-export function notePeer(state: Guard, peer: PeerCustody): Guard {
+export function notePeer(given: Guard, peer: PeerCustody, now: Instant): Guard {
+  const state = withCustody(given, { rightEndsAt: findRightEnd(given, peer, now) });
   if (peer.stance === "silent") return withCustody(state, { peer });
   return withCustody(state, { peer, isPeerOlder: peer.stance === "older", isPeerFenced: false });
 }

@@ -2,7 +2,7 @@
  * The one decision about the addresses of this host: keep, release or restore, and why. Only the
  * agent's own requests, and a lease that the kernel has ended, bypass it.
  */
-import type { Instant } from "../../../base/index.ts";
+import { earlier, type Instant } from "../../../base/index.ts";
 import type { AddressPlace } from "../model/index.ts";
 import {
   type Absence,
@@ -14,9 +14,6 @@ import {
   needsNoRenewal,
   UNDERTAKING_FRESH_MS,
 } from "./guard.ts";
-
-/** Notices end two owners before this time, on networks that carry them. */
-export const SHARED_MAX_MS = 2000;
 
 /** Every reason, as the log and the status show it. */
 export const REASONS = {
@@ -86,13 +83,14 @@ export function decideCustody(state: Guard, trigger: Trigger | null, now: Instan
 }
 
 function decideHeld(state: Guard, phase: Absence, now: Instant): Verdict {
-  const { keeping, peer, isPeerOlder, sharedSince } = state.custody;
+  const { keeping, peer, isPeerOlder, sharedUntil } = state.custody;
   if (!holdsAny(state)) return releaseAll(state, "lost");
   // Of two guards without agents, the lower id stays.
   const isFirst = peer.isUnwell && peer.isLive && state.settings.localId < state.settings.peerId;
-  const isDue = sharedSince !== null && now >= sharedSince + SHARED_MAX_MS && !isFirst;
+  const isDue = sharedUntil !== null && now >= sharedUntil && !isFirst;
   const shared = isDue ? listShared(state) : [];
   if (shared.length > 0) return release("outranked", shared);
+  if (now >= (rightDueAt(state) ?? now + 1)) return releaseAll(state, "witnessExpired");
   if (phase.name === "keeping") return keep("restartAwaited");
   if (peer.stance === "accepts") return releaseAll(state, "accepted");
   if (isPeerOlder) return releaseAll(state, "olderPeer");
@@ -142,12 +140,18 @@ function lacksLease({ custody: { keeping, peer }, boundAt }: Guard, now: Instant
 }
 
 /** The time at which the witness's lease ends the addresses of a guard that has an agent. */
-export function boundDueAt({ boundAt, isLeaving, custody }: Guard): Instant | null {
+export function boundDueAt(state: Guard): Instant | null {
+  const { boundAt, isLeaving, custody } = state;
   const { phase, keeping, peer, termsDueAt } = custody;
   if (isLeaving || phase.name !== "attended") return null;
   // The lease may end before a hang is noticed. A peer without an agent takes nothing meanwhile.
   if (keeping !== "never" && peer.holdsBack && peer.isUnwell) return null;
-  return boundAt ?? (peer.holdsBack ? null : termsDueAt);
+  const dueAt = boundAt ?? (peer.holdsBack ? null : termsDueAt);
+  return dueAt === null ? null : earlier(dueAt, rightDueAt(state));
+}
+
+function rightDueAt({ custody }: Guard): Instant | null {
+  return custody.keeping === "whileHeard" ? custody.rightEndsAt : null;
 }
 
 /** True while a managed address is leased here, or is being restored. */

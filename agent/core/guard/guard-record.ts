@@ -34,6 +34,7 @@ export function recordOf(state: Guard): OwnershipRecord {
     addresses,
     unmanaged: state.kept,
     keeping,
+    rightEndsAt: keeping === "whileHeard" ? custody.rightEndsAt : null,
     isPeerOlder,
     tookOver: owning.tookOver,
     restoring: { restorable, cloned, isPeerFenced, wasRestored, missing, isBound },
@@ -53,10 +54,11 @@ export function adopt(state: Guard, record: OwnershipRecord, now: Instant): Guar
   const adopted = held.map(({ place }) => place);
   const isBound = adopted.length > 0 && state.settings.hasWitness && keeping !== "always";
   const termsDueAt = isBound ? now + lifetimeMs(state) : null;
+  const rightEndsAt = isBound ? (record.rightEndsAt ?? null) : null;
   const owning = { ...state.owning, tookOver: tookOver && adopted.length > 0 };
   const next = withCustody(
     { ...adoptRestoring(state, record, now), owning },
-    { keeping, isPeerOlder, adopted, termsDueAt },
+    { keeping, isPeerOlder, adopted, termsDueAt, rightEndsAt },
   );
   const unknown = addresses.filter((one) => one.state !== "held").map(({ place }) => place);
   const left = unknown.map((place): Holding => {

@@ -16,6 +16,7 @@ import {
   type KeepingTerms,
   type KernelAnswer,
   type KernelTask,
+  type LeaseBound,
   type LeaseRequest,
   leaseLifetimeSec,
   type OwnershipRecord,
@@ -92,8 +93,7 @@ export type GuardEvent =
     }
   /** The full list of addresses that stay here whatever happens to the agent. */
   | { readonly kind: "keptChanged"; readonly addresses: readonly string[] }
-  /** The addresses held here may stay for `forMs`; null: without a limit. */
-  | { readonly kind: "leasesBound"; readonly forMs: number | null }
+  | ({ readonly kind: "leasesBound" } & LeaseBound)
   | { readonly kind: "watchdogTold"; readonly feeding: WatchdogFeeding }
   | CustodyEvent;
 
@@ -264,10 +264,16 @@ export interface Owning extends OwnersView {
   readonly hearsManyAt: Instant | null;
   /** By place: when this node last named the address, and when the peer last did. */
   readonly contests: readonly {
-    readonly name: string;
+    readonly place: AddressPlace;
     readonly namedAt: Instant;
     readonly heardAt: Instant;
   }[];
+  /** When each address was first added, by place name. It is cleared when the nodes agree. */
+  readonly firstHeldAt: Readonly<Record<string, Instant>>;
+  /** When this node last said that it has restarted an address; null: never. */
+  readonly restartSaidAt: Instant | null;
+  /** When the peer last named an address of this node; null: not in this doubt. */
+  readonly peerHeardAt: Instant | null;
   /** Addresses that were left to the peer, and when it last named them. */
   readonly ceded: readonly { readonly place: AddressPlace; readonly heardAt: Instant }[];
 }
@@ -334,12 +340,16 @@ export interface Custody extends Required<Omit<KeepingTerms, "unconfirmed">> {
   readonly adopted: readonly AddressPlace[];
   /** With a witness they end at this time, unless the agent has told its terms. */
   readonly termsDueAt: Instant | null;
+  /** With `whileHeard`: soon after this time, the witness may let the peer take over. */
+  readonly rightEndsAt: Instant | null;
   readonly peer: PeerCustody;
   /** By the last token that any guard of this boot has heard. */
   readonly isPeerOlder: boolean;
   readonly isServerDown: boolean;
-  /** Time since which the peer's tokens name an address that is held here. */
+  /** When the peer's tokens began to name an address that is held here, even for a moment. */
   readonly sharedSince: Instant | null;
+  /** When a guard without an agent releases such an address; null: there is none. */
+  readonly sharedUntil: Instant | null;
   /** The last `CustodyChange` as text; "": the tokens say nothing of it. */
   readonly told: string;
 }
@@ -390,6 +400,7 @@ const FIRST_CUSTODY: Custody = {
   wasRestored: false,
   adopted: [],
   termsDueAt: null,
+  rightEndsAt: null,
   peer: {
     stance: "silent",
     isLive: false,
@@ -403,6 +414,7 @@ const FIRST_CUSTODY: Custody = {
   isPeerOlder: false,
   isServerDown: false,
   sharedSince: null,
+  sharedUntil: null,
   told: "",
 };
 
@@ -434,6 +446,9 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
       isListening: false,
       hearsManyAt: null,
       contests: [],
+      firstHeldAt: {},
+      restartSaidAt: null,
+      peerHeardAt: null,
       ceded: [],
     },
     custody: FIRST_CUSTODY,

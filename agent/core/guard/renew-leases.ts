@@ -38,9 +38,14 @@ export function renewDue(state: Guard, now: Instant): GuardStep {
   );
 }
 
-/** Gives unmanaged addresses their unlimited lifetime at once: the agent may end at any time. */
+/**
+ * Gives unmanaged addresses their unlimited lifetime at once: the agent may end at any time. One
+ * that is managed again loses it at once: the peer now counts on its end.
+ */
 export function renewKept(state: Guard, now: Instant): GuardStep {
-  const kept = state.holdings.filter(({ place }) => isKept(state, place));
+  const kept = state.holdings.filter(
+    ({ place, lease }) => isKept(state, place) || lease?.isEndless,
+  );
   return inTurn(
     state,
     kept.map((holding) => (next: Guard) => renew(next, holding, now)),
@@ -109,7 +114,10 @@ export function endRenewal(
   const times = { renewedAt, renewAfter: renewedAt + RENEW_AFTER_MS, isLong: extraMs > 0 };
   const renewed = { ...lease, renewal: null, isEndless, ...times };
   const renewedAges = notePeak(state.renewedAges, tookMs, now);
-  return unchanged(put({ ...state, renewedAges }, { ...holding, lease: renewed }));
+  const next = { ...holding, lease: renewed };
+  const noted = put({ ...state, renewedAges }, next);
+  // It may have become managed again while the kernel worked.
+  return isEndless ? renew(noted, next, now) : unchanged(noted);
 }
 
 function renew(state: Guard, holding: Holding, now: Instant): GuardStep {

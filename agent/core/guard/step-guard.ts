@@ -80,9 +80,7 @@ import {
   releasePlace,
   removeLeft,
 } from "./take-turns.ts";
-
-/** A working agent releases everything cleanly within this time after the bound. */
-const BOUND_SLACK_MS = 250;
+import { acceptBound } from "./witness-bound.ts";
 
 const AGENT_ENDED = { reason: "the agent has ended", hasEnded: true } as const;
 
@@ -144,10 +142,8 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
       return unchanged(noteJoined({ ...state, isPeerHeard: event.isPeerHeard }));
     case "keptChanged":
       return renewKept({ ...state, kept: event.addresses }, now);
-    case "leasesBound": {
-      const { forMs } = event;
-      return unchanged({ ...state, boundAt: forMs === null ? null : now + forMs + BOUND_SLACK_MS });
-    }
+    case "leasesBound":
+      return unchanged(acceptBound(state, event, now));
     case "watchdogTold":
       return changeFeeding(state, event.feeding, now);
     default:
@@ -164,7 +160,7 @@ function reactToCustody(state: Guard, event: CustodyEvent, now: Instant): GuardS
     case "recordFound":
       return adopt(state, event.record, now);
     case "peerChanged":
-      return unchanged(notePeer(state, event.peer));
+      return unchanged(notePeer(state, event.peer, now));
     case "serverChanged":
       return unchanged(withCustody(state, { isServerDown: event.isDown && absence !== null }));
     case "addressesProbed":

@@ -6,6 +6,7 @@ import type { FenceOrder, FenceOutcome } from "./fence-order.ts";
 import type {
   HeartbeatReport,
   KeepingTerms,
+  LeaseBound,
   OwnersView,
   TokenFacts,
 } from "./heartbeat/heartbeat-protocol.ts";
@@ -190,7 +191,7 @@ export type AgentEffect =
   /** The full list of addresses that stay here without an agent; see `HeartbeatCommand`. */
   | { readonly kind: "keepAddresses"; readonly ips: readonly string[] }
   /** Time that leases last without a further command; see `HeartbeatCommand`. */
-  | { readonly kind: "boundLeases"; readonly forMs: number | null }
+  | ({ readonly kind: "boundLeases" } & LeaseBound)
   | { readonly kind: "keepOnTerms"; readonly terms: KeepingTerms }
   | { readonly kind: "viewOwners"; readonly view: OwnersView }
   /** Feed, starve or stop the watchdog of this host from now on. */

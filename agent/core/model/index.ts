@@ -186,6 +186,7 @@ export {
   type KeepingTerms,
   type KernelAnswer,
   type KernelTask,
+  type LeaseBound,
   type LeaseRequest,
   type OwnershipRecord,
   type OwnersView,

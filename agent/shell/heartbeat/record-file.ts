@@ -4,9 +4,13 @@ import { join } from "node:path";
 import { asObject, messageOf, parseJson } from "../../../base/index.ts";
 import { GUARD_PID_FILE, markOf, OWNERSHIP_FILE, readRunFile } from "../../../proto/guard-files.ts";
 import type { HeartbeatReport, OwnershipRecord } from "../../core/model/index.ts";
+import { hostMonotonicMs } from "./own-process.ts";
 
 /** Changes only if an earlier release would misread the file. */
 const FORMAT = 1;
+
+/** The core's clock begins with the process, so the file has its times on that of the host. */
+const STARTED_AT_HOST_MS = Math.round(hostMonotonicMs() - performance.now());
 
 /** Most decisions that wait for the next agent's log. */
 const UNLOGGED_MAX = 16;
@@ -36,7 +40,7 @@ export class RecordFile {
     this.#folder = folder;
     this.#onWarning = onWarning;
     const value = folder === undefined ? null : parseJson(readRunFile(folder, OWNERSHIP_FILE));
-    this.found = isStored(value) ? value : null;
+    this.found = isStored(value) ? shiftTimes(value, -STARTED_AT_HOST_MS) : null;
     this.serverPorts = this.found?.serverPorts ?? [];
   }
 
@@ -50,7 +54,7 @@ export class RecordFile {
       const { serverPorts } = this;
       const text = JSON.stringify({
         format: FORMAT,
-        ...this.#read?.(),
+        ...(this.#read && shiftTimes(this.#read(), STARTED_AT_HOST_MS)),
         serverPorts,
         unlogged: this.#unlogged,
       });
@@ -87,6 +91,11 @@ export class RecordFile {
     }
     return !this.#isFailing;
   }
+}
+
+function shiftTimes<Given extends OwnershipRecord>(record: Given, byMs: number): Given {
+  const { rightEndsAt = null } = record;
+  return rightEndsAt === null ? record : { ...record, rightEndsAt: rightEndsAt + byMs };
 }
 
 /** Only root writes the file, and replaces it as a whole. */

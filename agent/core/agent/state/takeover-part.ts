@@ -26,6 +26,8 @@ export interface TakeoverPart {
   readonly pingedAtEpoch: number | null;
   /** The end of all leases that the heartbeat process was given; null: they have no end. */
   readonly leasesEndAt: Instant | null;
+  /** That end is only the grace period of a new agent. */
+  readonly areLeasesOnGrace: boolean;
   /**
    * True when something would run here without the peer; computed when its addresses fell silent.
    */
@@ -119,6 +121,7 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     answersPings: false,
     pingedAtEpoch: null,
     leasesEndAt: null,
+    areLeasesOnGrace: false,
     wouldTakeOver: false,
     isAddressStranded: false,
     ownAtLoss: NOTHING_OWN,

@@ -119,9 +119,15 @@ function boundLeases(state: AgentState, witness: Witness, now: Instant): AgentSt
   // The limit begins with the probes of what an earlier agent left running: some of them may hang.
   const isBound = witnessInForce(state) !== null && state.survey !== "due";
   const leasesEndAt = isBound ? keepsUntil(witness) : null;
-  if (leasesEndAt === state.leasesEndAt) return withoutEffects(state);
+  const isGrace =
+    leasesEndAt !== null && witness.separation?.how === "started" && witness.heldUntilAt === null;
+  const isTold = leasesEndAt === state.leasesEndAt && isGrace === state.areLeasesOnGrace;
+  if (isTold) return withoutEffects(state);
   const forMs = leasesEndAt === null ? null : Math.max(0, leasesEndAt - now);
-  return perform({ ...state, leasesEndAt }, { kind: "boundLeases", forMs });
+  return perform(
+    { ...state, leasesEndAt, areLeasesOnGrace: isGrace },
+    { kind: "boundLeases", forMs, ...(isGrace && { isGrace }) },
+  );
 }
 
 /** Time at which the witness is due without an event; null: never. */

@@ -79,6 +79,8 @@ export interface OwnershipRecord {
     | { readonly place: AddressPlace; readonly state: "unknown" }
   )[];
   readonly keeping: Keeping;
+  /** The witness's limit on them, which no restart extends; null or absent: none. */
+  readonly rightEndsAt?: Instant | null;
   /** Addresses that may be here without a lifetime; they need no guard. */
   readonly unmanaged: readonly string[];
   readonly isPeerOlder: boolean;
@@ -94,6 +96,14 @@ export interface OwnershipRecord {
   };
   /** For `lbctl status`. */
   readonly decision?: GuardDecision | null;
+}
+
+/** How long the witness lets the addresses of this host stay. */
+export interface LeaseBound {
+  /** Null: without a limit. */
+  readonly forMs: number | null;
+  /** The witness has granted nothing: this is the time that a new agent has to ask it. */
+  readonly isGrace?: true;
 }
 
 /** The peer's last token, as far as it concerns addresses without an agent. */
@@ -215,7 +225,7 @@ export type HeartbeatCommand =
    * Leased addresses may stay for this long, counted again from each such command; null: no limit.
    * Needed because a hung agent cannot release them when the witness withdraws its permission.
    */
-  | { readonly kind: "boundLeases"; readonly forMs: number | null }
+  | ({ readonly kind: "boundLeases" } & LeaseBound)
   | { readonly kind: "viewOwners"; readonly view: OwnersView }
   /** Feeding of the watchdog from now on; it is `off` until the first of these commands. */
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
@@ -402,7 +412,10 @@ export const TWO_OWNERS_MAX_MS = 3000;
  */
 export interface HoldNotice {
   readonly nic: string;
-  /** One address; several, sorted and joined by spaces; or "": more than are named one by one. */
+  /**
+   * One address, or several, sorted and joined by spaces. "": more than are named one by one.
+   * "restarted": an address on this link has come back; releases up to 0.4.0 ignore that.
+   */
   readonly addresses: string;
   /** The sender has started an address since the nodes last agreed on the owners. */
   readonly tookOver: boolean;
