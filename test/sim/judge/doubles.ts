@@ -57,6 +57,8 @@ type Excuse =
 interface Double {
   readonly ip: string | null;
   readonly excuse: Excuse;
+  /** The hosts whose peer could not know what had happened when it began. */
+  readonly winners: readonly Host[];
   /** Time for which one host has been able to hear the other, without a break. */
   heardMs: number;
   /** The same for which nothing at all has been wrong. */
@@ -97,6 +99,8 @@ export class Doubles {
   #lookedAtMs = 0;
   /** When the hosts could last not probe each other. */
   #serviceCutAtMs = Number.NEGATIVE_INFINITY;
+  /** With a gateway: when the agents were last in contact. */
+  #metAtMs = 0;
 
   constructor(sim: Simulation) {
     this.#sim = sim;
@@ -130,7 +134,10 @@ export class Doubles {
       arbitratedSinceMs: null,
       rates: [0, 0, 0],
     } as const;
-    this.#open.set(resource, { ip, excuse, ...clocks });
+    const winners = [host, other].filter((one) =>
+      this.#isUnaware(one === host ? other : host, this.#addingMs(host)),
+    );
+    this.#open.set(resource, { ip, excuse, winners, ...clocks });
     this.#sim.write("world", `double ${resource} ${where} (${excuse})`);
   }
 
@@ -182,8 +189,9 @@ export class Doubles {
     const lastedMs = this.#now - this.#lookedAtMs;
     this.#lookedAtMs = this.#now;
     for (const [resource, double] of this.#open) this.#time(resource, double, lastedMs);
-    const { fenceDevice, hosts, checks, network } = this.#sim;
+    const { fenceDevice, hosts, checks, network, witness } = this.#sim;
     if (!network.isServiceOpen) this.#serviceCutAtMs = this.#now;
+    if (witness?.isStore === false && checks.areMet()) this.#metAtMs = this.#now;
     if (this.#interrupted.size > 0 && checks.areMet()) this.#interrupted.clear();
     for (const { side, troubles, agent } of hosts) {
       if (troubles.size > 0 && troubles.has("ip of heartbeat")) this.#ipHungAtMs[side] = this.#now;
@@ -234,7 +242,7 @@ export class Doubles {
     const isArbitrated =
       witness?.isStore === true &&
       // Only the winner can write a lost record of its victory again.
-      Math.min(...witness.answeredAtMs) > witness.lostAtMs &&
+      double.winners.every(({ side }) => witness.answeredAtMs[side] > witness.lostAtMs) &&
       checks.areHostsWell() &&
       hosts.every(isBound) &&
       !this.#isSaidOff(resource);
@@ -415,10 +423,11 @@ export class Doubles {
   #hasPromiseEnded(owner: Host): boolean {
     const { witness, hosts } = this.#sim;
     if (witness === null || !mayPromiseEnd(this.#sim, hosts[otherSide(owner.side)])) return false;
-    // Clocks may be fast by 1 %.
-    const isSilent = this.#now - witness.answeredAtMs[owner.side] >= 0.99 * PROMISE_TIMEOUT_MS;
     // A gateway keeps no record that would show the standby when the owner has last reached it.
-    return (isSilent || !witness.isStore) && owner.disk.content.promises?.isHeld === true;
+    const seenAtMs = witness.isStore ? witness.answeredAtMs[owner.side] : this.#metAtMs;
+    // Clocks may be fast by 1 %.
+    const isSilent = this.#now - seenAtMs >= 0.99 * PROMISE_TIMEOUT_MS;
+    return isSilent && owner.disk.content.promises?.isHeld === true;
   }
 
   get #now(): number {
