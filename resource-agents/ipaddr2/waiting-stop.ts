@@ -43,7 +43,10 @@ export async function waitForConnections(
 
 /** No daemon has watched the target's rules, so they are checked once, before their removal. */
 export async function reportForwarding(context: ResourceAgentContext): Promise<void> {
+  const { from } = entryOf(context);
+  // A table of an older release may have no counters, which would look like a flush.
+  if (!from?.spec) return;
   const tables = await readCounters(nftOf(context));
-  const problem = tables && findForwardingProblem(tables.get(entryOf(context).from?.table ?? ""));
+  const problem = tables && findForwardingProblem(tables.get(from.table));
   if (problem !== null) context.log(`open connections were cut: ${problem}`, "warning");
 }

@@ -16,6 +16,8 @@ import {
   WAIT,
 } from "./pair.ts";
 
+const AGENT_LOG = "/var/log/lb-cluster/agent.log";
+
 /** A package that the machines see. */
 export interface PackageFile {
   readonly path: string;
@@ -56,6 +58,7 @@ export function install(
 /** Another package on one node; the unit is ready again when dpkg has ended. */
 export async function replace(pair: Pair, { file, which, how }: Replacement): Promise<Outcome> {
   const { [which]: machine, active } = await untilAtRest(pair);
+  const loggedBefore = machine.read(AGENT_LOG).length;
   const at = monotonicMs();
   await install({ pair, machine }, file, how);
   const tookMs = Math.round(monotonicMs() - at);
@@ -64,12 +67,15 @@ export async function replace(pair: Pair, { file, which, how }: Replacement): Pr
   const outcome = await stayed(pair, { at, active, notes: [`${machine.name}: ${tookMs} ms`] });
   const runs = await releaseOf(machine);
   const isRunning = runs === file.release;
+  const log = machine.read(AGENT_LOG).slice(loggedBefore);
+  const warnsOfCut = how === "apt" && log.includes("open connections were cut");
   return {
     ...outcome,
     complaints: [
       ...outcome.complaints,
       ...joined,
       ...complain(!isRunning, `${machine.name} runs ${runs}, expected ${file.release}`),
+      ...complain(warnsOfCut, `${machine.name} says that connections were cut`),
     ],
   };
 }
