@@ -37,11 +37,12 @@ const OUTPUT_LENGTH_MAX = 4000;
 const SHOWN_LENGTH_MAX = 320;
 const WARNINGS_SHOWN = 3;
 const KEPT_FOLDERS = ["var/log", "var/lib/lb-cluster"];
+const AGENT_LOG = /\/agent\.log$/;
 /** The files whose end is shown, and how many lines of each. */
 const SHOWN = [
   [/^steps\.log$/, 8],
   [/^client\.log$/, 6],
-  [/\/agent\.log$/, 10],
+  [AGENT_LOG, 10],
   [/^([^/]+)\/.*\/journal\/\1\/.*\.jsonl$/, 2],
   [/\/error[._]log$/, 2],
 ] as const;
@@ -113,24 +114,26 @@ export function keepEvidence(
     const paths = [...files.keys()].filter((path) => pattern.test(path)).sort();
     return [...new Map(paths.map((path) => [dirname(path), path])).values()];
   };
+  const linesOf = (path: string) => String(files.get(path)).split("\n").filter(Boolean);
   const ends = SHOWN.flatMap(([pattern, count]) =>
-    latestInEachFolder(pattern).flatMap((path) => {
-      const lines = chooseLines(String(files.get(path)), count);
-      if (lines.length === 0) return [];
-      return [`--- ${path}`, ...lines.map((line) => shorten(line))];
-    }),
+    latestInEachFolder(pattern).flatMap((path) => section(path, linesOf(path).slice(-count))),
+  );
+  // These usually name the cause, so they come last, where a shortened output still has them.
+  const warnings = latestInEachFolder(AGENT_LOG).flatMap((path) =>
+    section(`warnings of ${path}`, linesOf(path).filter(isWarning).slice(-WARNINGS_SHOWN)),
   );
   const replays = latestInEachFolder(/\.rec$/).map(
     (path) => `replay: bin/lb-agent replay ${join(folder, path)}`,
   );
-  return [...ends, `evidence: ${folder}`, ...replays].join("\n");
+  return [...ends, ...warnings, `evidence: ${folder}`, ...replays].join("\n");
 }
 
-/** The last lines, and the last warnings before them, which routine lines would hide. */
-function chooseLines(text: string, count: number): string[] {
-  const lines = text.split("\n").filter((line) => line !== "");
-  const warnings = lines.slice(0, -count).filter((line) => /"level":"(warning|error)"/.test(line));
-  return [...warnings.slice(-WARNINGS_SHOWN), ...lines.slice(-count)];
+function section(title: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [`--- ${title}`, ...lines.map(shorten)];
+}
+
+function isWarning(line: string): boolean {
+  return /"level":"(warning|error)"/.test(line);
 }
 
 /** Leaves out the punctuation of JSON, so that more of the reason fits. */
