@@ -197,8 +197,8 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
   ),
   gauge(
     "lease_margin_seconds",
-    "Shortest time left on an address lease at renewal, in the last minute or two. Below 0.3 " +
-      "the node gives the address up.",
+    "Shortest time left on an address lease at renewal, in the last minute or two. Below 0.1 " +
+      "(0.3 with a token timeout under 1 s) the node gives the address up.",
     ({ counters }) => measured(counters, "leaseMarginMs", 1000),
   ),
   counter(

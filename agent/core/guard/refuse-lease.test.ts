@@ -26,7 +26,8 @@ suite("guard: may an address be held here", () => {
     ["the ring has ended", { askedIn: { ...RING, seq: 3 } }, /1\.3, expected ring 1\.4/, ["begin"]],
     ["this process stood still", { gapMs: 1001 }, /pause of 1001 ms/, ["begin"]],
     ["the request waited too long", { askedAgoMs: 1001 }, /1001 ms ago/, ["begin"]],
-    ["it was not renewed in time", { renewedAgoMs: 701 }, /for 701 ms/, ["renew", "stay"]],
+    ["it was not renewed in time", { renewedAgoMs: 901 }, /for 901 ms/, ["renew", "stay"]],
+    ["it is late for `fast`", { renewedAgoMs: 701, tokenTimeoutMs: 200 }, /701/, ["renew", "stay"]],
   ];
   for (const use of ["begin", "renew", "stay"] as const) {
     test(`${use}: yes, when all is well`, () => assert.equal(refuseLease(use, WELL), null));

@@ -1,8 +1,7 @@
 import {
-  GUEST_MS,
   type HeartbeatReport,
-  isGuest,
   isSameRing,
+  PROFILE_TOKEN_MS,
   type RingId,
   renderRing,
 } from "../model/index.ts";
@@ -37,8 +36,10 @@ interface Reason {
 
 /**
  * A renewal must come this long before the lifetime ends, while the kernel still has the address.
+ * With a short token timeout the peer takes an expired address at once, so the margin also covers
+ * an `ip` that hangs until it is killed.
  */
-const RENEW_MARGIN_MS = 300;
+const RENEW_MARGIN_MS = { usual: 100, shortTimeout: 300 } as const;
 
 /**
  * Every reason for which no address may be held here. A request that waited during a stall may be
@@ -70,7 +71,8 @@ const REASONS: readonly Reason[] = [
   {
     forbids: ["renew", "stay"],
     why: ({ renewedAgoMs, lifetimeMs, tokenTimeoutMs }) => {
-      const marginMs = isGuest(tokenTimeoutMs) ? GUEST_MS.renewMargin : RENEW_MARGIN_MS;
+      const isShort = tokenTimeoutMs < PROFILE_TOKEN_MS.lan;
+      const marginMs = isShort ? RENEW_MARGIN_MS.shortTimeout : RENEW_MARGIN_MS.usual;
       return renewedAgoMs > lifetimeMs - marginMs ? `not renewed for ${renewedAgoMs} ms` : null;
     },
   },

@@ -210,10 +210,10 @@ suite("guard: leases of many addresses", () => {
 
   test("a pause that ends a short lease ends a long one", () => {
     const world = heldMany(3);
-    world.now += 700;
+    world.now += 850;
     world.run(100);
     assert.equal(world.shown.size, 0);
-    assert.equal(world.told[0], "lost: not renewed for 800 ms");
+    assert.ok(world.told.includes("lost: not renewed for 950 ms"));
   });
 });
 
@@ -272,14 +272,12 @@ suite("guard: leases", () => {
 
   test("a kernel that does not answer is asked again until the lease may have ended", () => {
     const world = held();
-    for (world.now = 400; world.told.length === 0 && world.now < 5000; world.now += 50) {
+    const news = () => world.told.find((text) => text !== "ping");
+    for (world.now = 400; news() === undefined && world.now < 5000; world.now += 50) {
       world.post({ kind: "timePassed" });
       world.hang();
     }
-    assert.equal(
-      world.told[0],
-      "lost: not renewed for 750 ms; 192.0.2.7 on e0: could not be deleted",
-    );
+    assert.equal(news(), "lost: not renewed for 950 ms; 192.0.2.7 on e0: could not be deleted");
     assert.deepEqual(heldAddresses(world.guard), ["192.0.2.7"], "it may be there");
     world.run(2000);
     assert.deepEqual(heldAddresses(world.guard), [], "it is removed once ip answers again");

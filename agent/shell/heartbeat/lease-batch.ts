@@ -189,6 +189,8 @@ export class LeaseBatch {
     this.#startedAt = performance.now();
     this.#child = new IpBatch({
       prefix: this.#command,
+      // A renewal may wait for this start, and the prefix takes effect only at its end.
+      isUrgent: true,
       onOutput: (saying) => this.#note(saying),
       onEnd: (reason) => this.#fail(`ip ended: ${reason}`),
     });

@@ -65,7 +65,6 @@ export const PROFILE_TOKEN_MS = {
 export const GUEST_MS = {
   /** A lease of 2 s has to outlast this age, a timer's slack, the pause, and the margin. */
   renewAfter: 200,
-  renewMargin: 100,
   /** After a pause, the peer has this long to echo a token before its claim counts. */
   echo: 100,
   /** Between two queries of the witness during a split: a takeover may be late by one of them. */
