@@ -225,10 +225,7 @@ suite("checks", () => {
     assert.throws(() => other.activate("ip", "192.0.2.10"), Violation);
   });
 
-  test("an address that a renewal has put back may meet a start, for 0.1 s only", () => {
-    const { sim, side } = settled();
-    sim.hosts[side].putBack.add("ip");
-    const { addresses } = sim.hosts[side === 0 ? 1 : 0];
+  suite("an address that a renewal has put back", () => {
     const request = {
       ip: "192.0.2.10",
       prefixLength: 24,
@@ -236,9 +233,24 @@ suite("checks", () => {
       broadcast: null,
       label: null,
     };
-    addresses.name(request.ip, "ip");
-    addresses.perform({ kind: "add", request, lifetimeSec: 1, isFresh: true });
-    assert.throws(() => sim.runMs(500), /ip has two owners for 100 ms/);
+    const add = ({ addresses }: Simulation["hosts"][0]): void => {
+      addresses.name(request.ip, "ip");
+      addresses.perform({ kind: "add", request, lifetimeSec: 1, isFresh: true });
+    };
+
+    test("may meet a start, for 0.1 s only", () => {
+      const { sim, side } = settled();
+      sim.hosts[side].putBack.add("ip");
+      add(sim.hosts[side === 0 ? 1 : 0]);
+      assert.throws(() => sim.runMs(500), /ip has two owners for 100 ms/);
+    });
+
+    test("excuses nothing once it has been repaired", () => {
+      const { sim, side } = settled();
+      sim.hosts[side].putBack.add("ip");
+      add(sim.hosts[side]);
+      assert.throws(() => add(sim.hosts[side === 0 ? 1 : 0]), /ip became active/);
+    });
   });
 
   test("a server on both nodes of one ring is found", () => {

@@ -74,6 +74,7 @@ export class SimulatedKernel {
     if (task.kind === "remove") this.#host.deactivate(resource);
     // A renewal adds what is gone, and it is removed again once the kernel has said so.
     if (task.kind === "renew" && !wasThere) this.#host.putBack.add(resource);
+    if (task.kind === "add") this.#host.putBack.delete(resource);
     if (task.kind === "add" || task.kind === "renew") this.#set(resource, ip, task.lifetimeSec);
     const isShown = task.kind === "renew" ? wasThere : this.#host.active.has(resource);
     return isShown ? [PREFIX_LENGTH] : [];
