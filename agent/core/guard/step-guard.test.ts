@@ -250,6 +250,15 @@ suite("guard: leases", () => {
     assert.deepEqual(heldAddresses(world.guard), ["192.0.2.7"]);
   });
 
+  test("an address is not added after it has waited for an ip that hangs", () => {
+    const world = held();
+    world.release(2);
+    world.hold(3);
+    world.hang();
+    world.answer();
+    assert.equal(world.told.at(-1), "held 3: 192.0.2.7 on e0: not added, because ip hangs");
+  });
+
   test("one that somebody removed is given up, and can be held again", () => {
     const world = held();
     world.shown.clear();

@@ -68,11 +68,15 @@ export function releasePlaces(
 /** Ends the lease at once, and queues the removal of the address. */
 export function releasePlace(state: Guard, place: AddressPlace, cause: RemovalCause): GuardStep {
   const before = find(state, place);
-  const turns = before.turns.map((turn): Turn => {
-    if (turn.kind !== "add" || turn.refusal !== null) return turn;
-    return { ...turn, refusal: "released before it was added" };
-  });
-  return takeTurn(put(state, { ...endLease(before), turns }), place, removal(cause));
+  const refused = refuseAdditions(endLease(before), "released before it was added");
+  return takeTurn(put(state, refused), place, removal(cause));
+}
+
+function refuseAdditions(holding: Holding, refusal: string): Holding {
+  const turns = holding.turns.map((turn) =>
+    turn.kind === "add" && turn.refusal === null ? { ...turn, refusal } : turn,
+  );
+  return { ...holding, turns };
 }
 
 /** The lease has ended by itself: what may be left of it is removed. */
@@ -156,10 +160,15 @@ export function refuseTurn(state: Guard, { turns, lease }: Holding, now: Instant
 /** The kernel has answered the task of a turn. */
 export function endTask(
   state: Guard,
-  { holding, told }: { readonly holding: Holding; readonly told: KernelAnswered },
+  { holding: before, told }: { readonly holding: Holding; readonly told: KernelAnswered },
   now: Instant,
 ): GuardStep {
-  const [turn] = holding.turns;
+  const [turn] = before.turns;
+  // Only an `ip` that is slow to start refuses a removal.
+  const { kind } = told.answer;
+  const hasHung = kind === "unanswered" || (kind === "refused" && turn?.kind === "remove");
+  // The ARP check of an addition that has waited for that is out of date.
+  const holding = hasHung ? refuseAdditions(before, "not added, because ip hangs") : before;
   switch (turn?.kind) {
     case "add":
       return endAdding(state, { holding, turn, told }, now);
