@@ -159,6 +159,9 @@ function isHeldByPeer(one: Case): boolean {
   if (arePaired(one)) return peer.active.has(site.address) && !isReachable(sim, peer);
   if (!hearEachOther(sim)) {
     if (network.isServiceOpen && peer.active.has(site.address)) return true;
+    const hasAnother =
+      network.path.hasArp && [...peer.active.values()].some(({ ip }) => ip !== null);
+    if (network.isServiceOpen && hasAnother && !fenceDevice.isInForce) return true;
     if (network.carriesTokens(peer.side) && peer.heartbeat !== null) return true;
   }
   const hasArbiter = fenceDevice.isInForce || witness?.isStore === true;
