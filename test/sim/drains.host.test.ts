@@ -38,6 +38,9 @@ const CASES: Readonly<Record<string, string>> = {
     | ${KEPT} | the drain of S is filtered | run 8 s | expect line reason=undelivered cut=1`,
   "packets that were lost before a silence end nothing": `${MOVE} | the drain of S is filtered
     | clients of S vanish | run 20 s | ${KEPT}`,
+  "a crash of the old host leaves no losses for its next drain": `${MOVE} | clients of S download
+    | run 1 s | crash S | run 5 s | boot S | run 9 s | ask a: move ip to S | run 50 s | # | ${MOVE}
+    | clients of S vanish | run 15 s | ${KEPT}`,
   "a count that is missing is not zero": `${MOVE} | the drain of S has no counters
     | clients of S download | run 20 s | ${KEPT}`,
   "it ends when the old host cannot keep the connections": `${MOVE} | the drain of S fails

@@ -235,6 +235,7 @@ export class Host {
     this.readRecord = null;
     this.unblockedAtMs = null;
     this.handovers = new HandoverTraces(() => this.clockMs());
+    this.drains.draining.clear(); // Ends the traffic of their clients.
     this.drains = new SimulatedDrains(() => this.clockMs());
   }
 
