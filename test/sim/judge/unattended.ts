@@ -38,7 +38,7 @@ class Seen {
   /** The same by a fault, and not because the guard has ended by itself. */
   guardFailedAt = Number.NEGATIVE_INFINITY;
   notInStandbyAt = 0;
-  /** It would have failed clients, or could not have fenced its peer. */
+  /** It would have failed clients, or could not have fenced its peer or attracted them. */
   notReadyAt = Number.NEGATIVE_INFINITY;
   /** The absence that rule 9 has counted, by its beginning. */
   countedAt = -1;
@@ -104,7 +104,11 @@ export class Unattended {
     if (isStuck || !host.isUp) seen.guardFailedAt = this.#now;
     if (isStuck || host.heartbeat === null) seen.unguardedAt = this.#now;
     const { isInForce, mood } = this.#sim.fenceDevice;
-    if (percentServed(host) < 100 || (isInForce && mood !== "works")) seen.notReadyAt = this.#now;
+    const { path, provider } = this.#sim.network;
+    const lacksPath = path.name === "api" && provider.mood === "is down";
+    if (percentServed(host) < 100 || (isInForce && mood !== "works") || lacksPath) {
+      seen.notReadyAt = this.#now;
+    }
     const standby = host.disk.content.cib?.nodes[host.side]?.attributes["standby"];
     if (standby !== "on" || host.disk.mood !== "well") seen.notInStandbyAt = this.#now;
   }
