@@ -25,7 +25,7 @@ export function decideClaim(state: AgentState, now: Instant): boolean {
   // Beside a claim, a guard with a witness could not keep what this node has just left to it.
   if ((state.offer?.refusal ?? null) !== null) return false;
   const isGone = state.arbitration.peer === "gone";
-  if (!isGone && isTakeoverBarred(state, now)) return false;
+  if (!isGone && (isTakeoverBarred(state, now) || hearsKeeper(state))) return false;
   if (state.wouldTakeOver || !isGone) return state.wouldTakeOver;
   return hasPlaceHere(state, state.plan?.placements ?? {}) || servesUntilFenced(state);
 }
@@ -38,6 +38,15 @@ function isTakeoverBarred(state: AgentState, now: Instant): boolean {
   if (awaitsFencing(state, now)) return isPeerUnseen(state);
   const witness = witnessInForce(state);
   return witness?.keepsRecords === true && witness.trouble !== null;
+}
+
+/**
+ * True while the peer's guard keeps its addresses without an agent. Beside etcd a claim would end
+ * that, and off a segment no answer withholds the claim, because pings do not count there.
+ */
+function hearsKeeper(state: AgentState): boolean {
+  const stance = state.arbitration.peerVoice === "heard" && state.peerFacts?.stance;
+  return (stance === "keeps" || stance === "offers") && state.witness?.keepsRecords === true;
 }
 
 /** A node that waits to be fenced has no place for its addresses, and yet it does not stop them. */
