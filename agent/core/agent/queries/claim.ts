@@ -10,7 +10,7 @@ import { assignPlacements, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
 import { type CloneFacts, cloneOf } from "./effective-values.ts";
-import { awaitsFencing, isPeerUnseen, witnessInForce } from "./fencing-due.ts";
+import { awaitsFencing, hasArbiter, isPeerUnseen, witnessInForce } from "./fencing-due.ts";
 import { isWell } from "./hanging-copies.ts";
 import { countVotes, hasOtherFiles } from "./ring-members.ts";
 import { listWatchedIds } from "./watched-service.ts";
@@ -41,12 +41,12 @@ function isTakeoverBarred(state: AgentState, now: Instant): boolean {
 }
 
 /**
- * True while the peer's guard keeps its addresses without an agent. Beside etcd a claim would end
- * that, and off a segment no answer withholds the claim, because pings do not count there.
+ * True while the peer's guard keeps its addresses without an agent. It, or its successor,
+ * would give them up for a claim. Off a segment no answer withholds one: pings do not count there.
  */
 function hearsKeeper(state: AgentState): boolean {
   const stance = state.arbitration.peerVoice === "heard" && state.peerFacts?.stance;
-  return (stance === "keeps" || stance === "offers") && state.witness?.keepsRecords === true;
+  return (stance === "keeps" || stance === "offers") && hasArbiter(state);
 }
 
 /** A node that waits to be fenced has no place for its addresses, and yet it does not stop them. */

@@ -3,7 +3,12 @@ import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent } from "../../arbitration/index.ts";
 import { readBoolean, readDurationMs, readText } from "../../configuration/index.ts";
 import { listDevices } from "../../fencing/index.ts";
-import type { Cib, ProbeAnswer, ProbeTarget } from "../../model/index.ts";
+import {
+  type Cib,
+  HELD_FOR_AGENT_MAX_MS,
+  type ProbeAnswer,
+  type ProbeTarget,
+} from "../../model/index.ts";
 import { FENCING_FIRST_MS, isPeerGone, mayKeep, type Witness } from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import {
@@ -135,16 +140,25 @@ function isOnlyResetAwaited(state: AgentState): boolean {
 export function listEvidence(state: AgentState, now: Instant): readonly ProbeTarget[] {
   if (isOnlyResetAwaited(state))
     return [...addressesElsewhere(state, now), ...listPeerHosts(state)];
+  return mayFencingWait(state, now) ? listPeerHosts(state) : addressesElsewhere(state, now);
+}
+
+function mayFencingWait(state: AgentState, now: Instant): boolean {
   const lacksWitness = (witnessInForce(state)?.trouble ?? null) !== null;
   const isUrgent = lacksWitness || (state.isAddressStranded && !hasPeer(state));
-  if (!awaitsFencing(state, now) || isUrgent || isServing(state, "peer")) {
-    return addressesElsewhere(state, now);
-  }
-  return listPeerHosts(state);
+  return awaitsFencing(state, now) && !isUrgent && !isServing(state, "peer");
+}
+
+/** True while the agent of a standby may be restarting. Without one it fences nobody. */
+function awaitsStandby(state: AgentState, now: Instant): boolean {
+  const { reason, lostUntilAt, tokenTimeoutMs } = state.arbitration;
+  const isRecent = now < lostUntilAt - tokenTimeoutMs + HELD_FOR_AGENT_MAX_MS;
+  if (reason !== "peerUnwell" || !isRecent) return false;
+  return isServing(state, "local") && mayFencingWait(state, now);
 }
 
 /** True once the peer is lost, if a device or a witness with records can decide about it. */
-function hasArbiter(state: AgentState): boolean {
+export function hasArbiter(state: AgentState): boolean {
   if (state.arbitration.peer === "member") return false;
   return mustFencePeer(state) || witnessInForce(state)?.keepsRecords === true;
 }
@@ -171,7 +185,8 @@ export function weighAnswers(
   const isAnswered = answers.some(({ answeredBy }) => answeredBy !== null);
   if (!isAnswered || !(isSaidOff || hasArbiter(state))) return answers;
   const isOfNetwork = needsPing(state) && answers.every((one) => one.isSilentOverIp === true);
-  if (!isOfNetwork && !lacksArpEvidence(state, now)) return answers;
+  const isAwaited = !isSaidOff && awaitsStandby(state, now);
+  if (!isOfNetwork && (isAwaited || !lacksArpEvidence(state, now))) return answers;
   return answers.map((one) => ({ ...one, answeredBy: null }));
 }
 
