@@ -64,7 +64,7 @@ import { retryFailed } from "../operations/retry-failed.ts";
 import { beginStopping } from "../operations/stopping.ts";
 import { trackNotifications } from "../plan/post-notifications.ts";
 import { noteDecline } from "../plan/roll-back-moves.ts";
-import { planAfterRing } from "../plan/settle-plan.ts";
+import { pingAfterSlowStop, planAfterRing } from "../plan/settle-plan.ts";
 import { isActive, isFenceDevice, listOpenHandovers } from "../queries/active.ts";
 import { listActiveExclusive } from "../queries/ownership.ts";
 import { isRingOfTwo } from "../queries/ring-members.ts";
@@ -202,6 +202,7 @@ function acceptReport(
     (next) => acceptOperation(next, event.report, { now, wallMs: event.wallMs }),
     (next) => noteDecline(next, state.orders.get(event.report.orderId)?.order, now),
     (next) => reprobeAfterFailure(next, state.orders.get(event.report.orderId), now),
+    (next) => withoutEffects(pingAfterSlowStop(next, state, event.report.orderId, now)),
     (next) =>
       runOptional(next, "watch", now, () =>
         noteOperation(next, { ...event, open: state.orders.get(event.report.orderId) }, now),

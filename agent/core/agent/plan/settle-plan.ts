@@ -351,6 +351,21 @@ function listLateStarts(state: AgentState, next: Transition, now: Instant): read
   return coming.length > 0 && isGone && isTakeover(state, now) ? [] : coming;
 }
 
+/** The pings for a recovery are out of date if the stop of the failed address ends late. */
+export function pingAfterSlowStop(
+  state: AgentState,
+  before: AgentState,
+  orderId: number,
+  now: Instant,
+): AgentState {
+  const { peer, freedAt } = state.arbitration;
+  if (peer !== "gone" || now - freedAt < PINGED_TAKEOVER_MS || hasFirmEvidence(state)) return state;
+  const order = before.orders.get(orderId)?.order;
+  if (order?.operation !== "stop" || !listWatchedIds(state).has(order.resource)) return state;
+  const isOutdated = hasFailedHere(before, order.resource) && lacksArpEvidence(state, now);
+  return isOutdated ? askAgain(state, order.resource, now) : state;
+}
+
 function isStartOf({ task }: Action, id: ResourceId): boolean {
   return (
     task.kind === "operation" && task.order.operation === "start" && task.order.resource === id
