@@ -192,6 +192,10 @@ export class Unattended {
       return "it was being moved";
     // A guard that does not know of the hang yet leaves the ring as usual.
     if (workingAt > recentMs && this.#networkBadAt > recentMs) return "network fault";
+    // Nor does the peer's guard after a freeze, so it repeats the claim of its agent.
+    const mayClaim = peer.agent?.isHung === true && peer.freezes === 0 && !peer.isPaused;
+    const hasWoken = this.#seen[peer.side].guardFailedAt > recentMs;
+    if (mayClaim && hasWoken && this.#networkBadAt > recentMs) return "network fault";
     const unheardAt = Math.max(this.#networkBadAt, this.#seen[peer.side].unguardedAt);
     return witness !== null && unheardAt > recentMs ? "the witness's lease" : null;
   }
