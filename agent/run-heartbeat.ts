@@ -247,6 +247,7 @@ function openPorts(running: Running): HeartbeatPorts {
       }
       report(line.kind === "paused" ? { ...line, beganAt: timeOfDay(line.gapMs) } : line);
       if (line.kind === "ringChanged") neighbours.learn();
+      if (line.kind === "peerVoice" && line.voice === "heard") neighbours.askAgain();
       if (line.kind === "ping" && line.ping % COUNTERS_EVERY_PINGS === 0) {
         for (const each of tally.reports()) report(withMeasures(each, running.driver));
       }
