@@ -55,6 +55,20 @@ suite("how long something was down", () => {
       assert.deepEqual(outagesOf(split("vip", ...ceded), facts), []);
     });
 
+    test("is none either if the new host has booted during the cut", () => {
+      const booted = (...more: readonly string[]) => [
+        `1000 ip1 ${ended("start", "vip")}`,
+        "2000 ip1 ringChanged members=ip1 reason=tokenLost silentForMs=1000 peer=ip2",
+        "60000 ip2 agentStarted bootedMsAgo=20000",
+        `68000 ip2 ${ended("start", "vip")}`,
+        ...more,
+        '90000 ip1 ringChanged members="ip1 ip2" reason=joined',
+      ];
+      assert.deepEqual(outagesOf(booted(), facts), []);
+      const bothOff = booted("89000 ip1 agentStarted bootedMsAgo=9000");
+      assert.deepEqual(outagesOf(bothOff, facts), ["vip on ip1: 60000 to 68000"]);
+    });
+
     test("is one while the new host has the address and no server", () => {
       const lines = split("vip web", `2300 ip2 ${ended("start", "web")}`);
       assert.deepEqual(outagesOf(lines, facts), ["web on ip1: 2030 to 2300"]);

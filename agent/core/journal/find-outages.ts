@@ -160,7 +160,9 @@ export function findOutages(
 /** In a split brain clients miss only a server that starts after its address. */
 function withoutSplits({ outages, facts }: Picture, events: readonly ClusterEvent[]) {
   const losses = new Map(
-    events.flatMap((one) => (one.code === "ringChanged" ? [[one.id, one]] : [])),
+    events
+      .filter(({ code }) => code === "ringChanged" || code === "agentStarted")
+      .map((one) => [one.id, one]),
   );
   const isOfAddress = ({ fields }: ClusterEvent): boolean =>
     fields["operation"] === "start" && facts.addresses?.includes(fields["resource"] ?? "") === true;

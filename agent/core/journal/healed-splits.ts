@@ -21,21 +21,22 @@ const TROUBLES: ReadonlySet<EventCode> = new Set([
 const NOTICED_MS = 1500;
 
 /**
- * True if `node`, which its peer reported as lost in `loss`, noticed the same cut and recorded no
- * trouble from `fromWallMs` until the hosts heard each other again.
+ * True if `node` recorded no trouble from `fromWallMs` until the hosts heard each other again.
+ * `loss` is its peer's start without it, or that peer's report of a cut that it noticed too.
  */
 export function hasServedThroughSplit(
   events: readonly ClusterEvent[],
   loss: ClusterEvent,
   { node, fromWallMs }: { readonly node: NodeName; readonly fromWallMs: number },
 ): boolean {
-  if (!isRing(loss, "tokenLost")) return false;
+  const isStart = loss.code === "agentStarted" && loss.node !== node;
+  if (!isStart && !isRing(loss, "tokenLost")) return false;
   const own = events.filter((event) => event.node === node && event.atWallMs >= fromWallMs);
   const end = own.findIndex((event) => isRing(event, "joined") || event.code === "resourcesCeded");
   const apart = own.slice(0, Math.max(0, end));
   const isNotice = (event: ClusterEvent): boolean =>
     isRing(event, "tokenLost") && event.atWallMs <= loss.atWallMs + NOTICED_MS;
-  return apart.some(isNotice) && !apart.some(isTrouble);
+  return (isStart ? end >= 0 : apart.some(isNotice)) && !apart.some(isTrouble);
 }
 
 function isRing({ code, fields }: ClusterEvent, reason: string): boolean {
