@@ -329,6 +329,7 @@ export class HeartbeatDriver {
         hasGivenWay,
         isEvicted: effects.some(isEviction),
         unwellPeerHolds: state.word?.facts.state === "unwell" ? state.word.facts.holds : null,
+        peerOnlyHolds: state.word?.isClaim === false ? state.word.facts.holds : [],
       });
     }
     const isPeerHeard = state.memberIds.length > 1 && !state.isSuspected;

@@ -7,6 +7,7 @@ import type { AddressPlace } from "../model/index.ts";
 import {
   type Absence,
   type Guard,
+  isKeeper,
   isKept,
   isRestoring,
   listLeased,
@@ -53,7 +54,9 @@ export interface Verdict {
 
 /** Something that has just happened, and that the state does not show. */
 export type Trigger =
-  | { readonly kind: "stopped" | "needsAgent" | "gaveWay" | "evicted" }
+  | { readonly kind: "stopped" | "needsAgent" | "gaveWay" }
+  /** `peerOnlyHolds`: the peer's addresses, if it claims no takeover. */
+  | { readonly kind: "evicted"; readonly peerOnlyHolds: readonly string[] }
   /** The tie-break between two owners went against this host. */
   | { readonly kind: "outranked"; readonly places: readonly AddressPlace[] }
   /** `unwellPeerHolds`: the addresses of a peer without an agent; null: it has one, or is lost. */
@@ -63,11 +66,8 @@ const ATTENDED = keep("attended");
 
 /** Decides what happens to the addresses now. The first reason that applies wins. */
 export function decideCustody(state: Guard, trigger: Trigger | null, now: Instant): Verdict {
-  if (trigger?.kind === "outranked") return release("outranked", trigger.places);
-  if (trigger?.kind === "ringEnded") {
-    const open = listOpenHandovers(state, trigger.unwellPeerHolds);
-    if (open.length > 0) return release("handoverBroken", open);
-  } else if (trigger !== null) return releaseAll(state, trigger.kind);
+  const triggered = trigger && decideTriggered(state, trigger);
+  if (triggered !== null) return triggered;
   const { phase } = state.custody;
   switch (phase.name) {
     case "attended":
@@ -79,6 +79,27 @@ export function decideCustody(state: Guard, trigger: Trigger | null, now: Instan
       return decideMissing(state, now);
     case "standby":
       return release("standby", []);
+  }
+}
+
+/** Null: the trigger releases nothing. */
+function decideTriggered(state: Guard, trigger: Trigger): Verdict | null {
+  switch (trigger.kind) {
+    case "outranked":
+      return release("outranked", trigger.places);
+    case "ringEnded": {
+      const open = listOpenHandovers(state, trigger.unwellPeerHolds);
+      return open.length > 0 ? release("handoverBroken", open) : null;
+    }
+    case "evicted": {
+      const { peerOnlyHolds } = trigger;
+      if (peerOnlyHolds.length === 0 || !isKeeper(state)) return releaseAll(state, trigger.kind);
+      // That peer will not start the other addresses, and there is no agent here that would.
+      const shared = listShared(state, peerOnlyHolds);
+      return shared.length > 0 ? release("outranked", shared) : null;
+    }
+    default:
+      return releaseAll(state, trigger.kind);
   }
 }
 
@@ -161,11 +182,14 @@ export function holdsAny(state: Guard): boolean {
 }
 
 /** The addresses that the peer's tokens name too, although only one host may have them. */
-export function listShared(state: Guard): readonly AddressPlace[] {
-  const { peer, cloned } = state.custody;
+export function listShared(
+  state: Guard,
+  peerHolds = state.custody.peer.holds,
+): readonly AddressPlace[] {
+  const { cloned } = state.custody;
   return listLeased(state)
     .map(({ place }) => place)
-    .filter(({ ip, address }) => peer.holds.includes(ip) && !cloned.includes(address));
+    .filter(({ ip, address }) => peerHolds.includes(ip) && !cloned.includes(address));
 }
 
 /**

@@ -79,6 +79,8 @@ export type GuardEvent =
       readonly isEvicted: boolean;
       /** The addresses of a peer that has just said that its agent failed. Absent: it has not. */
       readonly unwellPeerHolds?: readonly string[] | null;
+      /** The peer's addresses, if it claims no takeover. */
+      readonly peerOnlyHolds?: readonly string[];
     }
   /** Tokens of a peer that is a member come in time, or no longer do. */
   | { readonly kind: "hearingChanged"; readonly isPeerHeard: boolean }

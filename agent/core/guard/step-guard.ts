@@ -285,10 +285,12 @@ function changeRing(
   event: GuardEvent & { readonly kind: "ringChanged" },
   now: Instant,
 ): GuardStep {
-  const { ring, hasGivenWay, isEvicted, unwellPeerHolds = null } = event;
+  const { ring, hasGivenWay, isEvicted, unwellPeerHolds = null, peerOnlyHolds = [] } = event;
   const changed = { ...state, ring, hasGivenWay };
   if (state.isLeaving) return unchanged(changed);
-  const ended: Trigger = isEvicted ? { kind: "evicted" } : { kind: "ringEnded", unwellPeerHolds };
+  const ended: Trigger = isEvicted
+    ? { kind: "evicted", peerOnlyHolds }
+    : { kind: "ringEnded", unwellPeerHolds };
   const trigger: Trigger = hasGivenWay && !state.hasGivenWay ? { kind: "gaveWay" } : ended;
   const { handed } = state.owning;
   if (trigger.kind === "ringEnded" && handed.length === 0) return unchanged(changed);

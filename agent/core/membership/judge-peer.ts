@@ -228,7 +228,8 @@ function isJustAwake(state: Membership, now: Instant): boolean {
  * heard does not wait: the claim began before it, against an address that its predecessor has left.
  */
 export function yieldsAddresses(state: Membership, now: Instant): boolean {
-  if (state.hasGivenWay) return true;
+  // Without a claim, a guard that keeps addresses loses only those that the peer holds too.
+  if (state.hasGivenWay) return state.stance === null || state.word?.isClaim !== false;
   if (state.heardByPeerAt !== null || state.word?.isClaim !== true) return false;
   // Tokens that begin later show that a cut or a pause has ended. The peer may hear this node next.
   if (state.word.since - state.startedAt >= hearingMs(state.settings)) return false;
