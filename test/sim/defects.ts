@@ -763,6 +763,20 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "late-start-pings-again",
   },
   {
+    name: "a guard without an agent gives up addresses that its deaf peer lacks",
+    file: "guard/decide-custody.ts",
+    right: "peerOnlyHolds.length === 0 ||",
+    wrong: "peerOnlyHolds.length >= 0 ||",
+    scenario: "deaf-peer-holds-one-of-two",
+  },
+  {
+    name: "a standby with a watchdog claims a takeover during the owner's restart",
+    file: "agent/queries/claim.ts",
+    right: 'usesWatchdog(state) && reason === "peerUnwell"',
+    wrong: 'usesWatchdog(state) && reason === "goodbye"',
+    scenario: "restart-with-watchdogs-off-a-segment",
+  },
+  {
     name: "the service watch does not undo a move that made things worse",
     file: "service-watch/decide-move.ts",
     right: "if (isWorse && stillServes &&",

@@ -10,7 +10,13 @@ import { assignPlacements, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
 import { type CloneFacts, cloneOf } from "./effective-values.ts";
-import { awaitsFencing, hasArbiter, isPeerUnseen, witnessInForce } from "./fencing-due.ts";
+import {
+  awaitsFencing,
+  hasArbiter,
+  isPeerUnseen,
+  usesWatchdog,
+  witnessInForce,
+} from "./fencing-due.ts";
 import { isWell } from "./hanging-copies.ts";
 import { countVotes, hasOtherFiles } from "./ring-members.ts";
 import { listWatchedIds } from "./watched-service.ts";
@@ -25,7 +31,7 @@ export function decideClaim(state: AgentState, now: Instant): boolean {
   // Beside a claim, a guard with a witness could not keep what this node has just left to it.
   if ((state.offer?.refusal ?? null) !== null) return false;
   const isGone = state.arbitration.peer === "gone";
-  if (!isGone && (isTakeoverBarred(state, now) || hearsKeeper(state))) return false;
+  if (!isGone && (isTakeoverBarred(state, now) || isPeerKeeping(state))) return false;
   if (state.wouldTakeOver || !isGone) return state.wouldTakeOver;
   return hasPlaceHere(state, state.plan?.placements ?? {}) || servesUntilFenced(state);
 }
@@ -41,12 +47,16 @@ function isTakeoverBarred(state: AgentState, now: Instant): boolean {
 }
 
 /**
- * True while the peer's guard keeps its addresses without an agent. It, or its successor,
- * would give them up for a claim. Off a segment no answer withholds one: pings do not count there.
+ * True while the peer keeps its addresses without an agent. Its guard, or the next one, would give
+ * them up for a claim. Off a segment no answer withholds one: pings do not count there.
  */
-function hearsKeeper(state: AgentState): boolean {
-  const stance = state.arbitration.peerVoice === "heard" && state.peerFacts?.stance;
-  return (stance === "keeps" || stance === "offers") && hasArbiter(state);
+function isPeerKeeping(state: AgentState): boolean {
+  if (!hasArbiter(state)) return false;
+  const { peerVoice, reason } = state.arbitration;
+  // With watchdogs the guard ends together with its agent, and leaves the addresses in the kernel.
+  if (usesWatchdog(state) && reason === "peerUnwell") return true;
+  const stance = peerVoice === "heard" && state.peerFacts?.stance;
+  return stance === "keeps" || stance === "offers";
 }
 
 /** A node that waits to be fenced has no place for its addresses, and yet it does not stop them. */
