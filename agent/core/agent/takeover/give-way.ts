@@ -61,11 +61,9 @@ function tellOwners(state: AgentState, now: Instant): AgentStep {
   const isStarting = ({ order }: OpenOrder): boolean =>
     order.operation === "start" && isAddressAgent(order.agent);
   const tookOver = !isAgreed && (told.tookOver || [...orders.values()].some(isStarting));
-  const rest =
-    isAgreed || !hasPeer(state) ? [] : addresses.filter(({ resource }) => !open.has(resource));
-  const yielded = rest
-    .filter((entry) => isYieldedOffLink(state, entry.resource, now))
-    .flatMap(ipsOf);
+  const yielded = (isAgreed || !hasPeer(state) ? [] : listUnreleased(state, "local"))
+    .filter(({ resource }) => !open.has(resource) && isYieldedOffLink(state, resource, now))
+    .flatMap(({ ip }) => ip ?? []);
   const view = { agreedIn: isAgreed ? (ring?.ring ?? null) : null, handed, tookOver, yielded };
   const isTold =
     view.agreedIn === told.agreedIn &&
