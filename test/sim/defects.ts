@@ -777,6 +777,13 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "restart-with-watchdogs-off-a-segment",
   },
   {
+    name: "guards off a segment leave two owners to agents whose probes hang",
+    file: "guard/disputed-addresses.ts",
+    right: "const AGENTS_MS = 1000;",
+    wrong: "const AGENTS_MS = 10_000;",
+    scenario: "guards-settle-for-stuck-agents",
+  },
+  {
     name: "the service watch does not undo a move that made things worse",
     file: "service-watch/decide-move.ts",
     right: "if (isWorse && stillServes &&",

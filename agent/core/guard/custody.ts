@@ -25,6 +25,7 @@ import {
   type Trigger,
   type Verdict,
 } from "./decide-custody.ts";
+import { listUnsettled, timeDispute } from "./disputed-addresses.ts";
 import {
   type Absence,
   type Assignment,
@@ -113,7 +114,7 @@ function becomeReleased(state: Guard, phase: Absence): Guard {
 /** Ends every step of the guard: gathers the facts, decides, acts, and updates the tokens. */
 export function settleCustody(given: Guard, now: Instant): GuardStep {
   if (given.isLeaving) return unchanged(given);
-  const state = noteShared(settleUndertaking(given, now), now);
+  const state = timeDispute(noteShared(settleUndertaking(given, now), now), now);
   const gathered = state.custody.phase.name === "attended" ? unchanged(state) : gather(state, now);
   const acted = andThen(gathered, (next) => enforceCustody(next, null, now));
   return andThen(acted, (next) => tellCustody(next, now));
@@ -215,20 +216,21 @@ function publish(state: Guard, { action, reason, places }: Verdict): GuardStep {
 }
 
 /** The next time at which the custody changes by itself; null: none. */
-export function custodyDueAt({ custody, boundAt, watch }: Guard): Instant | null {
+export function custodyDueAt({ custody, boundAt, watch, isLeaving }: Guard): Instant | null {
   const { phase, sharedUntil, attempt, rightEndsAt } = custody;
-  if (phase.name === "attended") return null;
+  if (phase.name === "attended") return isLeaving ? null : custody.disputedUntil;
   const times = [phase.offersAt, phase.leavesRingAt, boundAt, sharedUntil, attempt.dueAt];
   return earliest([...times, rightEndsAt].filter((at) => at !== null && at > watch.lookedAt));
 }
 
-/** Has the tokens state this guard's facts, unless two working agents share a ring. */
+/** Has the tokens state this guard's facts, unless two working agents have settled the owners. */
 function tellCustody(state: Guard, now: Instant): GuardStep {
   const { phase, peer, told, undertaking, attempt, isServerDown, cloned } = state.custody;
   const isAttended = phase.name === "attended";
   const isPeerKeeper = peer.stance === "keeps" || peer.stance === "offers";
   const namesAll = !isAttended || isPeerKeeper || undertaking !== null;
-  const isNamed = namesAll || (!state.isPeerHeard && state.holdings.length > 0);
+  const isApart = !state.isPeerHeard && state.holdings.length > 0;
+  const isNamed = namesAll || isApart || listUnsettled(state).length > 0;
   if (state.isLeaving || state.isUnwellUntold || (!isNamed && told === "")) return unchanged(state);
   const exclusive = (isNamed ? listLeased(state) : [])
     .filter((one) => !isUnseen(state, one))

@@ -352,6 +352,8 @@ export interface Custody extends Required<Omit<KeepingTerms, "unconfirmed">> {
   readonly sharedSince: Instant | null;
   /** When a guard without an agent releases such an address; null: there is none. */
   readonly sharedUntil: Instant | null;
+  /** The same for a guard whose agent does not settle it: disputed-addresses.ts. */
+  readonly disputedUntil: Instant | null;
   /** The last `CustodyChange` as text; "": the tokens say nothing of it. */
   readonly told: string;
 }
@@ -417,6 +419,7 @@ const FIRST_CUSTODY: Custody = {
   isServerDown: false,
   sharedSince: null,
   sharedUntil: null,
+  disputedUntil: null,
   told: "",
 };
 

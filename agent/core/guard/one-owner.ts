@@ -22,6 +22,7 @@ import {
   staysBefore,
 } from "../model/index.ts";
 import { announceAll, enforceCustody } from "./custody.ts";
+import { listDisputed } from "./disputed-addresses.ts";
 import {
   type Guard,
   type GuardEffect,
@@ -70,6 +71,17 @@ export function acceptView(state: Guard, view: OwnersView, now: Instant): GuardS
     .filter(({ lease, place }) => lease !== null && view.yielded?.includes(place.address))
     .map(({ place }) => place);
   return andThen(noteOwning(state, view, now), (next) => giveWay(next, places, now));
+}
+
+/** Gives up the disputed addresses when their time is up, as it would for the peer's notice. */
+export function cedeDisputed(state: Guard, now: Instant): GuardStep {
+  const { disputedUntil } = state.custody;
+  if (disputedUntil === null || now < disputedUntil || state.isLeaving) return unchanged(state);
+  const places = listDisputed(state);
+  const ceded = [...state.owning.ceded, ...places.map((place) => ({ place, heardAt: now }))];
+  const noted = withOwning(state, { ceded });
+  const told = { state: noted, effects: places.length > 0 ? [tellAgent(noted, [])] : [] };
+  return andThen(told, (next) => giveWay(next, places, now));
 }
 
 /** The latest time to call `runRound`; null: the nodes agree, or this one has nothing to say. */

@@ -60,7 +60,14 @@ import {
   withCustody,
 } from "./guard.ts";
 import { adopt } from "./guard-record.ts";
-import { acceptView, hearPeer, noteOwning, roundDueAt, runRound } from "./one-owner.ts";
+import {
+  acceptView,
+  cedeDisputed,
+  hearPeer,
+  noteOwning,
+  roundDueAt,
+  runRound,
+} from "./one-owner.ts";
 import {
   checkLongLeases,
   endRenewal,
@@ -223,7 +230,8 @@ function passTime(state: Guard, now: Instant): GuardStep {
   const fed = andThen(renewed, (next) => feedDue(next, now));
   // After the renewals: a lease that has ended in a pause must not be named.
   const said = andThen(fed, (next) => runRound(next, now));
-  return andThen(said, (next) => watchAgent(next, now));
+  const ceded = andThen(said, (next) => cedeDisputed(next, now));
+  return andThen(ceded, (next) => watchAgent(next, now));
 }
 
 function acceptAnswer(state: Guard, told: KernelAnswered, now: Instant): GuardStep {
