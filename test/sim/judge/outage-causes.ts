@@ -22,6 +22,8 @@ const BEFORE_RELEASE_MS = 3000;
 const LAST_ORDER_MS = 200;
 /** A guard forgets an address that the peer has had for about 10 s. */
 const MOVED_MS = 9000;
+/** A simulated server stops and starts again within this time. */
+const RESTART_MS = 2000;
 
 /** An address, and the server that its clients need. */
 export interface Site {
@@ -47,6 +49,7 @@ const CAUSES: Readonly<Record<string, (one: Case) => boolean>> = {
   "An operator has excluded it": isExcluded,
   "It has no working agent": (one) => !hasAgent(one.host) && !mustGuardServe(one),
   "A resource fails there": (one) => hasAgent(one.host) && hasFailure(one),
+  "The other host keeps restarting its server": isRestartedThere,
   "An operation hangs, or a stop has failed": isStuck,
   "It has no quorum": ({ sim, host }) => hasAgent(host) && !sim.checks.mayStart(host),
   "The cluster network is unreliable": isUnreliable,
@@ -128,6 +131,17 @@ function hasFailure({ host, own, nowMs }: Case): boolean {
   const failedAtMs = Math.max(own.startFailedAtMs, hasThreshold ? faultAtMs : -1);
   if (failedAtMs < host.agentStartedAtMs) return false;
   return cib.properties["auto-recovery"] !== "true" || nowMs - failedAtMs <= RECOVERY_BACKOFF_MS;
+}
+
+/** Pacemaker's meaning: a failed monitor moves nothing unless there is a threshold. */
+function isRestartedThere(one: Case): boolean {
+  const { site, peer, own, nowMs } = one;
+  const { server, lostAtMs } = site;
+  if (server === null || !arePaired(one) || Number.isFinite(lowestThreshold(own.cib))) return false;
+  if (isCloned(server) && own.cib?.properties["auto-recovery"] === "true") return false;
+  const isThere = peer.active.has(site.address) || nowMs - lostAtMs[peer.side] <= RESTART_MS;
+  const fails = (check: string): boolean => peer.troubles.get(`${server} ${check}`) === "fails";
+  return isThere && (fails("monitor") || fails("deep"));
 }
 
 function isStuck(one: Case): boolean {
