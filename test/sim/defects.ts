@@ -784,6 +784,20 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "guards-settle-for-stuck-agents",
   },
   {
+    name: "a new guard whose agent dies drops its address before the first token",
+    file: "guard/decide-custody.ts",
+    right: "(boundAt ?? termsDueAt ?? now)",
+    wrong: "(boundAt ?? now)",
+    scenario: "agent-dies-before-the-first-token",
+  },
+  {
+    name: "each guard in a crash loop waits for its terms again",
+    file: "guard/witness-bound.ts",
+    right: ": earlier(termsDueAt, rightEndsAt);",
+    wrong: ": rightEndsAt;",
+    scenario: "crash-loop-gains-no-time",
+  },
+  {
     name: "the service watch does not undo a move that made things worse",
     file: "service-watch/decide-move.ts",
     right: "if (isWorse && stillServes &&",

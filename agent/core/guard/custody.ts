@@ -43,7 +43,7 @@ import {
 import { refuseRenewal } from "./renew-leases.ts";
 import { advanceAttempt, restore, settleUndertaking } from "./restore-addresses.ts";
 import { releasePlaces } from "./take-turns.ts";
-import { findRightEnd } from "./witness-bound.ts";
+import { findRightEnd, findRightEndWithoutAgent } from "./witness-bound.ts";
 
 /** A member gets this long to accept before this node leaves the ring. */
 const ACCEPT_WAIT_MS = 250;
@@ -84,7 +84,8 @@ export function becomeUnattended(
   const leavesRingAt = name === "offering" && state.isPeerHeard ? now + ACCEPT_WAIT_MS : now;
   const phase: Absence = { name, reason, hasEnded, offersAt: now + graceMs, leavesRingAt };
   const watch = { ...state.watch, isUnwell: true, hasAnswered: false };
-  return withCustody({ ...state, watch }, { phase, assigned });
+  const rightEndsAt = findRightEndWithoutAgent(state);
+  return withCustody({ ...state, watch }, { phase, assigned, rightEndsAt });
 }
 
 /** The agent answers again. */

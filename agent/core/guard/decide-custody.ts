@@ -155,8 +155,9 @@ export function findRestoreObstacle(state: Guard): Reason | null {
   return peer.isUnwell && peer.hasNewerCib ? "newerConfiguration" : null;
 }
 
-function lacksLease({ custody: { keeping, peer }, boundAt }: Guard, now: Instant): boolean {
-  const hasLease = boundAt !== null && now < boundAt;
+function lacksLease({ custody, boundAt }: Guard, now: Instant): boolean {
+  const { keeping, peer, termsDueAt } = custody;
+  const hasLease = now < (boundAt ?? termsDueAt ?? now);
   return keeping === "whileHeard" && !peer.holdsBack && !hasLease;
 }
 

@@ -3,7 +3,7 @@
  * gets a grace period for its first lease. A peer that is cut off knows of neither, so both end at
  * `custody.rightEndsAt`, which one guard leaves to the next (docs/decisions/0028).
  */
-import type { Instant } from "../../../base/index.ts";
+import { earlier, type Instant } from "../../../base/index.ts";
 import { type LeaseBound, leaseEndMaxMs, type PeerCustody } from "../model/index.ts";
 import { type Guard, withCustody } from "./guard.ts";
 
@@ -21,6 +21,15 @@ export function acceptBound(state: Guard, { forMs, isGrace }: LeaseBound, now: I
   if (peer.holdsBack) return { ...state, boundAt: toldAt };
   const rightEndsAt = isGrace ? (inherited ?? toldAt) : toldAt + marginMs(state);
   return withCustody({ ...state, boundAt: toldAt }, { rightEndsAt });
+}
+
+/**
+ * `rightEndsAt` when the agent fails. A new guard keeps the time that it had to wait for its terms,
+ * and no successor gets that time again.
+ */
+export function findRightEndWithoutAgent({ custody }: Guard): Instant | null {
+  const { peer, rightEndsAt, termsDueAt } = custody;
+  return termsDueAt === null || peer.holdsBack ? rightEndsAt : earlier(termsDueAt, rightEndsAt);
 }
 
 /** `rightEndsAt` after news of the peer. One that holds back stands in for the witness. */
