@@ -217,9 +217,9 @@ function publish(state: Guard, { action, reason, places }: Verdict): GuardStep {
 }
 
 /** The next time at which the custody changes by itself; null: none. */
-export function custodyDueAt({ custody, boundAt, watch, isLeaving }: Guard): Instant | null {
+export function custodyDueAt({ custody, boundAt, watch }: Guard): Instant | null {
   const { phase, sharedUntil, attempt, rightEndsAt } = custody;
-  if (phase.name === "attended") return isLeaving ? null : custody.disputedUntil;
+  if (phase.name === "attended") return null;
   const times = [phase.offersAt, phase.leavesRingAt, boundAt, sharedUntil, attempt.dueAt];
   return earliest([...times, rightEndsAt].filter((at) => at !== null && at > watch.lookedAt));
 }

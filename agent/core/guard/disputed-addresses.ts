@@ -15,7 +15,8 @@ const TURN_MS = 300;
 export function listUnsettled(state: Guard): readonly AddressPlace[] {
   const { custody, owning, ring, isPeerHeard } = state;
   if (!isPeerHeard || ring === null || custody.phase.name !== "attended") return [];
-  if (owning.agreedIn !== null && isSameRing(owning.agreedIn, ring)) return [];
+  // A later doubt is no split brain: a refresh may have erased the history of a handover.
+  if (owning.lastAgreedIn !== null && isSameRing(owning.lastAgreedIn, ring)) return [];
   const others = new Set([...custody.restorable, ...custody.cloned, ...owning.handed]);
   return listLeased(state)
     .filter((one) => !isUnseen(state, one) && !others.has(one.place.address))

@@ -255,6 +255,8 @@ export interface Farewell {
 
 /** State of the rule that ends two owners; see one-owner.ts for its arrows. */
 export interface Owning extends OwnersView {
+  /** `agreedIn`, kept through later doubts. */
+  readonly lastAgreedIn: RingId | null;
   readonly isPeerLate: boolean;
   /** Time of the next round of notices; null: nothing is in doubt. */
   readonly roundAt: Instant | null;
@@ -442,6 +444,7 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
     ahead: [],
     owning: {
       agreedIn: null,
+      lastAgreedIn: null,
       handed: [],
       tookOver: false,
       isPeerLate: false,

@@ -70,13 +70,18 @@ export function acceptView(state: Guard, view: OwnersView, now: Instant): GuardS
   const places = state.holdings
     .filter(({ lease, place }) => lease !== null && view.yielded?.includes(place.address))
     .map(({ place }) => place);
-  return andThen(noteOwning(state, view, now), (next) => giveWay(next, places, now));
+  const lastAgreedIn = view.agreedIn ?? state.owning.lastAgreedIn;
+  return andThen(noteOwning(state, { ...view, lastAgreedIn }, now), (next) =>
+    giveWay(next, places, now),
+  );
 }
 
 /** Gives up the disputed addresses when their time is up, as it would for the peer's notice. */
 export function cedeDisputed(state: Guard, now: Instant): GuardStep {
-  const { disputedUntil } = state.custody;
-  if (disputedUntil === null || now < disputedUntil || state.isLeaving) return unchanged(state);
+  const { disputedUntil, peer } = state.custody;
+  if (disputedUntil === null || state.isLeaving) return unchanged(state);
+  // It takes a later token: after a new cut, the peer may have given way unheard.
+  if (peer.namedAt === undefined || peer.namedAt < disputedUntil) return unchanged(state);
   const places = listDisputed(state);
   const ceded = [...state.owning.ceded, ...places.map((place) => ({ place, heardAt: now }))];
   const noted = withOwning(state, { ceded });

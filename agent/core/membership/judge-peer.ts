@@ -194,7 +194,7 @@ function judgeHearing(state: Membership, now: Instant): MembershipStep {
 function mustGiveWay(state: Membership, now: Instant): boolean {
   if (state.word === null || state.hasGivenWay) return false;
   // A deaf peer cannot know of two owners, whether or not its agent claims anything.
-  if (isHeldByBoth(state, state.word) && listen(state, now) === "deaf") return true;
+  if (isHeldByBoth(state, state.word) && isSurelyDeaf(state, state.word, now)) return true;
   if (!state.word.isClaim) return false;
   // A guard that keeps addresses gives way too, but not to the stale claim of a failed agent.
   const isKeeper = state.stance !== null && state.word.facts.state !== "unwell";
@@ -203,6 +203,12 @@ function mustGiveWay(state: Membership, now: Instant): boolean {
   const isShort = state.settings.isInstant === true && isPaired(state);
   const deafMs = isShort ? INSTANT_MS.suspicion : undefined;
   return listen(state, now, deafMs) === "deaf" && !isJustAwake(state, now);
+}
+
+/** Just before it counts as silence, a full cut looks like a deaf peer to both nodes. */
+function isSurelyDeaf(state: Membership, { at, since }: Word, now: Instant): boolean {
+  const unheardAtLastMs = at - Math.max(since, state.heardByPeerAt ?? since);
+  return listen(state, now) === "deaf" && 2 * unheardAtLastMs >= hearingMs(state.settings);
 }
 
 function isHeldByBoth(state: Membership, { facts }: Word): boolean {
@@ -319,16 +325,18 @@ export function viewCustody(state: Membership, known: PeerCustody, now: Instant)
     isUnwell && compareCibVersion(word.facts.cibVersion, state.facts.cibVersion) > 0;
   const renews = facts !== null && (isRenewing(facts) || undertakes);
   const holds = renews && facts.holds.length > 0 ? facts.holds : NO_ADDRESSES;
+  const namedAt = holds.length > 0 ? word?.at : undefined;
   const isSame =
     stance === known.stance &&
     isLive === known.isLive &&
     holdsBack === known.holdsBack &&
     isUnwell === known.isUnwell &&
     holds === known.holds &&
+    namedAt === known.namedAt &&
     asks === known.asks &&
     undertookAt === known.undertookAt &&
     hasNewerCib === known.hasNewerCib;
   return isSame
     ? known
-    : { stance, isLive, holdsBack, isUnwell, holds, asks, undertookAt, hasNewerCib };
+    : { stance, isLive, holdsBack, isUnwell, holds, namedAt, asks, undertookAt, hasNewerCib };
 }

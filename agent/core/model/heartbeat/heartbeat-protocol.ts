@@ -117,6 +117,8 @@ export interface PeerCustody {
   readonly isUnwell: boolean;
   /** Addresses that it renews. */
   readonly holds: readonly string[];
+  /** Arrival of the last token, if it names any. */
+  readonly namedAt?: Instant | undefined;
   /** See `GuardSignal`. */
   readonly asks: boolean;
   /** Its undertaking is no older than this; null: it gives none. */
