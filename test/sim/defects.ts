@@ -798,6 +798,20 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "crash-loop-gains-no-time",
   },
   {
+    name: "a goodbye from outside the ring replaces the witness's lease",
+    file: "witness/witness.ts",
+    right: "wasMember || !state.keepsRecords",
+    wrong: "wasMember || state.keepsRecords",
+    scenario: "goodbye-from-outside-the-ring",
+  },
+  {
+    name: "two owners take a full cut for a deaf peer",
+    file: "membership/judge-peer.ts",
+    right: "2 * unheardAtLastMs >= hearingMs(state.settings)",
+    wrong: "unheardAtLastMs >= 0",
+    scenario: "cut-amid-a-dispute",
+  },
+  {
     name: "the service watch does not undo a move that made things worse",
     file: "service-watch/decide-move.ts",
     right: "if (isWorse && stillServes &&",

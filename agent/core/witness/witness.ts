@@ -205,7 +205,7 @@ export function noteApart(
   { ring, reason, hasPeerReleased, graceMs = 0, isUnconfirmed = false, mayPeerRestore }: Loss,
   now: Instant,
 ): Witness {
-  const how = howGone(reason, hasPeerReleased);
+  const how = howGone(state, reason, hasPeerReleased);
   // An owner that gives up all it has ends the promise made to it, and both nodes know that.
   const freed = how === "goodbye" || how === "released" ? liftPromise(state) : state;
   const noted =
@@ -246,8 +246,12 @@ function forgetVictory(state: Witness): Witness {
   return { ...state, separation: separation && { ...separation, won: null, isOverruled: false } };
 }
 
-function howGone(reason: RingReason, hasReleased: boolean): PeerGone {
-  if (reason === "goodbye") return "goodbye";
+function howGone(state: Witness, reason: RingReason, hasReleased: boolean): PeerGone {
+  if (reason === "goodbye") {
+    // Only a member notes its goodbye on disk. Any other peer may come back and outwait the lease.
+    const wasMember = state.separation === null || state.separation.how === "goodbye";
+    return wasMember || !state.keepsRecords ? "goodbye" : "released";
+  }
   if (reason === "peerUnwell") return hasReleased ? "released" : "restarted";
   return reason === "peerRestarted" ? "restarted" : "lost";
 }
