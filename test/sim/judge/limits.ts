@@ -14,6 +14,8 @@ export const FENCING_FIRST_MS = 5000;
 export const FENCING_RETRY_MS = 60_000;
 /** Longest backoff for a resource that is stopped on both hosts: docs/configure/failures.md. */
 export const RECOVERY_BACKOFF_MS = 30_000;
+/** The wait for a retry that has to move a running resource, on the same page. */
+export const MOVING_RETRY_MS = 60_000;
 /** The longest wait for a provider that is not working well: docs/configure/networks.md. */
 export const PROVIDER_WAIT_MS = 90_000;
 /** `witness-promise-timeout` of new clusters: docs/configure/witness.md. */

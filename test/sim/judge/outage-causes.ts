@@ -9,6 +9,7 @@ import { percentServed } from "../world/service-probes.ts";
 import type { HostRecord } from "./host-record.ts";
 import {
   FENCING_RETRY_MS,
+  MOVING_RETRY_MS,
   mayPromiseEnd,
   PROMISE_TIMEOUT_MS,
   PROVIDER_WAIT_MS,
@@ -122,7 +123,7 @@ function mustGuardServe({ sim, site, host, peer, own, theirs }: Case): boolean {
   return Math.max(own.guardAwayAtMs, own.networkFaultAtMs, theirs.guardAwayAtMs) < sinceMs;
 }
 
-function hasFailure({ host, own, nowMs }: Case): boolean {
+function hasFailure({ site, host, peer, own, nowMs }: Case): boolean {
   const { cib } = own;
   if (host.troubles.size > 0 || host.disk.mood !== "well" || cib === null) return true;
   if (percentServed(host) < 100) return true;
@@ -130,7 +131,8 @@ function hasFailure({ host, own, nowMs }: Case): boolean {
   const faultAtMs = Math.max(own.resourceFaultAtMs, own.guardAwayAtMs);
   const failedAtMs = Math.max(own.startFailedAtMs, hasThreshold ? faultAtMs : -1);
   if (failedAtMs < host.agentStartedAtMs) return false;
-  return cib.properties["auto-recovery"] !== "true" || nowMs - failedAtMs <= RECOVERY_BACKOFF_MS;
+  const waitMs = peer.active.has(site.address) ? MOVING_RETRY_MS : RECOVERY_BACKOFF_MS;
+  return cib.properties["auto-recovery"] !== "true" || nowMs - failedAtMs <= waitMs;
 }
 
 /** Pacemaker's meaning: a failed monitor moves nothing unless there is a threshold. */
