@@ -160,7 +160,8 @@ export class SimulatedIp implements KernelAddresses {
     const silent = { kind: "unanswered", reason: "ip did not answer in time" } as const;
     const isLost = isStuck && this.#dice.happens(500);
     this.#input.push(() => {
-      const prefixLengths = isLost ? [] : this.#host.addresses.perform(task);
+      // An `ip` that has not answered in time was killed.
+      const prefixLengths = isLost || !isOpen ? [] : this.#host.addresses.perform(task);
       if (isStuck) return;
       this.#life.run(() => answer({ kind: "answered", prefixLengths, problem: null }));
     });
