@@ -21,7 +21,7 @@ suite("a lease that was asked for just before the ring changed", () => {
       assert.equal(mayAskAgain(second, ring(1)), isAgain);
       assert.equal(mayAskAgain(second, ring(2)), false, "it was asked for in this ring");
       assert.equal(mayAskAgain(second, null), false);
-      assert.equal(mayAskAgain(second, ring(1), { wasUndone: true }), false);
+      assert.equal(mayAskAgain(second, ring(1), { isOutdated: true }), false);
     });
   }
 });

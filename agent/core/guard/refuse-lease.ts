@@ -118,12 +118,12 @@ export function noteLeaseRing(
 
 /**
  * True when a lease that was refused for `asked` may be asked for again, for the present ring. An
- * addition that was undone has taken so long that its ARP check is out of date.
+ * outdated request has taken so long that its ARP check no longer counts.
  */
 export function mayAskAgain(
   { before }: LeaseRings,
   asked: RingId | null,
-  { wasUndone }: { readonly wasUndone?: true } = {},
+  { isOutdated }: { readonly isOutdated?: true } = {},
 ): boolean {
-  return !wasUndone && asked !== null && before !== null && isSameRing(asked, before);
+  return !isOutdated && asked !== null && before !== null && isSameRing(asked, before);
 }

@@ -28,6 +28,7 @@ import { type LeaseFacts, type LeaseUse, refuseLease } from "./refuse-lease.ts";
 /** From this age on a lease is renewed as soon as anything wakes this process. */
 export const RENEW_AFTER_MS = 390;
 const REMOVE_TRIES = 3;
+const IP_HANGS = "not added, because ip hangs";
 
 type TurnOf<Kind extends Turn["kind"]> = Turn & { readonly kind: Kind };
 type Asked = GuardEvent & { readonly kind: "leaseAsked" };
@@ -168,7 +169,7 @@ export function endTask(
   const { kind } = told.answer;
   const hasHung = kind === "unanswered" || (kind === "refused" && turn?.kind === "remove");
   // The ARP check of an addition that has waited for that is out of date.
-  const holding = hasHung ? refuseAdditions(before, "not added, because ip hangs") : before;
+  const holding = hasHung ? refuseAdditions(before, IP_HANGS) : before;
   switch (turn?.kind) {
     case "add":
       return endAdding(state, { holding, turn, told }, now);
@@ -250,7 +251,8 @@ function endAdding(
   const { requestId, request, place } = turn.asked;
   const named = (reason: string) => `${request.ip} on ${request.nic}: ${reason}`;
   if (answer.kind === "refused") {
-    return finish(state, holding, tellLate(requestId, named(answer.reason)));
+    const isOutdated = turn.refusal === IP_HANGS;
+    return finish(state, holding, tellLate(requestId, named(answer.reason), isOutdated));
   }
   const tookMs = now - writtenAt;
   const isLate = tookMs > lifetimeMs(state);
@@ -349,8 +351,9 @@ function tellHeld(requestId: number, problem: string | null): readonly GuardEffe
   return [{ kind: "report", report: { kind: "leaseHeld", requestId, problem } }];
 }
 
-function tellLate(requestId: number, problem: string): readonly GuardEffect[] {
-  return [{ kind: "report", report: { kind: "leaseHeld", requestId, problem, isLate: true } }];
+function tellLate(requestId: number, problem: string, isOutdated: boolean): readonly GuardEffect[] {
+  const failure = { problem, isLate: true, ...(isOutdated && { isOutdated }) } as const;
+  return [{ kind: "report", report: { kind: "leaseHeld", requestId, ...failure } }];
 }
 
 function tellRemoved(
@@ -363,11 +366,8 @@ function tellRemoved(
       return [
         { kind: "report", report: { kind: "leaseReleased", requestId: cause.requestId, problem } },
       ];
-    case "addedInVain": {
-      const failure = { problem: cause.problem, isLate: true, wasUndone: true } as const;
-      const report = { kind: "leaseHeld", requestId: cause.requestId, ...failure } as const;
-      return [{ kind: "report", report }];
-    }
+    case "addedInVain":
+      return tellLate(cause.requestId, cause.problem, true);
     case "lost":
     case "all": {
       if (cause.reason === null) return [];

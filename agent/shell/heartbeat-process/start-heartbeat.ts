@@ -51,8 +51,8 @@ export interface LeaseTrouble {
    * released is no longer renewed, but its removal is not confirmed.
    */
   readonly isLate: boolean;
-  /** The address was sent to the kernel, and has been removed again. */
-  readonly wasUndone?: true;
+  /** It was undone, or has waited for an `ip` that hung: its ARP check no longer counts. */
+  readonly isOutdated?: true;
 }
 
 const HAS_ENDED: LeaseTrouble = { problem: "the heartbeat process has ended", isLate: false };
@@ -301,12 +301,16 @@ function askLease(client: Client, ask: (requestId: number) => void): Promise<Lea
 
 function answerRequest(
   client: Client,
-  { requestId, problem, wasUndone }: Omit<HeartbeatReport & { readonly kind: "leaseHeld" }, "kind">,
+  {
+    requestId,
+    problem,
+    isOutdated,
+  }: Omit<HeartbeatReport & { readonly kind: "leaseHeld" }, "kind">,
   isLate: boolean,
 ): void {
   const resolve = client.requests.get(requestId);
   client.requests.delete(requestId);
-  resolve?.(problem === null ? null : { problem, isLate, ...(wasUndone && { wasUndone }) });
+  resolve?.(problem === null ? null : { problem, isLate, ...(isOutdated && { isOutdated }) });
 }
 
 function end(client: Client, text: string): void {

@@ -10,7 +10,7 @@ import type {
 } from "../../../agent/core/model/index.ts";
 
 /** Called once with what went wrong; null: nothing did. */
-type Told = (problem: string | null, how?: { readonly wasUndone?: true }) => void;
+type Told = (problem: string | null, how?: { readonly isOutdated?: true }) => void;
 
 /** What the client needs: the pipe to the process, and the host's clock. */
 export interface LeaseClientPorts {
@@ -38,7 +38,10 @@ export class LeaseClient {
         return true;
       case "leaseHeld":
       case "leaseReleased":
-        this.#requests.get(report.requestId)?.(report.problem, "wasUndone" in report ? report : {});
+        this.#requests.get(report.requestId)?.(
+          report.problem,
+          "isOutdated" in report ? report : {},
+        );
         this.#requests.delete(report.requestId);
         return true;
       case "ringChanged":

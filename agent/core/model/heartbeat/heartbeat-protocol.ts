@@ -365,8 +365,8 @@ export type HeartbeatReport =
       readonly problem: string | null;
       /** The problem is one of this moment, such as a stall: the kernel has refused nothing. */
       readonly isLate?: true;
-      /** The address was sent to the kernel, and has been removed again. */
-      readonly wasUndone?: true;
+      /** It was undone, or has waited for an `ip` that hung: its ARP check no longer counts. */
+      readonly isOutdated?: true;
     }
   /** The renewal has ended; with a problem the address may still be there. */
   | { readonly kind: "leaseReleased"; readonly requestId: number; readonly problem: string | null }
