@@ -406,6 +406,13 @@ const COMMANDS: readonly Command[] = [
     },
   },
   {
+    form: /^ask (a|b): reset the failcount of (\w+) on (a|b)$/,
+    run: (sim, [asked, resource = "", node = ""]) => {
+      const command = { kind: "failcountReset", resource, node } as const;
+      ask(sim, sideOf(asked), { kind: "command", command, by: "admin", atWallMs: 0 });
+    },
+  },
+  {
     form: /^ask (a|b): cleanup$/,
     run: (sim, [node]) => {
       const command = { kind: "cleanup", resource: null, node: null } as const;

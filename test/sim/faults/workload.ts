@@ -212,6 +212,9 @@ export function ask(sim: Simulation, side: Side, request: ApiRequest): boolean {
     sim.checks.noteCleanup(host, resource);
     if (resource !== null) sim.doubles.noteRefreshed(resource);
   }
+  if (request.kind === "command" && request.command.kind === "failcountReset") {
+    sim.checks.noteFailcountReset(request.command.resource, request.command.node);
+  }
   const dated = "atWallMs" in request ? { ...request, atWallMs: host.wallMs() } : request;
   agent.ask(dated, (reply) => {
     if (reply.kind === "applied") {

@@ -186,6 +186,11 @@ export class Checks {
     for (const { name } of this.#sim.hosts) this.#failedStops.delete(`${name} ${named}`);
   }
 
+  /** The reset of a failcount is a cleanup of one resource on one node. */
+  noteFailcountReset(resource: ResourceId | null, node: string | null): void {
+    this.#failedStops.delete(`${node} ${resource}`);
+  }
+
   /** Doubts about what a node stopped end with its processes. */
   forgetStops(host: Host): void {
     const isOfHost = (key: string): boolean => key.startsWith(`${host.name} `);
