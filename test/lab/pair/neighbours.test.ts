@@ -14,7 +14,7 @@ suite("pair: neighbour entries", function () {
   teardown(() => pair?.lab.close());
 
   for (const { family, firstIp, secondIp } of FAMILIES) {
-    test(`the first token is answered without waiting for the kernel's retry: ${family}`, async () => {
+    test(`the first token is answered before the kernel's retry: ${family}`, async () => {
       pair = await openPair();
       const { lab, first, second } = pair;
       await formPair(pair, `ip1 addr=${firstIp} ip2 addr=${secondIp}`);
