@@ -765,8 +765,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a guard without an agent gives up addresses that its deaf peer lacks",
     file: "guard/decide-custody.ts",
-    right: "peerOnlyHolds.length === 0 ||",
-    wrong: "peerOnlyHolds.length >= 0 ||",
+    right: "peerOnlyHolds.length > 0 &&",
+    wrong: "peerOnlyHolds.length < 0 &&",
     scenario: "deaf-peer-holds-one-of-two",
   },
   {

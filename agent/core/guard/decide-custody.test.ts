@@ -69,6 +69,15 @@ suite("restoring an address", () => {
   });
 });
 
+test("a deaf peer whose token is full may hold addresses that it does not name", () => {
+  const keeper = stepGuard(released(), { kind: "timePassed" }, NOW).state;
+  const decide = (length: number) => {
+    const peerOnlyHolds = Array.from({ length }, (_each, at) => `192.0.2.${100 + at}`);
+    return decideCustody(keeper, { kind: "evicted", peerOnlyHolds }, NOW).action;
+  };
+  assert.deepEqual([decide(15), decide(16)], ["keep", "release"]);
+});
+
 suite("an undertaking", () => {
   const hear = (state: Guard, asks: boolean) =>
     stepGuard(state, { kind: "peerChanged", peer: { ...PEER, asks } }, NOW).state;

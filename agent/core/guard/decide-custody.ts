@@ -3,7 +3,7 @@
  * agent's own requests, and a lease that the kernel has ended, bypass it.
  */
 import { earlier, type Instant } from "../../../base/index.ts";
-import type { AddressPlace } from "../model/index.ts";
+import { type AddressPlace, TOKEN_HOLDS_MAX } from "../model/index.ts";
 import {
   type Absence,
   type Guard,
@@ -93,7 +93,8 @@ function decideTriggered(state: Guard, trigger: Trigger): Verdict | null {
     }
     case "evicted": {
       const { peerOnlyHolds } = trigger;
-      if (peerOnlyHolds.length === 0 || !isKeeper(state)) return releaseAll(state, trigger.kind);
+      const namesAll = peerOnlyHolds.length > 0 && peerOnlyHolds.length < TOKEN_HOLDS_MAX;
+      if (!namesAll || !isKeeper(state)) return releaseAll(state, trigger.kind);
       // That peer will not start the other addresses, and there is no agent here that would.
       const shared = listShared(state, peerOnlyHolds);
       return shared.length > 0 ? release("outranked", shared) : null;
