@@ -331,8 +331,17 @@ export class Doubles {
     const isUnanswered =
       this.#wasApart || isFresh || (ip !== null && this.#isLeft(other, resource));
     if (isUnanswered && this.#letsBothServe(other)) return "no answer could come";
-    const isUnended = this.#isUnended(other, resource) || this.#endsStartAfterHang(host);
+    const isUnended =
+      this.#isUnended(other, resource) ||
+      this.#endsStartAfterHang(host) ||
+      this.#hasMissedMaintenance(host, other);
     return ip === null && isUnended ? "a server that nothing ends" : null;
+  }
+
+  /** Only the other host has maintenance on its disk, and its agent is too new to know that. */
+  #hasMissedMaintenance(host: Host, other: Host): boolean {
+    const isSet = ({ disk }: Host) => disk.content.cib?.properties["maintenance-mode"] === "true";
+    return isSet(other) && !isSet(host) && !this.#sim.meetings.wasPeerSeen(other);
   }
 
   /** An agent that hung amid a start could not stop that server either. A watchdog could. */
