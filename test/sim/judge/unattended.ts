@@ -109,8 +109,11 @@ export class Unattended {
     if (percentServed(host) < 100 || (isInForce && mood !== "works") || lacksPath) {
       seen.notReadyAt = this.#now;
     }
-    const standby = host.disk.content.cib?.nodes[host.side]?.attributes["standby"];
-    if (standby !== "on" || host.disk.mood !== "well") seen.notInStandbyAt = this.#now;
+    const says = (cib: Cib | null) => cib?.nodes[host.side]?.attributes["standby"] === "on";
+    // The agent may have adopted a newer configuration that its disk could not take.
+    const isStandby =
+      says(host.disk.content.cib) && says(this.#sim.availability.records[host.side].cib);
+    if (!isStandby || host.disk.mood !== "well") seen.notInStandbyAt = this.#now;
   }
 
   #checkGives(host: Host): void {
