@@ -207,7 +207,7 @@ export type Turn =
       readonly kind: "add";
       readonly asked: GuardEvent & { readonly kind: "leaseAsked" };
       /** Reason why the address must not be added after all; null: it may. */
-      readonly refusal: string | null;
+      readonly refusal: "released" | "ipHangs" | null;
       readonly isFresh: boolean;
     }
   | {

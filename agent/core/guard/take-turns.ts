@@ -28,7 +28,10 @@ import { type LeaseFacts, type LeaseUse, refuseLease } from "./refuse-lease.ts";
 /** From this age on a lease is renewed as soon as anything wakes this process. */
 export const RENEW_AFTER_MS = 390;
 const REMOVE_TRIES = 3;
-const IP_HANGS = "not added, because ip hangs";
+const REFUSALS = {
+  released: "released before it was added",
+  ipHangs: "not added, because ip hangs",
+} as const;
 
 type TurnOf<Kind extends Turn["kind"]> = Turn & { readonly kind: Kind };
 type Asked = GuardEvent & { readonly kind: "leaseAsked" };
@@ -69,11 +72,11 @@ export function releasePlaces(
 /** Ends the lease at once, and queues the removal of the address. */
 export function releasePlace(state: Guard, place: AddressPlace, cause: RemovalCause): GuardStep {
   const before = find(state, place);
-  const refused = refuseAdditions(endLease(before), "released before it was added");
+  const refused = refuseAdditions(endLease(before), "released");
   return takeTurn(put(state, refused), place, removal(cause));
 }
 
-function refuseAdditions(holding: Holding, refusal: string): Holding {
+function refuseAdditions(holding: Holding, refusal: keyof typeof REFUSALS): Holding {
   const turns = holding.turns.map((turn) =>
     turn.kind === "add" && turn.refusal === null ? { ...turn, refusal } : turn,
   );
@@ -141,18 +144,17 @@ export function refuseTurn(state: Guard, { turns, lease }: Holding, now: Instant
   const [turn] = turns;
   if (turn?.kind === "add") {
     const { askedIn, askedAt } = turn.asked;
+    const refusal = turn.refusal && REFUSALS[turn.refusal];
     if (state.custody.undertaking !== null && lease === null) {
       return "the peer is putting its addresses back";
     }
     if (isRestoring(turn)) {
       const isOutdated = !isKeeper(state) || now >= askedAt + UNDERTAKING_FRESH_MS;
-      return isOutdated
-        ? "too late to put it back"
-        : (turn.refusal ?? refuseUse(state, "renew", FRESH));
+      return isOutdated ? "too late to put it back" : (refusal ?? refuseUse(state, "renew", FRESH));
     }
     const gapMs = now - state.watch.lookedAt;
     const facts = { ...FRESH, askedIn, askedAgoMs: now - askedAt, gapMs };
-    return turn.refusal ?? refuseUse(state, "begin", facts);
+    return refusal ?? refuseUse(state, "begin", facts);
   }
   if (turn?.kind !== "extend") return null;
   return refuseUse(state, "stay", { ...FRESH, renewedAgoMs: now - turn.lease.renewedAt });
@@ -169,7 +171,7 @@ export function endTask(
   const { kind } = told.answer;
   const hasHung = kind === "unanswered" || (kind === "refused" && turn?.kind === "remove");
   // The ARP check of an addition that has waited for that is out of date.
-  const holding = hasHung ? refuseAdditions(before, IP_HANGS) : before;
+  const holding = hasHung ? refuseAdditions(before, "ipHangs") : before;
   switch (turn?.kind) {
     case "add":
       return endAdding(state, { holding, turn, told }, now);
@@ -251,7 +253,7 @@ function endAdding(
   const { requestId, request, place } = turn.asked;
   const named = (reason: string) => `${request.ip} on ${request.nic}: ${reason}`;
   if (answer.kind === "refused") {
-    const isOutdated = turn.refusal === IP_HANGS;
+    const isOutdated = turn.refusal === "ipHangs";
     return finish(state, holding, tellLate(requestId, named(answer.reason), isOutdated));
   }
   const tookMs = now - writtenAt;
