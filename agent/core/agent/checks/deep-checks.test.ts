@@ -188,6 +188,18 @@ suite("a deep check that fails", () => {
     assert.equal(resultOf(gone), "0");
   });
 
+  test("another error of the gateway is recorded, and only another verdict warns again", () => {
+    const warnings = ({ effects }: AgentStep) =>
+      effects.filter((one) => one.kind === "log" && one.event === "deepCheckJudged").length;
+    const reason = "page: answered 502";
+    const first = answered(reported(monitoring(PAIR, met), 190, { reason }), DOWN);
+    const other = answered(reported(first.state, 190), DOWN);
+    assert.match(resultOf(other), /answered 503$/);
+    const unknown = answered(reported(other.state, 190), null);
+    const relapse = answered(reported(reported(other.state, 0).state, 190), DOWN);
+    assert.deepEqual([first, other, unknown, relapse].map(warnings), [1, 0, 1, 1]);
+  });
+
   test("a peer that does not answer in time is waited for no longer", () => {
     const asked = reported(monitoring(PAIR, met), 1);
     const early = settleDeepChecks(asked.state, NOW + TIMEOUT_MS / 2 - 1);

@@ -19,8 +19,10 @@ import {
   listPrimitives,
   type OnFail,
   type OperationOutcome,
+  type OperationRecord,
   type OperationReport,
   type OperationRequest,
+  type ResourceId,
 } from "../../model/index.ts";
 import { planOperationOn } from "../../scheduler/index.ts";
 import { compareFindings, type DeepComparison } from "../../service-watch/index.ts";
@@ -182,19 +184,41 @@ function conclude(state: AgentState, answer: DeepFinding | null, now: Instant): 
   const compared = isAlone(freed) ? "alone" : compareFindings(first.deep, answer);
   const counted = judge(freed, { held: first, verdict: compared, order: open.order }, now);
   const isEnd = endsService(freed, open.order, counted, clock);
-  const verdict = isEnd ? "alone" : compared;
+  const verdict: Verdict = isEnd ? "alone" : compared;
   const report = isEnd ? judge(freed, { held: first, verdict, order: open.order }, now) : counted;
   const { resource } = open.order;
   const isLeftToWatch = verdict === "onlyHere" && !canMove(freed, open.order, now);
   const noted = runOptional(freed, "watch", now, () =>
     withoutEffects(isLeftToWatch ? noteDeepFault(freed, resource, now) : freed),
   );
-  if (isKnown(noted.state, open, report)) return noted;
-  const fields = { resource, verdict, peer: state.identity.peer.name };
+  const recorded = findRecorded(noted.state, open, report.outcome);
+  if (recorded?.reason === report.reason) return noted;
+  const judged = { orderId: report.orderId, resource, verdict, hasLasted: recorded !== undefined };
   return inTurn(noted.state, [
-    (next) => perform(next, ...noted.effects, log("warning", "deepCheckJudged", fields)),
+    (next) => perform(next, ...noted.effects),
+    (next) => warnOfVerdict(next, judged),
     (next) => finishOperation(next, report, clock),
   ]);
+}
+
+/** A fault of both nodes is one warning, even if dying backends cause one error after another. */
+function warnOfVerdict(
+  state: AgentState,
+  judged: {
+    readonly orderId: number;
+    readonly resource: ResourceId;
+    readonly verdict: Verdict;
+    readonly hasLasted: boolean;
+  },
+): AgentStep {
+  const { orderId, resource, verdict, hasLasted } = judged;
+  const { alike = [] } = state.deepQueries;
+  if (verdict === "alike" && hasLasted && alike.includes(orderId)) return withoutEffects(state);
+  const others = alike.filter((id) => id !== orderId && state.orders.has(id));
+  return perform(
+    withQueries(state, { alike: verdict === "alike" ? [...others, orderId] : others }),
+    log("warning", "deepCheckJudged", { resource, verdict, peer: state.identity.peer.name }),
+  );
 }
 
 function judge(
@@ -268,19 +292,18 @@ function endsService(
   );
 }
 
-/** True for a result that is recorded already: monitors repeat it, but it is news only once. */
-function isKnown(
+/** The record of this monitor, if it has that outcome already. A result is news only once. */
+function findRecorded(
   { localHistory }: AgentState,
   { order, callId }: OpenOrder,
-  { outcome, reason }: { readonly outcome: OperationOutcome; readonly reason: string },
-): boolean {
+  outcome: OperationOutcome,
+): OperationRecord | undefined {
   const own = localHistory.resources.find(({ resource }) => resource === order.resource);
-  return (own?.records ?? []).some(
+  return own?.records.findLast(
     (record) =>
       record.operation === order.operation &&
       record.intervalMs === order.intervalMs &&
       record.callId === callId &&
-      record.reason === reason &&
       isOutcomeEqual(record.outcome, outcome),
   );
 }

@@ -83,6 +83,8 @@ export interface HeldReport {
 export interface DeepQueries {
   /** One for each order, oldest first; the peer is asked about the first. */
   readonly held: readonly HeldReport[];
+  /** Ids of the orders whose last failure was the same on both nodes; absent: none. */
+  readonly alike?: readonly number[];
   readonly asked: {
     readonly askId: number;
     /** The ring of the query; no answer comes in a later one. */
