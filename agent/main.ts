@@ -20,6 +20,7 @@ import { Malfunctions } from "./shell/malfunctions.ts";
 import { type ClusterFiles, readClusterFiles } from "./shell/read-cluster-files.ts";
 import { isSupervised } from "./shell/supervisor.ts";
 import { tryWitness } from "./shell/try-witness.ts";
+import { readUnmanagedMark } from "./shell/unmanaged-mark.ts";
 
 const EXIT_REFUSED = 2;
 const EXIT_NO_PERMISSION = 3;
@@ -93,6 +94,7 @@ function main(): void {
     ...startOf(files, disk),
     isPeerFenced: takePeerMark(folders.runFolder, "peer-fenced"),
     wasUnblocked: takePeerMark(folders.runFolder, "quorum-unblocked"),
+    unmanagedOnBoth: readUnmanagedMark(folders.runFolder),
   };
   const node = { start, files, log, events, disk, release: RELEASE, environment: process.env };
   const programFolder = dirname(realpathSync(process.argv[1] ?? "."));
@@ -128,6 +130,7 @@ function startOf(files: ClusterFiles, disk: ClusterDisk): AgentStart {
     cib,
     setAside: disk.listSetAside(),
     cibNotes: disk.readNotes(),
+    leftOnPeer: disk.readLeftOnPeer(),
     unshared: disk.readUnshared(),
     diskProblem: problem,
     isSupervised: isSupervised(process.env),

@@ -84,6 +84,7 @@ const PERFORM: { readonly [Kind in EffectKind]: Perform<Kind> } = {
     disk.writeCib(effect, (problem) =>
       post({ kind: "cibWritten", writeId: effect.writeId, problem }),
     ),
+  writeLeftOnPeer: ({ ids }, { disk, log }) => disk.writeLeftOnPeer(ids, logFailure(log)),
   writeUnshared: ({ changes }, { disk, log }) => disk.writeUnshared(changes, logFailure(log)),
   setAsideCib: (effect, { disk, log }) => disk.setAside(effect, effect.label, logFailure(log)),
   dropSetAside: ({ name }, { disk, log }) => disk.dropSetAside(name, logFailure(log)),

@@ -55,6 +55,7 @@ import { openReportParts } from "../shell/report-parts.ts";
 import { RunningProbes } from "../shell/service-probes/index.ts";
 import { openDeepLooks, openMonitorTrials } from "../shell/trial-calls.ts";
 import { UnitStops } from "../shell/unit-stops.ts";
+import { keepUnmanagedMark } from "../shell/unmanaged-mark.ts";
 import { openWitness } from "../shell/witnesses.ts";
 import { BackendKeeper } from "./backend-keeper.ts";
 import { ConnectionKeeper } from "./connection-keeper.ts";
@@ -292,6 +293,7 @@ function withTurnEnds(clock: Clock, parts: NodeParts, strays: StrayAddresses): C
   let before: AgentState | undefined;
   const noteFenced = keepPeerMark(parts.settings.runFolder, "peer-fenced");
   const noteUnblocked = keepPeerMark(parts.settings.runFolder, "quorum-unblocked");
+  const noteUnmanaged = keepUnmanagedMark(parts.settings.runFolder, parts.settings.log.write);
   return {
     ...clock,
     wakeAt: (at) => {
@@ -302,6 +304,7 @@ function withTurnEnds(clock: Clock, parts: NodeParts, strays: StrayAddresses): C
       if (before && state && !hasSameStrayContext(before, state)) strays.lookAgain();
       if (state) noteFenced(isPeerFenced(state) && state.stopping === null, clock.now());
       if (state) noteUnblocked(isUnblocked(state) && state.stopping === null, clock.now());
+      if (state) noteUnmanaged(state.unmanagedOnBoth, clock.now());
       before = state;
     },
   };

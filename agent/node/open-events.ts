@@ -217,6 +217,7 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
   rehearsalFailed: "the rehearsal of a takeover failed",
   restartFailed: "lb-agent could not restart itself",
   routesUnkept: "routes from a virtual address were not restored",
+  unmanagedUnsaved: "the list of unmanaged resources was not saved",
   watchRefused: "a resource is not fully watched",
 };
 /** Fields that are sentences themselves. */

@@ -173,6 +173,8 @@ export interface Disk {
   dropSetAside(name: string, done: (problem: string | null) => void): void;
   /** Stores the promises about the witness durably. Storing none needs no free space. */
   writePromises(promises: StoredPromises, done: (problem: string | null) => void): void;
+  /** Remembers the unmanaged resources that the peer holds. */
+  writeLeftOnPeer(ids: readonly ResourceId[], done: (problem: string | null) => void): void;
   /** Remembers the highest ring sequence number seen. */
   writeRingSeq(seq: number, done: (problem: string | null) => void): void;
 }

@@ -14,6 +14,7 @@ import { asObject, codeOf, messageOf } from "../../base/index.ts";
 import {
   type CibNotes,
   NO_NOTES,
+  type ResourceId,
   renderCibVersion,
   type SetAsideCopy,
   type StoredPromises,
@@ -41,6 +42,8 @@ const RING_FILE = "ring-seq.json";
 const RING_KIND = "lb-cluster-ring-seq";
 const PROMISES_FILE = "witness-promises.json";
 const PROMISES_KIND = "lb-cluster-witness-promises";
+const LEFT_FILE = "left-on-peer.json";
+const LEFT_KIND = "lb-cluster-left-on-peer";
 const FOLDER_MODE = 0o750;
 const LABEL_MAX_CHARACTERS = 64;
 /** Copies of one version and label with different contents. */
@@ -126,7 +129,7 @@ export class ClusterDisk implements Disk {
 
   /** Changes of the CIB that no other node has. */
   readUnshared(): readonly UnsharedChange[] {
-    return readUnshared(this.#folder);
+    return decodeUnshared(readOptional(join(this.#folder, UNSHARED_FILE), UNSHARED_KIND));
   }
 
   /** An unreadable file may have held a promise of this node, and proves none of the peer. */
@@ -154,6 +157,16 @@ export class ClusterDisk implements Disk {
     this.#writes.add({ what: PROMISES_FILE, write, afterFailure: "drop" }, done);
   }
 
+  /** The unmanaged resources that the peer held; none if the file is missing or damaged. */
+  readLeftOnPeer(): readonly ResourceId[] {
+    const ids = readOptional(join(this.#folder, LEFT_FILE), LEFT_KIND);
+    return Array.isArray(ids) ? ids.map(String) : [];
+  }
+
+  writeLeftOnPeer(ids: readonly ResourceId[], done: (problem: string | null) => void): void {
+    this.#writeList({ file: LEFT_FILE, kind: LEFT_KIND }, ids, done);
+  }
+
   writeCib({ cib, notes }: NotedCib, done: (problem: string | null) => void): void {
     // Sealed at once: what is written is what was given, whatever happens meanwhile.
     const text = sealCib(cib, notes);
@@ -166,12 +179,22 @@ export class ClusterDisk implements Disk {
   }
 
   writeUnshared(changes: readonly UnsharedChange[], done: (problem: string | null) => void): void {
-    const path = join(this.#folder, UNSHARED_FILE);
+    this.#writeList({ file: UNSHARED_FILE, kind: UNSHARED_KIND }, changes, done);
+  }
+
+  /** An empty list is stored by removing the file. */
+  #writeList(
+    { file, kind }: { readonly file: string; readonly kind: string },
+    list: readonly unknown[],
+    done: (problem: string | null) => void,
+  ): void {
+    const path = join(this.#folder, file);
     const write = async (): Promise<void> => {
-      if (changes.length > 0) await replaceFile(path, sealRecord(UNSHARED_KIND, changes));
-      else await unlink(path).catch(ignoreMissing);
+      if (list.length > 0) return replaceFile(path, sealRecord(kind, list));
+      await unlink(path).catch(ignoreMissing);
+      await syncFolder(this.#folder);
     };
-    this.#writes.add({ what: UNSHARED_FILE, write, afterFailure: "latest" }, done);
+    this.#writes.add({ what: file, write, afterFailure: "latest" }, done);
   }
 
   setAside({ cib, lost }: LostCib, label: string, done: (problem: string | null) => void): void {
@@ -297,7 +320,8 @@ function hasFile(folder: string, name: string): boolean {
 
 function cleanLeftovers({ folder, log }: DiskPorts): void {
   for (const name of readdirSync(folder)) {
-    if (!/^(cib|ring-seq|unshared)/.test(name) || !name.endsWith(TEMPORARY_SUFFIX)) continue;
+    if (!/^(cib|ring-seq|unshared|left-on-peer)/.test(name) || !name.endsWith(TEMPORARY_SUFFIX))
+      continue;
     try {
       unlinkSync(join(folder, name));
       log({ level: "info", event: "diskCleaned", fields: { file: name } });
@@ -332,13 +356,13 @@ function readRingSeq(folder: string): RingSeqOnDisk {
   return { kind: "damaged", problem: `${RING_FILE}: not a whole number` };
 }
 
-/** Reads the changes in that file; none if it cannot be read, because they are only informative. */
-function readUnshared(folder: string): readonly UnsharedChange[] {
+/** The content of a record without which an agent can still start; null: it cannot be read. */
+function readOptional(path: string, kind: string): unknown {
   try {
-    const opened = openRecord(UNSHARED_KIND, readFileSync(join(folder, UNSHARED_FILE), "utf8"));
-    return opened.kind === "good" ? decodeUnshared(opened.content) : [];
+    const opened = openRecord(kind, readFileSync(path, "utf8"));
+    return opened.kind === "good" ? opened.content : null;
   } catch {
-    return [];
+    return null;
   }
 }
 

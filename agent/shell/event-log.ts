@@ -364,6 +364,7 @@ export type ShellEventName =
   | "routesUnkept"
   | "unitBack"
   | "unitStops"
+  | "unmanagedUnsaved"
   | "watchRefused";
 
 /** Every name that a line of the log can have. */

@@ -52,6 +52,7 @@ const EVENTS: Readonly<Record<ShellEventName, Reported | null>> = {
   routesUnkept: { what: "routes from a virtual address could not be restored" },
   unitBack: null,
   unitStops: null,
+  unmanagedUnsaved: { what: "the list of unmanaged resources was not saved for the next agent" },
   watchRefused: { what: "a resource could not be watched between its monitors" },
 };
 const BY_NAME = new Map(Object.entries(EVENTS));

@@ -314,6 +314,7 @@ export class Simulation {
     const isMarked =
       agent !== null && agent.state().stopping === null && isUnblocked(agent.state());
     host.unblockedAtMs = isMarked ? (agent.hungAtMs ?? this.timeline.nowMs) : null;
+    if (agent !== null) host.unmanagedOnBoth = agent.state().unmanagedOnBoth;
     agent?.end();
     host.disk.abandon();
   }

@@ -42,6 +42,7 @@ import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.
 import { settleOffer } from "./takeover/fail-static.ts";
 import { ownLinkDeadline, settleOwners, settleOwnLink } from "./takeover/give-way.ts";
 import { settleTerms } from "./takeover/guard-terms.ts";
+import { settleLeftOnPeer } from "./takeover/left-on-peer.ts";
 import {
   pingMember,
   settleArbitration,
@@ -111,6 +112,7 @@ const REPORT: readonly Pass[] = [
   settleLosses,
   shareFencings,
   settleKept,
+  settleLeftOnPeer, // Reads the list of the pass before.
   settlePauses,
   optional("status", settleWithheld),
   pingMember,

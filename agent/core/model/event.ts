@@ -222,6 +222,7 @@ export type AgentEffect =
   /** Delete a copy that was set aside, once none of its changes is missing. */
   | { readonly kind: "dropSetAside"; readonly name: string }
   | { readonly kind: "writePromises"; readonly promises: StoredPromises }
+  | { readonly kind: "writeLeftOnPeer"; readonly ids: readonly ResourceId[] }
   | { readonly kind: "writeRingSeq"; readonly seq: number }
   | { readonly kind: "runOperation"; readonly orderId: number; readonly order: OperationRequest }
   | {

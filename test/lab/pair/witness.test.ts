@@ -4,6 +4,7 @@ import { type Host, monotonicMs, VIRTUAL_IP } from "../index.ts";
 import { longestDoubleOwnerMs, Watch } from "../watch/index.ts";
 import { DEVICE, Etcd, FIND_ETCD, LOSE_ETCD } from "./etcd.ts";
 import {
+  agentPid,
   formGuidePair,
   must,
   openPair,
@@ -14,6 +15,7 @@ import {
   untilServedBy,
   untilServing,
   untilStatus,
+  untilTrue,
   whoServes,
 } from "./pair.ts";
 import { startEachTestSettled } from "./starting-state.ts";
@@ -110,6 +112,42 @@ suite("pair: a witness decides between nodes that do not hear each other", funct
     await answers(active);
     await pair.lab.healNetwork();
     assert.equal((await untilServing(pair)).name, active.name);
+  });
+
+  test("what was in maintenance at a cut stays put, over restarts on both sides", async () => {
+    const active = await untilServing(pair);
+    const standby = pair.lab.peerOf(active);
+    await must(active, "lbctl property set maintenance-mode=true");
+    await must(active, "nft -f -", LOSE_ETCD);
+    const cutAt = monotonicMs();
+    await pair.lab.cutHosts();
+    await untilStatus(standby, "the owner is lost", ({ nodes }) =>
+      nodes.some(({ isOnline }) => !isOnline),
+    );
+    await must(standby, "lbctl property set maintenance-mode=false");
+    await standby.crash();
+    await standby.boot();
+    await pair.lab.cutHosts();
+    const pid = agentPid(active);
+    process.kill(pid, "SIGKILL");
+    await untilTrue("the agent has ended", () =>
+      active.processes().every((one) => one.pid !== pid),
+    );
+    for (const host of [active, standby]) await must(host, "lbctl cluster start");
+    await untilStatus(standby, "it has read from the disk what the owner keeps", ({ findings }) =>
+      findings.some(({ code, resource }) => code === "left-active" && resource === "virtual_ip"),
+    );
+    await untilStatus(active, "it has given up on the witness", ({ findings }) =>
+      findings.some(({ code }) => code === "witness-withholds"),
+    );
+    assert.deepEqual(
+      ownersSince(cutAt).filter(({ owners }) => owners.join() !== active.name),
+      [],
+    );
+    await must(active, FIND_ETCD);
+    await answers(active);
+    await pair.lab.healNetwork();
+    await untilServing(pair);
   });
 
   test("without it nothing changes while the nodes see each other, but a warning", async () => {

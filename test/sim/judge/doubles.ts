@@ -172,6 +172,10 @@ export class Doubles {
     this.#saidStopped.add(resource);
   }
 
+  wasRefreshed(resource: ResourceId): boolean {
+    return this.#saidStopped.has(resource);
+  }
+
   /** A person says that the other host is off. */
   noteUnblocked(): void {
     this.#wasEverUnblocked = true;
@@ -331,17 +335,8 @@ export class Doubles {
     const isUnanswered =
       this.#wasApart || isFresh || (ip !== null && this.#isLeft(other, resource));
     if (isUnanswered && this.#letsBothServe(other)) return "no answer could come";
-    const isUnended =
-      this.#isUnended(other, resource) ||
-      this.#endsStartAfterHang(host) ||
-      this.#hasMissedMaintenance(host, other);
+    const isUnended = this.#isUnended(other, resource) || this.#endsStartAfterHang(host);
     return ip === null && isUnended ? "a server that nothing ends" : null;
-  }
-
-  /** Only the other host has maintenance on its disk, and its agent is too new to know that. */
-  #hasMissedMaintenance(host: Host, other: Host): boolean {
-    const isSet = ({ disk }: Host) => disk.content.cib?.properties["maintenance-mode"] === "true";
-    return isSet(other) && !isSet(host) && !this.#sim.meetings.wasPeerSeen(other);
   }
 
   /** An agent that hung amid a start could not stop that server either. A watchdog could. */

@@ -33,6 +33,8 @@ export class HostRecord {
   stopOrderedAtMs = NEVER;
   /** The resources whose stop has failed here, until they start here again. */
   readonly stopFailedAtMs = new Map<ResourceId, number>();
+  /** What the peer had in maintenance mode when the agents were last in contact. */
+  leftOnPeer: readonly ResourceId[] = [];
   readonly #sim: Simulation;
   readonly #side: Side;
   #unwritten: { cib: Cib | null; over: Cib | null; agent: Host["agent"] } | null = null;
@@ -83,6 +85,14 @@ export class HostRecord {
     if (network.provider.mood !== "works") this.providerFaultAtMs = nowMs;
     if (host.troubles.size > 0) this.resourceFaultAtMs = nowMs;
     this.#sampleUnwritten();
+    this.#sampleLeftOnPeer();
+  }
+
+  #sampleLeftOnPeer(): void {
+    const { hosts, meetings } = this.#sim;
+    if (!meetings.isOver) return;
+    const isUnmanaged = this.cib?.properties["maintenance-mode"] === "true";
+    this.leftOnPeer = isUnmanaged ? [...hosts[otherSide(this.#side)].active.keys()] : [];
   }
 
   #sampleUnwritten(): void {

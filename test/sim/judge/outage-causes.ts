@@ -55,6 +55,7 @@ const CAUSES: Readonly<Record<string, (one: Case) => boolean>> = {
   "It has no quorum": ({ sim, host }) => hasAgent(host) && !sim.checks.mayStart(host),
   "The cluster network is unreliable": isUnreliable,
   "The other host may still hold the VIP": isHeldByPeer,
+  "The other host was lost in maintenance mode": isLeftOnPeer,
   "The witness cannot decide": lacksWitness,
   "Fencing is not confirmed": lacksFencing,
   "The provider fails": ({ own, nowMs }) => nowMs - own.providerFaultAtMs <= PROVIDER_WAIT_MS,
@@ -144,6 +145,14 @@ function isRestartedThere(one: Case): boolean {
   const isThere = peer.active.has(site.address) || nowMs - lostAtMs[peer.side] <= RESTART_MS;
   const fails = (check: string): boolean => peer.troubles.get(`${server} ${check}`) === "fails";
   return isThere && (fails("monitor") || fails("deep"));
+}
+
+function isLeftOnPeer(one: Case): boolean {
+  const { sim, site, own } = one;
+  const isNeeded = (id: ResourceId): boolean =>
+    id === site.address || (sim.witness !== null && id === site.server && !isCloned(id));
+  const isLeft = own.leftOnPeer.some((id) => isNeeded(id) && !sim.doubles.wasRefreshed(id));
+  return isLeft && !arePaired(one);
 }
 
 function isStuck(one: Case): boolean {

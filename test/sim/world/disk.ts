@@ -2,6 +2,7 @@ import {
   type Cib,
   type CibNotes,
   NO_NOTES,
+  type ResourceId,
   renderCibVersion,
   type StoredPromises,
   type UnsharedChange,
@@ -24,6 +25,7 @@ export interface DiskContent {
   formerCib: Cib | null;
   readonly setAside: Cib[];
   unshared: readonly UnsharedChange[];
+  leftOnPeer: readonly ResourceId[];
   ringSeq: number;
   /** Kept in one file with it. */
   leftRing?: number;
@@ -49,6 +51,7 @@ export class SimulatedDisk {
     formerCib: null,
     setAside: [],
     unshared: [],
+    leftOnPeer: [],
     ringSeq: 0,
     promises: { isGiven: false, isHeld: false },
   };
@@ -109,6 +112,10 @@ export class SimulatedDisk {
           this.content.promises = promises;
         };
         write("promises", land, done);
+      },
+      writeLeftOnPeer: (ids) => {
+        // It takes no time here. `ClusterDisk` writes it before any later configuration.
+        this.content.leftOnPeer = ids;
       },
       writeRingSeq: (seq, done) => {
         const land = (): void => {

@@ -125,6 +125,8 @@ export class Host {
   readRecord: (() => OwnershipRecord) | null = null;
   /** When an agent last wrote the mark of `quorum unblock` into the run folder; null: none. */
   unblockedAtMs: number | null = null;
+  /** The list of unmanaged resources that the last agent has left in the run folder. */
+  unmanagedOnBoth: readonly ResourceId[] | null = null;
   readonly active = new Map<ResourceId, ActiveResource>();
   /** Addresses that are here for the moment that a renewal of what was gone takes. */
   readonly putBack = new Set<ResourceId>();
@@ -234,6 +236,7 @@ export class Host {
     this.addresses.forget();
     this.readRecord = null;
     this.unblockedAtMs = null;
+    this.unmanagedOnBoth = null;
     this.handovers = new HandoverTraces(() => this.clockMs());
     this.drains.draining.clear(); // Ends the traffic of their clients.
     this.drains = new SimulatedDrains(() => this.clockMs());

@@ -4,6 +4,7 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
+import type { ResourceId } from "../../model/index.ts";
 import { listAddresses } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { viewOf } from "../queries/effective-values.ts";
@@ -20,14 +21,27 @@ export function settleKept(state: AgentState, now: Instant): AgentStep {
   const before = kept.ids;
   // Finding unmanaged resources takes a run of the scheduler. The list cannot grow once the peer is
   // lost, so a takeover skips that run if it was empty.
-  const unmanaged = isAgreed || before.length > 0 ? [...listUnmanaged(state, now)] : [];
-  const ids = unmanaged.filter((id) => isAgreed || before.includes(id)).sort();
-  const settled = { ...state, kept: { cib, wasAgreed: isAgreed, ids } };
+  const mayInherit = state.witness !== null && state.unmanagedOnBoth?.length !== 0;
+  const isAsked = isAgreed || mayInherit || before.length > 0;
+  const unmanaged = isAsked ? [...listUnmanaged(state, now)].sort() : [];
+  const unmanagedOnBoth = state.witness && listOnBoth(state, unmanaged);
+  const ids = unmanaged.filter(
+    (id) => isAgreed || before.includes(id) || unmanagedOnBoth?.includes(id),
+  );
+  const settled = { ...state, unmanagedOnBoth, kept: { cib, wasAgreed: isAgreed, ids } };
   if (ids.join(" ") === before.join(" ")) return withoutEffects(settled);
   const ips = listAddresses(viewOf(state, now))
     .filter(({ id }) => ids.includes(id))
     .flatMap(({ parameters: { ip } }) => (ip === undefined ? [] : [ip]));
   return perform(settled, { kind: "keepAddresses", ips });
+}
+
+/** A goodbye does not count here: it binds the peer only until this agent is restarted. */
+function listOnBoth(state: AgentState, unmanaged: readonly ResourceId[]): readonly ResourceId[] {
+  if (hasPeer(state) && isMeetingOver(state)) return unmanaged;
+  // The first agent since the boot has only its disk to go by.
+  const before = state.unmanagedOnBoth ?? (state.unshared.length === 0 ? unmanaged : []);
+  return before.filter((id) => unmanaged.includes(id));
 }
 
 /**

@@ -7,6 +7,7 @@ import {
   isAddressAgent,
   type LocationConstraint,
   listPrimitives,
+  type NodeName,
   ownConstraintId,
   type Primitive,
   type ProbeTarget,
@@ -121,20 +122,24 @@ function isBeingProbed(history: ResourceHistory): boolean {
   return newest?.operation === "monitor" && newest.outcome.kind === "pending";
 }
 
-/** The configuration with a ban on this node of each address that the absent peer may hold. */
+/** The configuration with a ban on this node of each resource that the absent peer may hold. */
 export function withoutDoubted(state: AgentState, cib: Cib): Cib {
   if (hasPeer(state)) return cib;
   const isPeerHeld = decidePresence(state.arbitration) === "held";
   const isDoubted = (id: ResourceId): boolean =>
     isPeerHeld && hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id);
   const node = state.identity.local.name;
-  const away = listAddressIds(cib)
-    .filter((id) => isDoubted(id) || state.unplaced.includes(id))
-    .map((id): LocationConstraint => {
-      const name = ownConstraintId(id, "unasked", node);
-      return { kind: "location", id: name, resource: id, node, score: -INFINITY_SCORE };
-    });
+  const ids = new Set([...listAddressIds(cib).filter(isDoubted), ...state.unplaced]);
+  const away = [...ids].map((id) => banDoubted(cib, id, node));
   return away.length === 0 ? cib : { ...cib, constraints: [...cib.constraints, ...away] };
+}
+
+/** A copy of a promotable clone may run here, but not be promoted. */
+function banDoubted(cib: Cib, resource: ResourceId, node: NodeName): LocationConstraint {
+  const id = ownConstraintId(resource, "unasked", node);
+  const ban = { kind: "location", id, resource, node, score: -INFINITY_SCORE } as const;
+  const facts = cloneOf(cib, resource);
+  return facts?.isPromotable ? { ...ban, resource: facts.clone.id, role: "Promoted" } : ban;
 }
 
 export function hasFailedHere({ localHistory }: AgentState, resource: ResourceId): boolean {

@@ -1,7 +1,7 @@
 /**
  * Resources that were unmanaged when the nodes lost each other. They stay where they were last
  * seen: their host keeps them without a witness's consent, because nothing would start them again.
- * Both nodes derive the list from the same configuration, and later changes do not alter it.
+ * A change that only one node knows can make that node keep less, and never take more.
  */
 
 import type { Instant } from "../../../../base/index.ts";
@@ -9,12 +9,19 @@ import { markLeftActive } from "../../history/index.ts";
 import type { NodeHistory, ResourceId } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { listUnmanaged } from "./ask-scheduler.ts";
-import { listUnreleasedIds } from "./ownership.ts";
+import { findPrimitive } from "./effective-values.ts";
+import { listActiveExclusive, listUnreleasedIds } from "./ownership.ts";
 
 /** Lists the resources that this node keeps even without the witness's consent. */
 export function listLeftHere(state: AgentState, now: Instant): ReadonlySet<ResourceId> {
-  const atLoss = state.witness === null ? null : state.unmanagedAtLoss;
-  return atLoss ?? listUnmanaged(state, now);
+  return state.witness === null ? listUnmanaged(state, now) : new Set(state.unmanagedOnBoth);
+}
+
+/** Lists what the peer keeps by an earlier meeting, unless it is active here or was deleted. */
+export function listLeftUnseen(state: AgentState): readonly ResourceId[] {
+  return state.leftOnPeer.filter(
+    (id) => findPrimitive(state.cib, id) !== null && !listActiveExclusive(state).includes(id),
+  );
 }
 
 /** The peer's history, in which such resources count as left active there. */

@@ -60,7 +60,7 @@ export function initialAgent(start: AgentStart, now: Instant, wallMs: number): A
     ...initialRing(now),
     ...initialTakeover(identity, now, start),
     ...initialPlan(now),
-    ...initialOperations(identity),
+    ...initialOperations(identity, start),
     ...initialChanges(start, now, wallMs),
     ...NOTHING_CHECKED,
     ...initialFencing(now),

@@ -7,6 +7,7 @@ import type {
   ClusterConfig,
   ClusterNode,
   NodeName,
+  ResourceId,
   SetAsideCopy,
   StoredPromises,
   UnsharedChange,
@@ -45,6 +46,10 @@ export interface AgentStart {
   readonly isPeerFenced?: boolean;
   /** True when `quorum unblock` was in force for the agent that this one replaces. */
   readonly wasUnblocked?: boolean;
+  /** The `unmanagedOnBoth` of the previous agent since the boot; null or absent: unknown. */
+  readonly unmanagedOnBoth?: readonly ResourceId[] | null;
+  /** The stored `leftOnPeer`; absent: none. */
+  readonly leftOnPeer?: readonly ResourceId[];
   /** The last `findLeftRing` of an agent on this host; null or absent: there was none. */
   readonly leftRing?: number | null;
   /** Absent: the disk has none. */

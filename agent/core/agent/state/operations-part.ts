@@ -11,7 +11,7 @@ import {
 } from "../../model/index.ts";
 import type { Holding } from "../../replication/index.ts";
 import type { Asker } from "./asker.ts";
-import type { Identity } from "./identity.ts";
+import type { AgentStart, Identity } from "./identity.ts";
 
 /** Reason why an operation runs here; it also says who must hear of the end. */
 export type Purpose =
@@ -92,6 +92,8 @@ export interface OperationsPart {
   /** True while this node drops resources that it must not have. */
   readonly isDropping: boolean;
   readonly kept: KeptResources;
+  /** Resources that the peer also knows to be unmanaged; null: no witness, or not known yet. */
+  readonly unmanagedOnBoth: readonly ResourceId[] | null;
   /** Addresses that this node has released by itself, and has not held since. */
   readonly letGo: readonly string[];
   readonly retries: readonly Retry[];
@@ -99,7 +101,7 @@ export interface OperationsPart {
   readonly stopping: Stopping | null;
 }
 
-export function initialOperations({ local, peer }: Identity): OperationsPart {
+export function initialOperations({ local, peer }: Identity, start: AgentStart): OperationsPart {
   return {
     localHistory: emptyHistory(local.name),
     peerHistory: emptyHistory(peer.name),
@@ -109,6 +111,7 @@ export function initialOperations({ local, peer }: Identity): OperationsPart {
     surveyEndsAt: null,
     isDropping: false,
     kept: NOTHING_KEPT,
+    unmanagedOnBoth: start.unmanagedOnBoth ?? null,
     letGo: [],
     retries: [],
     stopping: null,

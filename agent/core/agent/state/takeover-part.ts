@@ -41,7 +41,10 @@ export interface TakeoverPart {
   readonly ownAtLoss: LeftToOthers;
   /** What was unmanaged then; without a witness only addresses. Null: no such ring has ended. */
   readonly unmanagedAtLoss: ReadonlySet<ResourceId> | null;
-  /** Unmanaged addresses that this agent has not found here, and has not asked the peer about. */
+  /** With a witness: what the peer held unmanaged when the nodes last had one configuration. */
+  readonly leftOnPeer: readonly ResourceId[];
+  readonly leftOnPeerOnDisk: readonly ResourceId[];
+  /** What the absent peer may hold unmanaged, although this agent has no history of that. */
   readonly unplaced: readonly ResourceId[];
   /** The takeover that is worked out beforehand: when that is due, and whether one stands. */
   readonly prepared: { readonly dueAt: Instant | null; readonly isTold: boolean };
@@ -111,7 +114,7 @@ interface Withheld {
 
 /** A peer that was fenced is not waited for or fenced again, but its addresses are still probed. */
 export function initialTakeover(identity: Identity, now: Instant, start: AgentStart): TakeoverPart {
-  const { isPeerFenced = false, wasUnblocked = false } = start;
+  const { isPeerFenced = false, wasUnblocked = false, leftOnPeer = [] } = start;
   const witness = witnessOf(identity, start, now);
   const arbitration = initialArbitration(identity.config.tokenTimeoutMs, now);
   return {
@@ -126,6 +129,8 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     isAddressStranded: false,
     ownAtLoss: NOTHING_OWN,
     unmanagedAtLoss: null,
+    leftOnPeer: witness === null ? [] : leftOnPeer,
+    leftOnPeerOnDisk: leftOnPeer,
     unplaced: [],
     prepared: { dueAt: null, isTold: false },
     ownersView: { agreedIn: null, handed: [], tookOver: false },

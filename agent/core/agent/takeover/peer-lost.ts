@@ -78,7 +78,7 @@ import {
   witnessInForce,
 } from "../queries/fencing-due.ts";
 import { isWorkUnderWay } from "../queries/inspected.ts";
-import { markLeftThere } from "../queries/left-at-loss.ts";
+import { listLeftUnseen, markLeftThere } from "../queries/left-at-loss.ts";
 import {
   isHeld,
   isService,
@@ -212,7 +212,13 @@ function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
   const keptAddresses = () => listAddressIds(state.cib).filter((id) => state.kept.ids.includes(id));
   const unmanagedAtLoss =
     state.witness === null ? new Set(keptAddresses()) : listUnmanaged(state, now);
-  return { ownAtLoss: listOwn(state), unmanagedAtLoss, isPeerBound: findPeerBound(state) };
+  const unplaced = isMeetingOver(state) ? [] : listLeftUnseen(state);
+  return {
+    ownAtLoss: listOwn(state),
+    unmanagedAtLoss,
+    unplaced,
+    isPeerBound: findPeerBound(state),
+  };
 }
 
 /** Only a meeting that is over shows that the peer has the same properties. */
@@ -322,7 +328,7 @@ export function settleQuorum(state: AgentState, now: Instant): AgentStep {
 
 /** An operator confirms that the other node is off, so this one need not wait for it. */
 export function unblockQuorum(state: AgentState): AgentState {
-  return { ...overruleWitness(state), wasUnblocked: true, unplaced: [] };
+  return { ...overruleWitness(state), wasUnblocked: true, unplaced: [], leftOnPeer: [] };
 }
 
 // 4. Evidence comes in. That of the witness is in witness-events.ts.

@@ -9,13 +9,21 @@ import { listAddressIds } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { metaOf } from "../queries/effective-values.ts";
 import { isFencingBacked, listEvidence } from "../queries/fencing-due.ts";
+import { listLeftUnseen } from "../queries/left-at-loss.ts";
 import { listUnreleasedIds } from "../queries/ownership.ts";
+import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /** The peer was fenced, and holds nothing. A witness that only backs the fencing is not needed. */
 export function notePeerFenced(state: AgentState, now: Instant): AgentState {
   const witness = state.witness && isFencingBacked(state) ? overrule(state.witness) : state.witness;
-  return { ...state, arbitration: noteFenced(state.arbitration, now), witness, unplaced: [] };
+  return {
+    ...state,
+    arbitration: noteFenced(state.arbitration, now),
+    witness,
+    unplaced: [],
+    leftOnPeer: [],
+  };
 }
 
 /** The survey begins: an address that it finds is held from then on. */
@@ -33,9 +41,10 @@ export function noteOwnFound(state: AgentState, now: Instant): AgentState {
   const isStopped = (id: ResourceId): boolean =>
     metaOf(state, id, now)["target-role"] === "Stopped";
   const here = listUnreleasedIds(state, "local");
-  const unplaced = listAddressIds(state.cib).filter(
+  const missing = listAddressIds(state.cib).filter(
     (id) => unmanaged.has(id) && !here.includes(id) && !isStopped(id),
   );
+  const unplaced = [...new Set([...missing, ...(hasPeer(state) ? [] : listLeftUnseen(state))])];
   const found = state.witness && noteFound(state.witness, now);
   // If the addresses are gone, this host may have released them or been fenced since the promise.
   const witness = found && (hasFoundAddress(state) ? found : stopRelying(found));
@@ -49,9 +58,10 @@ function hasFoundAddress({ cib, localHistory }: AgentState): boolean {
   });
 }
 
-/** An operator says that the absent peer does not hold these addresses. */
+/** An operator says that the absent peer does not hold these resources. */
 export function notePlaced(state: AgentState, ids: readonly ResourceId[]): AgentState {
-  return { ...state, unplaced: state.unplaced.filter((id) => !ids.includes(id)) };
+  const without = (some: readonly ResourceId[]) => some.filter((id) => !ids.includes(id));
+  return { ...state, unplaced: without(state.unplaced), leftOnPeer: without(state.leftOnPeer) };
 }
 
 /**
