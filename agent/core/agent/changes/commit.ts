@@ -27,6 +27,7 @@ import {
   type UnsharedChange,
 } from "../../model/index.ts";
 import type { PeerMessage } from "../../replication/index.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { warnOfUnusedEntries } from "../queries/inspected.ts";
 import {
   cibForPeer,
@@ -165,6 +166,7 @@ function beginCommit(state: AgentState, commit: Commit, now: Instant): AgentStep
       ...warnOfWeakOptions(state, cib, now),
     ],
     unshared,
+    ...(state.witness && { unmanaged: [...listUnmanaged({ ...state, cib }, now)] }),
     isWrittenHere: false,
   };
   return perform({ ...taken, openCommit }, { kind: "writeCib", writeId, cib, notes: cibNotes });

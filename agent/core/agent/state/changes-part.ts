@@ -43,6 +43,8 @@ export interface OpenCommit {
   readonly notes: readonly string[];
   /** Changes that the peer lacks if it does not get this one. */
   readonly unshared: readonly UnsharedChange[];
+  /** With a witness: what is unmanaged in `next`, which the peer puts into force first. */
+  readonly unmanaged?: readonly ResourceId[];
   /** The write on this disk has ended; `isCibUnwritten` says whether it failed. */
   readonly isWrittenHere: boolean;
 }

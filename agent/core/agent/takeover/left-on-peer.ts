@@ -4,11 +4,14 @@
  * configuration nor a restart of this agent or host may let them start here.
  */
 
-import { isSameContent } from "../../../../base/index.ts";
+import { type Instant, isSameContent } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
+import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { listLeftUnseen } from "../queries/left-at-loss.ts";
 import { isService } from "../queries/ownership.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
+import type { TakeoverPart } from "../state/takeover-part.ts";
 import { perform, withoutEffects } from "../updates/effects.ts";
 
 export function settleLeftOnPeer(state: AgentState): AgentStep {
@@ -22,8 +25,26 @@ export function settleLeftOnPeer(state: AgentState): AgentStep {
   return perform(noted, { kind: "writeLeftOnPeer", ids });
 }
 
+/** The lists at the end of a ring of two, whose last message the peer may or may not have got. */
+export function noteLeftAtLoss(
+  state: AgentState,
+  now: Instant,
+): Pick<TakeoverPart, "unmanagedAtLoss" | "leftOnPeer" | "unplaced"> {
+  const unmanaged = [...listUnmanaged(state, now), ...(state.openCommit?.unmanaged ?? [])];
+  return {
+    unmanagedAtLoss: new Set(unmanaged),
+    leftOnPeer: [...new Set([...state.leftOnPeer, ...listHeldByPeer(state, unmanaged)])],
+    unplaced: isMeetingOver(state) ? [] : listLeftUnseen(state),
+  };
+}
+
 function listKeptByPeer(state: AgentState): readonly ResourceId[] {
-  return (state.unmanagedOnBoth ?? []).filter((id) =>
-    state.ownership.peer.some((one) => one.resource === id && isService(state, "peer", one)),
-  );
+  const { unmanagedOnBoth, openCommit } = state;
+  return listHeldByPeer(state, [...(unmanagedOnBoth ?? []), ...(openCommit?.unmanaged ?? [])]);
+}
+
+function listHeldByPeer(state: AgentState, ids: readonly ResourceId[]): readonly ResourceId[] {
+  return state.ownership.peer
+    .filter((one) => ids.includes(one.resource) && isService(state, "peer", one))
+    .map(({ resource }) => resource);
 }

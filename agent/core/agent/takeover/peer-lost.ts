@@ -63,7 +63,6 @@ import {
   listAddressIds,
   listPeerHosts,
 } from "../queries/addresses-elsewhere.ts";
-import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { findWhetherTakesOver, placeWithoutPeer } from "../queries/claim.ts";
 import { cloneOf } from "../queries/effective-values.ts";
 import {
@@ -78,7 +77,7 @@ import {
   witnessInForce,
 } from "../queries/fencing-due.ts";
 import { isWorkUnderWay } from "../queries/inspected.ts";
-import { listLeftUnseen, markLeftThere } from "../queries/left-at-loss.ts";
+import { markLeftThere } from "../queries/left-at-loss.ts";
 import {
   isHeld,
   isService,
@@ -103,6 +102,7 @@ import { explainTakeoverHold } from "../status/describe-warnings.ts";
 import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
 import { notePeerSign } from "../updates/fencing-updates.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
+import { noteLeftAtLoss } from "./left-on-peer.ts";
 import { overruleWitness } from "./witness-events.ts";
 
 // 1. The peer is suspected.
@@ -210,15 +210,11 @@ function mayServeWithoutAddress({ cib }: AgentState): boolean {
 function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
   // Without a witness only addresses count, and only what both nodes had agreed on.
   const keptAddresses = () => listAddressIds(state.cib).filter((id) => state.kept.ids.includes(id));
-  const unmanagedAtLoss =
-    state.witness === null ? new Set(keptAddresses()) : listUnmanaged(state, now);
-  const unplaced = isMeetingOver(state) ? [] : listLeftUnseen(state);
-  return {
-    ownAtLoss: listOwn(state),
-    unmanagedAtLoss,
-    unplaced,
-    isPeerBound: findPeerBound(state),
-  };
+  const left =
+    state.witness === null
+      ? { unmanagedAtLoss: new Set(keptAddresses()) }
+      : noteLeftAtLoss(state, now);
+  return { ownAtLoss: listOwn(state), ...left, isPeerBound: findPeerBound(state) };
 }
 
 /** Only a meeting that is over shows that the peer has the same properties. */
