@@ -284,8 +284,15 @@ function part(
   // Still the same separation: what was won in it counts.
   const { afterRing: since, won, isPassed, isOverruled } = before;
   const passesAt = Math.max(before.passesAt, separation.passesAt);
+  const { keepsUntilAt } = hasLapsed(state, before, now) ? before : separation;
   const same = { ...separation, passesAt, afterRing: since, won, isPassed, isOverruled };
-  return { ...state, separation: same, askedAt: null };
+  return { ...state, separation: { ...same, keepsUntilAt }, askedAt: null };
+}
+
+/** The peer may have won since this node's right ran out, so only the store can give it back. */
+function hasLapsed(state: Witness, { how, letGoAt }: Separation, now: Instant): boolean {
+  const hadRight = how !== "started" || letGoAt !== null;
+  return state.keepsRecords && hadRight && !mayKeep(state, now);
 }
 
 /** The peer was heard until now, although it is not a member: its time to let go begins again. */
