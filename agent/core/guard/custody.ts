@@ -19,6 +19,7 @@ import {
 } from "../model/index.ts";
 import {
   decideCustody,
+  hasRightExpired,
   holdsAny,
   listShared,
   REASONS,
@@ -123,7 +124,20 @@ export function settleCustody(given: Guard, now: Instant): GuardStep {
 
 function gather(state: Guard, now: Instant): GuardStep {
   const shared = trackShared(advancePhase(state, now), now);
-  return andThen(shared, (next) => advanceAttempt(next, now));
+  const told = andThen(shared, (next) => reportExpiry(next, now));
+  return andThen(told, (next) => advanceAttempt(next, now));
+}
+
+/** An agent that hangs will read of the peer's loss late, and would count its grace from then. */
+function reportExpiry(state: Guard, now: Instant): GuardStep {
+  const { phase } = state.custody;
+  if (phase.name === "attended" || phase.hasEnded) return unchanged(state);
+  const isExpired = hasRightExpired(state, now);
+  if (isExpired === (phase.isExpired ?? false)) return unchanged(state);
+  return {
+    state: withCustody(state, { phase: { ...phase, isExpired } }),
+    effects: isExpired ? [{ kind: "report", report: { kind: "rightExpired" } }] : [],
+  };
 }
 
 function advancePhase(state: Guard, now: Instant): Guard {

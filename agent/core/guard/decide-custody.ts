@@ -156,6 +156,12 @@ export function findRestoreObstacle(state: Guard): Reason | null {
   return peer.isUnwell && peer.hasNewerCib ? "newerConfiguration" : null;
 }
 
+/** True when the witness allows this host nothing without an agent, whether it has it or not. */
+export function hasRightExpired(state: Guard, now: Instant): boolean {
+  const isAwaiting = state.custody.phase.name === "keeping";
+  return now >= (rightDueAt(state) ?? now + 1) || (!isAwaiting && lacksLease(state, now));
+}
+
 function lacksLease({ custody, boundAt }: Guard, now: Instant): boolean {
   const { keeping, peer, termsDueAt } = custody;
   const hasLease = now < (boundAt ?? termsDueAt ?? now);

@@ -140,6 +140,7 @@ export type GuardReport = Extract<
       | "adopted"
       | "decided"
       | "rightsLost"
+      | "rightExpired"
       | "staying"
       | "leaseHeld"
       | "leaseReleased"
@@ -296,6 +297,8 @@ export interface Absence {
   readonly hasEnded: boolean;
   readonly offersAt: Instant;
   readonly leavesRingAt: Instant;
+  /** True once `rightExpired` is reported, and while that holds. */
+  readonly isExpired?: boolean;
 }
 
 /** An address that the agent wanted on this host when it last worked. */

@@ -148,6 +148,7 @@ function textOf(report: Extract<GuardEffect, { readonly kind: "report" }>["repor
     case "adopted":
     case "decided":
     case "rightsLost":
+    case "rightExpired":
     case "staying":
     case "ownersChanged":
       return report.kind;

@@ -1,6 +1,7 @@
 export { exchangePromises, notePromisesWritten, type Promises, storePromises } from "./promises.ts";
 export { acceptAnswer, stepWitness, witnessDeadline } from "./step-witness.ts";
 export {
+  endGrace,
   endOverruling,
   FENCING_FIRST_MS,
   hasMissedGoodbye,
@@ -10,6 +11,7 @@ export {
   keepsUntil,
   mayKeep,
   mayTakeOver,
+  noteAgentHung,
   noteApart,
   noteFound,
   noteLetGo,

@@ -72,6 +72,9 @@ export interface Separation {
   readonly letGoAt: Instant | null;
 }
 
+/** The `afterRing` of an agent that has been in no ring of two. */
+const NO_RING = -1;
+
 interface OpenQuery {
   readonly askId: number;
   readonly sentAt: Instant;
@@ -184,7 +187,7 @@ export function initialWitness(
     answeredAt: null,
     trouble: null,
   };
-  return part(first, { how: "started", afterRing: -1, graceMs: 0 }, now);
+  return part(first, { how: "started", afterRing: NO_RING, graceMs: 0 }, now);
 }
 
 /** The nodes are members of one ring: from here on only what they tell each other counts. */
@@ -218,6 +221,9 @@ export function noteApart(
   // The peer may take this for a restart of the agent here, and then keeps what it has for longer.
   const mayBeAwaited = reason === "evicted" || reason === "agentAway" || isUnconfirmed;
   const waiting = mayBeAwaited ? passLater(apart, state.times.passesStartedMs, now) : apart;
+  // A peer that this agent has never met may have won long ago, and only the store can undo that.
+  const isUnmet = state.keepsRecords && state.separation?.afterRing === NO_RING;
+  if (how === "released" && isUnmet) return endGrace(waiting, now);
   return reason === "evicted" ? suspendVictory(waiting, now) : waiting;
 }
 
@@ -298,6 +304,18 @@ function hasLapsed(state: Witness, { how, letGoAt }: Separation, now: Instant): 
 /** The peer was heard until now, although it is not a member: its time to let go begins again. */
 export function notePeerWord(state: Witness, now: Instant): Witness {
   return passLater(state, state.times.passesLostMs, now);
+}
+
+/** The guard has said that this agent hangs, so the peer may be waiting for its successor. */
+export function noteAgentHung(state: Witness, now: Instant): Witness {
+  return passLater(state, state.times.passesStartedMs, now);
+}
+
+/** From now on this node needs a lease for what it keeps or starts. */
+export function endGrace(state: Witness, now: Instant): Witness {
+  const { separation } = state;
+  if (separation === null || separation.keepsUntilAt <= now) return state;
+  return { ...state, separation: { ...separation, keepsUntilAt: now } };
 }
 
 function passLater(state: Witness, waitMs: number, now: Instant): Witness {

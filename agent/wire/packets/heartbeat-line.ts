@@ -28,6 +28,7 @@ const REPORTS: readonly HeartbeatReport["kind"][] = [
   "ping",
   "adopted",
   "rightsLost",
+  "rightExpired",
   "decided",
   "staying",
   "ringChanged",

@@ -94,7 +94,12 @@ import {
   takeoverAfterRing,
 } from "../takeover/peer-lost.ts";
 import { acceptOfferedProbe } from "../takeover/probe-offered.ts";
-import { acceptPeerWitness, acceptWitness } from "../takeover/witness-events.ts";
+import {
+  acceptPeerWitness,
+  acceptWitness,
+  noteHangOver,
+  noteRightExpired,
+} from "../takeover/witness-events.ts";
 import {
   acceptPromiseReport,
   acceptPromisesWritten,
@@ -280,11 +285,14 @@ export function acceptHeartbeat(
     }
     case "rightsLost":
       return noteRightsLost(state);
+    case "rightExpired":
+      return noteRightExpired(state, now);
     case "ownersChanged":
       return acceptOwners(state, report, now);
     case "paused": {
       const { gapMs, isAgent: isAgentAlone, beganAt = "" } = report;
-      return notePause(state, { gapMs, beganAt, isAgentAlone }, now);
+      const awake = isAgentAlone ? noteHangOver(state, now) : state;
+      return notePause(awake, { gapMs, beganAt, isAgentAlone }, now);
     }
     case "watchdog":
       return acceptWatchdog(state, report.facts);

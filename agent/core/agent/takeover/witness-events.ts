@@ -6,9 +6,11 @@ import type { ResourceId, WitnessAnswer } from "../../model/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import {
   acceptAnswer,
+  endGrace,
   isPeerGone,
   keepsUntil,
   mayKeep,
+  noteAgentHung,
   noteLetGo,
   overrule,
   stepWitness,
@@ -83,6 +85,16 @@ function describeChange(before: Witness, after: Witness): string | null {
 /** An operator confirms that the other node is off, so the witness's consent is not needed. */
 export function overruleWitness(state: AgentState): AgentState {
   return { ...state, witness: state.witness && overrule(state.witness) };
+}
+
+/** By the guard's clock, the time without a lease ran out while this agent hung. */
+export function noteRightExpired(state: AgentState, now: Instant): AgentStep {
+  return withoutEffects({ ...state, witness: state.witness && endGrace(state.witness, now) });
+}
+
+/** This agent answers its guard again. */
+export function noteHangOver(state: AgentState, now: Instant): AgentState {
+  return { ...state, witness: state.witness && noteAgentHung(state.witness, now) };
 }
 
 /** Asks the witness when that is due, and gives up the resources if its consent is missing. */

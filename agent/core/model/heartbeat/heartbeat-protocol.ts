@@ -318,6 +318,8 @@ export type HeartbeatReport =
   | { readonly kind: "adopted"; readonly places: readonly string[] }
   /** They had been released and were put back, so a promise of the peer no longer covers them. */
   | { readonly kind: "rightsLost" }
+  /** The witness's time ran out while the agent hung. Earlier reports are that old. */
+  | { readonly kind: "rightExpired" }
   /** An agent reads it late, so `decidedAt` is added on the way: the time of day. */
   | ({ readonly kind: "decided"; readonly decidedAt?: string } & GuardDecision)
   /** Answers `leaveHolding`: this process runs on until the next agent's guard replaces it. */
