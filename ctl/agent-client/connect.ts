@@ -310,6 +310,7 @@ class Calls {
             this.#paths,
           ),
         );
+      case GRPC.CANCELLED:
       case GRPC.UNAVAILABLE:
         return new AgentEndedError();
       case GRPC.UNIMPLEMENTED:
