@@ -189,6 +189,7 @@ export function agentDeadline(state: AgentState, now: Instant): Instant | null {
     fencingDeadline(state.fencing),
     planDeadline(state, now),
     state.surveyEndsAt,
+    state.kept.recheckAt ?? null,
     earliest(state.forwarded.map(({ endsAt }) => endsAt)),
     earliest(state.inspections.checks.map(({ endsAt }) => endsAt)),
     meetingDeadline(state),

@@ -4,6 +4,7 @@ export { planOnce, schedulePlacements } from "./plan-once.ts";
 export {
   assignPlacements,
   describePresent,
+  describePresentUntil,
   listCloned,
   scheduleTransition,
 } from "./schedule-transition.ts";

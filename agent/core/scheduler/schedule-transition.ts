@@ -1,3 +1,4 @@
+import { earliest } from "../../../base/index.ts";
 import type { ClonedResource, SchedulerInput, Transition } from "../model/index.ts";
 import { planOperations } from "./act/plan-operations.ts";
 import { assignResources } from "./assign/assign-resources.ts";
@@ -50,6 +51,14 @@ export function planFrom(present: Reading): Transition {
 /** The `states` of the transition: what holds now, whatever is planned. */
 export function describePresent(input: SchedulerInput): Transition["states"] {
   return describeStates(readPresent(input), PRESENT);
+}
+
+/** The same, with the next time at which a rule on dates may change them. */
+export function describePresentUntil(
+  input: SchedulerInput,
+): Pick<Transition, "states" | "recheckAt"> {
+  const present = readPresent(input);
+  return { states: describeStates(present, PRESENT), recheckAt: earliest(present.rechecks) };
 }
 
 /**

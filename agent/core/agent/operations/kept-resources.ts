@@ -6,7 +6,7 @@
 import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { listAddresses } from "../queries/addresses-elsewhere.ts";
-import { listUnmanaged } from "../queries/ask-scheduler.ts";
+import { findUnmanaged } from "../queries/ask-scheduler.ts";
 import { viewOf } from "../queries/effective-values.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -16,19 +16,22 @@ import { perform, withoutEffects } from "../updates/effects.ts";
 export function settleKept(state: AgentState, now: Instant): AgentStep {
   const { kept, cib, ring } = state;
   const isAgreed = isKnownToPeer(state);
-  if (ring === null || (kept.cib === cib && kept.wasAgreed === isAgreed))
-    return withoutEffects(state);
+  const isTimeDue = (kept.recheckAt ?? now + 1) <= now;
+  const isCurrent = kept.cib === cib && kept.wasAgreed === isAgreed && !isTimeDue;
+  if (ring === null || isCurrent) return withoutEffects(state);
   const before = kept.ids;
   // Finding unmanaged resources takes a run of the scheduler. The list cannot grow once the peer is
   // lost, so a takeover skips that run if it was empty.
   const mayInherit = state.witness !== null && state.unmanagedOnBoth?.length !== 0;
   const isAsked = isAgreed || mayInherit || before.length > 0;
-  const unmanaged = isAsked ? [...listUnmanaged(state, now)].sort() : [];
+  const { ids: unmanaged, recheckAt } = isAsked
+    ? findUnmanaged(state, now)
+    : { ids: [], recheckAt: null };
   const unmanagedOnBoth = state.witness && listOnBoth(state, unmanaged);
   const ids = unmanaged.filter(
     (id) => isAgreed || before.includes(id) || unmanagedOnBoth?.includes(id),
   );
-  const settled = { ...state, unmanagedOnBoth, kept: { cib, wasAgreed: isAgreed, ids } };
+  const settled = { ...state, unmanagedOnBoth, kept: { cib, wasAgreed: isAgreed, recheckAt, ids } };
   if (ids.join(" ") === before.join(" ")) return withoutEffects(settled);
   const ips = listAddresses(viewOf(state, now))
     .filter(({ id }) => ids.includes(id))

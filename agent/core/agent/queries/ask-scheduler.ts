@@ -12,7 +12,7 @@ import {
   type SchedulerInput,
   type Transition,
 } from "../../model/index.ts";
-import { describePresent, schedulePlacements } from "../../scheduler/index.ts";
+import { describePresentUntil, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { listOpenHandovers } from "./active.ts";
 import { withoutDoubted } from "./addresses-elsewhere.ts";
@@ -70,11 +70,20 @@ export function placementsOf(state: AgentState, now: Instant): Transition["place
  * them over. A resource that is unmanaged only because its node is in maintenance does not count.
  */
 export function listUnmanaged(state: AgentState, now: Instant): ReadonlySet<ResourceId> {
+  return new Set(findUnmanaged(state, now).ids);
+}
+
+/** The same in sorted order, with the next time at which a rule on dates may change the list. */
+export function findUnmanaged(
+  state: AgentState,
+  now: Instant,
+): { readonly ids: readonly ResourceId[]; readonly recheckAt: Instant | null } {
   const input = schedulerInput(state, now);
   // Maintenance of a node affects only what runs there, so the histories are left out.
   const histories = input.histories.map(({ node }) => emptyHistory(node));
-  const states = describePresent({ ...input, histories });
-  return new Set(states.filter(({ isManaged }) => !isManaged).map(({ resource }) => resource));
+  const { states, recheckAt } = describePresentUntil({ ...input, histories });
+  const ids = states.filter(({ isManaged }) => !isManaged).map(({ resource }) => resource);
+  return { ids: [...new Set(ids)].sort(), recheckAt };
 }
 
 /**

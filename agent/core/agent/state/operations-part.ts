@@ -53,6 +53,8 @@ export interface Stopping {
 export interface KeptResources {
   readonly cib: Cib | null;
   readonly wasAgreed: boolean;
+  /** A rule on dates may change the list then; null or absent: none does. */
+  readonly recheckAt?: Instant | null;
   readonly ids: readonly ResourceId[];
 }
 

@@ -216,7 +216,7 @@ function explainLeft({ peerHistory, unplaced, identity }: AgentState): readonly 
       ),
     });
   const known = `was left active on ${peer}, unmanaged`;
-  const possible = `was unmanaged when this agent started, and may be active on ${peer}`;
+  const possible = `has been unmanaged, and may be active on ${peer}`;
   return [
     ...left.map(({ resource }) => explain(resource, "left active", known)),
     ...unplaced.map((resource) => explain(resource, "may be active", possible)),
