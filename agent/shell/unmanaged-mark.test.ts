@@ -20,6 +20,14 @@ suite("the list of unmanaged resources for the next agent", () => {
     }
   });
 
+  test("is not written again for an equal list, as at the loss of the peer", () => {
+    const note = keepUnmanagedMark(folder, () => assert.fail("logged"));
+    note([], 0);
+    rmSync(join(folder, "unmanaged.json"));
+    note([], 1);
+    assert.equal(readUnmanagedMark(folder), null);
+  });
+
   test("counts as missing if the file has anything else", () => {
     for (const text of ['["ip"', "[1]", "{}"]) {
       writeFileSync(join(folder, "unmanaged.json"), text);

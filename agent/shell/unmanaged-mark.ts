@@ -4,7 +4,7 @@
  */
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf, parseJson } from "../../base/index.ts";
+import { isSameContent, messageOf, parseJson } from "../../base/index.ts";
 import { readRunFile } from "../../proto/guard-files.ts";
 import type { ResourceId } from "../core/model/index.ts";
 import type { WriteLog } from "./event-log.ts";
@@ -29,7 +29,7 @@ export function keepUnmanagedMark(
   let written: Unmanaged = null;
   let retryAt = 0;
   return (ids, now) => {
-    if (ids === written || now < retryAt) return;
+    if (isSameContent(ids, written) || now < retryAt) return;
     try {
       writeFileSync(`${path}.new`, JSON.stringify(ids), { mode: 0o644 });
       renameSync(`${path}.new`, path);
