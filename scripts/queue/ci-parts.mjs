@@ -15,7 +15,7 @@ import {
 const SETUP = ["bash", "scripts/setup.sh", "test", "export", "systemd"];
 const CORPUS = join(SHARED, "scheduler-corpus");
 /** The first release is in that folder itself, and each later one in a folder below it. */
-const RELEASES = ["", "75a1bef8", "34cac994", "f7565553", "95316526"].map((commit) =>
+const RELEASES = ["", "75a1bef8", "34cac994", "f7565553", "95316526", "b419b3c2"].map((commit) =>
   join(SHARED, "released", commit),
 );
 

@@ -56,7 +56,7 @@ for (const release of RELEASES) {
 
     suiteSetup(() => {
       folder = mkdtempSync(join(tmpdir(), "lb-released-"));
-      cpSync(join(KEPT, release, "state"), folder, { recursive: true });
+      cpSync(join(KEPT, release, "state"), folder, { recursive: true, verbatimSymlinks: true });
       for (const node of NODES) chmodSync(join(folder, node, "etc/lb-cluster/authkey"), 0o600);
     });
 
