@@ -6,7 +6,6 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { REVISIONS_FOLDER } from "./core/deployment/index.ts";
 import {
   RevisionStore,
   restoreRevisions,
@@ -14,7 +13,8 @@ import {
   serveDeployments,
   stageAndTest,
   toStop,
-} from "./shell/deployment/index.ts";
+} from "../site/deploy/index.ts";
+import { REVISIONS_FOLDER } from "./core/deployment/index.ts";
 import { tuneEngine } from "./shell/engine-settings.ts";
 
 const STANDARD_INPUT = 0;

@@ -6,12 +6,7 @@ import { readFileSync } from "node:fs";
 import { getPriority, setPriority } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { messageOf } from "../base/index.ts";
-import {
-  type CompareJob,
-  runCompare,
-  runScan,
-  type ScanJob,
-} from "../resource-agents/site/site-jobs.ts";
+import { type CompareJob, runCompare, runScan, type ScanJob } from "../site/drift/site-jobs.ts";
 
 const STANDARD_INPUT = 0;
 /** The server goes first, but an operator may be waiting for the result. */

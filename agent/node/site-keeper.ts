@@ -5,9 +5,10 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { SiteReport } from "../../base/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
-import { listSharedMounts } from "../../resource-agents/site/real-paths.ts";
-import type { ScanInput } from "../../resource-agents/site/scan-site.ts";
-import { describeSite } from "../../resource-agents/site/site-source.ts";
+import { SiteComparer } from "../../site/drift/index.ts";
+import type { ScanInput } from "../../site/drift/scan-site.ts";
+import { listSharedMounts } from "../../site/files/real-paths.ts";
+import { describeSite } from "../../site/inventory/site-source.ts";
 import {
   type AgentState,
   isWorkUnderWay,
@@ -22,7 +23,6 @@ import {
   splitDriftEntries,
 } from "../core/model/index.ts";
 import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
-import { SiteComparer } from "../shell/sites/index.ts";
 import { SideChannel } from "./side-channel.ts";
 
 const DESCRIBING_MAX_MS = 30_000;

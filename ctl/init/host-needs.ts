@@ -22,7 +22,7 @@ import {
   openResolver,
   SEED_MAX,
   takeInventory,
-} from "../../resource-agents/site/index.ts";
+} from "../../site/inventory/index.ts";
 import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
 import { isIncludable, listOwnFiles, listTooLarge, withoutPackaged } from "./choose-files.ts";

@@ -3,7 +3,6 @@
 import { existsSync, realpathSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
-import { listOutermost } from "../../agent/core/deployment/index.ts";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { assert, isSameAddress, isWithin, OCF_STATUS, serverNamed } from "../../base/index.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
@@ -25,7 +24,8 @@ import {
   listAdoptedRoots,
   type SiteSource,
   takeInventory,
-} from "../../resource-agents/site/index.ts";
+} from "../../site/inventory/index.ts";
+import { listOutermost } from "../../site/plan/content-layout.ts";
 import { commandLine } from "../command-line.ts";
 import { refused } from "../ctl-error.ts";
 import { listWords } from "../list-words.ts";

@@ -17,7 +17,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { type ClusterTexts, encodeJoinToken, parseJoinToken } from "../../agent/wire/index.ts";
 import { parseJson, SERVERS, serverNamed } from "../../base/index.ts";
-import { findTree } from "../../resource-agents/site/index.ts";
+import { findTree } from "../../site/inventory/index.ts";
 import { refused } from "../ctl-error.ts";
 
 export const SERVER_NAMES = SERVERS.map(({ name }) => name);

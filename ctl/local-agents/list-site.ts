@@ -12,7 +12,7 @@ import {
   type InventoryItem,
   listAdoptedRoots,
   takeInventory,
-} from "../../resource-agents/site/index.ts";
+} from "../../site/inventory/index.ts";
 import { openLocalResourceAgents } from "./open-agents.ts";
 import { askingContext } from "./run-operation.ts";
 

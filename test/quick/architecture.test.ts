@@ -46,6 +46,7 @@ suite("architecture", () => {
     "proto",
     "resource-agents",
     "scripts/pages",
+    "site",
     "test",
     "xml",
   ]);

@@ -37,7 +37,16 @@ suite("links between pages", () => {
 });
 
 /** Folders whose files are installed, or become the programs. */
-const SOURCES = ["agent", "base", "cockpit", "ctl", "examples", "packaging", "resource-agents"];
+const SOURCES = [
+  "agent",
+  "base",
+  "cockpit",
+  "ctl",
+  "examples",
+  "packaging",
+  "resource-agents",
+  "site",
+];
 
 suite("paths of pages", () => {
   test("each one that a program, unit or comment names exists", () => {

@@ -8,7 +8,6 @@ import type {
   ResourceId,
 } from "../model/index.ts";
 import type { PageRequest, Unseen } from "./compare-answers.ts";
-import type { KeptContent } from "./content-changes.ts";
 import type { DeployStop } from "./deploy-stop.ts";
 import type { FileChange, RevisionList, ShownDraft } from "./revision.ts";
 import type { SiteComparison } from "./site-differences.ts";
@@ -191,3 +190,10 @@ export type FromDeployer =
     }
   | { readonly kind: "filesWhole" }
   | { readonly kind: "idle"; readonly seen: number };
+
+/** A difference that a deployment does not end. */
+export interface KeptContent {
+  readonly path: string;
+  /** `later`: it has changed since the deployment that is rolled back. */
+  readonly why: "theirs" | "both" | "no-target" | "later";
+}

@@ -6,17 +6,6 @@ export {
   type SeenWorker,
 } from "./backend-orders.ts";
 export {
-  type BundleDecision,
-  type BundleState,
-  covers,
-  decideBundle,
-  decideSettings,
-  explainUnfit,
-  isNew,
-  type NamedCertificate,
-  type SettingsState,
-} from "./certificate-exchange.ts";
-export {
   CERTIFICATE_DUTIES,
   type CertificateDuties,
   type CertificateReport,
@@ -46,31 +35,13 @@ export {
   type Worse,
 } from "./compare-answers.ts";
 export {
-  applyChanges,
-  type ContentChange,
-  diffContent,
-  isSameEntry,
-  type KeptContent,
-  mergeContent,
-  revertContent,
-  toFileChange,
-} from "./content-changes.ts";
-export {
-  type ContentLayout,
-  type HostContent,
-  type IncludedPlace,
-  joinLayouts,
-  type LeftContent,
-  listAbove,
-  listOutermost,
-} from "./content-layout.ts";
-export {
   DEPLOY_SOCKET,
   type DeployedServer,
   type DeployNews,
   type DeployRequest,
   type EditFate,
   type FromDeployer,
+  type KeptContent,
   type LeftAlone,
   OPEN_DEPLOYMENT,
   REVISIONS_FOLDER,
@@ -81,12 +52,12 @@ export {
 } from "./deploy-protocol.ts";
 export type { DeployStop, StopCode } from "./deploy-stop.ts";
 export { findOwnLine, findUnmet, type Wanted } from "./objections.ts";
-export { listLostEdits } from "./other-edits.ts";
 export {
   addDraft,
   applyDraft,
   blamesEdit,
   byPath,
+  compareEntries,
   DRAFTS_FOLDER,
   type Draft,
   type Drafts,

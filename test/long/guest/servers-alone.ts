@@ -11,7 +11,7 @@ import {
   RevisionStore,
   scanFiles,
   testStaged,
-} from "../../../agent/shell/deployment/index.ts";
+} from "../../../site/deploy/index.ts";
 import { HOST, open, type Server, sh, startConfined } from "./confined-servers.ts";
 
 const STATE = "/var/lib/lb-alone";

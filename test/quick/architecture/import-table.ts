@@ -26,6 +26,9 @@ const WIRE = "agent/wire/";
 const RECORDING = "agent/recording/";
 const AGENTS = "resource-agents/";
 const API = "proto/";
+const SITE = "site/";
+const SITE_PLAN = "site/plan/";
+const DEPLOYMENT = "agent/core/deployment/";
 const XML = "xml/";
 const PAGES = "resource-agents/web-checks/page.ts";
 const OUTSIDE = ["node:", "library:"];
@@ -148,11 +151,14 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "agent/shell/service-probes/",
     mayImport: ["agent/core/service-watch/", "agent/shell/", MODEL, PORTS, AGENTS, ...OUTSIDE],
   },
-  // The process that drives the machine of a deployment.
+  // The site's files. Plans are pure; the other folders survey the hosts and carry plans out.
+  { files: SITE_PLAN, mayImport: [DEPLOYMENT, MODEL] },
+  { files: "site/files/", mayImport: [DEPLOYMENT, SITE, AGENTS, ...OUTSIDE] },
+  { files: "site/inventory/", mayImport: [DEPLOYMENT, SITE, AGENTS, ...OUTSIDE] },
   {
-    files: "agent/shell/deployment/",
+    files: SITE,
     mayImport: [
-      "agent/core/deployment/",
+      DEPLOYMENT,
       "agent/core/service-watch/",
       "agent/shell/",
       MODEL,
@@ -163,11 +169,11 @@ const IMPORT_TABLE: readonly Row[] = [
   },
   { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE] },
   // The composition roots give the resource agents to the ports that run them.
-  { files: "agent/", mayImport: ["agent/", AGENTS, "proto/ask-deployer.ts", ...OUTSIDE] },
+  { files: "agent/", mayImport: ["agent/", AGENTS, SITE, "proto/ask-deployer.ts", ...OUTSIDE] },
   // The definition of the API, and how both sides find it.
   { files: API, mayImport: OUTSIDE },
   // Lists and runs the agents of this host by itself, also while no daemon runs.
-  { files: "ctl/local-agents/", mayImport: [CORE, AGENTS, ...OUTSIDE] },
+  { files: "ctl/local-agents/", mayImport: [CORE, AGENTS, SITE, ...OUTSIDE] },
   // Looks at this host as the agents do, also before there is a cluster.
   {
     files: "ctl/doctor/",
@@ -185,7 +191,7 @@ const IMPORT_TABLE: readonly Row[] = [
     ],
   },
   // Asks the agents about servers that no cluster runs yet.
-  { files: "ctl/init/", mayImport: [API, CORE, WIRE, AGENTS, "ctl/", ...OUTSIDE] },
+  { files: "ctl/init/", mayImport: [API, CORE, WIRE, AGENTS, SITE, "ctl/", ...OUTSIDE] },
   // Commands use both of these: the answers to what-if questions, and the texts made of answers.
   { files: "ctl/what-if/", mayImport: [CORE, WIRE, "ctl/list-words.ts", "ctl/parse/"] },
   {

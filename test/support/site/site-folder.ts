@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { PathRole } from "../../../resource-agents/server-process/site-path.ts";
-import type { SiteSource } from "../../../resource-agents/site/index.ts";
+import type { SiteSource } from "../../../site/inventory/index.ts";
 
 /** By relative path: a file's text, `-> TARGET` for a link, a folder's mode, or null to remove. */
 export type Files = Readonly<Record<string, string | number | null>>;

@@ -7,9 +7,9 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { adviseCopies, compareHosts } from "../../../agent/core/inspection/index.ts";
-import { ComparedSite, type Occasion } from "../../../agent/shell/sites/index.ts";
-import type { ScanInput } from "../../../resource-agents/site/scan-site.ts";
-import { runCompare, runScan } from "../../../resource-agents/site/site-jobs.ts";
+import { ComparedSite, type Occasion } from "../../../site/drift/index.ts";
+import type { ScanInput } from "../../../site/drift/scan-site.ts";
+import { runCompare, runScan } from "../../../site/drift/site-jobs.ts";
 import { type Files, SiteFolder } from "./site-folder.ts";
 
 type Host = "ip1" | "ip2";

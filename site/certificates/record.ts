@@ -1,0 +1,47 @@
+/** What this host remembers of certificates, beside its revisions. */
+
+import {
+  CERTIFICATE_DUTIES,
+  type CertificateDuties,
+  NO_DUTIES,
+} from "../../agent/core/deployment/index.ts";
+import type { CertificateChoice } from "../../base/index.ts";
+import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
+import type { NamedCertificate } from "../plan/certificate-exchange.ts";
+
+const RECORD = "certificates.json";
+
+export interface CertificateRecord {
+  readonly choices: readonly CertificateChoice[];
+  /** The certificate of each bundle after its last exchange. */
+  readonly deployed: Readonly<Record<string, NamedCertificate>>;
+  /** The digests of certbot's settings after they were last copied. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** The certificates and keys of each server, for times when it refuses its configuration. */
+  readonly paths: Readonly<Record<string, readonly SitePath[]>>;
+  /** The bundles that were deployed here, and that a server has yet to load. */
+  readonly unloaded: readonly string[];
+}
+
+export function readRecord(store: RevisionStore): CertificateRecord {
+  const empty = { choices: [], deployed: {}, settings: {}, paths: {}, unloaded: [] };
+  return store.readNamed<CertificateRecord>(RECORD) ?? empty;
+}
+
+export function changeRecord(store: RevisionStore, change: Partial<CertificateRecord>): void {
+  store.writeNamed(RECORD, { format: 1, ...readRecord(store), ...change });
+}
+
+/** The operators' decisions for older certificates. */
+export function readChoices(store: RevisionStore): readonly CertificateChoice[] {
+  return readRecord(store).choices;
+}
+
+export function readDuties(store: RevisionStore): CertificateDuties {
+  return store.readNamed<CertificateDuties>(CERTIFICATE_DUTIES) ?? NO_DUTIES;
+}
+
+export function changeDuties(store: RevisionStore, change: Partial<CertificateDuties>): void {
+  store.writeNamed(CERTIFICATE_DUTIES, { format: 1, ...readDuties(store), ...change });
+}

@@ -1,0 +1,128 @@
+/** The earlier certificates of a bundle, and the way back to one of them. */
+import { readFileSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { byPath, type FileEntry, sortEntries } from "../../agent/core/deployment/index.ts";
+import { listVersions } from "../../resource-agents/certbot/index.ts";
+import { listFolder, readText } from "../../resource-agents/host-checks/index.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
+import { realOf } from "../files/scan-files.ts";
+import type { NamedCertificate } from "../plan/certificate-exchange.ts";
+import { type Bundle, isLineage, parseNamed } from "./bundles.ts";
+import { type Parcel, packFiles, repack } from "./parcels.ts";
+
+const HISTORY = "certificate-history.json";
+/** Versions of each bundle, including the present one. certbot's archive has its own. */
+const KEPT_MAX = 4;
+const LINKS_MAX = 8;
+
+/** The texts of a bundle's files, by path. */
+type Texts = Readonly<Record<string, string>>;
+type History = Readonly<Record<string, readonly Texts[]>>;
+
+export interface Version {
+  readonly certificate: NamedCertificate;
+  readonly texts: Texts;
+}
+
+/** Adds the present files of these bundles to the history. */
+export function keepVersions(store: RevisionStore, bundles: readonly Bundle[]): void {
+  const history = { ...store.readNamed<History>(HISTORY) };
+  for (const { id, files } of bundles.filter((one): boolean => !isLineage(one))) {
+    const texts = Object.fromEntries(files.map((path) => [path, readText(path)]));
+    const others = (history[id] ?? []).filter((one) => one[id] !== texts[id]);
+    history[id] = [texts, ...others].slice(0, KEPT_MAX);
+  }
+  store.writeNamed(HISTORY, history);
+}
+
+/** Returns a function that lists the known versions of a bundle, the latest first. */
+export function openVersions(store: RevisionStore): (bundle: Bundle) => readonly Version[] {
+  const history = store.readNamed<History>(HISTORY) ?? {};
+  const readRevisions = openRevisions(store, "deployed");
+  return (bundle) => {
+    const all = [
+      ...readArchive(bundle),
+      ...(history[bundle.id] ?? []),
+      ...readRevisions(bundle.files),
+    ];
+    const versions = all.flatMap((texts) => {
+      const certificate = parseNamed(texts[bundle.pair.certificateFile] ?? "");
+      return certificate === null ? [] : [{ certificate, texts }];
+    });
+    const unique = new Map(versions.toReversed().map((one) => [one.certificate.fingerprint, one]));
+    return [...unique.values()].sort(
+      (a, b) => b.certificate.validFromMs - a.certificate.validFromMs,
+    );
+  };
+}
+
+/** Returns a function that reads files from each revision that has all of them. */
+export function openRevisions(store: RevisionStore, which: "deployed" | "inForce") {
+  const revisions = store
+    .listResources()
+    .map((resource) => store.readList(resource))
+    .flatMap(({ revisions, inForce }) =>
+      revisions.filter(({ number, state }) =>
+        which === "inForce" ? number === inForce : state === which,
+      ),
+    )
+    .filter(({ files }) => store.has(files))
+    .map(({ files }) => byPath(store.readFiles(files)));
+  const read = (files: ReadonlyMap<string, FileEntry>, path: string, links = 0): string | null => {
+    const entry = files.get(path) ?? files.get(join(realOf(dirname(path)), basename(path)));
+    if (entry?.kind === "link" && links < LINKS_MAX)
+      return read(files, resolve(dirname(entry.path), entry.content), links + 1);
+    const isStored = entry?.kind === "file" && store.has(entry.content);
+    return isStored ? readFileSync(store.pathOf(entry.content), "utf8") : null;
+  };
+  return (paths: readonly string[]): readonly Texts[] =>
+    revisions.flatMap((files) => {
+      const texts = paths.map((path) => [path, read(files, path)]);
+      return texts.some(([, text]) => text === null) ? [] : Object.fromEntries(texts);
+    });
+}
+
+/**
+ * The parcel that gives a bundle's files these texts. A lineage gets them as a further version,
+ * because each run of certbot moves the links to the highest one.
+ */
+export function packVersion(store: RevisionStore, bundle: Bundle, texts: Texts): Parcel {
+  const parcel = packFiles(store, { files: Object.keys(texts), trees: [] });
+  const contents = new Map(
+    Object.entries(texts).map(([path, text]) => [realOf(path), store.addBytes(text)]),
+  );
+  const renumber = (path: string): string =>
+    path.replace(/\d+(?=\.pem$)/, `${highestOf(bundle) + 1}`);
+  const change = (entry: FileEntry): FileEntry => {
+    const content = contents.get(entry.path) ?? entry.content;
+    if (!isLineage(bundle)) return { ...entry, content };
+    if (entry.kind === "file") return { ...entry, path: renumber(entry.path), content };
+    const isLive = entry.kind === "link" && dirname(entry.path) === realOf(bundle.id);
+    return isLive ? { ...entry, content: renumber(content) } : entry;
+  };
+  return repack(store, parcel, (files) => sortEntries(files.map(change)));
+}
+
+/** For a lineage whose links were moved back: the parcel that keeps certbot from undoing that. */
+export function packSetBack(store: RevisionStore, bundle: Bundle): Parcel | null {
+  const { certificateFile } = bundle.pair;
+  const present = readText(certificateFile);
+  const versions = readArchive(bundle);
+  const texts = versions.find((one) => one[certificateFile] === present);
+  return texts === undefined || texts === versions[0] ? null : packVersion(store, bundle, texts);
+}
+
+function readArchive(bundle: Bundle): readonly Texts[] {
+  if (!isLineage(bundle)) return [];
+  const { lineage, files } = bundle;
+  const read = (path: string, number: number): string =>
+    readText(join(lineage.archive, `${basename(path, ".pem")}${number}.pem`));
+  return listVersions(lineage)
+    .map(({ number }) => Object.fromEntries(files.map((path) => [path, read(path, number)])))
+    .filter((texts) => !Object.values(texts).includes(""));
+}
+
+function highestOf({ lineage }: Bundle): number {
+  const names = listFolder(lineage?.archive ?? "");
+  return Math.max(0, ...names.map((name) => Number(/\d+(?=\.pem$)/.exec(name)?.[0] ?? 0)));
+}

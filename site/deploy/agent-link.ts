@@ -1,0 +1,129 @@
+/** The way from `lb-deploy` to its agent, and through it to the `lb-deploy` of the peer. */
+import type { Socket } from "node:net";
+import type {
+  DeployedServer,
+  DeployStop,
+  FromDeployer,
+  ToDeployer,
+} from "../../agent/core/deployment/index.ts";
+import type { ApiReply, ApiRequest } from "../../agent/core/model/index.ts";
+import { Stopped } from "../files/stopped.ts";
+
+/** Texts to the peer are cut into pieces that the channel takes. */
+const PIECE_CHARACTERS = 500_000;
+const [MORE, LAST] = ["+", "."];
+
+type PeerLine<Call> =
+  | { readonly id: number; readonly call: Call }
+  | { readonly id: number; readonly json: string; readonly stop: DeployStop | null };
+
+/** What comes in. `onCall` answers the peer; it never rejects. */
+export interface LinkListener<Call> {
+  readonly onClient: (socket: Socket) => void;
+  readonly onPeer: (kind: "peerMet" | "peerLost") => void;
+  readonly onCall: (call: Call) => Promise<{ value?: unknown; stop: DeployStop | null }>;
+  readonly onEnd: () => void;
+}
+
+/** Calls to the peer reject with `Stopped`, also when the peer is lost meanwhile. */
+export class AgentLink<Call> {
+  /** Messages that have come from the agent. */
+  seen = 0;
+  readonly #peer: string;
+  readonly #replies = new Map<number, (reply: ApiReply | DeployedServer | null) => void>();
+  readonly #calls = new Map<number, (json: string, stop: DeployStop | null) => void>();
+  /** Answers that were meant for an earlier process do not match. */
+  #nextId = Date.now() * 1000;
+  #hasPeer = false;
+  #pieces = "";
+
+  constructor(peer: string) {
+    this.#peer = peer;
+  }
+
+  listen(listener: LinkListener<Call>): void {
+    // Without its agent this process can do nothing, and the next agent resumes the work.
+    process.on("disconnect", () => process.exit(0));
+    process.on("message", (line: unknown, socket: unknown) => {
+      this.seen += 1;
+      const message: ToDeployer = JSON.parse(String(line));
+      if (message.kind === "client") listener.onClient(Object(socket));
+      else if (message.kind === "end") listener.onEnd();
+      else if (message.kind === "text") this.#takePiece(message.text, listener);
+      else if (message.kind === "reply") take(this.#replies, message.id)?.(message.reply);
+      else {
+        [this.#hasPeer, this.#pieces] = [message.kind === "peerMet", ""];
+        for (const id of this.#hasPeer ? [] : [...this.#calls.keys()]) this.#fail(id);
+        listener.onPeer(message.kind);
+      }
+    });
+  }
+
+  tell(message: FromDeployer): void {
+    // A send fails only when the agent has gone, which ends this process too.
+    process.send?.(JSON.stringify(message), undefined, {}, () => {});
+  }
+
+  async request(request: ApiRequest): Promise<ApiReply> {
+    const reply = await this.#ask((id) => ({ kind: "request", id, request }));
+    return reply !== null && "kind" in reply ? reply : { kind: "failed", text: "no answer" };
+  }
+
+  async describe(resource: string): Promise<DeployedServer> {
+    const reply = await this.#ask((id) => ({ kind: "describe", id, resource }));
+    if (reply === null || "kind" in reply) throw new Stopped("notServer", resource);
+    return reply;
+  }
+
+  call<Value>(call: Call): Promise<Value> {
+    const id = this.#nextId++;
+    return new Promise((resolve, reject) => {
+      this.#calls.set(id, (json, stop) =>
+        stop === null ? resolve(JSON.parse(json)) : reject(new Stopped(stop.code, "", stop)),
+      );
+      if (this.#hasPeer) this.#send({ id, call });
+      else this.#fail(id);
+    });
+  }
+
+  #ask(message: (id: number) => FromDeployer): Promise<ApiReply | DeployedServer | null> {
+    const id = this.#nextId++;
+    this.tell(message(id));
+    return new Promise((resolve) => this.#replies.set(id, resolve));
+  }
+
+  #fail(id: number): void {
+    take(this.#calls, id)?.("", { code: "peerLost", node: this.#peer, subject: "" });
+  }
+
+  #send(line: PeerLine<Call>): void {
+    // In ASCII, a text can be cut anywhere.
+    const text = JSON.stringify(line).replace(
+      /[\u0080-\uffff]/g,
+      (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    );
+    for (let at = 0; at < text.length; at += PIECE_CHARACTERS) {
+      const mark = at + PIECE_CHARACTERS < text.length ? MORE : LAST;
+      this.tell({ kind: "text", text: `${mark}${text.slice(at, at + PIECE_CHARACTERS)}` });
+    }
+  }
+
+  #takePiece(piece: string, { onCall }: LinkListener<Call>): void {
+    this.#pieces += piece.slice(1);
+    if (piece.startsWith(MORE)) return;
+    const line: PeerLine<Call> = JSON.parse(this.#pieces);
+    const { id } = line;
+    this.#pieces = "";
+    if ("json" in line) take(this.#calls, id)?.(line.json, line.stop);
+    else
+      void onCall(line.call).then(({ value = null, stop }) =>
+        this.#send({ id, json: JSON.stringify(value), stop }),
+      );
+  }
+}
+
+function take<Value>(open: Map<number, Value>, id: number): Value | undefined {
+  const value = open.get(id);
+  open.delete(id);
+  return value;
+}

@@ -1,0 +1,80 @@
+/** The part of a host's steps that concerns content, and the state that both hosts have. */
+
+import { type FileEntry, isData, listChanges } from "../../agent/core/deployment/index.ts";
+import { checkContent, putContent } from "../files/content-files.ts";
+import { checkExposure } from "../files/parent-folders.ts";
+import { findOwners } from "../files/put-files.ts";
+import { listContents } from "../files/revision-store.ts";
+import { recordCommonState } from "../inventory/index.ts";
+import type { ContentChange } from "../plan/content-changes.ts";
+import { fetchObjects, type Host, type Plan } from "./deploy-host.ts";
+import { type ContentPlan, NO_CONTENT } from "./plan-content.ts";
+import { readCommon } from "./survey-hosts.ts";
+
+/** Gets all that the changes and their undo need. Gives the entries that this host will write. */
+export async function prepareContent(host: Host, plan: Plan): Promise<readonly FileEntry[]> {
+  const { content, revision } = plan;
+  if (content === undefined) return [];
+  await fetchObjects(host, [content.plan, ...(revision.content ? [revision.content] : [])]);
+  const changes = listOwn(host, plan);
+  checkContent(content.layout, changes, host.closed);
+  const written = changes.flatMap(({ to }) => to ?? []);
+  await fetchObjects(
+    host,
+    listContents([...written, ...changes.flatMap(({ from }) => from ?? [])]),
+  );
+  findOwners(written);
+  if (!plan.wish.isForced) checkExposure(written);
+  return written;
+}
+
+/** True when copies were kept: of files that only this host had. */
+export function putOwnContent(host: Host, plan: Plan): boolean {
+  const changes = listOwn(host, plan);
+  if (plan.content === undefined || changes.length === 0) return false;
+  const known = [...readCommon(host, plan.resource).values()];
+  const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
+  return putContent(host.store, plan.content.layout, changes, { known, keptFolder });
+}
+
+/** Takes back what `putOwnContent` has done, however far that got. */
+export function undoContent(host: Host, plan: Plan): void {
+  const changes = listOwn(host, plan).map(({ path, from, to }) => ({ path, from: to, to: from }));
+  if (plan.content === undefined || changes.length === 0) return;
+  const known = changes.flatMap(({ from }) => from ?? []);
+  const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
+  putContent(host.store, plan.content.layout, changes, { known, keptFolder });
+}
+
+/** A comparison may have seen the new content on both hosts, and take its undo for an edit. */
+export function forgetContent(host: Host, plan: Plan): void {
+  const { changes, former } = readContentPlan(host, plan);
+  const paths = Object.values(changes).flatMap((all) => all.map(({ path }) => path));
+  if (paths.length > 0) recordCommonState(host.stateFolder, plan.resource, former, paths);
+}
+
+/** Records all that the deployment has made the same on both hosts. */
+export function commitContent(host: Host, plan: Plan): void {
+  const { store } = host;
+  const { hosts, revision, inForce, gone } = plan;
+  const { common, removed } = readContentPlan(host, plan);
+  const files = store.readFiles(revision.files);
+  const dropped = listChanges(store.readFiles(inForce), files, gone).filter(
+    ({ how }) => how === "removed",
+  );
+  recordCommonState(
+    host.stateFolder,
+    plan.resource,
+    [...files.filter(({ path }) => !hosts.some(({ scope }) => isData(scope, path))), ...common],
+    [...dropped.map(({ path }) => path), ...removed],
+  );
+}
+
+function listOwn(host: Host, plan: Plan): readonly ContentChange[] {
+  return readContentPlan(host, plan).changes[host.node] ?? [];
+}
+
+/** A follower may be stopped before it has fetched the plan. */
+function readContentPlan({ store }: Host, { content }: Plan): ContentPlan {
+  return content !== undefined && store.has(content.plan) ? store.read(content.plan) : NO_CONTENT;
+}

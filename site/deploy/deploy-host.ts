@@ -1,0 +1,367 @@
+/** What one host answers, to itself and to the other one, and how it gets the other's objects. */
+
+import * as fs from "node:fs";
+import {
+  type Deployment,
+  type DeployRequest,
+  type FileEntry,
+  type FileScope,
+  isContent,
+  isExcluded,
+  type PageAnswer,
+  type PageRequest,
+  type ProbedPage,
+  type Revision,
+  type RevisionList,
+  type StepAnswer,
+  type StepNote,
+  type Wanted,
+} from "../../agent/core/deployment/index.ts";
+import { isWithin } from "../../base/index.ts";
+import type { BackendStates } from "../../resource-agents/backend-states.ts";
+import type { ServedParts } from "../../resource-agents/contract.ts";
+import { findPackages } from "../../resource-agents/find-packages.ts";
+import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
+import type { ServerNeeds } from "../../resource-agents/server-process/server-files.ts";
+import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
+import { checkContent, scanContent, storeContent } from "../files/content-files.ts";
+import { digestFile, listContents, type RevisionStore, withOpen } from "../files/revision-store.ts";
+import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
+import { recordCommonState, type SiteSource } from "../inventory/index.ts";
+import type { ContentLayout, HostContent } from "../plan/content-layout.ts";
+import type { AgentLink } from "./agent-link.ts";
+import { listUsedPages } from "./ejecting-pages.ts";
+import {
+  type Backend,
+  type HostPlaces,
+  listIdentity,
+  openServer,
+  probeBackends,
+  probePages,
+  resolveNames,
+} from "./local-server.ts";
+import { describeContent, isInRelease } from "./site-scope.ts";
+import { type Staged, testStaged } from "./staged-test.ts";
+
+/** Bytes and objects in one answer. */
+const READ_BYTES_MAX = 256 * 1024;
+const READ_OBJECTS_MAX = 200;
+
+/** This host. */
+export interface Host extends HostPlaces {
+  readonly peer: string;
+  readonly store: RevisionStore;
+  readonly link: AgentLink<PeerCall>;
+}
+
+/** The files and the server of a host before a deployment. */
+export interface Survey {
+  readonly scope: FileScope;
+  /** The files that were looked for beside the trees. */
+  readonly names: readonly string[];
+  /** The digest of its list of files. */
+  readonly files: string;
+  /** Digests of the named files that lie outside of the scope. */
+  readonly outside: Readonly<Record<string, string>>;
+  /** The result of the server's test; "": it has passed. */
+  readonly problem: string;
+  readonly served: ServedParts;
+  readonly pid: number;
+  /** Null: the server refuses its files. Release 0.2.0 has none of the members from here on. */
+  readonly needs?: ServerNeeds | null;
+  readonly wanted?: readonly Wanted[];
+  /** Those of the asked paths that are not there. */
+  readonly absent?: readonly string[];
+  /** Its own names and addresses. */
+  readonly identity?: readonly string[];
+  /** True: its files have an edit that a deployment has found bad. */
+  readonly isRefused?: boolean;
+  /** The words of `deploy_include`. */
+  readonly included?: readonly string[];
+  /** See `listUsedPages`. Release 0.3.0 sends neither this nor which pages can eject backends. */
+  readonly used?: readonly string[];
+  /** Files that were touched since the running server read them. */
+  readonly unread?: { readonly paths: readonly string[]; readonly needsRestart: boolean };
+}
+
+/** A host before the deployment. `fallback`: the files that an undo leaves there. */
+export type PlannedHost = Survey & { readonly node: string; readonly fallback: string };
+
+/** All that both hosts need for the steps, also after a restart. */
+export interface Plan {
+  readonly resource: string;
+  /** The request. Release 0.2.0 reads it, and `wishes`, under these names. */
+  readonly wish: DeployRequest;
+  /** The pages of `--check` and of the service watch. */
+  readonly wishes: readonly PageRequest[];
+  readonly revision: Revision;
+  /** The list that both hosts get; it has `revision` as stopped. */
+  readonly revisions: readonly Revision[];
+  /** The files of the revision in force; "": there is none. */
+  readonly inForce: string;
+  readonly gone: readonly string[];
+  /** The leader and the follower. */
+  readonly hosts: readonly [PlannedHost, PlannedHost];
+  readonly first: string;
+  readonly needsRestart: boolean;
+  /** True: the leader's server runs the revision already, and is left alone. */
+  readonly sparesLeader?: boolean;
+  /** Absent if a host runs release 0.4.0 or older: the revision then has the content. */
+  readonly content?: {
+    readonly layout: ContentLayout;
+    readonly site: SiteSource;
+    /** The digest of its `ContentPlan`, and the nodes whose content it changes. */
+    readonly plan: string;
+    readonly nodes: readonly string[];
+    /** True if the hosts may go on having other content. */
+    readonly mayDiffer: boolean;
+  };
+}
+
+interface Requests {
+  readonly list: [{ readonly resource: string }, RevisionList & { readonly hasLayouts?: true }];
+  /** The hints come from the host that was asked first. */
+  readonly layout: [
+    { readonly resource: string } & Readonly<
+      Record<"roots" | "included" | "adopted", readonly string[]>
+    >,
+    HostContent & { readonly site: SiteSource },
+  ];
+  /** The digest of a `ContentScan`, and those of the paths that exist. */
+  readonly content: [
+    {
+      readonly resource: string;
+      readonly layout: ContentLayout;
+      readonly paths: readonly string[];
+    },
+    { readonly scan: string; readonly existing: readonly string[] },
+  ];
+  /** Stores files of the content. The answer has the paths that have changed meanwhile. */
+  readonly keep: [
+    { readonly layout: ContentLayout; readonly entries: readonly FileEntry[] },
+    readonly string[],
+  ];
+  readonly survey: [
+    {
+      readonly resource: string;
+      readonly names: readonly string[];
+      readonly paths?: readonly string[];
+      /** True: the files are for a new host, which gets the data too. */
+      readonly withData?: boolean;
+      readonly layout?: ContentLayout;
+      /** True: only pages are compared, so the server's test is not needed. */
+      readonly skipsTest?: boolean;
+    },
+    Survey,
+  ];
+  /** Records the common state of a `ContentPlan` that has no changes, by its digest. */
+  readonly agree: [{ readonly resource: string; readonly plan: string }, null];
+  readonly stage: [Staged & { readonly resource: string }, string | null];
+  readonly packages: [{ readonly paths: readonly string[] }, Record<string, string>];
+  readonly served: [{ readonly resource: string }, ServedParts];
+  readonly needs: [{ readonly resource: string }, ServerNeeds | null];
+  /** `times` is for release 0.2.0, which repeats each page so often. */
+  readonly pages: [
+    {
+      readonly pages: readonly ProbedPage[];
+      readonly times: 1;
+      readonly gapMs?: number;
+      readonly masked?: readonly string[];
+    },
+    PageAnswer[],
+  ];
+  readonly checks: [{ readonly resource: string }, BackendStates["checks"]];
+  readonly names: [{ readonly names: readonly string[] }, boolean[]];
+  readonly members: [{ readonly members: readonly Backend[] }, string[]];
+  /** Objects in order as base64, the first from a byte on. `isCut`: the last one goes on. */
+  readonly read: [
+    { readonly digests: readonly string[]; readonly from: number },
+    { readonly parts: readonly string[]; readonly isCut: boolean },
+  ];
+}
+
+type Request<Kind extends keyof Requests> = { readonly kind: Kind } & Requests[Kind][0];
+
+/** All that one host asks or tells the other. */
+export type PeerCall =
+  | { [Kind in keyof Requests]: Request<Kind> }[keyof Requests]
+  | { readonly kind: "certificates"; readonly call: object }
+  | { readonly kind: "order"; readonly deployment: Deployment }
+  | { readonly kind: "answer"; readonly answer: StepAnswer }
+  | { readonly kind: "note"; readonly note: StepNote };
+
+const ANSWERS: {
+  readonly [Kind in keyof Requests]: (
+    host: Host,
+    request: Requests[Kind][0],
+  ) => Promise<Requests[Kind][1]>;
+} = {
+  list: async ({ store, link }, { resource }) => ({
+    ...store.readList((await link.describe(resource)).order.resource),
+    hasLayouts: true,
+  }),
+  layout: async (host, { resource, roots, included, adopted }) => {
+    const own = await (await serverOf(host, resource)).readSource();
+    const source = {
+      ...own,
+      contentRoots: [...new Set([...(own.contentRoots ?? []), ...adopted])],
+    };
+    const former = host.store.readList(resource).scope?.content ?? [];
+    const paths = source.paths?.filter(({ role }) =>
+      ["root", "variable-root", "state"].includes(role),
+    );
+    return {
+      ...describeContent(source, { roots, included, former }),
+      site: { ...source, paths: paths ?? null },
+    };
+  },
+  content: async (host, { resource, layout, paths }) => {
+    const { excluded } = await (await serverOf(host, resource)).readScope(layout);
+    const scan = host.store.write(scanContent(layout, { excluded, closed: host.closed }));
+    return { scan, existing: paths.filter((path) => fs.existsSync(path)) };
+  },
+  keep: async ({ store, closed }, { layout, entries }) => {
+    checkContent(
+      layout,
+      entries.map((to) => ({ path: to.path, from: null, to })),
+      closed,
+    );
+    return storeContent(store, layout, entries);
+  },
+  survey,
+  agree: async (host, { resource, plan }) => {
+    await fetchObjects(host, [plan]);
+    const { common, removed } = host.store.read<{ common: FileEntry[]; removed: string[] }>(plan);
+    recordCommonState(host.stateFolder, resource, common, removed);
+    return null;
+  },
+  stage: async (host, { resource, ...staged }) => {
+    await fetchRevision(host, staged.to);
+    return testStaged(await host.link.describe(resource), staged);
+  },
+  packages: async (_host, { paths }) => findPackages(paths),
+  served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
+  needs: async (host, { resource }) => (await serverOf(host, resource)).readNeeds(),
+  pages: (_host, { pages, gapMs = 0, masked }) => probePages(pages, gapMs, masked),
+  checks: async (host, { resource }) => (await serverOf(host, resource)).readChecks(),
+  names: (_host, { names }) => resolveNames(names),
+  members: (_host, { members }) => probeBackends(members),
+  read: async ({ store }, { digests, from }) => {
+    const bytes = Buffer.allocUnsafe(READ_BYTES_MAX);
+    const parts: string[] = [];
+    let room = READ_BYTES_MAX;
+    for (const digest of digests) {
+      const at = parts.length === 0 ? from : 0;
+      const read = (file: number): number => fs.readSync(file, bytes, 0, room, at);
+      const size = withOpen(store.pathOf(digest), "r", read);
+      parts.push(bytes.toString("base64", 0, size));
+      room -= size;
+      if (room === 0) break;
+    }
+    return { parts, isCut: room === 0 };
+  },
+};
+
+/** Asks either host. */
+export function ask<Kind extends keyof Requests>(
+  host: Host,
+  node: string,
+  request: Request<Kind>,
+): Promise<Requests[Kind][1]> {
+  const kind: Kind = request.kind;
+  return node === host.node ? ANSWERS[kind](host, request) : host.link.call(Object(request));
+}
+
+/** The server of a resource on this host, by this host's copy of its definition. */
+export async function serverOf(host: Host, resource: string) {
+  return openServer(await host.link.describe(resource), host);
+}
+
+/** Lists the files of this host and stores them. Gives the digest of the list. */
+export function storeFiles(host: Host, scope: FileScope, names: readonly string[]) {
+  const { files, outside } = scanFiles(scope, names, true);
+  for (const { kind, path, content } of files)
+    if (kind === "file") host.store.addFile(path, content);
+  return { files: host.store.write(files), outside };
+}
+
+/** Gets what this host lacks of a revision from the other one. */
+export async function fetchRevision(host: Host, digest: string): Promise<void> {
+  if (digest === "") return;
+  await fetchObjects(host, [digest]);
+  await fetchObjects(host, listContents(host.store.readFiles(digest)));
+}
+
+/** Gets the objects that this host lacks. */
+export async function fetchObjects(host: Host, wanted: readonly string[]): Promise<void> {
+  const { store, peer } = host;
+  const missing = [...new Set(wanted)].filter((digest) => !store.has(digest));
+  let [at, from, part] = [0, 0, ""];
+  while (at < missing.length) {
+    const digests = missing.slice(at, at + READ_OBJECTS_MAX);
+    const { parts, isCut } = await ask(host, peer, { kind: "read", digests, from });
+    for (const [index, text] of parts.entries()) {
+      const bytes = Buffer.from(text, "base64");
+      part ||= store.newPart();
+      fs.appendFileSync(part, bytes, { mode: 0o600 });
+      from += bytes.length;
+      if (isCut && index === parts.length - 1) break;
+      store.adopt(part, digests[index] ?? "");
+      [at, from, part] = [at + 1, 0, ""];
+    }
+  }
+  store.settle();
+}
+
+async function survey(host: Host, asked: Requests["survey"][0]): Promise<Survey> {
+  const server = await serverOf(host, asked.resource);
+  const { layout } = asked;
+  const [scope, source] = [await server.readScope(layout), await server.readSource()];
+  // What is too large is refused before the server has to read it.
+  const { found } = findFiles(scope, [], true);
+  const problem = asked.skipsTest ? "" : await server.test();
+  const needs = await server.readNeeds();
+  const isOfRelease = (path: string): boolean =>
+    layout !== undefined && isInRelease(layout, path) && isContent(scope, path);
+  const needed = (needs?.files ?? []).filter(
+    ({ kind, path }) => !isOfRelease(path) && (kind !== "content" || !isContent(scope, path)),
+  );
+  const own = pathsOf(source.paths ?? [], ...LOADED_ROLES);
+  const read = [
+    ...asked.names,
+    ...own,
+    ...(asked.withData ? listSeeds(scope) : []),
+    ...needed.flatMap((one) => (one.kind === "data" ? one.path : [])),
+  ];
+  const names = [...new Set(read)]
+    .filter((name) => !found.get(name)?.isFile() && !isOfRelease(name))
+    .sort();
+  const { files, outside } = storeFiles(host, scope, names);
+  const digests = [...outside.values()]
+    .filter((path) => fs.statSync(path).isFile() && !isExcluded(scope, path))
+    .filter((path) => !host.closed.some((folder) => isWithin(path, folder)))
+    .map((path) => [path, digestFile(fs.realpathSync(path))]);
+  const exits = findFiles(
+    scope,
+    needed.map(({ path }) => path),
+    false,
+  ).outside;
+  const wanted = needed.flatMap(({ path: name, kind }): readonly Wanted[] => {
+    const [path, isHere] = [exits.get(name) ?? name, fs.existsSync(name)];
+    const isLeft = isExcluded(scope, path) || isExcluded(scope, name);
+    return isHere && !exits.has(name) ? [] : [{ path, name, kind, isExcluded: isLeft, isHere }];
+  });
+  const served = await server.readServed();
+  const { refused } = host.store.readDrafts(asked.resource);
+  return {
+    ...{ scope, names, files, outside: Object.fromEntries(digests), problem, needs, wanted },
+    served,
+    used: listUsedPages(served),
+    pid: await server.findPid(),
+    absent: (asked.paths ?? []).filter((path) => !fs.existsSync(path)),
+    identity: listIdentity(host.node, (await host.link.describe(asked.resource)).addresses),
+    included: source.included,
+    isRefused: refused !== null && areUnchanged(new Map(Object.entries(refused.stamps))),
+    unread: await server.findUnread(own),
+  };
+}

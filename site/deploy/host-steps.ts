@@ -1,0 +1,331 @@
+/** The steps of a deployment that each host does for itself. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import {
+  addDraft,
+  applyDraft,
+  blamesEdit,
+  type DeployedServer,
+  type Deployment,
+  type DeployNews,
+  type DeployRequest,
+  type DeployStop,
+  type Draft,
+  type Drafts,
+  decideUndo,
+  type FileEntry,
+  hasReached,
+  listChanges,
+  type Revision,
+  type ShownDraft,
+  type StepNote,
+} from "../../agent/core/deployment/index.ts";
+import { type Command, renderProblem } from "../../agent/core/model/index.ts";
+import { codeOf } from "../../base/index.ts";
+import { stampFiles } from "../../resource-agents/host-checks/index.ts";
+import { withRenewals } from "../certificates/renewals.ts";
+import { checkExposure } from "../files/parent-folders.ts";
+import { checkFiles, checkSpace, putFiles } from "../files/put-files.ts";
+import { scanFiles } from "../files/scan-files.ts";
+import { Stopped, toStop } from "../files/stopped.ts";
+import {
+  commitContent,
+  forgetContent,
+  prepareContent,
+  putOwnContent,
+  undoContent,
+} from "./content-steps.ts";
+import { fetchRevision, type Host, type Plan, serverOf, storeFiles } from "./deploy-host.ts";
+import { readOwnLayout } from "./plan-content.ts";
+
+const POLL_MS = 50;
+/** Longest wait for the cluster: for a restart, or for an agent that has just started. */
+const WAIT_MAX_MS = 120_000;
+const RELOADS_MAX = 3;
+
+/** One step under way. `note` tells the operator, if one is watching. */
+export interface StepContext {
+  readonly host: Host;
+  readonly plan: Plan;
+  readonly deployment: Deployment;
+  readonly note: (code: StepNote["code"], value?: string | number, node?: string) => void;
+}
+
+/** Makes sure that nothing has changed since the plan, and that all files are here. */
+export async function prepare(context: StepContext): Promise<void> {
+  const { host, plan } = context;
+  const { store } = host;
+  const own = ownPart(context);
+  // The scope is this host's own, never that of an order.
+  const scope = await (await serverOf(host, plan.resource)).readScope(plan.content?.layout);
+  const list = store.readList(plan.resource);
+  const isLatest = list.revisions.every(({ number }) => number < plan.revision.number);
+  const isSame = isDeepStrictEqual(scope, own.scope) && isLatest;
+  if (!isSame || storeFiles(host, scope, own.names).files !== own.files)
+    throw new Stopped("changed");
+  for (const digest of [plan.revision.files, own.fallback, plan.inForce]) {
+    await fetchRevision(host, digest);
+  }
+  const files = store.readFiles(plan.revision.files);
+  checkFiles(scope, files);
+  if (!plan.wish.isForced) checkExposure(files);
+  // An undo that could not be done would be repeated for ever.
+  checkFiles(scope, store.readFiles(own.fallback));
+  const changed = new Set(listChanges(store.readFiles(own.files), files).map(({ path }) => path));
+  const written = [
+    ...files.filter(({ path }) => changed.has(path)),
+    ...(await prepareContent(host, plan)),
+  ];
+  checkSpace(
+    store,
+    written.filter(({ kind }) => kind === "file"),
+  );
+  store.writeList(plan.resource, { ...list, revisions: plan.revisions });
+}
+
+/** Puts the files in place, and has the server test them. */
+export async function put(context: StepContext): Promise<void> {
+  const { host, plan, note } = context;
+  const isKept = putOwnContent(host, plan);
+  replaceFiles(context, plan.revision.files, plan.gone, isKept);
+  const problem = await (await serverOf(host, plan.resource)).test();
+  if (problem !== "") throw new Stopped("testFailed", problem);
+  note("tested");
+}
+
+/** Makes the server use the files. One that should run here, and could not, gets a new try. */
+export async function load(context: StepContext): Promise<void> {
+  const { host, plan } = context;
+  const pid = await (await serverOf(host, plan.resource)).findPid();
+  if (pid !== 0) return renew(context, pid);
+  if ((await host.link.describe(plan.resource)).isCloned) await command(context, "cleanup");
+}
+
+/** Notes that the revision is in force on this host. */
+export function commit(context: StepContext): void {
+  const { resource, revision, revisions, content } = context.plan;
+  const marked = revisions.map((one) =>
+    one.number === revision.number ? ({ ...one, state: "deployed" } as const) : one,
+  );
+  const list = { inForce: revision.number, revisions: marked, scope: ownPart(context).scope };
+  unlessFull(() => commitContent(context.host, context.plan));
+  closeDrafts(context.host, resource, revision);
+  context.host.store.writeList(resource, { ...list, ...(content && { site: content.site }) });
+}
+
+/** Restores the files, and the server if it may have read the new ones. Only the first can fail. */
+export async function undo(context: StepContext): Promise<void> {
+  const { host, plan, deployment, note } = context;
+  const own = ownPart(context);
+  const { resource, revision } = plan;
+  // A resource that was deleted meanwhile has no server, and its files go back all the same.
+  const cluster = await host.link.describe(resource).catch(() => null);
+  const server = await serverOf(host, resource).catch(() => null);
+  const read = (digest: string) => host.store.readFiles(host.store.has(digest) ? digest : "");
+  if (hasReached(deployment, "put", host.node)) undoContent(host, plan);
+  unlessFull(() => forgetContent(host, plan));
+  // All that a deployment changes on its leader is a certificate that the peer has renewed.
+  const isSource = host.node === deployment.leader && revision.restores === 0;
+  const isReplaced = !isSource && listChanges(read(own.files), read(revision.files)).length > 0;
+  const hasEdit = own.fallback !== own.files && !isReplaced;
+  const work = decideUndo(deployment, {
+    ...{ node: host.node, hasEdit, isCloned: cluster?.isCloned === true },
+    ...{ pidBefore: own.pid, pid: (await server?.findPid()) ?? 0 },
+  });
+  if (work === "nothing") return void host.link.tell({ kind: "filesWhole" });
+  // An earlier edit that the revision has replaced comes back, unless the server would load it now.
+  const base = isReplaced && work === "files" ? own.files : own.fallback;
+  const isBad = isReplaced || (deployment.stop !== null && blamesEdit(deployment.stop, host.node));
+  keepDraft(host, resource, { revision: revision.number, files: own.files, base, isBad });
+  replaceFiles(context, base, []);
+  host.link.tell({ kind: "filesWhole" });
+  try {
+    await until(context, ({ isSettled }) => isSettled);
+    const { findPid } = await serverOf(host, plan.resource);
+    const isLoaded = work === "server" || (await findPid()) !== own.pid;
+    for (let tries = 1; isLoaded; tries++) {
+      const pid = await findPid();
+      const error = pid === 0 ? "" : await renew(context, pid).catch((each: unknown) => each);
+      if (error === undefined || (pid === 0 && own.pid === 0)) break;
+      if (tries === RELOADS_MAX) throw error;
+      // The new files may have ended the server, and have failed its next start too.
+      await until(context, ({ isBusy }) => !isBusy);
+      if ((await findPid()) !== 0) await sleep(tries * 500);
+      else return await command(context, "cleanup");
+    }
+    if (own.fallback !== plan.revision.files) note("restored");
+  } catch (error) {
+    // Without an operator to read the note, the status reports the server or its unread files.
+    note("stuck", toStop(error, host.node).subject || "the server does not run");
+  }
+}
+
+function replaceFiles(
+  context: StepContext,
+  digest: string,
+  gone: readonly string[],
+  isKept = false,
+): void {
+  const { host, plan, deployment, note } = context;
+  const { store } = host;
+  // The leader keeps the edits of a deployment that is taken back; the follower has only copies.
+  const copies = host.node === deployment.leader ? "" : plan.revision.files;
+  const known = [plan.inForce, copies].flatMap((one) => store.readFiles(one));
+  const keptFolder = store.keptFolder(plan.resource, plan.revision.number);
+  const { scope, files: before } = ownPart(context);
+  // An ACME client may have renewed since the plan, above all before an undo after a crash.
+  const judged = [before, plan.revision.files].flatMap((one) =>
+    store.readFiles(store.has(one) ? one : ""),
+  );
+  const putting = {
+    scope,
+    files: withRenewals(store, scope, store.readFiles(digest), judged),
+    gone,
+    known,
+  };
+  const isFirst = host.node !== deployment.leader && store.readList(plan.resource).inForce === 0;
+  if (putFiles(store, { ...putting, keptFolder, isFirst }) || isKept) note("kept", keptFolder);
+}
+
+/** Reloads or restarts through the cluster, which so expects what happens to the server. */
+async function renew(context: StepContext, pid: number): Promise<void> {
+  const { host, plan, note, deployment } = context;
+  await command(context, plan.needsRestart ? "restartResource" : "reloadResource");
+  if (plan.needsRestart) {
+    const { findPid } = await serverOf(host, plan.resource);
+    await until(context, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
+    await until(context, async (_, idleMs) => idleMs > ((await findPid()) === 0 ? 1000 : 0));
+    if ([0, pid].includes(await findPid())) throw new Stopped("loadFailed");
+  }
+  if (deployment.stop === null) note(plan.needsRestart ? "restarted" : "loaded");
+}
+
+async function command(
+  { host, plan }: StepContext,
+  kind: Command["kind"] & ("cleanup" | "restartResource" | "reloadResource"),
+): Promise<void> {
+  const { resource, revision } = plan;
+  const verb = { cleanup: "clean up", restartResource: "restart", reloadResource: "reload" }[kind];
+  const reply = await host.link.request({
+    kind: "command",
+    command: { kind, resource, node: host.node },
+    by: `deployment ${revision.number}`,
+    atWallMs: Date.now(),
+    asked: { command: `${verb} ${resource} on ${host.node}`, at: "" },
+  });
+  if (reply.kind === "failed") throw new Stopped("loadFailed", reply.text);
+  if (reply.kind !== "refused") return;
+  throw new Stopped("loadFailed", reply.problems.map(renderProblem).join("; "));
+}
+
+/** Waits for a condition, which also learns for how long the cluster has done nothing. */
+export async function until(
+  { host, plan }: { readonly host: Host; readonly plan: Pick<Plan, "resource"> },
+  holds: (cluster: DeployedServer, idleMs: number) => boolean | Promise<boolean>,
+  maxMs = WAIT_MAX_MS,
+): Promise<void> {
+  for (let [waitedMs, idleMs] = [0, 0]; waitedMs < maxMs; waitedMs += POLL_MS) {
+    const cluster = await host.link.describe(plan.resource);
+    idleMs = cluster.isBusy ? 0 : idleMs + POLL_MS;
+    if (await holds(cluster, idleMs)) return;
+    await sleep(POLL_MS);
+  }
+}
+
+function ownPart({ host, plan, deployment }: StepContext) {
+  return plan.hosts[host.node === deployment.leader ? 0 : 1];
+}
+
+// Keeps the edits that deployments have stopped on this host, and brings them back.
+
+/** Paths of a refused edit that are watched for a correction. */
+const STAMPED_MAX = 50;
+
+/** Notes an edit that is about to be taken back. */
+function keepDraft(host: Host, resource: string, draft: Omit<Draft, "path" | "pathCount">) {
+  const changes = listChanges(host.store.readFiles(draft.base), host.store.readFiles(draft.files));
+  const path = changes.at(-1)?.path;
+  if (path === undefined) return;
+  update(host, resource, (old) => addDraft(old, { ...draft, path, pathCount: changes.length }));
+}
+
+/** Notes an edit that stays in place, if the stop has shown that it is bad. */
+export function noteRefused(
+  host: Host,
+  resource: string,
+  stop: DeployStop,
+  changes: Revision["changes"],
+) {
+  if (!blamesEdit(stop, host.node) || changes.length === 0) return;
+  update(host, resource, (old) => ({ ...old, refused: stampEdit(changes) }));
+}
+
+/** Forgets the drafts whose changes are part of a revision that has come into force. */
+function closeDrafts(host: Host, resource: string, { files }: Revision): void {
+  const inForce = host.store.readFiles(files);
+  const isOpen = (draft: Draft): boolean =>
+    listChanges(inForce, applyDraft(inForce, readDraft(host, draft))).length > 0;
+  update(host, resource, (old) => ({ takenBack: old.takenBack.filter(isOpen), refused: null }));
+}
+
+/** The edits that were taken back on this host, without the digests of their files. */
+export function listDrafts({ store }: Host, resource: string): readonly ShownDraft[] {
+  const { takenBack } = store.readDrafts(resource);
+  return takenBack.map(({ revision, path, pathCount }) => ({ revision, path, pathCount }));
+}
+
+/** Serves `lbctl resource draft`: lists the drafts, or brings one back, or drops it. */
+export async function serveDraft(host: Host, request: DeployRequest): Promise<DeployNews> {
+  const { store } = host;
+  const { resource } = (await host.link.describe(request.resource)).order;
+  const drafts = store.readDrafts(resource);
+  if (request.kind === "drafts") return { kind: "drafts", drafts: drafts.takenBack };
+  const draft = drafts.takenBack.findLast(
+    ({ revision }) => revision === (request.revision ?? revision),
+  );
+  if (draft === undefined) throw new Stopped("noDraft", String(request.revision ?? ""));
+  const sides = readDraft(host, draft);
+  const made = store.readList(resource).revisions.find(({ number }) => number === draft.revision);
+  const hasContent = made !== undefined && made.content === undefined;
+  const scope = await (await serverOf(host, resource)).readScope(
+    hasContent ? undefined : await readOwnLayout(host, resource),
+  );
+  const keptFolder = store.keptFolder(resource, draft.revision);
+  const restore = (): boolean => {
+    const singles = [...sides.base, ...sides.files].flatMap((one) =>
+      one.isSingle ? one.path : [],
+    );
+    const files = applyDraft(scanFiles(scope, singles).files, sides);
+    return putFiles(store, { scope, files, gone: [], known: sides.base, keptFolder });
+  };
+  const kept = request.kind === "restore" && restore() ? keptFolder : "";
+  const takenBack = drafts.takenBack.filter((one) => one !== draft);
+  const isBad = request.kind === "restore" && draft.isBad;
+  const refused = isBad ? stampEdit(listChanges(sides.base, sides.files)) : drafts.refused;
+  store.writeDrafts(resource, { takenBack, refused });
+  return { kind: request.kind === "restore" ? "restored" : "dropped", draft, kept };
+}
+
+function stampEdit(changes: Revision["changes"]): Drafts["refused"] {
+  const paths = changes.slice(-STAMPED_MAX).map(({ path }) => path);
+  return { stamps: Object.fromEntries(stampFiles(paths.toReversed())) };
+}
+
+function readDraft({ store }: Host, draft: Draft): Record<"base" | "files", readonly FileEntry[]> {
+  return { base: store.readFiles(draft.base), files: store.readFiles(draft.files) };
+}
+
+/** The list of revisions has the edit too, so this record may be lost. */
+function update({ store }: Host, resource: string, change: (old: Drafts) => Drafts): void {
+  unlessFull(() => store.writeDrafts(resource, change(store.readDrafts(resource))));
+}
+
+/** A full disk must not hold up an undo or a commit. */
+function unlessFull(write: () => void): void {
+  try {
+    write();
+  } catch (error) {
+    if (!["ENOSPC", "EDQUOT"].includes(codeOf(error))) throw error;
+  }
+}

@@ -1,0 +1,493 @@
+/** The steps that the leader does for either host: stepping aside, and comparing the answers. */
+
+import { randomUUID } from "node:crypto";
+import { isIP } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  CONVICTING,
+  type DeployStop,
+  decideAfterCompare,
+  decideAfterRefusal,
+  decideLeave,
+  isAnswer,
+  joinPages,
+  judgeTrials,
+  keyOf,
+  type Leaving,
+  listPages,
+  listUnseen,
+  type PageRequest,
+  type ProbedPage,
+  renderPage,
+  sparePages,
+  type Trial,
+  type Unseen,
+  type Worse,
+} from "../../agent/core/deployment/index.ts";
+import { type ApiReply, isAsideSettled } from "../../agent/core/model/index.ts";
+import { type HeldAside, holdAside } from "../../proto/hold-aside.ts";
+import { Stopped } from "../files/stopped.ts";
+import { ask, type Host, type Plan, type Survey } from "./deploy-host.ts";
+import {
+  canEject,
+  listWithheld,
+  mayRequest,
+  type PageEvidence,
+  tryOnStandby,
+} from "./ejecting-pages.ts";
+import type { StepContext } from "./host-steps.ts";
+
+/** Old workers may take connections for a moment after a reload. */
+const SETTLE_MS = 200;
+/** The answers of a server that lacks a file; 500 is for a fallback to a missing index page. */
+const NO_FILE = [403, 404, 500];
+
+/** The operator, as far as the steps need one. */
+export interface Operator {
+  readonly agrees: (pages: readonly DeployStop[], areRemoved: boolean) => Promise<boolean>;
+  readonly overrule: (stop: DeployStop) => void;
+  readonly isGone: () => boolean;
+}
+
+/** The memory of one deployment. A leader that restarts goes back, and needs none of it. */
+export class Leader {
+  /** All that was compared on neither host so far. */
+  unseen: readonly Unseen[] = [];
+  readonly #host: Host;
+  readonly #operator: Operator;
+  #aside: HeldAside<ApiReply> | null = null;
+  /** The pages, with the answers that clients got before. */
+  #former: readonly Trial[] | null = null;
+  /** The last results on the standby, by the keys of the pages. */
+  readonly #onStandby = new Map<string, "works" | "fails" | "none">();
+  #withheld: ReturnType<typeof listWithheld> = [];
+  /** The pages that the first host did not serve before, where it may lack their files. */
+  #lacking: ReadonlySet<string> = new Set();
+  readonly #seen = new Set<string>();
+  #uneven: readonly (Trial & Pick<Unseen, "why">)[] = [];
+  readonly #accepted = new Set<string>();
+
+  constructor(host: Host, operator: Operator) {
+    this.#host = host;
+    this.#operator = operator;
+  }
+
+  /** Prepares a host for new files. */
+  async leave(context: StepContext, node: string): Promise<void> {
+    const { plan, deployment } = context;
+    await this.#keepClientsAway(context, node);
+    if (node !== plan.first || deployment.stop !== null) return;
+    await this.#screen(plan);
+    if (!plan.sparesLeader) await this.#findLacking(plan);
+  }
+
+  /** Content that is not copied makes pages fail on one host, which is no fault of the change. */
+  async #findLacking(plan: Plan): Promise<void> {
+    const { content, hosts, first, wishes } = plan;
+    if (!content?.mayDiffer) return;
+    const probing = planProbes([hosts[1]], hosts[0], wishes);
+    const configs = hosts.map(({ served }) => served);
+    // The other paths are proxied.
+    const paths = new Set(["/", ...wishes.map(({ path }) => path)]);
+    const pages = probing.pages.filter((page) => paths.has(page.path) && !canEject(configs, page));
+    const answers = await probe(this.#host, ifRuns(plan, first), { ...probing, pages, times: 1 });
+    const lacking = pages.filter((_page, at) => NO_FILE.includes(answers[at]?.[0]?.status ?? 0));
+    this.#lacking = new Set(lacking.map(renderPage));
+  }
+
+  /** Tries ejecting pages once on the standby. Its coming reload brings ejected backends back. */
+  async #screen(plan: Plan): Promise<void> {
+    const { hosts, first, wishes } = plan;
+    // A new host has other files so far, and its answers say nothing about the backends.
+    if (plan.sparesLeader || !(await this.#hasStandby(plan))) return;
+    const { pages, gapMs } = planProbes([hosts[1]], hosts[0], wishes);
+    const { configs } = gatherEvidence(plan, hosts);
+    const ejecting = pages.filter((page) => canEject(configs, page));
+    const request = (some: readonly ProbedPage[]) =>
+      ask(this.#host, first, { kind: "pages", pages: some, times: 1, gapMs });
+    for await (const batch of tryOnStandby(ejecting, request)) {
+      for (const [page, answer] of batch) this.#noteStandby(page, answer ? [answer] : []);
+    }
+  }
+
+  async #hasStandby({ hosts, first, resource }: Plan): Promise<boolean> {
+    const { holders } = await this.#host.link.describe(resource);
+    return hosts.every(({ pid }) => pid !== 0) && !holders.includes(first);
+  }
+
+  #noteStandby(page: ProbedPage, answers: Trial["after"]): void {
+    // A closed port reaches no backend.
+    const result = answers.every((one) => isAnswer(one) || one.outcome === "refused")
+      ? "works"
+      : "fails";
+    this.#onStandby.set(keyOf(page), answers.length === 0 ? "none" : result);
+  }
+
+  /** The pages that a host with clients may be asked for while it runs one of these readings. */
+  #allow(plan: Plan, readings: readonly Reading[], all: readonly ProbedPage[]) {
+    const evidence = gatherEvidence(plan, readings);
+    const pages = all.filter((page) =>
+      mayRequest(evidence, page, this.#onStandby.get(keyOf(page)) ?? "none"),
+    );
+    this.#withheld = [...this.#withheld, ...listWithheld(all, pages)];
+    return pages;
+  }
+
+  /** The pages to compare on the next host, with the answers that clients got before. */
+  async #listTrials(plan: Plan, next: Reading, probing: Probing): Promise<readonly Trial[]> {
+    if (this.#former !== null) {
+      const pages = new Set(
+        this.#allow(
+          plan,
+          [next],
+          this.#former.map(({ page }) => page),
+        ),
+      );
+      return this.#former.filter(({ page }) => pages.has(page));
+    }
+    const readings = (await this.#hasStandby(plan)) ? plan.hosts : [...plan.hosts, next];
+    const pages = this.#allow(plan, readings, probing.pages);
+    const hasTwin = ifRuns(plan, plan.first) !== null;
+    const active = ifRuns(plan, this.#other(plan.first));
+    return probeFormer(this.#host, active, { ...probing, pages, hasTwin });
+  }
+
+  async #keepClientsAway(context: StepContext, node: string, isRepeat = false): Promise<void> {
+    const { plan, deployment, note } = context;
+    const { link } = this.#host;
+    const { holders } = await link.describe(plan.resource);
+    const facts: Leaving = {
+      isHolder: holders.includes(node),
+      isFirst: node === plan.first,
+      isForward: deployment.stop === null,
+      hasTwin: plan.hosts.every(({ pid }) => pid !== 0),
+      needsRestart: plan.needsRestart,
+      isForced: plan.wish.isForced,
+    };
+    // A standby that has passed its trial may take over at any time.
+    if (decideLeave(facts) === "nothing") return this.release();
+    const end = await this.#stepAside(context, node);
+    if (end?.phase === "aside" && facts.isHolder) note("handedOver", "", this.#other(node));
+    if (end === null || end.phase === "aside") return;
+    await this.release();
+    const next = decideAfterRefusal(facts, end.reason, isRepeat);
+    if (next === "busy") throw new Stopped(next, end.text);
+    if (next === "cannotLeave") throw new Stopped(next, end.text, { node });
+    if (next === "stays") note(next, end.text, node);
+    if (next !== "inspectAgain") return;
+    await link.request({ kind: "inspectNow", node: this.#other(node) });
+    return this.#keepClientsAway(context, node, true);
+  }
+
+  /** Lets the host that is aside have addresses again. */
+  async release(): Promise<void> {
+    const held = this.#aside;
+    this.#aside = null;
+    await held?.release();
+  }
+
+  /** Compares what a host answers now with what clients got before. */
+  async compare({ plan, note }: StepContext, node: string): Promise<void> {
+    const host = this.#host;
+    const { resource, wish: request, revision } = plan;
+    const own = plan.hosts[node === host.node ? 0 : 1];
+    const served = await ask(host, node, { kind: "served", resource });
+    // The leader's files are the new ones, except in a rollback.
+    const isRollback = revision.restores !== 0;
+    const olds = plan.hosts.slice(isRollback ? 0 : 1);
+    const isRead = isRollback && own.needs !== undefined;
+    const needs = isRead ? await ask(host, node, { kind: "needs", resource }) : plan.hosts[0].needs;
+    const next = { served, needs: needs ?? null };
+    const added = revision.files === plan.inForce ? [] : chooseBackends(olds, next, "new");
+    // The plan has tried the backends of files that were on a disk at that time.
+    if (isRollback) await this.#judge(request.isForced, await findDown(host, own, added));
+    // A new host's stock ports had no clients. On the leader, another server may have them.
+    const probing = planProbes(plan.sparesLeader ? [] : olds, next, plan.wishes);
+    const [fresh, twin] = [ifRuns(plan, node), ifRuns(plan, this.#other(node))];
+    const [former] = await Promise.all([this.#listTrials(plan, next, probing), sleep(SETTLE_MS)]);
+    const findDownBackend = async () =>
+      (await findDown(host, own, chooseBackends(olds, next, "old"))).length > 0;
+    const sides = { node, fresh, twin, isTwinFresh: node !== plan.first, findDownBackend };
+    const { worse, blamed, unseen, trials } = await runTrials(host, former, probing, sides);
+    for (const { page, after } of trials) this.#noteStandby(page, after);
+    // A new host has no former answers. Of its pages, only start pages come from the content.
+    const starts = plan.content?.mayDiffer ? blamed.filter(({ path }) => path === "/") : [];
+    const lacking = plan.sparesLeader ? new Set(starts.map(renderPage)) : this.#lacking;
+    const isLacking = ({ subject, answers }: Worse): boolean =>
+      node === plan.first && NO_FILE.includes(Number(answers?.[1])) && lacking.has(subject);
+    const excused = new Set(worse.filter(isLacking).map(({ subject }) => subject));
+    await this.#judge(
+      request.isForced,
+      worse.filter((stop) => !isLacking(stop)),
+    );
+    // What was accepted on the first host is not tried again.
+    this.#former = former.filter(
+      ({ page }) => !blamed.includes(page) || excused.has(renderPage(page)),
+    );
+    const checked = await awaitChecks(host, node, resource, own.needs === undefined ? [] : added);
+    const known = plan.sparesLeader ? await ask(host, host.node, { kind: "checks", resource }) : {};
+    const down = checked.down.filter(({ subject }) => known[subject] !== "down");
+    await this.#judge(request.isForced, down);
+    for (const name of checked.up) this.#seen.add(name);
+    const missed = new Set(unseen.map(({ page }) => keyOf(page)));
+    for (const { page } of former) if (!missed.has(keyOf(page))) this.#seen.add(keyOf(page));
+    this.#uneven = [...this.#uneven, ...unseen.filter(({ why }) => why === "uneven")];
+    const never = [...unseen, ...this.#withheld].filter(({ page }) => !this.#seen.has(keyOf(page)));
+    const pages = listUnseen([...this.#uneven, ...never, ...probing.spared]);
+    this.unseen = [
+      ...pages,
+      ...listUntried(added.filter(({ subject }) => !this.#seen.has(subject))),
+    ];
+    if (former.length > unseen.length) note("compared", former.length - unseen.length, node);
+    if (unseen.length > 0 && fresh !== null) note("unasked", unseen.length, node);
+  }
+
+  /** Throws for the first fault that neither `--force` nor the operator accepts. */
+  async #judge(isForced: boolean, all: readonly Worse[]): Promise<void> {
+    const nameOf = ({ code, subject }: DeployStop): string => `${code} ${subject}`;
+    const fresh = all.filter((stop) => !this.#accepted.has(nameOf(stop)));
+    const next = decideAfterCompare(fresh, isForced);
+    if (next.kind === "goOn") for (const each of fresh) this.#operator.overrule(each);
+    else if (next.kind === "stop" || !(await this.#operator.agrees(fresh, next.areRemoved))) {
+      throw new Stopped(next.stop.code, "", next.stop);
+    }
+    for (const each of fresh) this.#accepted.add(nameOf(each));
+  }
+
+  /** The end of the order; null: the operator has gone meanwhile. */
+  async #stepAside({ plan, deployment, note }: StepContext, node: string) {
+    await this.release();
+    const isForward = deployment.stop === null;
+    const times = { waitMs: 0, drainMs: isForward ? plan.wish.drainMs : 0 };
+    const order = { id: randomUUID(), node, cause: "deployment", by: plan.wish.by } as const;
+    const held = holdAside((forMs) =>
+      this.#host.link.request({ kind: "stepAside", order: { ...order, ...times, forMs } }),
+    );
+    this.#aside = held;
+    for (let left = 0; !isForward || !this.#operator.isGone(); ) {
+      const reply = await held.ask();
+      if (reply.kind !== "aside") throw new Stopped("peerLost", "", { node: this.#host.peer });
+      const { phase, connections } = reply.progress;
+      if (phase === "draining" && connections !== left) note("draining", connections, node);
+      left = connections;
+      if (isAsideSettled(reply.progress)) return reply.progress;
+    }
+    return null;
+  }
+
+  #other(node: string): string {
+    return node === this.#host.node ? this.#host.peer : this.#host.node;
+  }
+}
+
+function ifRuns({ hosts }: Plan, node: string): string | null {
+  return hosts.some((one) => one.node === node && one.pid !== 0) ? node : null;
+}
+
+/** What the plan knows about the pages of these configurations. */
+export function gatherEvidence(
+  { hosts, wishes, first }: Plan,
+  readings: readonly Reading[],
+): PageEvidence {
+  const used = hosts.find(({ node }) => node !== first)?.used ?? [];
+  return { configs: readings.map(({ served }) => served), requests: wishes, used };
+}
+
+// Sends the probes that the core's trials need, to the servers and to their backends.
+
+/** Most probes of a page, so that each backend of a group gets its turn. */
+const TIMES_MAX = 8;
+/** Probes of a page in one round of its trial. */
+const ROUND = 4;
+/** After a reload a server trusts backends that are down, until its checks have found them. */
+const RECHECK_MS = 2000;
+const TRIALS_MAX_MS = 120_000;
+/** With more pages, the former answers are not sampled in advance. */
+const SAMPLED_MAX = 32;
+const BACKENDS_MAX = 500;
+/** Longest wait for the first results of a server's own checks. */
+const CHECKS_MAX_MS = 8000;
+const CHECKS_POLL_MS = 200;
+
+/** A configuration, as one host has read it. */
+export type Reading = Pick<Survey, "served" | "needs" | "identity">;
+
+/** How the pages of a change are probed. */
+export type Probing = ReturnType<typeof planProbes>;
+
+/** The pages of the former configurations and of the new one, and the pace that all allow. */
+export function planProbes(
+  olds: readonly Reading[],
+  next: Reading,
+  requests: readonly PageRequest[],
+) {
+  const needs = [...olds, next].flatMap((one) => one.needs ?? []);
+  const named = listPages(next.served.listeners, requests);
+  // A listener on a host's own address stays on that host, so the other one has not lost it.
+  const former = olds.flatMap(({ served, identity = [] }) =>
+    listPages(served.listeners, requests).filter(({ host }) => !identity.includes(host)),
+  );
+  const closed = needs.flatMap(({ closedPaths }) => closedPaths);
+  // The service watch and the monitors come from the same address, and need their share.
+  const gapMs = Math.ceil(Math.max(0, ...needs.map((one) => one.gapMs)) * 1.5);
+  const sizes = next.served.groups.map(({ members }) => members.length);
+  const times = gapMs > 0 ? 1 : Math.min(TIMES_MAX, Math.max(1, ...sizes));
+  return { ...sparePages(joinPages(former, named), closed, requests), named, gapMs, times };
+}
+
+/** The answers of one host to each page; none where it cannot be probed there. */
+export async function probe(
+  host: Host,
+  node: string | null,
+  { pages, times, gapMs }: Pick<Probing, "times" | "gapMs"> & { pages: readonly ProbedPage[] },
+): Promise<readonly Trial["after"][]> {
+  const all = pages.flatMap((page) => Array.from({ length: times }, () => page));
+  const isVain = node === null || all.length === 0;
+  const answers = isVain
+    ? []
+    : await ask(host, node, { kind: "pages", pages: all, times: 1, gapMs });
+  return pages.map((_page, at) =>
+    answers.slice(at * times, (at + 1) * times).filter((one) => one !== null),
+  );
+}
+
+/**
+ * The answers with the former files. Where no host will have these files during the trial, more are
+ * taken now: without a second server, and for a listener that only one host has.
+ */
+export async function probeFormer(
+  host: Host,
+  node: string | null,
+  probing: Probing & { readonly hasTwin: boolean },
+): Promise<readonly Trial[]> {
+  const { pages, gapMs, hasTwin } = probing;
+  const lone = pages.filter(
+    (one) => !hasTwin || !/^(?:\*|0\.0\.0\.0|::1?|127\..*)$/.test(one.host),
+  );
+  const sampled = gapMs === 0 && lone.length <= SAMPLED_MAX ? lone : [];
+  const once = await probe(host, node, { pages, times: 1, gapMs });
+  const more = await probe(host, node, { pages: sampled, times: CONVICTING, gapMs });
+  return pages.map((page, at) => {
+    const before = [...(once[at] ?? []), ...(more[sampled.indexOf(page)] ?? [])];
+    return { page, before, after: [] };
+  });
+}
+
+/** The hosts of a comparison; null: no server runs there. */
+export interface Sides {
+  readonly node: string;
+  /** The host to probe with the new files, and one whose answers count as the former ones. */
+  readonly fresh: string | null;
+  readonly twin: string | null;
+  /** True: the twin has the new files too, and answers for listeners that only it has. */
+  readonly isTwinFresh: boolean;
+  readonly findDownBackend: () => Promise<boolean>;
+}
+
+/** Probes the new files, and repeats what looks worse until the core has its verdicts. */
+export async function runTrials(
+  host: Host,
+  former: readonly Trial[],
+  probing: Probing,
+  sides: Sides,
+) {
+  const { node, fresh, twin } = sides;
+  const trials = new Map(former.map((trial) => [trial.page, trial]));
+  const add = async (
+    side: "before" | "after",
+    at: string | null,
+    how: Parameters<typeof probe>[2],
+  ) => {
+    const answers = await probe(host, at, how);
+    for (const [index, page] of how.pages.entries()) {
+      const old = trials.get(page) ?? { page, before: [], after: [] };
+      trials.set(page, { ...old, [side]: [...old[side], ...(answers[index] ?? [])] });
+    }
+  };
+  const pages = [...trials.keys()];
+  await add("after", fresh, { ...probing, pages });
+  // A listener at an address of the service can be probed only on the host that has it.
+  const away = pages.filter((page) => sides.isTwinFresh && trials.get(page)?.after.length === 0);
+  await add("after", twin, { ...probing, pages: away });
+  const endsAtMs = performance.now() + TRIALS_MAX_MS;
+  for (let hasDownBackend: boolean | null = null; ; ) {
+    const isLast = performance.now() > endsAtMs;
+    const facts = { node, named: probing.named, hasDownBackend: hasDownBackend === true, isLast };
+    const verdicts = judgeTrials([...trials.values()], facts);
+    if (verdicts.again.length === 0) return { ...verdicts, trials: [...trials.values()] };
+    hasDownBackend ??= await sides.findDownBackend();
+    if (hasDownBackend) await sleep(RECHECK_MS);
+    const tried = verdicts.again.map(({ page }) => page);
+    const round = (isAway: boolean) => {
+      const some = tried.filter((page) => away.includes(page) === isAway);
+      return { ...probing, times: ROUND, pages: some };
+    };
+    await Promise.all([
+      add("after", fresh, round(false)),
+      add("before", twin, round(false)),
+      add("after", twin, round(true)),
+    ]);
+  }
+}
+
+/** The backends of a configuration by their names. `plain`: the protocol of one without HTTP. */
+export function listBackends({ served, needs }: Reading) {
+  const http = served.groups.flatMap(({ members }) =>
+    members.map((one) => ({ ...one, plain: null })),
+  );
+  const others = (needs?.plainBackends ?? []).map(
+    ({ host, port, isUdp }) => ({ host, port, plain: isUdp ? "udp" : "tcp" }) as const,
+  );
+  return new Map([...http, ...others].map((one) => [`${one.host}:${one.port}`, one]));
+}
+
+/** The backends of `next` that the former configurations have too, or those that they lack. */
+export function chooseBackends(olds: readonly Reading[], next: Reading, which: "old" | "new") {
+  const known = new Set(olds.flatMap((one) => [...listBackends(one).keys()]));
+  const all = [...listBackends(next)].filter(([name]) => known.has(name) === (which === "old"));
+  return all.slice(0, BACKENDS_MAX).map(([subject, backend]) => ({ subject, ...backend }));
+}
+
+type Backends = ReturnType<typeof chooseBackends>;
+
+/** The backends that a host cannot use. Of those without HTTP only the name is looked up. */
+export async function findDown(
+  host: Host,
+  { node, needs }: Pick<Survey, "needs"> & { readonly node: string },
+  backends: Backends,
+): Promise<readonly DeployStop[]> {
+  const named = backends.filter((one) => needs !== undefined && isIP(one.host) === 0);
+  const names = [...new Set(named.map((one) => one.host))];
+  const found = names.length === 0 ? [] : await ask(host, node, { kind: "names", names });
+  const unknown = names.filter((_name, at) => !found[at]);
+  const members = backends.filter((one) => one.plain === null && !unknown.includes(one.host));
+  const outcomes = members.length === 0 ? [] : await ask(host, node, { kind: "members", members });
+  return [
+    ...unknown.map((subject): DeployStop => ({ code: "noName", node, subject })),
+    ...members.flatMap(({ subject }, at): readonly DeployStop[] => {
+      const answers = ["", outcomes[at] ?? "ok"] as const;
+      return answers[1] === "ok" ? [] : [{ code: "memberDown", node, subject, answers }];
+    }),
+  ];
+}
+
+/** The verdicts of a server that has loaded the files, for the TCP backends that it checks. */
+async function awaitChecks(host: Host, node: string, resource: string, backends: Backends) {
+  const names = backends.flatMap(({ subject, plain }) => (plain === "tcp" ? subject : []));
+  for (let waitedMs = 0; ; waitedMs += CHECKS_POLL_MS) {
+    const checks = names.length === 0 ? {} : await ask(host, node, { kind: "checks", resource });
+    const having = (verdict: string) => names.filter((name) => checks[name] === verdict);
+    if (having("pending").length === 0 || waitedMs >= CHECKS_MAX_MS) {
+      const stop = { code: "memberDown", node, answers: ["", "checkFailed"] } as const;
+      return { up: having("up"), down: having("down").map((subject) => ({ ...stop, subject })) };
+    }
+    await sleep(CHECKS_POLL_MS);
+  }
+}
+
+/** The backends that `findDown` does not connect to. */
+export function listUntried(backends: Backends): readonly Unseen[] {
+  return backends.flatMap(({ subject, plain }) =>
+    plain === null ? [] : [{ subject, why: plain }],
+  );
+}

@@ -1,0 +1,228 @@
+/** The server of this host, as its resource agent sees it, and its probes. */
+
+import { X509Certificate } from "node:crypto";
+import { lookup } from "node:dns/promises";
+import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { hostname } from "node:os";
+import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type {
+  DeployedServer,
+  FileScope,
+  PageAnswer,
+  ProbedPage,
+} from "../../agent/core/deployment/index.ts";
+import { renderResourceAgentName } from "../../agent/core/model/index.ts";
+import { withinMs } from "../../agent/shell/clock.ts";
+import { queryContext, reasonLine } from "../../agent/shell/executor/index.ts";
+import { BackendSample, probePage } from "../../agent/shell/service-probes/index.ts";
+import {
+  isSameAddress,
+  isWithin,
+  NOT_OF_A_SERVER,
+  secretValues,
+  withoutSecrets,
+} from "../../base/index.ts";
+import type { ServedGroup, ServedListener, ServedParts } from "../../resource-agents/contract.ts";
+import {
+  isInTheWay,
+  isTouched,
+  readHostsLines,
+  readInterfaces,
+  readListening,
+} from "../../resource-agents/host-checks/index.ts";
+import {
+  findBuiltInResourceAgent,
+  ipCommandTable,
+  runCommand,
+} from "../../resource-agents/index.ts";
+import { findReloadLosses } from "../../resource-agents/reload-losses.ts";
+import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
+import { Stopped } from "../files/stopped.ts";
+import { describeSite, findTree, listAdoptedRoots, type SiteSource } from "../inventory/index.ts";
+import type { ContentLayout } from "../plan/content-layout.ts";
+import { digestPage } from "./page-content.ts";
+import { readScope } from "./site-scope.ts";
+
+const TEST_MAX_MS = 60_000;
+const ANSWER_MAX_MS = 5000;
+/** Pages that are still open after this time count as not probed. */
+const PROBING_MAX_MS = 60_000;
+const AT_ONCE = 8;
+
+/** The time from which this host's server may get the next probe. */
+let nextProbeAtMs = 0;
+
+/** The server behind a balancer. */
+export type Backend = ServedGroup["members"][number];
+
+/** This host. `closed`: the cluster's own folders, which no deployment may touch. */
+export interface HostPlaces {
+  readonly node: string;
+  readonly runFolder: string;
+  readonly stateFolder: string;
+  readonly closed: readonly string[];
+}
+
+/** Opens a server; throws for a resource that is none. */
+export async function openServer(
+  { order, addresses, ignored, clusterMounts = [] }: DeployedServer,
+  host: HostPlaces,
+) {
+  const agent = findBuiltInResourceAgent(renderResourceAgentName(order.agent));
+  const contextOf = () => {
+    const signal = AbortSignal.timeout(TEST_MAX_MS);
+    // Only queries run here, and their results carry each failure.
+    const log = (): void => {};
+    const ports = { ...host, addresses: ipCommandTable({ log, signal }), runCommand, log };
+    const context = queryContext({ ...order, timeoutMs: TEST_MAX_MS }, ports, signal);
+    return { ...context, comingAddresses: addresses };
+  };
+  const described = await agent?.describeFiles?.(contextOf());
+  if (!agent || !described) throw new Stopped("notServer", order.resource);
+  let reading: Promise<SiteSource | null> | undefined;
+  /** The input of its inventory. The configuration is read once. */
+  const readSource = async (): Promise<SiteSource> => {
+    reading ??= describeSite(agent, contextOf(), {
+      ignored,
+      clusterMounts,
+      contentRoots: listAdoptedRoots(host.stateFolder, order.resource),
+    });
+    const source = await reading;
+    if (source === null) throw new Stopped("notServer", order.resource);
+    checkTrees([...source.configs.map(findTree), ...source.included], host);
+    return source;
+  };
+  return {
+    ...described,
+    readSource,
+    /** Those of the files that have changed since it read them, and whether a reload reads all. */
+    findUnread: async (names: readonly string[]) => {
+      const loaded = await agent.describeLoaded?.(contextOf());
+      const paths = names.filter((name) => loaded && isTouched(loaded, name));
+      return { paths, needsRestart: paths.some((name) => loaded?.readAtStart.includes(name)) };
+    },
+    readScope: async (layout?: ContentLayout): Promise<FileScope> => {
+      const scope = readScope(await readSource(), layout);
+      checkTrees(scope.trees, host);
+      return scope;
+    },
+    /** What would keep it from starting with the files as they are; "": nothing. */
+    test: async (): Promise<string> => {
+      const found = (await agent.checkReadiness?.(contextOf())) ?? [];
+      const { problem = "" } = found.find(({ severity }) => severity === "blocks") ?? {};
+      return reasonLine(withoutSecrets(problem, secretValues(order.parameters, [])));
+    },
+    /** Where the files name no sites, as HAProxy's, those of the certificates stand for them. */
+    readServed: async (): Promise<ServedParts> => {
+      const {
+        listeners = [],
+        groups = [],
+        logs = [],
+      } = (await agent.describeServed?.(contextOf())) ?? {};
+      const isBare = ({ pages, speaks }: ServedListener): boolean =>
+        speaks === "https" && pages.every(({ site }) => site === "");
+      const paths = listeners.some(isBare) ? await described.listPaths() : [];
+      const sites = pathsOf(paths ?? [], "certificate").flatMap(readSites);
+      const more = sites.map((site) => ({ site, path: "/" }));
+      const named = listeners.map((one) =>
+        isBare(one) ? { ...one, pages: [...one.pages, ...more] } : one,
+      );
+      return { listeners: named, groups, logs };
+    },
+    findReloadLosses: () => findReloadLosses(agent, contextOf()),
+    /** The verdicts of its own checks of backends. */
+    readChecks: async () => (await agent.backends?.read(contextOf()))?.checks ?? {},
+    /** 0: it does not run. */
+    findPid: async (): Promise<number> => {
+      const [watch] = (await agent.watches?.(contextOf())) ?? [];
+      return watch?.kind === "process" ? watch.pid : 0;
+    },
+  };
+}
+
+/** Throws for a path that is relative, or belongs to the system or to the cluster. */
+function checkTrees(trees: readonly string[], { closed }: HostPlaces): void {
+  for (const word of trees) {
+    const tree = word.startsWith("/") ? resolve(word) : word;
+    const isClosed = closed.some((one) => isWithin(one, tree) || isWithin(tree, one));
+    if (tree[0] !== "/" || NOT_OF_A_SERVER.test(tree) || isClosed)
+      throw new Stopped("badFolder", tree);
+  }
+}
+
+/**
+ * Probes this host's server once for each entry, `gapMs` apart. A listener without HTTP gets no
+ * connection, which it would pass on to a backend: the kernel knows whether its port is open. With
+ * `masked`, each answer has the digests of its certificate and of its body without these words.
+ */
+export function probePages(
+  pages: readonly ProbedPage[],
+  gapMs: number,
+  masked?: readonly string[],
+): Promise<PageAnswer[]> {
+  const own = Object.values(readInterfaces()).flatMap((all) => all ?? []);
+  const open = pages.some(({ speaks }) => speaks === "tcp") ? readListening() : [];
+  const endsAtMs = performance.now() + PROBING_MAX_MS;
+  return inTurns(pages, async ({ host, path, ...target }): Promise<PageAnswer> => {
+    const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
+    const isHere = ip.startsWith("127.") || own.some(({ address }) => isSameAddress(address, ip));
+    const atMs = Math.max(nextProbeAtMs, performance.now());
+    if (!isHere || atMs > endsAtMs) return null;
+    if (target.speaks === "tcp") {
+      const isOpen = open.some((socket) => isInTheWay(socket, { ip, port: target.port }));
+      return { outcome: isOpen ? "ok" : "refused" };
+    }
+    nextProbeAtMs = atMs + gapMs;
+    if (gapMs > 0) await sleep(atMs - performance.now());
+    if (masked !== undefined)
+      return digestPage({ ...target, host: ip, path }, masked, ANSWER_MAX_MS);
+    return probePage({ ...target, ip, path }, ANSWER_MAX_MS);
+  });
+}
+
+/** Connects to each backend: the outcome of the service watch, "ok" where nothing is known. */
+export function probeBackends(backends: readonly Backend[]): Promise<string[]> {
+  return inTurns(backends, async (backend) => {
+    return (await new BackendSample({ name: "", members: [backend] }).probe())?.outcome ?? "ok";
+  });
+}
+
+/** The names and addresses of this host, without loopback and the addresses of the service. */
+export function listIdentity(node: string, service: readonly string[]): readonly string[] {
+  const own = Object.values(readInterfaces()).flatMap((all) => all ?? []);
+  const ips = own.map(({ address }) => address).filter((ip) => !/^(?:127\.|::1$)/.test(ip));
+  const names = [node, hostname()].flatMap((name) => (isIP(name) ? name : name.split(".", 1)));
+  const fixed = ips.filter((ip) => !service.some((one) => isSameAddress(one, ip)));
+  const aliases = readHostsLines().flatMap((line) => (fixed.includes(line.ip) ? line.names : []));
+  return [...new Set([...names, ...aliases, ...fixed])].filter((name) => name !== "localhost");
+}
+
+/** For each name, whether this host finds an address for it. */
+export function resolveNames(names: readonly string[]): Promise<boolean[]> {
+  return inTurns(names, async (name) => {
+    const found = lookup(name).catch(() => null);
+    return (await withinMs(found, ANSWER_MAX_MS)) !== null;
+  });
+}
+
+async function inTurns<Item, Result>(items: readonly Item[], ask: (item: Item) => Promise<Result>) {
+  const results: Result[] = [];
+  const queue = items.entries();
+  const work = async (): Promise<void> => {
+    for (const [at, item] of queue) results[at] = await ask(item);
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, work));
+  return results;
+}
+
+/** The names of a server's certificate, without those that have a wildcard. */
+function readSites(file: string): readonly string[] {
+  try {
+    const { subjectAltName, subject } = new X509Certificate(readFileSync(file));
+    return (subjectAltName ?? subject).match(/(?<=DNS:|^CN=)[\w.-]+(?=,|$)/gm) ?? [];
+  } catch {
+    return []; // The server's own test says what is wrong with it.
+  }
+}

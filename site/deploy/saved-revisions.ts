@@ -1,0 +1,156 @@
+/**
+ * The site as a part of `lbctl config backup`: the revision in force, with the certificates and the
+ * content that the host has now. Both change without a deployment.
+ */
+
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { gunzipSync, gzipSync } from "node:zlib";
+import {
+  byPath,
+  type FileEntry,
+  type FileScope,
+  type Revision,
+} from "../../agent/core/deployment/index.ts";
+import { isWithin } from "../../base/index.ts";
+import { withRole } from "../../resource-agents/server-process/site-path.ts";
+import { withRenewals } from "../certificates/renewals.ts";
+import { checkContent, putContent, readContent, scanContent } from "../files/content-files.ts";
+import { checkExposure } from "../files/parent-folders.ts";
+import { checkFiles, putFiles } from "../files/put-files.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
+import type { SiteSource } from "../inventory/index.ts";
+import { mergeContent } from "../plan/content-changes.ts";
+import { type ContentLayout, joinLayouts } from "../plan/content-layout.ts";
+import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
+
+interface Saved {
+  readonly resource: string;
+  readonly revision: Revision;
+  readonly scope: FileScope;
+  /** Its list of files and all contents, each as base64 of gzip. */
+  readonly objects: readonly string[];
+  /** Absent up to release 0.4.0, whose revisions have the content. */
+  readonly content?: SavedContent;
+}
+
+interface SavedContent {
+  readonly site: SiteSource;
+  readonly layout: ContentLayout;
+  readonly files: readonly FileEntry[];
+  readonly data: readonly FileEntry[];
+}
+
+/** The sites as JSON, and the paths that are too large for it. It does not write to the store. */
+export function saveRevisions(store: RevisionStore, closed: readonly string[]) {
+  const leftOut: string[] = [];
+  const saved = store.listResources().flatMap((resource): readonly Saved[] => {
+    const { inForce, revisions, scope, site } = store.readList(resource);
+    const known = revisions.find(({ number }) => number === inForce);
+    if (known === undefined || scope === undefined) return [];
+    const objects = new Map<string, string>();
+    const pack = (bytes: string | Buffer): string => {
+      const digest = createHash("sha256").update(bytes).digest("hex");
+      objects.set(digest, gzipSync(bytes).toString("base64"));
+      return digest;
+    };
+    const files = withRenewals(store, scope, store.readFiles(known.files)).map((one) =>
+      one.kind === "file" ? { ...one, content: pack(readFileSync(store.placeOf(one))) } : one,
+    );
+    const revision = {
+      ...known,
+      files: pack(JSON.stringify(files)),
+      ...(known.content && { content: "" }),
+    };
+    if (site === undefined) return [{ resource, revision, scope, objects: [...objects.values()] }];
+    const own = describeContent(site, { ...NO_HINTS, former: scope.content ?? [] });
+    const layout = joinLayouts(own, own);
+    const scan = scanContent(layout, { excluded: scope.excluded, closed });
+    const large = layout.left.flatMap(({ path, why }) =>
+      why === "too-large" || why === "unsafe" ? path : [],
+    );
+    leftOut.push(...large, ...scan.unsafe);
+    const content = {
+      site,
+      layout,
+      files: readContent(layout, scan.files, pack),
+      data: readContent(layout, scan.data, pack),
+    };
+    return [{ resource, revision, scope, content, objects: [...objects.values()] }];
+  });
+  return { text: JSON.stringify(saved), leftOut };
+}
+
+/** Puts the files of saved sites in place, and says so in a line for each. */
+export function restoreRevisions(
+  store: RevisionStore,
+  text: string,
+  closed: readonly string[],
+): string {
+  const saved: readonly Saved[] = JSON.parse(text);
+  const lines = saved.map(({ resource, revision, scope, objects, content }) => {
+    for (const one of objects) store.addBytes(gunzipSync(Buffer.from(one, "base64")));
+    store.settle();
+    const { number } = revision;
+    const keeping = { known: [], keptFolder: store.keptFolder(resource, number) };
+    const files = withRenewals(store, scope, store.readFiles(revision.files));
+    checkFiles(scope, files);
+    checkExposure([...files, ...(content?.files ?? [])]);
+    const restoring = content && planRestore(content, { excluded: scope.excluded, closed });
+    const copies = [
+      restoring && putContent(store, restoring.layout, restoring.changes, keeping),
+      putFiles(store, {
+        ...keeping,
+        scope: withPresentData(scope),
+        files,
+        gone: [],
+        isFirst: true,
+      }),
+    ];
+    const others = store.readList(resource).revisions.filter((one) => one.number !== number);
+    const revisions = [...others, revision].sort((a, b) => a.number - b.number);
+    store.writeList(resource, {
+      inForce: number,
+      revisions,
+      scope,
+      ...(content && { site: content.site }),
+    });
+    // A deployment that a lost agent left open must not be taken back over these files.
+    store.writeOpen(null);
+    const kept = copies.includes(true)
+      ? `; those that it replaced are kept in ${keeping.keptFolder}`
+      : "";
+    return `The files of ${resource} are those of revision ${number}${kept}\n`;
+  });
+  return lines.join("");
+}
+
+/** The content becomes that of the backup. Of the uploads, the host gets those that it lacks. */
+function planRestore(saved: SavedContent, limits: Parameters<typeof scanContent>[1]) {
+  const { included, content: former } = saved.layout;
+  const own = describeContent(saved.site, { ...NO_HINTS, included, former });
+  const layout = { ...saved.layout, left: [...own.left, ...saved.layout.left] };
+  const { files, unlisted, unsafe } = scanContent(layout, limits);
+  const isFree = ({ path }: FileEntry) =>
+    ![...unlisted, ...unsafe].some((one) => isWithin(path, one));
+  const { changes } = mergeContent({
+    ...{ source: byPath([...saved.files.filter(isFree), ...saved.data]), target: byPath(files) },
+    ...{
+      common: new Map(),
+      unlisted,
+      links: [],
+      served: { source: layout.tops.filter((top) => !unlisted.includes(top)), target: [] },
+    },
+    isOverwritten: () => true,
+  });
+  checkContent(layout, changes, limits.closed);
+  return { layout, changes };
+}
+
+/** The saved scope has the data folders of another time, or of another host. */
+function withPresentData(scope: FileScope): FileScope {
+  const { trees } = scope;
+  const roots = scope.data ?? trees.slice(1).filter((one) => !one.startsWith("/etc/"));
+  const source = { configs: [], paths: withRole("root", roots), excluded: [], ignored: [] };
+  return { ...scope, data: readScope({ ...source, included: trees }).data ?? [] };
+}

@@ -1,0 +1,141 @@
+/** Turns the inventory of this host into the places that a deployment reads and writes. */
+import { dirname } from "node:path";
+import type { FileScope } from "../../agent/core/deployment/index.ts";
+import { fitsPattern, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
+import { listParents } from "../../resource-agents/host-checks/index.ts";
+import { pathsOf, withRole } from "../../resource-agents/server-process/site-path.ts";
+import {
+  findTree,
+  type Inventory,
+  type InventoryItem,
+  lstatOf,
+  openItemFinder,
+  openResolver,
+  type SiteSource,
+  takeInventory,
+} from "../inventory/index.ts";
+import type {
+  ContentLayout,
+  HostContent,
+  IncludedPlace,
+  LeftContent,
+} from "../plan/content-layout.ts";
+
+const ROOT_ROLES: readonly InventoryItem["role"][] = ["root", "variable-root"];
+
+/** What this host's own configuration may not tell. */
+export interface ContentHints {
+  /** The other host's document roots, and its matches for patterns in `deploy_include`. */
+  readonly roots: readonly string[];
+  readonly included: readonly string[];
+  /** The paths that were content in the last deployment. */
+  readonly former: readonly string[];
+}
+
+export const NO_HINTS: ContentHints = { roots: [], included: [], former: [] };
+
+/**
+ * The scope of a revision. With a layout it leaves the content out, apart from the files in it that
+ * the server reads. Without one it has all, as a peer of release 0.4.0 expects.
+ */
+export function readScope(source: SiteSource, layout?: ContentLayout): FileScope {
+  const own = layout ? withMatches(source, layout.included) : { ...source, contentRoots: [] };
+  const { items, scope } = takeInventory(own);
+  const trees = scope.trees.filter((tree) => !layout?.content.includes(tree));
+  const content = layout === undefined ? [] : [...new Set([...layout.content, ...layout.tops])];
+  const data = items
+    .filter(
+      ({ notCopied, isNamed }) => notCopied === "writable" || (notCopied === "shared" && !isNamed),
+    )
+    .flatMap(({ path, names }) => [path, ...names])
+    .filter((path) => trees.some((tree) => isWithin(path, tree)))
+    .filter((path) => !content.some((top) => isWithin(path, top)));
+  const whole = { ...scope, trees, data: [...new Set(data)].sort() };
+  if (layout === undefined) return whole;
+  const open = scope.trees.filter((tree) => !trees.includes(tree) && !isInRelease(layout, tree));
+  return { ...whole, shared: [...scope.shared, ...open], content };
+}
+
+/** True for a path that leads into another folder with each release. */
+export function isInRelease({ switches }: Pick<ContentLayout, "switches">, path: string): boolean {
+  return switches.some((link) => isWithin(path, link));
+}
+
+/** Describes the content of this host. */
+export function describeContent(source: SiteSource, hints: ContentHints): HostContent {
+  const roots = pathsOf(source.paths ?? [], "root");
+  const assumed = [...hints.roots, ...(source.paths === null ? hints.former : [])];
+  const paths = [...(source.paths ?? []), ...withRole("root", assumed)];
+  const inventory = takeInventory({ ...withMatches(source, hints.included), paths });
+  const { items } = inventory;
+  const itemOf = openItemFinder(items);
+  const follow = openResolver((path) => itemOf(path)?.kind === "shared");
+  const links = [...new Set([...roots, ...assumed])]
+    .map(follow)
+    .flatMap(({ real, links }) => links.map((link) => [link, real] as const));
+  const isBeside = (link: string): boolean =>
+    !["/", "/var"].includes(dirname(link)) && isWithin(follow(link).real, dirname(link));
+  const switches = [...new Set(links.map(([link]) => link))].filter(isBeside);
+  const own = source.configs.map(findTree);
+  const included = inventory.scope.trees.map((path): IncludedPlace => {
+    const { real, links } = follow(path);
+    const item = itemOf(real);
+    const isFolder = (one: string): boolean =>
+      follow(one).real === one && (itemOf(one)?.kind === "shared" || !!lstatOf(one)?.isDirectory());
+    const mayBeContent = !own.includes(path) && item?.isNamed !== true;
+    const isKnown = hints.former.includes(path) || isInRelease({ switches }, path);
+    const folder = [...listParents(path), path].findLast(isFolder) ?? "";
+    return { path, real, links, folder, isContent: mayBeContent && (isKnown || isServed(item)) };
+  });
+  // Root must not copy whatever another user points a link at.
+  const isTrusted = (link: string): boolean =>
+    [0, process.geteuid?.()].includes(lstatOf(link)?.uid) || isBeside(link);
+  const unsafe = included
+    .filter(({ real, links }) => !links.every(isTrusted) || NOT_OF_A_SERVER.test(real))
+    .map(({ real }): LeftContent => ({ path: real, why: "unsafe" }));
+  return {
+    places: [...included, ...listInnerRoots(inventory, included)],
+    ...{ roots, links, switches },
+    served: roots.map((root) => follow(root).real),
+    left: [...unsafe, ...items.flatMap(toLeft)],
+  };
+}
+
+/** The inventory can only guess the kind of an included path that does not exist. */
+function isServed(item: InventoryItem | undefined): boolean {
+  if (item === undefined || (item.isMissing && item.role === "included")) return false;
+  return item.kind === "content" || item.kind === "writable" || item.kind === "shared";
+}
+
+/** The document roots inside of the server's own folder. */
+function listInnerRoots({ items }: Inventory, included: readonly IncludedPlace[]) {
+  const placeOf = openItemFinder(included);
+  return items
+    .filter(
+      ({ kind, role, isNamed }) => kind === "content" && ROOT_ROLES.includes(role) && !isNamed,
+    )
+    .filter(({ path }) => placeOf(path)?.isContent === false && placeOf(path)?.path !== path)
+    .map(
+      ({ path }): IncludedPlace => ({ path, real: path, links: [], folder: "", isContent: true }),
+    );
+}
+
+function toLeft({ path, role, notCopied, isNamed }: InventoryItem): readonly LeftContent[] {
+  const isQuiet = notCopied === "shared" || notCopied === "excluded" || role === "state";
+  if (isQuiet || isNamed || role === "server-folder") return [{ path, why: "other" }];
+  return notCopied === "too-large" || notCopied === "writable" ? [{ path, why: notCopied }] : [];
+}
+
+/** Adds the paths that match a pattern of `deploy_include`, and may exist only on the peer. */
+function withMatches(source: SiteSource, paths: readonly string[]): SiteSource {
+  const matches = source.included
+    .filter((word) => word.includes("*"))
+    .flatMap((word) =>
+      paths
+        .map((path) => (word.endsWith("/") ? `${path}/` : path))
+        .filter(
+          (path) => fitsPattern(word, path) && path.split("/").length === word.split("/").length,
+        ),
+    );
+  return { ...source, included: [...source.included, ...matches] };
+}

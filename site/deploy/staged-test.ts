@@ -1,0 +1,88 @@
+/**
+ * The server's test on files that are not in place yet. A child puts them on overlays in a mount
+ * namespace of its own, so they have their true paths, and no other process ever sees them.
+ */
+
+import * as fs from "node:fs";
+import { dirname, join } from "node:path";
+import { execa, execaSync } from "execa";
+import { type DeployedServer, findTop } from "../../agent/core/deployment/index.ts";
+import { isWithin } from "../../base/index.ts";
+import { putFiles } from "../files/put-files.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
+import type { ContentLayout } from "../plan/content-layout.ts";
+import { type HostPlaces, openServer } from "./local-server.ts";
+
+const STAGING_MAX_MS = 90_000;
+
+/** A change of this host's files: the digests of its list now, and of the new one. */
+export interface Staged {
+  readonly from: string;
+  readonly to: string;
+  readonly gone: readonly string[];
+  readonly layout?: ContentLayout;
+}
+
+/** What the child reads on its standard input. */
+interface Staging extends Staged {
+  readonly described: DeployedServer;
+  /** The mount namespace of the host, which the child must have left. */
+  readonly namespace: string;
+}
+
+/** The complaint of the server; "": none. Null: this host cannot stage files. */
+export async function testStaged(
+  described: DeployedServer,
+  staged: Staged,
+): Promise<string | null> {
+  const [program = "", , ...places] = process.argv.slice(1);
+  const node = [process.execPath, ...process.execArgv];
+  const words = ["--mount", "--propagation=private", ...node, program, "stage", ...places];
+  const input: Staging = { ...staged, described, namespace: readNamespace() };
+  const options = { input: JSON.stringify(input), timeout: STAGING_MAX_MS, reject: false };
+  const { failed, stdout } = await execa("unshare", words, { ...options, cleanup: false });
+  // The files are tested again in place, before any server loads them.
+  return failed ? null : stdout;
+}
+
+/** The child's part. It throws wherever the result could differ from that of files in place. */
+export async function stageAndTest(store: RevisionStore, host: HostPlaces, input: Staging) {
+  if (readNamespace() === input.namespace) throw new Error("no mount namespace of its own");
+  const server = await openServer(input.described, host);
+  const scope = await server.readScope(input.layout);
+  const [known, files] = [store.readFiles(input.from), store.readFiles(input.to)];
+  // All of them, because somebody may edit another file at this moment.
+  const tops = [...known, ...files].flatMap(({ path }) => findTop(scope, path) ?? []);
+  const folders = [...new Set([...new Set([...scope.trees, ...tops])].map(findFolder))];
+  const mounted = fs.readFileSync("/proc/self/mounts", "utf8").match(/(?<=^\S+ )\S+/gm) ?? [];
+  const scratch = join(host.runFolder, "stage");
+  fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
+  mount("tmpfs", "mode=700", scratch);
+  for (const [at, folder] of folders.entries()) {
+    if (folders.some((one) => one !== folder && isWithin(folder, one))) continue;
+    const hides = folder === "/" || mounted.some((one) => one.startsWith(`${folder}/`));
+    if (hides || /[,:\\"\s]/.test(folder + scratch)) throw new Error(`${folder} cannot be staged`);
+    const [upper, work] = [join(scratch, `upper-${at}`), join(scratch, `work-${at}`)];
+    const { mode, uid, gid } = fs.statSync(folder);
+    for (const one of [upper, work]) fs.mkdirSync(one, mode & 0o777);
+    fs.chownSync(upper, uid, gid);
+    mount("overlay", `lowerdir=${folder},upperdir=${upper},workdir=${work}`, folder);
+  }
+  putFiles(store, { scope, files, gone: input.gone, known, keptFolder: join(scratch, "kept") });
+  return server.test();
+}
+
+/** The true place of a folder, or of the nearest one above a file or a path that is not there. */
+function findFolder(path: string): string {
+  const stat = fs.statSync(path, { throwIfNoEntry: false });
+  if (stat === undefined) return findFolder(dirname(path));
+  return stat.isDirectory() ? fs.realpathSync(path) : dirname(fs.realpathSync(path));
+}
+
+function mount(type: string, options: string, place: string): void {
+  execaSync("mount", ["--no-mtab", "-t", type, "-o", options, type, place]);
+}
+
+function readNamespace(): string {
+  return fs.readlinkSync("/proc/self/ns/mnt");
+}

@@ -1,0 +1,223 @@
+/** Reads the configuration and the certificates of both hosts, and chooses those of a revision. */
+import { existsSync } from "node:fs";
+import {
+  byPath,
+  type DeployRequest,
+  type FileEntry,
+  findTop,
+  isContent,
+  isData,
+  isExcluded,
+  isInTree,
+  listChanges,
+  type Revision,
+  type RevisionList,
+} from "../../agent/core/deployment/index.ts";
+import {
+  isRenewal,
+  keepRenewals,
+  listWay,
+  type Rivalry,
+  targetOf,
+} from "../certificates/renewals.ts";
+import { checkFiles } from "../files/put-files.ts";
+import type { Files } from "../files/read-changes.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
+import { Stopped } from "../files/stopped.ts";
+import { readCommonState } from "../inventory/index.ts";
+import { isSameEntry } from "../plan/content-changes.ts";
+import type { ContentLayout } from "../plan/content-layout.ts";
+import { ask, fetchRevision, type Host, type Survey, serverOf } from "./deploy-host.ts";
+
+/** An older survey is repeated: the peer's process ends when idle, and drops what it has stored. */
+const SURVEY_FRESH_MS = 1500;
+
+/** The revision in force, the one that a rollback wants, and the lists of both hosts. */
+export interface Known {
+  readonly current: Revision | undefined;
+  readonly restored: Revision | undefined;
+  readonly lists: readonly [other: RevisionList, own: RevisionList];
+}
+
+export type Surveyed = Awaited<ReturnType<typeof surveyHosts>>;
+
+/** The files of both hosts and of the new revision. `read` gives those that it may touch. */
+export async function surveyHosts(
+  host: Host,
+  request: DeployRequest,
+  known: Known,
+  layout?: ContentLayout,
+) {
+  const { current, restored } = known;
+  const { store } = host;
+  const server = await serverOf(host, request.resource);
+  const scope = await server.readScope(layout);
+  // A revision may have files that were excluded later. They are neither removed nor written.
+  const readAll = (digest = "") =>
+    store.readFiles(digest).filter(({ path }) => !isExcluded(scope, path));
+  // A single file inside a tree is data that a new host got once.
+  const isSingleOf = (revision: Revision | undefined, { path, isSingle }: FileEntry): boolean =>
+    isSingle === true &&
+    !isInTree(scope, path) &&
+    (!isContent(scope, path) || (revision?.content !== undefined && !!findTop(scope, path)));
+  const singlesOf = (revision: Revision | undefined) =>
+    readAll(revision?.files).flatMap((one) =>
+      one.kind !== "folder" && isSingleOf(revision, one) ? one.path : [],
+    );
+  const singles = [...singlesOf(current), ...singlesOf(restored)];
+  const [here, there] = await askBoth(host, request, known, { singles, layout });
+  const sides = { here: readAll(here.files), there: readAll(there.files) };
+  const present = byPath([...sides.there, ...sides.here]);
+  // Up to release 0.4.0, revisions have the content too.
+  const withoutContent = (revision: Revision | undefined): readonly FileEntry[] =>
+    store.readFiles(revision?.files ?? "").flatMap((one) => {
+      if (!isContent(scope, one.path) || isSingleOf(revision, one)) return one;
+      return present.has(one.path) ? { ...one, isSingle: true } : [];
+    });
+  const common = readCommon(
+    host,
+    request.resource,
+    readAll(current?.files).filter(({ path }) => isContent(scope, path)),
+  );
+  const deployed = withoutContent(current);
+  const chosen = chooseFiles(store, known, {
+    ...sides,
+    common,
+    deployed,
+    restored: withoutContent(restored),
+  });
+  const files = store.write(chosen.files);
+  checkFiles(here.scope, readAll(files));
+  const wanted = byPath(chosen.files);
+  const gone = singles.filter(
+    (one) => !wanted.has(one) && (restored ? isContent(scope, one) : !existsSync(one)),
+  );
+  const findOwned = async (one: typeof here) => {
+    const changes = listChanges(readAll(one.files), readAll(files), gone);
+    const paths = changes.flatMap(({ path, how }) => (how === "removed" ? path : []));
+    const isAsked = paths.length > 0 && one.needs !== undefined;
+    const packages = isAsked ? await ask(host, one.node, { kind: "packages", paths }) : {};
+    return Object.entries(packages).map(([path, by]) => ({ node: one.node, path, by }));
+  };
+  const owned = (await Promise.all([here, there].map(findOwned))).flat();
+  const staying = new Set(owned.map(({ path }) => path));
+  // A data folder itself is created where it is missing.
+  const isLeft = (path: string): boolean =>
+    isData(there.scope, path) || (isData(here.scope, path) && !here.scope.data?.includes(path));
+  const read = (digest = "") =>
+    readAll(digest).filter(({ path }) => !staying.has(path) && !isLeft(path));
+  // A renewal reaches the hosts without a revision, and is no edit.
+  const renewed = keepRenewals(store, { wanted: deployed, present: sides.there, keeps: isRenewal });
+  const inForce = current === undefined ? "" : store.write(renewed.files);
+  const configured = new Set(
+    [...present.values(), ...chosen.files].flatMap(({ path, kind }) =>
+      kind === "folder" ? [] : path,
+    ),
+  );
+  return { ...chosen, server, here, there, files, gone, read, owned, inForce, common, configured };
+}
+
+/** The last common state, over the entries of a revision that stand in where none is recorded. */
+export function readCommon(
+  { stateFolder }: Host,
+  resource: string,
+  older: readonly FileEntry[] = [],
+): Files {
+  const recorded = [...readCommonState(stateFolder, resource)];
+  return byPath([...older, ...recorded.map(([path, state]) => ({ ...state, path }))]);
+}
+
+/** Both hosts work at once. The peer is asked again if that fails or has missed files. */
+async function askBoth(
+  host: Host,
+  request: DeployRequest,
+  { restored, lists }: Known,
+  { singles, layout }: { singles: readonly string[]; layout: ContentLayout | undefined },
+) {
+  const { node, peer } = host;
+  const asked = { kind: "survey", resource: request.resource, ...(layout && { layout }) } as const;
+  const askedAtMs = performance.now();
+  const early = ask(host, peer, { ...asked, names: singles }).catch(() => null);
+  const withData = lists[0].inForce === 0;
+  const own = await ask(host, node, { ...asked, names: restored ? singles : [], withData });
+  if (restored === undefined && own.problem !== "") throw new Stopped("testFailed", own.problem);
+  if (restored === undefined) checkRequests(request, own);
+  const names = [
+    ...own.names.filter((name) => !isData(own.scope, name)),
+    ...singles,
+    ...Object.keys(own.outside),
+  ];
+  const paths = (own.wanted ?? []).map(({ path }) => path);
+  const isFresh = performance.now() - askedAtMs < SURVEY_FRESH_MS;
+  const first = await early;
+  const other =
+    isFresh && first !== null && hasCovered(first, { names, paths })
+      ? first
+      : await ask(host, peer, { ...asked, names, paths });
+  await fetchRevision(host, other.files);
+  return [
+    { ...own, node },
+    { ...other, node: peer },
+  ] as const;
+}
+
+/**
+ * This host's files or those of the restored revision, with the renewals of both hosts. `renewals`
+ * are the certificates that stay.
+ */
+function chooseFiles(
+  store: RevisionStore,
+  { restored, lists: [other, own] }: Known,
+  given: Record<"here" | "there" | "deployed" | "restored", readonly FileEntry[]> & {
+    common: Files;
+  },
+) {
+  const { here, there } = given;
+  const [deployed, ours, theirs] = [byPath(given.deployed), byPath(here), byPath(there)];
+  const common = new Map([...deployed, ...given.common]);
+  const isAs = (base: Files, path: string, { content }: FileEntry) =>
+    targetOf(base, path)?.content === content;
+  const isTheirs = ({ path, wanted, present, order }: Rivalry): boolean => {
+    // A host that was restored from a backup is behind, and has not chosen an older certificate.
+    const isChosen = isAs(common, path, present) && !isAs(deployed, path, wanted);
+    return !isChosen && (order > 0 || (order === 0 && isAs(common, path, wanted)));
+  };
+  const merged = keepRenewals(store, {
+    wanted: here,
+    // A host that has never had the site may have a newer certificate that its package has made.
+    present: other.inForce === 0 && own.inForce !== 0 ? [] : there,
+    keeps: (rivalry) =>
+      rivalry.isSuccessor && isTheirs(rivalry) && (other.inForce !== 0 || !rivalry.isSelfSigned),
+    keepsState: (path) =>
+      !isSameEntry(theirs.get(path), common.get(path)) &&
+      (!ours.has(path) || isSameEntry(ours.get(path), common.get(path))),
+  });
+  const present = own.inForce === 0 ? there : merged.files;
+  const { files, rivals } = restored
+    ? keepRenewals(store, { wanted: given.restored, present, keeps: isRenewal })
+    : merged;
+  const beaten = merged.rivals.filter(
+    ({ rivalry }) => !isTheirs(rivalry) && !isAs(common, rivalry.path, rivalry.wanted),
+  );
+  return {
+    files,
+    renewals: rivals.flatMap(({ rivalry, isKept }) => (isKept ? rivalry.path : [])),
+    /** The peer's files of certificates that this host has replaced with later ones. */
+    outdated: beaten
+      .flatMap(({ paths }) => paths.flatMap((one) => listWay(theirs, one)))
+      .map(({ path }) => path),
+  };
+}
+
+/** True if a survey has looked for all these names, and has found all these paths. */
+function hasCovered(survey: Survey, asked: Record<"names" | "paths", readonly string[]>): boolean {
+  const names = new Set(survey.names);
+  const present = new Set(survey.wanted?.flatMap(({ path, isHere }) => (isHere ? path : [])));
+  return asked.names.every((one) => names.has(one)) && asked.paths.every((one) => present.has(one));
+}
+
+function checkRequests({ checks }: DeployRequest, { served }: Survey): void {
+  const ports = served.listeners.flatMap(({ port, speaks }) => (speaks === "tcp" ? [] : port));
+  const unheard = checks.find(({ port }) => port !== null && !ports.includes(port));
+  if (unheard !== undefined) throw new Stopped("badCheck", String(unheard.port));
+}

@@ -1,0 +1,198 @@
+/** Compares three states of each path: this host's, the other host's, and the last common one. */
+
+import { dirname } from "node:path";
+import {
+  compareText,
+  findInnermost,
+  type ListedReason,
+  type UncomparedReason,
+} from "../../base/index.ts";
+import { listParents } from "../../resource-agents/host-checks/file-access.ts";
+import { type FileState, isSameState, toFileState, whoChanged } from "./baseline.ts";
+import { excuseDifference, type Mismatch } from "./harmless-differences.ts";
+import type { Found, HostView } from "./host-view.ts";
+
+export type Hosts = Readonly<Record<"here" | "there", HostView>>;
+
+export interface PathDifference extends Mismatch {
+  /** The real path or, where that differs between the hosts, the configured name. */
+  readonly path: string;
+  readonly changedOn: "here" | "there" | "both";
+  /** True: the other host has lost it, and `changedOn` is the one that still has it. */
+  readonly isLost: boolean;
+  /** Null: it deserves a warning. */
+  readonly excuse: ListedReason | null;
+}
+
+export interface ManifestComparison {
+  /** Sorted by path. */
+  readonly differences: readonly PathDifference[];
+  /** One entry for each path that was not compared, with the name under which it is counted. */
+  readonly uncompared: readonly { readonly name: string; readonly reason: UncomparedReason }[];
+  /** The common state from now on. */
+  readonly common: ReadonlyMap<string, FileState>;
+}
+
+export function compareManifests(
+  hosts: Hosts,
+  common: ReadonlyMap<string, FileState>,
+): ManifestComparison {
+  return new ManifestComparer(hosts, common).compare();
+}
+
+class ManifestComparer {
+  readonly #hosts: Hosts;
+  readonly #before: ReadonlyMap<string, FileState>;
+  readonly #common = new Map<string, FileState>();
+  readonly #differences = new Map<string, PathDifference>();
+  readonly #uncompared = new Map<string, ManifestComparison["uncompared"][number]>();
+
+  constructor(hosts: Hosts, before: ReadonlyMap<string, FileState>) {
+    this.#hosts = hosts;
+    this.#before = before;
+  }
+
+  compare(): ManifestComparison {
+    const { here, there } = this.#hosts;
+    for (const path of new Set([...here.entries.keys(), ...there.entries.keys()])) {
+      const difference = this.#comparePath(path, here.find(path), there.find(path));
+      if (difference !== null) this.#differences.set(path, difference);
+    }
+    this.#compareMoved();
+    this.#protectChanges();
+    this.#noteSkippedItems(here, there);
+    this.#noteSkippedItems(there, here);
+    return {
+      differences: [...this.#differences.values()].sort((a, b) => compareText(a.path, b.path)),
+      uncompared: [...this.#uncompared.values()],
+      common: this.#common,
+    };
+  }
+
+  #comparePath(path: string, here: Found | null, there: Found | null): PathDifference | null {
+    const common = this.#before.get(path);
+    if (common !== undefined) this.#common.set(path, common);
+    if (here === null || there === null) return null;
+    const unread = here.entry?.unread ?? there.entry?.unread;
+    if (unread !== undefined && here.entry !== undefined && there.entry !== undefined) {
+      const isWritable = [here, there].some(({ item }) => item.kind === "writable");
+      const name = isWritable || unread === "pending" ? here.item.path : path;
+      this.#uncompared.set(path, { name, reason: unread });
+      if (here.entry.unread !== "too-large" || there.entry.unread !== "too-large") return null;
+    }
+    const changed = whoChanged(here.entry, there.entry, common);
+    if (changed === "same") {
+      if (here.entry !== undefined) this.#common.set(path, toFileState(here.entry));
+      return null;
+    }
+    const mismatch = { here, there, common };
+    const changedOn = this.#findSurvivor(mismatch) ?? changed;
+    return {
+      ...mismatch,
+      path,
+      changedOn,
+      isLost: changedOn !== changed,
+      excuse: excuseDifference(mismatch),
+    };
+  }
+
+  /**
+   * A root that is gone or empty on one host, or a missing file that its configuration still names,
+   * is damage and not a change to pass on. Returns the host that still has it.
+   */
+  #findSurvivor(mismatch: Mismatch): "here" | "there" | null {
+    const hasLost = (side: keyof Hosts): boolean => {
+      const { entry, item } = mismatch[side];
+      return entry === undefined && this.#hosts[side].isEmpty(item.path);
+    };
+    return hasLost("there") ? "here" : hasLost("here") ? "there" : null;
+  }
+
+  /**
+   * Compares by name what lies at different real paths. A switched link stands for all differences
+   * behind it, and is harmless if there are none.
+   */
+  #compareMoved(): void {
+    const { here, there } = this.#hosts;
+    const links = new Map<string, PathDifference>();
+    for (const { path, form, names } of [...here.items, ...there.items]) {
+      const difference = form === "link" && this.#differences.get(path);
+      if (difference) for (const name of names) links.set(name, difference);
+    }
+    const isHarmful = new Map<PathDifference, boolean>();
+    for (const [name, own] of here.targets) {
+      const other = there.targets.get(name);
+      if (other === undefined || other === own) continue;
+      const found = this.#compareTrees(name, { here: own, there: other });
+      const link = findInnermost(links, name);
+      const isSwitched = link !== undefined && isSwitch(link);
+      if (link !== undefined) {
+        const differs = found.some(({ excuse }) => excuse === null || excuse === "writable");
+        const isUnknown = here.find(own) === null || there.find(other) === null;
+        const counts = isSwitched && (differs || isUnknown) && links.has(name);
+        isHarmful.set(link, isHarmful.get(link) === true || counts);
+      }
+      if (!isSwitched) for (const one of found) this.#differences.set(one.path, one);
+    }
+    for (const [link, harms] of isHarmful) {
+      if (harms || this.#differences.get(link.path) !== link) continue;
+      this.#differences.set(link.path, { ...link, excuse: "same-files" });
+    }
+  }
+
+  #compareTrees(name: string, tops: Record<keyof Hosts, string>): readonly PathDifference[] {
+    const { here, there } = this.#hosts;
+    const below = (side: keyof Hosts): readonly string[] =>
+      this.#hosts[side].listTree(tops[side]).map((path) => path.slice(tops[side].length));
+    const ofLink = this.#common.get(name);
+    const found = [...new Set([...below("here"), ...below("there")])].flatMap(
+      (rest) =>
+        this.#comparePath(
+          name + rest,
+          here.find(tops.here + rest),
+          there.find(tops.there + rest),
+        ) ?? [],
+    );
+    // The name may be that of the link, whose own common state says who has switched it.
+    if (ofLink?.kind === "link") this.#common.set(name, ofLink);
+    return found;
+  }
+
+  /** The removal of a folder is a conflict if the other host has changed something in it. */
+  #protectChanges(): void {
+    for (const { path, changedOn, excuse } of [...this.#differences.values()]) {
+      if (excuse === "unused") continue;
+      for (const parent of listParents(path).flatMap((one) => this.#differences.get(one) ?? [])) {
+        if (parent.changedOn === "both" || parent.changedOn === changedOn) continue;
+        const isRemoved = parent[parent.changedOn].entry?.kind !== "folder";
+        if (isRemoved) this.#differences.set(parent.path, { ...parent, changedOn: "both" });
+      }
+    }
+    // The operator decides on such a folder as a whole.
+    for (const [path, one] of this.#differences) {
+      const parent = this.#differences.get(dirname(path));
+      const isOpen = parent?.changedOn === "both" && parent.excuse === null;
+      if (isOpen && parent.here.entry?.kind !== parent.there.entry?.kind)
+        this.#differences.set(path, { ...one, changedOn: "both" });
+    }
+  }
+
+  #noteSkippedItems(own: HostView, other: HostView): void {
+    for (const { path, kind, role, form, compared, notCopied, names, isMissing } of own.items) {
+      const note = (reason: UncomparedReason) => this.#uncompared.set(path, { name: path, reason });
+      if (isMissing || role === "folder" || role === "state" || role === "module") continue;
+      if (compared === "no") note(notCopied === "excluded" ? "ignored" : "system");
+      else if (kind === "shared") note("shared");
+      else if (form !== "link" && other.itemOf(path) === undefined) {
+        if (!names.some((name) => other.targets.has(name))) note("one-host");
+      }
+    }
+  }
+}
+
+/** False where one host has always had a file or folder in the place of the other's link. */
+function isSwitch({ here, there, common }: PathDifference): boolean {
+  const entries = [here.entry, there.entry];
+  if (entries.every((entry) => entry === undefined || entry.kind === "link")) return true;
+  return common?.kind === "link" && entries.some((entry) => isSameState(entry, common));
+}

@@ -1,0 +1,27 @@
+/** The state of a site on one host, in the form in which the other host gets it. */
+import type { UncomparedReason } from "../../base/index.ts";
+import type { InventoryItem } from "../inventory/inventory-item.ts";
+import type { FileState } from "./baseline.ts";
+
+/** The `anonymous` of a distribution's welcome page, and of a page with only a host's name. */
+export const PLACEHOLDER = "placeholder";
+
+export interface ManifestEntry extends FileState {
+  /** For a small file that names a host: its digest without that name. */
+  readonly anonymous?: string;
+  /** Why its contents are not known. A file that is `too-large` has a digest of samples. */
+  readonly unread?: UncomparedReason;
+}
+
+export interface ManifestItem extends Omit<InventoryItem, "files" | "bytes"> {
+  /** The mount point of a shared item, unless the cluster mounts it. */
+  readonly mount?: string;
+}
+
+export interface Manifest {
+  readonly items: readonly ManifestItem[];
+  /** By real path. */
+  readonly entries: readonly (readonly [string, ManifestEntry])[];
+  /** True: the server refuses its configuration, so the items may be incomplete. */
+  readonly isRefused: boolean;
+}

@@ -1,0 +1,107 @@
+/** The two jobs of `lb-site`, which keep their large results in the site's folder. */
+import { createHash, randomUUID } from "node:crypto";
+import { dirname, join } from "node:path";
+import { COPY_LISTS, type SiteDifference, type SiteReport } from "../../base/index.ts";
+import { readText } from "../../resource-agents/host-checks/read-files.ts";
+import { listAdoptedRoots } from "../inventory/adopted-roots.ts";
+import { readCommonState, writeCommonState } from "./baseline.ts";
+import { compareManifests } from "./compare-manifests.ts";
+import { HostView } from "./host-view.ts";
+import type { Manifest } from "./manifest.ts";
+import { reportSite } from "./report-site.ts";
+import { type DigestCache, type ScanInput, scanSite } from "./scan-site.ts";
+import { MANIFESTS, readStored, replaceFile, siteFolder, writeStored } from "./site-store.ts";
+import { type Watch, writeWatch } from "./watch-paths.ts";
+
+interface Job {
+  readonly stateFolder: string;
+  readonly resource: string;
+}
+
+export interface ScanJob extends Job, ScanInput {
+  readonly kind: "scan";
+}
+
+/** Says which manifest a host has. */
+export interface ManifestVersion {
+  /** Random, and new when the host has lost its state folder. */
+  readonly hostId: string;
+  readonly digest: string;
+  /** True: it was read during a deployment, which may yet be undone. */
+  readonly isProvisional?: boolean;
+}
+
+export interface ScanResult extends ManifestVersion {
+  readonly watches: { readonly site: Watch | null; readonly writable: Watch | null };
+}
+
+export interface CompareJob extends Job {
+  readonly kind: "compare";
+  readonly peerId: string;
+  /** True: both manifests have the same digest, so the peer's was not fetched. */
+  readonly isSame: boolean;
+  /** True: one of the manifests is provisional, so the common state stays as it is. */
+  readonly isProvisional: boolean;
+  /** The patches of the common state that are older than both scans. */
+  readonly patches: readonly string[];
+}
+
+/** Writes this host's manifest. */
+export function runScan(job: ScanJob): ScanResult {
+  const folder = siteFolder(job.stateFolder, job.resource);
+  const [idFile, cacheFile] = [join(folder, "host-id"), join(folder, "digests")];
+  if (readText(idFile) === "") replaceFile(idFile, randomUUID());
+  const source = { ...job.source, contentRoots: listAdoptedRoots(job.stateFolder, job.resource) };
+  const { manifest, cache, watched } = scanSite(
+    { ...job, source },
+    readStored<DigestCache>(cacheFile) ?? [],
+  );
+  writeStored(cacheFile, cache);
+  writeStored(join(folder, MANIFESTS.here), manifest);
+  return {
+    hostId: readText(idFile),
+    digest: createHash("sha256").update(JSON.stringify(manifest)).digest("hex"),
+    watches: {
+      site: writeWatch(folder, watched, "site"),
+      writable: writeWatch(folder, watched, "writable"),
+    },
+  };
+}
+
+/** Compares the stored manifests, and brings the common state up to date. */
+export function runCompare(job: CompareJob, nowWallMs: number): SiteReport {
+  const { stateFolder, resource, peerId } = job;
+  const folder = siteFolder(stateFolder, resource);
+  const own = readManifest(join(folder, MANIFESTS.here));
+  const other = job.isSame ? own : readManifest(join(folder, MANIFESTS.there));
+  const here = new HostView(own);
+  const hosts = { here, there: job.isSame ? here : new HostView(other) };
+  const comparison = compareManifests(hosts, readCommonState(stateFolder, resource, peerId));
+  if (!job.isProvisional)
+    writeCommonState(folder, { peerId, files: [...comparison.common] }, job.patches);
+  const isFolder = (path: string): boolean => here.entries.get(path)?.kind === "folder";
+  for (const side of ["here", "both"] as const) {
+    // The links to roots are copied last, by a command of their own.
+    const paths = comparison.differences
+      .filter((one) => one.excuse === null && one.changedOn === side)
+      // rsync removes a folder as a whole, and fails on the paths that were in it.
+      .filter(
+        ({ here: { entry, path, item } }) => entry || path === item.path || isFolder(dirname(path)),
+      )
+      .flatMap((one) => (one.here.item.form === "link" ? [] : `${one.path}\0`));
+    replaceFile(join(folder, COPY_LISTS[side]), paths.join(""));
+  }
+  const lastFile = join(folder, "differences");
+  const before = readStored<readonly SiteDifference[]>(lastFile) ?? [];
+  const report = reportSite(hosts, comparison, { before, nowWallMs });
+  writeStored(lastFile, report.differences);
+  const refusal = { name: `the files of ${resource}`, reason: "refused", count: 1 } as const;
+  const uncompared = [...(own.isRefused || other.isRefused ? [refusal] : []), ...report.uncompared];
+  return { ...report, uncompared, resource, folder };
+}
+
+function readManifest(path: string): Manifest {
+  const manifest = readStored<Manifest>(path);
+  if (manifest === null) throw new Error(`${path}: is missing or damaged`);
+  return manifest;
+}

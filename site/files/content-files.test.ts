@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { setup, suite, teardown, test } from "mocha";
+import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
+import { SiteFolder } from "../../test/support/site/site-folder.ts";
+import { describeContent, NO_HINTS, readScope } from "../deploy/site-scope.ts";
+import { listAdoptedRoots } from "../inventory/index.ts";
+import { diffContent } from "../plan/content-changes.ts";
+import { joinLayouts } from "../plan/content-layout.ts";
+import { checkContent, putContent, scanContent, storeContent } from "./content-files.ts";
+import { RevisionStore } from "./revision-store.ts";
+import { scanFiles } from "./scan-files.ts";
+
+suite("the content of a host", () => {
+  let site: SiteFolder;
+  let store: RevisionStore;
+  const describe = (root = "www") =>
+    describeContent(site.source({ [root]: "root" }, { included: [site.at(root)] }), NO_HINTS);
+  const layout = () => ({ ...joinLayouts(describe(), describe()), tops: [site.at("www")] });
+  const take = () => {
+    const { files } = scanContent(layout(), { excluded: [], closed: [] });
+    storeContent(store, layout(), files);
+    return byPath(files);
+  };
+  const put = (changes: ReturnType<typeof diffContent>) =>
+    putContent(store, layout(), changes, { known: [], keptFolder: site.at("kept") });
+
+  setup(() => {
+    site = new SiteFolder();
+    site.put({ "conf/main.conf": "", "www/d/e/a": "1", "www/b": "1", "other/e/a": "other" });
+    store = new RevisionStore(site.at("revisions"));
+  });
+  teardown(() => site.remove());
+
+  test("changes can be repeated and reversed, also between a folder and a link", () => {
+    const before = take();
+    site.put({ "www/d": "-> ../other", "www/b": null, "www/c/new": "2" });
+    const after = take();
+    for (const [from, to] of [
+      [after, before],
+      [after, before],
+      [before, after],
+      [before, after],
+    ] as const) {
+      put(diffContent(from, to));
+      assert.deepEqual(take(), to);
+    }
+    assert.deepEqual(readdirSync(site.at("www")), ["c", "d"]);
+    assert.equal(readFileSync(site.at("other/e/a"), "utf8"), "other");
+  });
+
+  test("what was published after the plan stays", () => {
+    const before = take();
+    site.put({ "www/b": "2", "www/c": "2", "www/d/e/a": null });
+    const changes = diffContent(take(), before);
+    site.put({ "www/b": "3", "www/c": "3", "www/d": "-> ../other" });
+    const published = take();
+    put(changes);
+    assert.deepEqual(take(), published);
+  });
+
+  test("a change outside of the layout is refused", () => {
+    for (const path of [site.at("other/a"), `${site.at("www")}/../other/a`])
+      assert.throws(
+        () => checkContent(layout(), [{ path, from: null, to: null }], []),
+        /notAllowed/,
+      );
+  });
+
+  test("a link above a root is copied, unless the other host has a folder there", () => {
+    const withFolder = describe("www/d/e");
+    site.put({ "www/d": null });
+    const lacking = describe("www/d/e");
+    site.put({ "www/d": "-> ../other" });
+    const topsFor = (target: typeof lacking) =>
+      joinLayouts(describe("www/d/e"), target).tops.map(site.short);
+    assert.deepEqual([topsFor(lacking), topsFor(withFolder)], [["other/e", "www/d"], ["www/d/e"]]);
+  });
+
+  test("a revision has the password file in a root, and not a root in the server's folder", () => {
+    site.put({ "conf/html/index": "" });
+    const source = site.source(
+      { www: "root", "conf/html": "root", "www/b": "data" },
+      { included: [site.at("www")] },
+    );
+    const own = describeContent(source, NO_HINTS);
+    const { files } = scanFiles(readScope(source, joinLayouts(own, own)), [site.at("www/b")]);
+    assert.deepEqual(
+      files.map(({ path }) => site.short(path)),
+      ["conf", "conf/main.conf", "www", "www/b"],
+    );
+  });
+
+  test("a writable root is content if release 0.3.0 has deployed it", () => {
+    site.put({ www: 0o777 });
+    const included = [site.at("www")];
+    const leftAfter = (files: readonly FileEntry[]) => {
+      const revision = {
+        ...{ number: 1, id: "", files: store.write(files), node: "ip1", by: "", atWallMs: 0 },
+        ...({ state: "deployed", replaces: 0, restores: 0, changes: [], changeCount: 0 } as const),
+      };
+      store.writeList("web", { inForce: 1, revisions: [revision] });
+      const source = site.source(
+        { www: "root" },
+        { included, contentRoots: listAdoptedRoots(site.top, "web") },
+      );
+      const own = describeContent(source, NO_HINTS);
+      return joinLayouts(own, own).left.map(({ why }) => why);
+    };
+    const { files } = scanFiles({ trees: included, shared: [], excluded: [] }, []);
+    assert.deepEqual(
+      [leftAfter(files.map(({ parents: _, ...entry }) => entry)), leftAfter(files)],
+      [[], ["writable"]],
+    );
+  });
+});

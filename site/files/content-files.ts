@@ -1,0 +1,237 @@
+/** Reads and changes the content of this host. Other programs may publish at the same moment. */
+import * as fs from "node:fs";
+import { basename, dirname, join } from "node:path";
+import {
+  byPath,
+  type FileEntry,
+  isExcluded,
+  sortEntries,
+} from "../../agent/core/deployment/index.ts";
+import { codeOf, findInnermost, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
+import { findPackages } from "../../resource-agents/find-packages.ts";
+import { listFolder, openOwnerNames } from "../../resource-agents/host-checks/index.ts";
+import { COPIED_MAX, lstatOf, SEED_MAX } from "../inventory/index.ts";
+import { type ContentChange, isSameEntry } from "../plan/content-changes.ts";
+import { type ContentLayout, listAbove } from "../plan/content-layout.ts";
+import { describeParents } from "./parent-folders.ts";
+import { type Putting, removeTemporary, replaceEntries, TEMPORARY } from "./put-files.ts";
+import {
+  followOwnLinks,
+  ITSELF,
+  inFolder,
+  type RevisionStore,
+  withOpen,
+} from "./revision-store.ts";
+import { readEntry, readLabels } from "./scan-files.ts";
+import { Stopped } from "./stopped.ts";
+
+type Size = typeof SEED_MAX;
+type Places = Pick<ContentLayout, "tops" | "followed">;
+
+/** The content of one host. */
+export interface ContentScan {
+  readonly files: readonly FileEntry[];
+  /** The writable places themselves, and the files of those that are small enough. */
+  readonly data: readonly FileEntry[];
+  /** Paths that exist, and are not in `files`. */
+  readonly unlisted: readonly string[];
+  /** Tops and writable places that were not read, because they have too much. */
+  readonly large: readonly string[];
+  /** Tops behind another user's link, and folders with a name that is not UTF-8. */
+  readonly unsafe: readonly string[];
+}
+
+/** Lists the content. `closed`: the cluster's own folders. */
+export function scanContent(
+  layout: ContentLayout,
+  limits: { readonly excluded: readonly string[]; readonly closed: readonly string[] },
+): ContentScan {
+  const locate = locateContent(layout);
+  const left = new Map(layout.left.map(({ path, why }) => [path, why]));
+  const [unlisted, large, unsafe]: [string[], string[], string[]] = [[], [], []];
+  const walk = (top: string, room: Size, isData: boolean): readonly string[] => {
+    const [found, queue, size]: [string[], string[], Size] = [[], [top], { files: 0, bytes: 0 }];
+    for (const path of queue) {
+      const why = left.get(path);
+      // A network file system may hang, so it is not looked at.
+      const stat = why === "other" ? null : lstatOf(locate(path));
+      if (stat === null && path.includes("\ufffd")) unsafe.push(dirname(path));
+      if ((stat === null && why !== "other") || basename(path).startsWith(TEMPORARY)) continue;
+      const isLeft = why !== undefined && !(isData && path === top);
+      if (stat === null || isLeft || !isCopiable(stat) || isExcluded(limits, path)) {
+        unlisted.push(path);
+        continue;
+      }
+      found.push(path);
+      size.files += stat.isDirectory() ? 0 : 1;
+      size.bytes += stat.isFile() ? stat.size : 0;
+      if (size.files > room.files || size.bytes > room.bytes) {
+        large.push(top);
+        unlisted.push(top);
+        return isData && lstatOf(locate(top))?.isDirectory() ? [top] : [];
+      }
+      for (const name of stat.isDirectory() ? listFolder(locate(path)) : [])
+        queue.push(join(path, name));
+    }
+    if (isData)
+      Object.assign(room, { files: room.files - size.files, bytes: room.bytes - size.bytes });
+    return found;
+  };
+  const files = layout.tops.flatMap((top) => {
+    const place = unlessChanged(() => locate(top));
+    if (place !== null && !isClosed(place, limits.closed)) return walk(top, COPIED_MAX, false);
+    unsafe.push(top);
+    return [];
+  });
+  const room = { ...SEED_MAX };
+  const data = unlisted
+    .filter((path) => left.get(path) === "writable")
+    .flatMap((path) => walk(path, room, true));
+  return {
+    files: readEntries(layout, files),
+    data: readEntries(layout, data),
+    unlisted,
+    large,
+    unsafe,
+  };
+}
+
+/** Throws for a change outside of the layout, or in a folder of the cluster. */
+export function checkContent(
+  layout: Places,
+  changes: readonly ContentChange[],
+  closed: readonly string[],
+) {
+  const tops = new Map(layout.tops.map((top) => [top, top]));
+  for (const { path, to } of changes) {
+    const top = findInnermost(tops, path);
+    const isPlain = !/\/\.{0,2}(?:\/|$)|\0/.test(path) && (to?.path ?? path) === path;
+    if (top === undefined || !isPlain || isClosed(top, closed))
+      throw new Stopped("notAllowed", path);
+  }
+}
+
+/** Stores the files that are still as listed. Gives the paths of the others. */
+export function storeContent(store: RevisionStore, layout: Places, entries: readonly FileEntry[]) {
+  const locate = locateContent(layout);
+  const changed = entries
+    .filter(({ kind }) => kind === "file")
+    .filter(
+      ({ path, content }) => unlessChanged(() => store.addFile(locate(path), content)) === null,
+    );
+  store.settle();
+  return changed.map(({ path }) => path);
+}
+
+/** Passes each file as it is now to `pack`, which gives its digest. Drops those that have gone. */
+export function readContent(
+  layout: Places,
+  entries: readonly FileEntry[],
+  pack: (bytes: Buffer) => string,
+) {
+  const locate = locateContent(layout);
+  const read = (held: string) => withOpen(held, ITSELF, (file) => fs.readFileSync(file));
+  return entries.flatMap((one): readonly FileEntry[] => {
+    if (one.kind !== "file") return [one];
+    const bytes = unlessChanged(() => inFolder(locate(one.path), read));
+    return bytes === null ? [] : [{ ...one, content: pack(bytes) }];
+  });
+}
+
+/**
+ * Makes the changes, except where a path is no longer as they expect: somebody has published
+ * meanwhile. It may be repeated, and reversed, after a crash. True when copies were kept.
+ */
+export function putContent(
+  store: RevisionStore,
+  layout: Places,
+  changes: readonly ContentChange[],
+  keeping: Pick<Putting, "known" | "keptFolder">,
+): boolean {
+  const locate = locateContent(layout);
+  const present = byPath(
+    readEntries(
+      layout,
+      changes.map(({ path }) => path),
+    ),
+  );
+  const owned = findPackages(changes.flatMap(({ path, to }) => (to === null ? path : [])));
+  const created = new Set<string>();
+  const hasFolder = (path: string): boolean =>
+    layout.tops.includes(path) || created.has(dirname(path)) || isRealFolder(dirname(locate(path)));
+  const due = changes.filter(({ path, from, to }) => {
+    if (!hasFolder(path)) return false;
+    unlessChanged(() => removeTemporary(locate(path)));
+    // A folder is replaced in two steps, and a crash may come between them.
+    const isHalfDone = !present.has(path) && from !== null && to !== null && from.kind !== to.kind;
+    const isDue = (isHalfDone || isSameEntry(present.get(path), from)) && !(path in owned);
+    if (isDue && to?.kind === "folder") created.add(path);
+    return isDue;
+  });
+  // Through a link that is followed, two paths may name one file.
+  const once = [...new Map(due.map((one) => [locate(one.path), one])).values()];
+  const written = once.flatMap(({ to }) => to ?? []);
+  const lost = once.flatMap(({ path, from, to }) =>
+    from?.kind === to?.kind && from?.content === to?.content ? [] : (present.get(path) ?? []),
+  );
+  return replaceEntries(store, {
+    ...keeping,
+    files: written,
+    written,
+    lost,
+    locate,
+    isServed: true,
+  });
+}
+
+/** Root's links above a top are followed, and the top itself only if the layout says so. */
+function locateContent({ tops, followed }: Places): (path: string) => string {
+  const all = new Map(tops.map((top) => [top, top]));
+  const places = new Map<string, string>();
+  const find = (top: string): string =>
+    followed.includes(top)
+      ? followOwnLinks(top)
+      : `${followOwnLinks(dirname(top))}/${basename(top)}`;
+  return (path) => {
+    const top = findInnermost(all, path) ?? path;
+    if (!places.has(top)) places.set(top, find(top));
+    return `${places.get(top)}${path.slice(top.length)}`;
+  };
+}
+
+function readEntries(layout: Places, paths: readonly string[]): readonly FileEntry[] {
+  const [locate, nameOf, tops] = [locateContent(layout), openOwnerNames(), new Set(layout.tops)];
+  const read = (path: string): FileEntry | null => {
+    const stat = lstatOf(locate(path));
+    if (stat === null || !isCopiable(stat)) return null;
+    const entry = { ...readEntry(locate(path), stat, nameOf), path };
+    return tops.has(path) ? { ...entry, parents: describeParents(path, nameOf) } : entry;
+  };
+  const entries = paths.flatMap((path) => unlessChanged(() => read(path)) ?? []);
+  const labels = readLabels(entries.map(({ path }) => locate(path)));
+  return sortEntries(entries.map((one) => ({ ...one, label: labels.get(locate(one.path)) ?? "" })));
+}
+
+function isCopiable(stat: fs.Stats): boolean {
+  return stat.isFile() || stat.isDirectory() || stat.isSymbolicLink();
+}
+
+function isRealFolder(place: string): boolean {
+  return [...listAbove(place), place].every((path) => lstatOf(path)?.isDirectory());
+}
+
+function isClosed(top: string, closed: readonly string[]): boolean {
+  const isOfSystem = NOT_OF_A_SERVER.test(top) && lstatOf(top)?.isDirectory() === true;
+  return isOfSystem || closed.some((one) => isWithin(one, top) || isWithin(top, one));
+}
+
+/** Null if the path has gone, or has become something else. */
+function unlessChanged<Result>(act: () => Result): Result | null {
+  try {
+    return act();
+  } catch (error) {
+    const isGone = ["ENOENT", "ENOTDIR", "ELOOP", "EISDIR", "EINVAL"].includes(codeOf(error));
+    if (isGone || error instanceof Stopped) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,91 @@
+/** Looks into the files that a deployment changes: what may be shown, and what needs a restart. */
+
+import { readFileSync, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { structuredPatch } from "diff";
+import { byPath, type FileEntry, listChanges } from "../../agent/core/deployment/index.ts";
+import { withoutAssignedSecrets } from "../../base/index.ts";
+import { describeCertificate, parseCertificates } from "../../resource-agents/host-checks/index.ts";
+import { joinFiles, type RestartRule } from "../../resource-agents/server-process/restart-rules.ts";
+import type { RevisionStore } from "./revision-store.ts";
+
+const LINES_MAX = 200;
+/** Larger files are not looked into. */
+const TEXT_BYTES_MAX = 1024 * 1024;
+const LINKS_MAX = 8;
+/** Content, and the copies that editors and package managers leave. No server loads these. */
+const CONTENT = /(?:\.(?:[cm]?[jt]sx?|map|php|p[lmy]|sh|html?|md|txt|bak|orig|rpm\w+|dpkg-\w+)|~)$/;
+/** A key in PEM, bytes that are no text, or lines of base64 alone, as in keys of TLS tickets. */
+const SECRET_TEXT = /PRIVATE KEY|[^\P{Cc}\s]|^[A-Za-z0-9+/]{40,}={0,2}\r?$/mu;
+
+export type Files = ReadonlyMap<string, FileEntry>;
+
+/** Applies a server's rule to the files that change, and to `configs`, the others that it reads. */
+export function isRestartDue(
+  store: RevisionStore,
+  { rule, configs }: { readonly rule: RestartRule; readonly configs: readonly string[] },
+  ...sides: readonly [from: string, to: string]
+): boolean {
+  const [from, to] = [store.readFiles(sides[0]), store.readFiles(sides[1])];
+  // Scripts of a site have lines with `export` too.
+  const changed = listChanges(from, to).flatMap(({ path }) => (CONTENT.test(path) ? [] : path));
+  const paths = [...new Set([...configs, ...changed])];
+  const textOf = (files: Files): string =>
+    joinFiles(paths.map((path) => readText(store, followLinks(files, path))));
+  return rule(textOf(byPath(from)), textOf(byPath(to)));
+}
+
+function followLinks(files: Files, path: string): FileEntry | undefined {
+  let entry = files.get(path);
+  for (let count = 0; entry?.kind === "link" && count < LINKS_MAX; count++) {
+    entry = files.get(resolve(dirname(entry.path), entry.content));
+  }
+  return entry;
+}
+
+/** The difference for people. Keys, and files that not all may read, are only named. */
+export function showChange(store: RevisionStore, path: string, ...sides: readonly [Files, Files]) {
+  const [old, next] = sides.map((files) => files.get(path));
+  const access = (one: FileEntry) => `${one.mode.toString(8)} ${one.owner} ${one.label}`.trimEnd();
+  if (old?.content === next?.content) {
+    // Both sides list a new folder of content, because its mode says which files may be shown.
+    const isOther = old && next && access(old) !== access(next);
+    return isOther ? [`-${access(old)}`, `+${access(next)}`] : [];
+  }
+  const [before = "", after = ""] = sides.map((files) => {
+    const entry = files.get(path);
+    const text = readText(store, entry);
+    if (entry?.kind !== "file") return entry?.kind === "link" ? `link to ${text}\n` : "";
+    if (text.includes("-----BEGIN CERTIFICATE-----")) return showCertificate(text);
+    const isSecret = !isPublic(files, path) || SECRET_TEXT.test(text);
+    return isSecret || /(?:\.key|passwd|digest)$/.test(path) ? null : text;
+  });
+  if (before === null || after === null) return ["(not shown: it may be secret)"];
+  const patch = structuredPatch("", "", before, after, "", "", { context: 1, timeout: 200 });
+  return (patch?.hunks ?? [])
+    .flatMap(({ newStart, lines }) => [...(newStart > 1 ? [`@@ line ${newStart}`] : []), ...lines])
+    .slice(0, LINES_MAX)
+    .map((line) => withoutAssignedSecrets(line.slice(0, 300).replaceAll("\t", "  ")));
+}
+
+/** The text of a file, the target of a link; "" for all else. */
+export function readText(store: RevisionStore, entry: FileEntry | undefined): string {
+  if (entry?.kind !== "file") return entry?.content ?? "";
+  const path = store.placeOf(entry);
+  return statSync(path).size > TEXT_BYTES_MAX ? "" : readFileSync(path, "utf8");
+}
+
+/** True when everybody may read the file. The server's top folder does not count. */
+function isPublic(files: Files, path: string): boolean {
+  const entry = files.get(path);
+  if (entry === undefined) return true;
+  if (entry.kind === "folder" && !files.has(dirname(path))) return true;
+  const right = entry.kind === "folder" ? 0o001 : 0o004;
+  return (entry.mode & right) !== 0 && isPublic(files, dirname(path));
+}
+
+function showCertificate(text: string): string | null {
+  const read = parseCertificates(text);
+  // The server's own test says what is wrong with an unreadable one.
+  return read.kind === "read" ? `certificate for ${describeCertificate(read.facts)}\n` : null;
+}

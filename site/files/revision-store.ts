@@ -1,0 +1,290 @@
+/**
+ * The revisions of this host, in a folder that only root can read:
+ *
+ *   objects/SHA256   contents of files, lists of files and plans, each once
+ *   lists/RESOURCE   its revisions
+ *   drafts/RESOURCE  the edits that deployments have stopped here
+ *   kept/RESOURCE-N  plain copies of what people wrote and deployment N replaced; never swept
+ *   open.json        the deployment under way
+ *   certificate*     the records of `certificates/`
+ */
+
+import { createHash, randomUUID } from "node:crypto";
+import * as fs from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { getSystemErrorMap } from "node:util";
+import { execaSync } from "execa";
+import {
+  type Deployment,
+  DRAFTS_FOLDER,
+  type Drafts,
+  type FileEntry,
+  type FileScope,
+  findTop,
+  OPEN_DEPLOYMENT,
+  type RevisionList,
+} from "../../agent/core/deployment/index.ts";
+import { assert } from "../../base/index.ts";
+import type { SiteSource } from "../inventory/index.ts";
+import type { ContentChange } from "../plan/content-changes.ts";
+import { Stopped } from "./stopped.ts";
+
+/** From this many files on, one flush of their file systems is faster than one for each. */
+const FLUSHED_SINGLY_MAX = 40;
+/** Files are read in parts of this size, so that a large one takes no more memory. */
+const PART = Buffer.allocUnsafe(256 * 1024);
+
+/** The revisions of a resource, with the facts by which a backup finds its content. */
+export type StoredList = RevisionList & { readonly site?: SiteSource };
+
+/** The store. A name in `objects` appears only when its content is whole and durable. */
+export class RevisionStore {
+  readonly #folder: string;
+  /** New objects that are not durable yet, with their temporary files. */
+  readonly #unsettled = new Map<string, string>();
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  pathOf(digest: string): string {
+    assert(/^[0-9a-f]{64}$/.test(digest), "the name of an object is a SHA-256");
+    return join(this.#folder, "objects", digest);
+  }
+
+  /** The object of an entry or, if it was only listed, the file itself. */
+  placeOf({ path, content }: FileEntry): string {
+    return fs.existsSync(this.pathOf(content)) ? this.pathOf(content) : path;
+  }
+
+  keptFolder(resource: string, revision: number): string {
+    return join(this.#folder, "kept", `${resource}-${revision}`);
+  }
+
+  has(digest: string): boolean {
+    return this.#unsettled.has(digest) || fs.existsSync(this.pathOf(digest));
+  }
+
+  /** The name of a file that `adopt` will take. */
+  newPart(): string {
+    return this.#made("objects", `${randomUUID()}.part`);
+  }
+
+  /** Takes a file as an object. It can be read after `settle`. */
+  adopt(part: string, digest: string): void {
+    if (digestFile(part) !== digest) throw new Stopped("changed");
+    this.#unsettled.set(digest, part);
+  }
+
+  /** Keeps a copy of a file. */
+  addFile(path: string, digest: string): void {
+    if (this.has(digest)) return;
+    const part = this.newPart();
+    fs.copyFileSync(path, part);
+    fs.chmodSync(part, 0o600);
+    this.adopt(part, digest);
+  }
+
+  settle(): void {
+    const parts = [...this.#unsettled];
+    this.#unsettled.clear();
+    if (parts.length === 0) return;
+    flush(parts.map(([, part]) => part));
+    for (const [digest, part] of parts) fs.renameSync(part, this.pathOf(digest));
+    flush([join(this.#folder, "objects")]);
+  }
+
+  /** Keeps bytes as an object, and gives their digest. */
+  addBytes(bytes: string | Buffer): string {
+    const digest = createHash("sha256").update(bytes).digest("hex");
+    if (this.has(digest)) return digest;
+    const part = this.newPart();
+    fs.writeFileSync(part, bytes, { mode: 0o600 });
+    this.#unsettled.set(digest, part);
+    return digest;
+  }
+
+  write(value: unknown): string {
+    const digest = this.addBytes(JSON.stringify(value));
+    this.settle();
+    return digest;
+  }
+
+  read<Value>(digest: string): Value {
+    return JSON.parse(fs.readFileSync(this.pathOf(digest), "utf8"));
+  }
+
+  /** The files of a revision; "": there is none. */
+  readFiles(digest: string): readonly FileEntry[] {
+    return digest === "" ? [] : this.read(digest);
+  }
+
+  listResources(): readonly string[] {
+    return this.#names("lists").filter((name) => !name.startsWith("."));
+  }
+
+  readList(resource: string): StoredList {
+    return readRecord(join(this.#folder, "lists", resource)) ?? { inForce: 0, revisions: [] };
+  }
+
+  writeList(resource: string, list: StoredList): void {
+    writeRecord(this.#made("lists", resource), list);
+  }
+
+  readDrafts(resource: string): Drafts {
+    const none = { takenBack: [], refused: null };
+    return readRecord(join(this.#folder, DRAFTS_FOLDER, resource)) ?? none;
+  }
+
+  writeDrafts(resource: string, drafts: Drafts): void {
+    const isEmpty = drafts.takenBack.length === 0 && drafts.refused === null;
+    if (isEmpty) fs.rmSync(join(this.#folder, DRAFTS_FOLDER, resource), { force: true });
+    else writeRecord(this.#made(DRAFTS_FOLDER, resource), { format: 1, ...drafts });
+  }
+
+  /** Its stamp changes with each deployment. */
+  get listsFolder(): string {
+    return join(this.#folder, "lists");
+  }
+
+  readNamed<Value>(name: string): Value | null {
+    return readRecord(join(this.#folder, name));
+  }
+
+  /** Writes a record durably; null removes it. */
+  writeNamed(name: string, value: object | null): void {
+    const path = join(this.#folder, name);
+    if (value !== null) return void writeRecord(path, value);
+    fs.rmSync(path, { force: true });
+    flush([this.#folder]);
+  }
+
+  readOpen(): Deployment | null {
+    return this.readNamed(OPEN_DEPLOYMENT);
+  }
+
+  /** Null removes the record. */
+  writeOpen(deployment: Deployment | null): void {
+    this.writeNamed(OPEN_DEPLOYMENT, deployment);
+  }
+
+  /** Removes the objects that no revision needs. Call it while no deployment is under way. */
+  sweep(): void {
+    const lists = this.listResources().flatMap((resource) => this.readList(resource).revisions);
+    const drafts = this.listResources().flatMap((resource) => this.readDrafts(resource).takenBack);
+    const needed = new Set([...lists, ...drafts].map(({ files }) => files));
+    for (const { base } of drafts) needed.add(base);
+    for (const digest of [...needed].filter((one) => this.has(one))) {
+      for (const content of listContents(this.readFiles(digest))) needed.add(content);
+    }
+    for (const digest of lists.flatMap(({ content }) => content || [])) {
+      const changes = this.has(digest) ? this.read<readonly ContentChange[]>(digest) : [];
+      for (const one of [digest, ...listContents(changes.flatMap(({ from }) => from ?? []))])
+        needed.add(one);
+    }
+    for (const name of this.#names("objects").filter((one) => !needed.has(one))) {
+      fs.rmSync(join(this.#folder, "objects", name));
+    }
+  }
+
+  #names(folder: string): readonly string[] {
+    const path = join(this.#folder, folder);
+    return fs.existsSync(path) ? fs.readdirSync(path) : [];
+  }
+
+  #made(folder: string, name: string): string {
+    fs.mkdirSync(join(this.#folder, folder), { recursive: true, mode: 0o700 });
+    return join(this.#folder, folder, name);
+  }
+}
+
+/** The objects that these entries need. */
+export function listContents(files: readonly FileEntry[]): readonly string[] {
+  return files.flatMap(({ kind, content }) => (kind === "file" ? [content] : []));
+}
+
+/** The SHA-256 of a file that is no link. `take` gets its parts, each valid until the next one. */
+export function digestFile(path: string, take?: (part: Buffer) => void): string {
+  const hash = createHash("sha256");
+  withOpen(path, ITSELF, (file) => {
+    for (let size = fs.readSync(file, PART); size > 0; size = fs.readSync(file, PART)) {
+      hash.update(PART.subarray(0, size));
+      take?.(PART.subarray(0, size));
+    }
+  });
+  return hash.digest("hex");
+}
+
+/** Makes files and folders durable. */
+export function flush(paths: readonly string[]): void {
+  if (paths.length > FLUSHED_SINGLY_MAX) {
+    const byDevice = new Map(paths.map((path) => [fs.statSync(path).dev, path]));
+    execaSync("sync", ["--file-system", "--", ...byDevice.values()]);
+    return;
+  }
+  for (const path of paths) withOpen(path, fs.constants.O_NONBLOCK, fs.fsyncSync);
+}
+
+function readRecord<Value>(path: string): Value | null {
+  return fs.existsSync(path) ? JSON.parse(fs.readFileSync(path, "utf8")) : null;
+}
+
+function writeRecord(path: string, value: unknown): void {
+  const temporary = join(dirname(path), ".writing");
+  fs.writeFileSync(temporary, JSON.stringify(value), { mode: 0o600, flush: true });
+  fs.renameSync(temporary, path);
+  flush([dirname(path)]);
+}
+
+// Root's access to folders that other users may own. Such a user can turn any name in them into a
+// link at any time, so a path that was checked a moment ago proves nothing.
+
+/** Flags that open the name itself. They refuse a link, and do not wait for a pipe. */
+export const ITSELF = fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK;
+
+/** Gives the true place of each path of a scope. Only root's links may lead to its folders. */
+export function locateIn(scope: FileScope): (path: string) => string {
+  const tops = new Map<string, string>();
+  return (path) => {
+    const top = findTop(scope, path) ?? path;
+    if (!tops.has(top)) tops.set(top, followOwnLinks(top));
+    return `${tops.get(top)}${path.slice(top.length)}`;
+  };
+}
+
+/** Acts on a true place while its folder is held open. `act` must not follow the last name. */
+export function inFolder<Result>(place: string, act: (held: string) => Result): Result {
+  return withOpen(dirname(place), fs.constants.O_DIRECTORY, (folder) => {
+    const handle = `/proc/self/fd/${folder}`;
+    if (fs.readlinkSync(handle) !== dirname(place)) throw new Stopped("changed");
+    try {
+      return act(`${handle}/${basename(place)}`);
+    } catch (error) {
+      // The system's message names the handle, which means nothing to people.
+      const [code, words] = getSystemErrorMap().get(Object(error).errno) ?? [];
+      if (code === undefined) throw error;
+      const path = dirname(place);
+      throw Object.assign(new Error(`${path}: ${words}`, { cause: error }), { code, path });
+    }
+  });
+}
+
+/** Acts on an open file. A new one is for root alone. */
+export function withOpen<Result>(path: string, flags: fs.OpenMode, act: (file: number) => Result) {
+  const file = fs.openSync(path, flags, 0o600);
+  try {
+    return act(file);
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
+/** The real path, as far as it exists. Throws for a link that another user owns. */
+export function followOwnLinks(path: string): string {
+  if (path === "/") return "";
+  const place = `${followOwnLinks(dirname(path))}/${basename(path)}`;
+  const stat = fs.lstatSync(place, { throwIfNoEntry: false });
+  if (stat?.isSymbolicLink() !== true) return place;
+  if (stat.uid !== 0 && stat.uid !== process.geteuid?.()) throw new Stopped("badFolder", place);
+  return fs.realpathSync(place);
+}

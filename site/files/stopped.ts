@@ -1,0 +1,21 @@
+import type { DeployStop, StopCode } from "../../agent/core/deployment/index.ts";
+import { codeOf, messageOf, oneLine } from "../../base/index.ts";
+
+/** Ends the work under way with a reason. Without a node, it concerns the host that throws. */
+export class Stopped extends Error {
+  readonly stop: DeployStop;
+
+  constructor(code: StopCode, subject = "", more: Partial<DeployStop> = {}) {
+    super(`${code} ${subject}`);
+    this.stop = { code, subject, node: "", ...more };
+  }
+}
+
+/** The reason for any error on this node. */
+export function toStop(error: unknown, node: string): DeployStop {
+  if (error instanceof Stopped) return { ...error.stop, node: error.stop.node || node };
+  if (!["ENOSPC", "EDQUOT"].includes(codeOf(error))) {
+    return { code: "failed", node, subject: oneLine(messageOf(error), 300) };
+  }
+  return { code: "diskFull", node, subject: String(Object(error).path ?? "") };
+}

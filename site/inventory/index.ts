@@ -1,0 +1,16 @@
+export {
+  type FileState,
+  readCommonState,
+  recordCommonState,
+  whoChanged,
+} from "../drift/baseline.ts";
+export { lstatOf, openResolver } from "../files/real-paths.ts";
+export { listAdoptedRoots } from "./adopted-roots.ts";
+export { ACME_STATE, COPIED_MAX, SEED_MAX, takeInventory } from "./inventory.ts";
+export {
+  type Inventory,
+  type InventoryItem,
+  openItemFinder,
+  type SiteKind,
+} from "./inventory-item.ts";
+export { describeSite, findTree, type SiteSource } from "./site-source.ts";

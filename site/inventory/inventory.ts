@@ -1,0 +1,317 @@
+/**
+ * The one list of the files that make up a site, with the kind of each. It reads folders, but not
+ * the contents of files. docs/decisions/0050-site-inventory.md has the reasons.
+ */
+import { dirname } from "node:path";
+import {
+  compareText,
+  coversPath,
+  findInnermost,
+  isWithin,
+  NOT_OF_A_SERVER,
+} from "../../base/index.ts";
+import { listFolder, listParents } from "../../resource-agents/host-checks/index.ts";
+import { openWriteTest, STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
+import { listSharedMounts, lstatOf, openResolver, type RealPath } from "../files/real-paths.ts";
+import { findPlaces, type Place, plainPath } from "./find-places.ts";
+import type { Inventory, InventoryItem, ItemRole, SiteKind } from "./inventory-item.ts";
+import type { SiteSource } from "./site-source.ts";
+
+/** Most that deployments copy before content is left out. */
+export const COPIED_MAX = { files: 10_000, bytes: 64_000_000 };
+/** Most uploads and other data that a new host gets once, and that a backup has. */
+export const SEED_MAX = { files: 2000, bytes: 16 * 2 ** 20 };
+/** Most files and folders that are read in one site, and in one writable folder. */
+export const ENTRIES_MAX = { site: 200_000, writable: 20_000 };
+
+/** Folders of certificates and keys. Other programs use them too, so only named files count. */
+const CERTIFICATE_FOLDERS = ["/etc/ssl", "/etc/pki", "/etc/letsencrypt"];
+/** Names that are never part of a site. */
+export const SKIPPED_NAME = /^\.(?:git|certbot\.lock|.*\.swp)$/;
+const NEVER_COPIED = [
+  ...["*/.*.swp", "*/.git", "*/.certbot.lock"],
+  // The authorities that the whole host trusts. A rollback must not bring withdrawn ones back.
+  ...["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted"],
+];
+/** Folders that differ on any two hosts, even if a server uses one as a root. */
+const SYSTEM_FOLDER = /^\/(?:etc|tmp|home|root|(?:usr|var)(?:\/(?:share|lib|local|tmp|cache))?)?$/;
+const SYSTEM_TREE =
+  /^\/(?:proc|sys|dev|run|var\/log|usr\/share\/doc|(?:etc|var\/lib)\/lb-cluster)\//;
+/** Roots that come with packages, and so differ while one host is upgraded. */
+const OF_PACKAGES = /^\/usr\/(?:share|lib|lib64)\/(?!nginx\/html(?:\/|$))/;
+/** The folders of ACME clients. */
+export const ACME_STATE = /\/(?:letsencrypt|\.?acme\.sh|dehydrated|\.?lego)(?:\/|$)/;
+const DATABASE = /\.(?:sqlite3?|db)(?:-wal|-shm|-journal)?$/;
+const ROOT_ROLES: readonly ItemRole[] = ["root", "variable-root", "linked"];
+const KINDS: Partial<Record<ItemRole, SiteKind>> = {
+  certificate: "certificates",
+  key: "certificates",
+  state: "writable",
+  folder: "writable",
+};
+
+/** Takes the inventory of this host. It does not look into network file systems, which may hang. */
+export function takeInventory(source: SiteSource, mounts = listSharedMounts()): Inventory {
+  return new InventoryReader(source, [...mounts, ...(source.clusterMounts ?? [])]).read();
+}
+
+class InventoryReader {
+  readonly #source: SiteSource;
+  readonly #mounts: readonly string[];
+  readonly #follow: (path: string) => RealPath;
+  readonly #found: ReturnType<typeof findPlaces>;
+  readonly #isWritable: (folder: string) => boolean;
+  readonly #isIncluded: (path: string) => boolean;
+  readonly #isNamed: (path: string) => boolean;
+  readonly #isInRoot: (path: string) => boolean;
+  /** True in a writable folder that the operator wants to be deployed all the same. */
+  readonly #isAdopted: (path: string) => boolean;
+  /** The folders above the files that the server reads, and above its roots. */
+  readonly #above: { readonly files: ReadonlySet<string>; readonly roots: ReadonlySet<string> };
+  readonly #excluded: readonly string[];
+  readonly #items = new Map<string, InventoryItem>();
+  /** Links in document roots. Their targets are served too. */
+  readonly #servedLinks: string[] = [];
+  #entriesLeft = ENTRIES_MAX.site;
+
+  constructor(source: SiteSource, mounts: readonly string[]) {
+    this.#source = source;
+    this.#mounts = mounts;
+    this.#follow = openResolver((path) => this.#isShared(path));
+    this.#found = findPlaces(source, this.#follow);
+    this.#isWritable = openWriteTest(source.configs);
+    this.#excluded = [...source.ignored, ...source.excluded.map(plainPath)];
+    const { places, trees, named } = this.#found;
+    const having = (roles: readonly ItemRole[]): readonly string[] =>
+      [...places.values()].flatMap(({ real, role }) => (roles.includes(role) ? real : []));
+    const roots = having(source.paths === null ? ["included"] : ROOT_ROLES);
+    const files = having(["config", "loaded", "data", "certificate", "key"]);
+    this.#above = {
+      files: new Set(files.flatMap(listParents)),
+      roots: new Set(roots.flatMap(listParents)),
+    };
+    this.#isIncluded = this.#within(trees);
+    this.#isNamed = this.#within(named);
+    this.#isInRoot = this.#within([STOCK_ROOT, ...roots]);
+    const nested = trees.filter((tree) => this.#isIncluded(dirname(tree)));
+    const chosen = [...named, ...nested, ...roots.filter(this.#within(source.contentRoots ?? []))];
+    this.#isAdopted = this.#within(
+      chosen.filter((path) => !this.#isShared(this.#follow(path).real) && this.#isWritable(path)),
+    );
+  }
+
+  read(): Inventory {
+    const { places, trees, searched } = this.#found;
+    // Outer places come first: an item's kind depends on the one around it.
+    const sorted = [...places.values()].sort((a, b) => compareText(a.real, b.real));
+    for (const place of sorted) this.#addPlace(place);
+    for (const link of this.#servedLinks) {
+      const target = this.#follow(link);
+      if (findInnermost(this.#items, target.real) !== undefined) continue;
+      const place = { ...target, role: "linked", names: [link], served: [] } as const;
+      this.#add(place);
+      sorted.push({ ...place, links: target.links.filter((one) => one !== link) });
+    }
+    for (const place of sorted) this.#addLinks(place);
+    const items = withinCopyLimit([...this.#items.values()]);
+    const data = items.flatMap(({ path, notCopied }) =>
+      notCopied === "writable" && this.#isIncluded(path) ? path : [],
+    );
+    const excluded = [...NEVER_COPIED, ...this.#excluded];
+    return { items, scope: { trees, shared: CERTIFICATE_FOLDERS, excluded, data }, searched };
+  }
+
+  /** A test for paths in one of these folders, by its name or by its real path. */
+  #within(folders: readonly string[]): (path: string) => boolean {
+    const all = folders.flatMap((path) => (path[0] === "/" ? [path, this.#follow(path).real] : []));
+    const byPath = new Map(all.map((path) => [path, true]));
+    return (path) => findInnermost(byPath, path) === true;
+  }
+
+  #isShared(path: string): boolean {
+    return this.#mounts.some((mount) => isWithin(path, mount));
+  }
+
+  #addPlace(place: Place): void {
+    if (this.#isOwnItem(place)) this.#add(place);
+  }
+
+  /** False for a weak hint, such as a guess or a log's folder, where something better is known. */
+  #isOwnItem({ real, role }: Place): boolean {
+    if (role !== "guessed" && role !== "folder" && role !== "state") return true;
+    const around = findInnermost(this.#items, dirname(real));
+    if (this.#isShared(real) || this.#above.files.has(real) || this.#above.roots.has(real))
+      return false;
+    if (role === "state") return around !== undefined && around.compared !== "no";
+    if (role === "folder") return around === undefined && real !== "/";
+    return lstatOf(real)?.isFile() !== false && (around ?? { kind: "" }).kind !== "content";
+  }
+
+  #add(place: Place, given?: SiteKind): void {
+    const { real: path, role, names, served } = place;
+    const isShared = this.#isShared(path);
+    const stat = isShared ? null : lstatOf(path);
+    const mayBeTree = [...ROOT_ROLES, "included", "server-folder", "folder"].includes(role);
+    const isTree = stat?.isDirectory() ?? mayBeTree;
+    const kind = isShared ? "shared" : (given ?? this.#kindOf(place, isTree));
+    const notCopied = this.#whyNotCopied(place, kind);
+    const item: InventoryItem = {
+      ...{ path, kind, role, names, notCopied },
+      form: isTree ? "tree" : stat?.isSymbolicLink() ? "link" : "file",
+      isMissing: stat === null && !isShared,
+      compared: this.#howCompared(place, notCopied),
+      isNamed: this.#isNamed(path),
+      ...(served.length > 0 && !served.includes("*") && { served }),
+      files: stat === null || isTree ? 0 : 1,
+      bytes: stat?.isFile() ? stat.size : 0,
+    };
+    this.#items.set(path, item);
+    if (stat?.isDirectory() && item.compared !== "no")
+      this.#items.set(path, { ...item, ...this.#walk(item) });
+  }
+
+  #kindOf({ real, role }: Place, isTree: boolean): SiteKind {
+    const isRoot = ROOT_ROLES.includes(role);
+    if (!isRoot && role !== "included") return KINDS[role] ?? "configuration";
+    const around = findInnermost(this.#items, dirname(real));
+    const isInData =
+      !isRoot &&
+      around?.notCopied === "writable" &&
+      around.role !== "folder" &&
+      !this.#isNamed(real);
+    const isServed = isRoot || this.#isInRoot(real);
+    if ((isInData || (isServed && this.#isWritable(real))) && !this.#isAdopted(real))
+      return "writable";
+    if (isServed || this.#above.roots.has(real)) return "content";
+    if (ACME_STATE.test(real) || isOfCertificates(real)) return "certificates";
+    // An earlier release of a root that is a link lies beside the present one.
+    const isBesideRoot =
+      this.#above.roots.has(dirname(real)) && !NOT_OF_A_SERVER.test(dirname(real));
+    const isRead = !isTree || isWithin(real, "/etc") || this.#above.files.has(real);
+    return !isRead && (isBesideRoot || isWithin(real, "/var/www")) ? "content" : "configuration";
+  }
+
+  #whyNotCopied({ real, role, names }: Place, kind: SiteKind): InventoryItem["notCopied"] {
+    if (kind === "shared") return kind;
+    if (matchesAny(this.#excluded, [real, ...names])) return "excluded";
+    if (kind === "writable") return kind;
+    if (matchesAny(NEVER_COPIED, [real])) return "host";
+    if (this.#isIncluded(real)) return null;
+    // A link above an included root is copied with it.
+    const isOnTheWay = role === "root" && names.some(this.#isIncluded);
+    if (isOnTheWay && lstatOf(real)?.isSymbolicLink()) return null;
+    if (role === "guessed") return role;
+    if (role === "unit" || role === "module" || isOfSystem(real)) return "host";
+    return kind !== "content" && isOfCertificates(real) ? null : "not-included";
+  }
+
+  #howCompared(place: Place, notCopied: InventoryItem["notCopied"]): InventoryItem["compared"] {
+    const { real, role, names } = place;
+    const isRoot = ROOT_ROLES.includes(role);
+    if (role === "state" || role === "folder" || matchesAny(this.#source.ignored, [real, ...names]))
+      return "no";
+    if (notCopied === null) return "yes";
+    // The server's own test finds a missing module, and its version stands for the contents.
+    if (role === "module" || (isRoot && isOfSystem(real))) return "no";
+    if (notCopied === "excluded" || (isRoot && OF_PACKAGES.test(real))) return "listed";
+    return notCopied === "not-included" || notCopied === "host" ? "yes" : "presence";
+  }
+
+  /** Measures a tree, and adds the parts of it that are of another kind as items. */
+  #walk(tree: InventoryItem): Pick<InventoryItem, "files" | "bytes"> {
+    const size = { files: 0, bytes: 0 };
+    const filesMax = tree.kind === "writable" ? ENTRIES_MAX.writable : ENTRIES_MAX.site;
+    const folders = [tree.path];
+    for (const folder of folders) {
+      if (this.#entriesLeft <= 0 || size.files > filesMax)
+        return { ...size, files: Math.max(size.files, COPIED_MAX.files + 1) };
+      for (const name of listFolder(folder).filter((one) => !SKIPPED_NAME.test(one))) {
+        const path = `${folder}/${name}`;
+        if (tree.kind !== "writable") this.#entriesLeft -= 1;
+        const stat = this.#visit(tree, path);
+        if (stat?.isDirectory()) folders.push(path);
+        else if (stat !== null) size.files += 1;
+        size.bytes += stat?.isFile() ? stat.size : 0;
+      }
+    }
+    return size;
+  }
+
+  /** Null for a path that is gone, or is an item of its own. */
+  #visit(tree: InventoryItem, path: string) {
+    const place = this.#found.places.get(path);
+    if (this.#items.has(path) || (place !== undefined && this.#isOwnItem(place))) return null;
+    const names = tree.names.map((name) => name + path.slice(tree.path.length));
+    const isShared = this.#isShared(path);
+    const stat = isShared ? null : lstatOf(path);
+    const isData = stat?.isDirectory()
+      ? this.#holdsData(tree, path)
+      : tree.kind === "content" && DATABASE.test(path) && !tree.isNamed;
+    const patterns = tree.notCopied === "excluded" ? this.#source.ignored : this.#excluded;
+    if (isShared || isData || matchesAny(patterns, [path, ...names])) {
+      const inner = { real: path, links: [], role: tree.role, names, served: [] };
+      this.#add(inner, isData ? "writable" : tree.kind);
+      return null;
+    }
+    // Whoever can write to a folder must not choose what else is read, so only content counts.
+    const isServed = tree.kind === "content" && tree.compared === "yes" && !this.#isAdopted(path);
+    if (isServed && stat?.isSymbolicLink()) this.#servedLinks.push(path);
+    return stat;
+  }
+
+  /** True for a folder of uploads, sessions or the like, of which each host has its own. */
+  #holdsData(tree: InventoryItem, folder: string): boolean {
+    if (tree.kind === "writable" || this.#isAdopted(folder) || !this.#isWritable(folder))
+      return false;
+    if (tree.role === "linked" || this.#isInRoot(folder)) return true;
+    // Certificates, or the whole configuration, may belong to the server's user too.
+    const isRead = isWithin(folder, "/etc") || this.#above.files.has(folder);
+    return !isRead && !this.#isWritable(dirname(folder));
+  }
+
+  /** A link is treated like its target, but the operator switches it even if that is writable. */
+  #addLinks({ real, links, names }: Place): void {
+    const target = this.#items.get(real);
+    if (target === undefined || target.compared === "no" || target.role === "guessed") return;
+    const { role } = target;
+    const kind = target.kind === "writable" || target.kind === "shared" ? "content" : target.kind;
+    for (const path of links) {
+      const known = this.#items.get(path);
+      const place = { real: path, links: [], role, names, served: [] };
+      if (known === undefined) this.#add(place, kind);
+      else this.#items.set(path, { ...known, names: [...new Set([...known.names, ...names])] });
+    }
+  }
+}
+
+function isOfSystem(path: string): boolean {
+  return SYSTEM_FOLDER.test(path) || SYSTEM_TREE.test(`${path}/`);
+}
+
+function isOfCertificates(path: string): boolean {
+  return CERTIFICATE_FOLDERS.some((folder) => isWithin(path, folder));
+}
+
+function matchesAny(patterns: readonly string[], paths: readonly string[]): boolean {
+  return patterns.some((pattern) => paths.some((path) => coversPath(pattern, path)));
+}
+
+/** Marks the largest content as too large until the rest fits, and sorts the items. */
+function withinCopyLimit(items: readonly InventoryItem[]): readonly InventoryItem[] {
+  const isOptional = ({ kind, isNamed, form }: InventoryItem): boolean =>
+    kind === "content" && !isNamed && form !== "link";
+  const shareOf = (item: InventoryItem): number =>
+    isOptional(item) ? Math.max(item.files / COPIED_MAX.files, item.bytes / COPIED_MAX.bytes) : -1;
+  const left = { ...COPIED_MAX };
+  return items
+    .toSorted((a, b) => shareOf(a) - shareOf(b))
+    .map((item): InventoryItem => {
+      if (item.notCopied !== null) return item;
+      const fits = item.files <= left.files && item.bytes <= left.bytes;
+      if (!fits && isOptional(item)) return { ...item, notCopied: "too-large" };
+      left.files -= item.files;
+      left.bytes -= item.bytes;
+      return item;
+    })
+    .sort((a, b) => compareText(a.path, b.path));
+}

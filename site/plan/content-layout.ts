@@ -1,0 +1,104 @@
+/** Where a site's content lies, as far as a deployment copies it: one view for both hosts. */
+import { compareText, isWithin } from "../../base/index.ts";
+
+/** A part of the content that deployments leave alone. */
+export interface LeftContent {
+  readonly path: string;
+  /** `unsafe`: a link that another user owns leads there. `other`: not worth a line in a plan. */
+  readonly why: "too-large" | "writable" | "unsafe" | "other";
+}
+
+/** An included path on one host. */
+export interface IncludedPlace {
+  readonly path: string;
+  /** The path without links, and the links that lead to it. */
+  readonly real: string;
+  readonly links: readonly string[];
+  /** The longest start of the path that is a real folder. */
+  readonly folder: string;
+  readonly isContent: boolean;
+}
+
+/** The facts about content in one host's inventory. */
+export interface HostContent {
+  readonly places: readonly IncludedPlace[];
+  /** The document roots as configured, and their real paths. */
+  readonly roots: readonly string[];
+  readonly served: readonly string[];
+  /** The links on the way to the roots, each with the real path of a root behind it. */
+  readonly links: readonly (readonly [link: string, root: string])[];
+  /** Those of the links that select a release beside them. All behind them is content. */
+  readonly switches: readonly string[];
+  readonly left: readonly LeftContent[];
+}
+
+/** The places that are read and written as content. */
+export interface ContentLayout {
+  /** The included paths with their patterns expanded, and those of them that are content. */
+  readonly included: readonly string[];
+  readonly content: readonly string[];
+  /** The outermost files, links and folders. */
+  readonly tops: readonly string[];
+  /** Tops that are a link on one host, and have to stay a folder on the other. */
+  readonly followed: readonly string[];
+  readonly switches: readonly string[];
+  readonly left: readonly LeftContent[];
+}
+
+/**
+ * The layout for copying from `source`. Links are copied as links and their targets under their
+ * real paths, except where one host has a folder in place of the link, and keeps it.
+ */
+export function joinLayouts(source: HostContent, target: HostContent): ContentLayout {
+  const others = new Map(target.places.map((one) => [one.path, one]));
+  // The target's configuration may be a stock one, so only its roots count.
+  const isServed = (other: IncludedPlace | undefined): boolean =>
+    other?.isContent === true && target.served.some((root) => isWithin(root, other.real));
+  const places = source.places.filter((one) => one.isContent || isServed(others.get(one.path)));
+  const left = [...source.left, ...target.left];
+  const byName = places.filter((one) => {
+    const other = others.get(one.path);
+    if (other === undefined || other.real === one.real) return false;
+    const hasOwnFiles = target.left.some(({ path }) => isWithin(path, one.path));
+    return (
+      one.links.some(
+        (link) => isWithin(other.folder, link) && (link !== one.path || hasOwnFiles),
+      ) || other.links.some((link) => isWithin(one.folder, link))
+    );
+  });
+  const renamed = byName.flatMap(({ path: name, real }) =>
+    [real, others.get(name)?.real ?? real].flatMap((top) =>
+      left.flatMap(({ path, why }) =>
+        isWithin(path, top) ? { path: name + path.slice(top.length), why } : [],
+      ),
+    ),
+  );
+  const tops = listOutermost(
+    places.flatMap((one) => (byName.includes(one) ? one.path : [...one.links, one.real])),
+  );
+  const isTouched = ({ path }: LeftContent): boolean => tops.some((top) => isWithin(path, top));
+  // The source's reason counts.
+  const reasons = [...left, ...renamed].filter(isTouched).toReversed();
+  return {
+    included: [...new Set([...source.places.map(({ path }) => path), ...others.keys()])],
+    content: places.map(({ path }) => path),
+    tops,
+    followed: byName.map(({ path }) => path),
+    switches: [...new Set([...source.switches, ...target.switches])],
+    left: [...new Map(reasons.map((one) => [one.path, one])).values()].sort((a, b) =>
+      compareText(a.path, b.path),
+    ),
+  };
+}
+
+/** The paths that lie in none of the others, sorted. */
+export function listOutermost(paths: readonly string[]): readonly string[] {
+  const all = new Set(paths);
+  return [...all].filter((path) => !listAbove(path).some((one) => all.has(one))).sort(compareText);
+}
+
+/** The folders above a path, without `/`. */
+export function listAbove(path: string): readonly string[] {
+  const parent = path.slice(0, Math.max(0, path.lastIndexOf("/")));
+  return parent === "" ? [] : [...listAbove(parent), parent];
+}
