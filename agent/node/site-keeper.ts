@@ -19,6 +19,7 @@ import { OPEN_DEPLOYMENT, REVISIONS_FOLDER } from "../core/deployment/index.ts";
 import {
   listClusterMounts,
   type MessagePacket,
+  readProperty,
   renderResourceAgentName,
   splitDriftEntries,
 } from "../core/model/index.ts";
@@ -93,7 +94,7 @@ export class SiteKeeper {
     if (agent === null) return null;
     const context = queryContext(order, this.#ports, AbortSignal.timeout(DESCRIBING_MAX_MS));
     const source = await describeSite(agent, context, {
-      ignored: splitDriftEntries(state.cib.properties["drift-ignore"] ?? ""),
+      ignored: splitDriftEntries(readProperty(state.cib.properties, "drift-ignore")),
       clusterMounts: listClusterMounts(orders),
     });
     const { local, peer } = state.identity;

@@ -1,7 +1,6 @@
 /** `lbctl property …`: settings of the whole cluster. */
 
-import { PROPERTIES } from "../../agent/core/configuration/index.ts";
-import type { NameValues } from "../../agent/core/model/index.ts";
+import { type NameValues, PROPERTIES, readPropertyText } from "../../agent/core/model/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { badUsage, refuseAll, refused } from "../ctl-error.ts";
 import { parseValues, someWords } from "../parse/parse-values.ts";
@@ -64,12 +63,17 @@ function describeProperties(call: Call, names: readonly string[]): void {
   const known = PROPERTIES.map(({ name }) => name);
   expectProperties(names, known);
   const chosen = PROPERTIES.filter(({ name }) => names.length === 0 || names.includes(name));
-  call.show(chosen, (facts) =>
+  const described = chosen.map(({ newClusters, ...row }) => ({
+    ...row,
+    inNewClusters: newClusters?.value ?? row.default,
+  }));
+  call.show(described, (facts) =>
     facts
-      .flatMap(({ name, default: value, description }) => [
+      .flatMap(({ name, default: value, description, inNewClusters }) => [
         name,
         `  Description: ${description}`,
         `  Default: ${value}`,
+        ...(inNewClusters === value ? [] : [`  In new clusters: ${inNewClusters}`]),
       ])
       .join("\n"),
   );
@@ -90,7 +94,8 @@ function unsetProperties(call: Call, names: readonly string[]): Promise<void> {
 
 async function setProperties(call: Call, agent: AgentClient, values: NameValues): Promise<void> {
   await call.apply(agent, [{ kind: "setProperties", values }]);
-  if (values["stonith-enabled"] !== undefined) warnOfNoDevice(call, await askKeepers(agent));
+  if (readPropertyText(values, "stonith-enabled") !== null)
+    warnOfNoDevice(call, await askKeepers(agent));
 }
 
 function showProperties(call: Call, names: readonly string[]): Promise<void> {

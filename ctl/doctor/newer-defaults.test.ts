@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { emptyCib, type NameValues, NEWER_PROPERTIES } from "../../agent/core/model/index.ts";
+import { emptyCib, type NameValues, propertiesOfNewCluster } from "../../agent/core/model/index.ts";
 import { parseDeviceWords } from "../commands/cluster/device-commands.ts";
 import { listNewerDefaults } from "./newer-defaults.ts";
 
@@ -14,12 +14,12 @@ function offeredTo(properties: NameValues, witness?: typeof ETCD): readonly stri
 suite("the defaults that an older pair lacks", () => {
   test("each default of new clusters is offered to some pair", () => {
     const offered = ["true", "false"].flatMap((is) => offeredTo({ "stonith-enabled": is }, ETCD));
-    const all = Object.entries(NEWER_PROPERTIES).filter(([, value]) => value !== "");
+    const all = Object.entries(propertiesOfNewCluster());
     assert.deepEqual(new Set(offered), new Set(all.map((pair) => pair.join("="))));
   });
 
   test("a new cluster lacks none", () => {
-    assert.deepEqual(offeredTo(NEWER_PROPERTIES, ETCD), []);
+    assert.deepEqual(offeredTo(propertiesOfNewCluster(), ETCD), []);
   });
 
   test("a value that the operator chose, and a setting without effect, are left out", () => {

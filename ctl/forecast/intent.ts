@@ -1,12 +1,13 @@
 /** The intent behind changes or a command, as far as they stop or move anything. */
 import { readBoolean } from "../../agent/core/configuration/index.ts";
-import type {
-  Change,
-  Cib,
-  Command,
-  NameValues,
-  NodeName,
-  ResourceId,
+import {
+  type Change,
+  type Cib,
+  type Command,
+  type NameValues,
+  type NodeName,
+  type ResourceId,
+  readProperty,
 } from "../../agent/core/model/index.ts";
 import { primitivesNamed } from "../unknown-name.ts";
 
@@ -67,7 +68,7 @@ function intentOf(change: Change, cib: Cib): Intent {
     case "banResource":
       return { ...NOTHING, moves: primitivesNamed(cib, [change.id]) };
     case "setProperties":
-      return { ...NOTHING, stopsAll: readBoolean(change.values, "stop-all-resources", false) };
+      return { ...NOTHING, stopsAll: readProperty(change.values, "stop-all-resources") };
     default:
       return NOTHING;
   }

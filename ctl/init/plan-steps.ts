@@ -7,6 +7,7 @@ import {
   type FixStep,
   listPrimitives,
   type NameValues,
+  readProperty,
 } from "../../agent/core/model/index.ts";
 import { addressFamily } from "../../base/index.ts";
 import type { ClosedZone } from "../doctor/check-firewall.ts";
@@ -285,7 +286,9 @@ export interface Addition {
 export function planServer({ server }: Addition, cib: Cib | null): readonly InitStep[] {
   const isNew = cib === null || listPrimitives(cib).length === 0;
   const wanted = { "stonith-enabled": "false", "no-quorum-policy": "ignore" };
-  const unset = Object.entries(wanted).filter(([name]) => cib?.properties[name] === undefined);
+  const unset = Object.entries(wanted).filter(
+    ([name]) => !Object.hasOwn(cib?.properties ?? {}, name),
+  );
   const steps: InitStep[] = [];
   if (isNew && unset.length > 0) {
     steps.push({
@@ -306,7 +309,7 @@ export function planServer({ server }: Addition, cib: Cib | null): readonly Init
 
 /** Declares files that belong to this host: they are neither deployed nor reported as drift. */
 export function planOwnFiles(files: readonly string[], cib: Cib | null): readonly InitStep[] {
-  const known = cib?.properties["drift-ignore"]?.match(/\S+/g) ?? [];
+  const known = readProperty(cib?.properties ?? {}, "drift-ignore").match(/\S+/g) ?? [];
   const value = [...new Set([...known, ...files])].join(" ");
   const text = `do not copy files that listen on this host's own address: ${files.join(", ")}`;
   return files.length === 0

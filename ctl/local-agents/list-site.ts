@@ -4,6 +4,7 @@ import {
   listClusterMounts,
   listPrimitives,
   type Primitive,
+  readProperty,
   renderResourceAgentName,
   splitDriftEntries,
 } from "../../agent/core/model/index.ts";
@@ -47,7 +48,7 @@ export async function listSite(
     host,
   );
   const source = await describeSite(agent, context, {
-    ignored: splitDriftEntries(cib.properties["drift-ignore"] ?? ""),
+    ignored: splitDriftEntries(readProperty(cib.properties, "drift-ignore")),
     contentRoots: listAdoptedRoots(host.stateFolder, resource),
     clusterMounts: listClusterMounts(listPrimitives(cib)),
   });

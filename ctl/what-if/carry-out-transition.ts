@@ -3,7 +3,6 @@
  * succeeds unless a fault is given for it, and its result goes into the history of its node.
  */
 
-import { readBoolean } from "../../agent/core/configuration/index.ts";
 import {
   clearFailures,
   forgetOperation,
@@ -22,6 +21,7 @@ import {
   type OperationRequest,
   type ResourceHistory,
   type ResourceId,
+  readProperty,
   type SchedulerInput,
   type Transition,
   withoutNumber,
@@ -218,7 +218,7 @@ function record(input: SchedulerInput, { node, order, status, callId }: Result):
   const { operation, intervalMs, expectedStatus, digest, migration } = order;
   const resource = idInHistory(input, node, order.resource);
   const wallNowMs = input.wallNowMs === undefined ? undefined : input.wallNowMs + 1;
-  const isStartFailureFatal = readBoolean(input.cib.properties, "start-failure-is-fatal", true);
+  const isStartFailureFatal = readProperty(input.cib.properties, "start-failure-is-fatal");
   return {
     ...changeHistory(input, node, (history) => {
       const result: OperationRecord = {

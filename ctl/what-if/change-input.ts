@@ -1,11 +1,11 @@
 /** The faults and changes that a simulation supposes, and the input that follows. */
-import { readBoolean } from "../../agent/core/configuration/index.ts";
 import {
   type CibNode,
   emptyHistory,
   type NodeName,
   type NodeState,
   type ResourceId,
+  readProperty,
   type SchedulerInput,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
@@ -50,7 +50,7 @@ export function takeNodeDown(input: SchedulerInput, node: NodeName): SchedulerIn
  * as down, as it does when its addresses no longer answer.
  */
 export function loseNode(input: SchedulerInput, node: NodeName): SchedulerInput {
-  if (!readBoolean(input.cib.properties, "stonith-enabled", true)) return takeNodeDown(input, node);
+  if (!readProperty(input.cib.properties, "stonith-enabled")) return takeNodeDown(input, node);
   return changeNode(input, node, ({ name }) => ({ name, presence: "unclean" }));
 }
 

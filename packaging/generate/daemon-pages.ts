@@ -1,6 +1,5 @@
 /** lb-agent(8), lb-cluster.yaml(5) and lb-properties(7). */
-import { PROPERTIES } from "../../agent/core/configuration/index.ts";
-import { PROFILE_TOKEN_MS } from "../../agent/core/model/index.ts";
+import { PROFILE_TOKEN_MS, PROPERTIES } from "../../agent/core/model/index.ts";
 import {
   CLUSTER_FILE_FIELDS,
   CLUSTER_LIMITS,
@@ -111,14 +110,16 @@ export function renderPropertiesPage(about: Edition): string {
     ...section("SYNOPSIS", ["\\fBlbctl property set\\fR \\fINAME\\fR=[\\fIVALUE\\fR]..."]),
     ...textSection(
       "DESCRIPTION",
-      "Properties apply to both nodes and all resources. Their names, types and defaults are " +
-        "those of Pacemaker. An empty value removes one, so that its default applies again.",
+      "Properties apply to both nodes and all resources. Those that Pacemaker also has keep its " +
+        "names, types and defaults. An empty value removes one, so that its default applies again.",
     ),
     ...section(
       "PROPERTIES",
-      PROPERTIES.flatMap(({ name, default: value, description }) => {
+      PROPERTIES.flatMap(({ name, default: value, description, newClusters }) => {
         const text = `${description.charAt(0).toUpperCase()}${description.slice(1)}.`;
-        return entry(name, value === "" ? text : `${text} Default: ${value}.`);
+        const usual = value === "" ? "" : ` Default: ${value}.`;
+        const first = newClusters ? ` In new clusters: ${newClusters.value}.` : "";
+        return entry(name, `${text}${usual}${first}`);
       }),
     ),
     ...seeAlso(["lbctl", 8], ["lb-cluster.yaml", 5]),

@@ -2,12 +2,14 @@
 import {
   META_ATTRIBUTES,
   OPERATION_DEFAULTS,
-  PROPERTIES,
   renderValueType,
+} from "../../agent/core/configuration/index.ts";
+import {
+  FINDING_CODES,
+  PROPERTIES,
   type ValueDefinition,
   WITHOUT_EFFECT,
-} from "../../agent/core/configuration/index.ts";
-import { FINDING_CODES } from "../../agent/core/model/index.ts";
+} from "../../agent/core/model/index.ts";
 import { DOCTOR_CODES } from "../../ctl/doctor/doctor-finding.ts";
 import { listClusterFileFields } from "../../packaging/generate/daemon-pages.ts";
 import { describeExitCodes } from "./exit-codes.ts";
@@ -35,8 +37,10 @@ export function renderSettingsPage(): string {
     "## Cluster properties",
     "",
     "`lbctl property set NAME=VALUE` sets a property; an empty value restores the default.",
+    "A new cluster begins with the values under *new clusters*. An upgraded or imported one keeps",
+    "the defaults, and `lbctl doctor` lists the gain and the price of each change.",
     "",
-    ...definitions(PROPERTIES.filter((property) => !WITHOUT_EFFECT.includes(property))),
+    ...propertyTable(),
     `These properties of Pacemaker are accepted and have no effect: ${codeList(idle)}.`,
     "",
     "## Meta attributes",
@@ -167,14 +171,23 @@ export function renderJsonPage(): string {
   ]);
 }
 
+function propertyTable(): readonly string[] {
+  const rows = PROPERTIES.filter((one) => !WITHOUT_EFFECT.includes(one)).map((property) => {
+    const [name, type, usual, meaning] = cellsOf(property);
+    return [name, type, usual, property.newClusters?.value ?? "", meaning];
+  });
+  return table(["name", "value", "default", "new clusters", "meaning"], rows);
+}
+
 function definitions(list: readonly ValueDefinition[]): readonly string[] {
-  return table(
-    ["name", "value", "default", "meaning"],
-    list.map(({ name, type, default: value, description }) => [
-      `\`${name}\``,
-      SHORT_TYPES.includes(type.kind) ? type.kind : renderValueType(type).replace(LEAD_IN, ""),
-      value,
-      description.replace(OF_CLONE, "").replace(LEAD_IN, ""),
-    ]),
-  );
+  return table(["name", "value", "default", "meaning"], list.map(cellsOf));
+}
+
+function cellsOf({ name, type, default: value, description }: ValueDefinition) {
+  return [
+    `\`${name}\``,
+    SHORT_TYPES.includes(type.kind) ? type.kind : renderValueType(type).replace(LEAD_IN, ""),
+    value,
+    description.replace(OF_CLONE, "").replace(LEAD_IN, ""),
+  ] as const;
 }

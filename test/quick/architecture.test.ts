@@ -18,6 +18,7 @@ import {
   checkNoCircles,
 } from "./architecture/import-table.ts";
 import { checkOwnershipReaders } from "./architecture/ownership-readers.ts";
+import { checkPropertyReaders } from "./architecture/property-readers.ts";
 import { readSources } from "./architecture/source.ts";
 import { checkStateParts } from "./architecture/state-parts.ts";
 
@@ -34,6 +35,7 @@ const RULES = [
   { sentence: "a module's public names have doc comments", check: checkDocComments },
   { sentence: "a part of the agent's state has one writer", check: checkStateParts },
   { sentence: "safety decisions read only the ownership record", check: checkOwnershipReaders },
+  { sentence: "no cluster property is read by a bare string", check: checkPropertyReaders },
 ] as const;
 
 suite("architecture", () => {

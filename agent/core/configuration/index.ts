@@ -17,7 +17,6 @@ export { checkCib, checkSize, renderLevelTarget } from "./check/check-cib.ts";
 export { CONSTRAINTS_MAX } from "./check/check-constraints.ts";
 export { PRIMITIVES_MAX } from "./check/check-resources.ts";
 export { checkCount } from "./check/check-rules.ts";
-export { PROPERTIES, WITHOUT_EFFECT } from "./cluster-properties.ts";
 export {
   findMonitoring,
   listPings,
@@ -71,5 +70,4 @@ export {
   readText,
   renderDuration,
   renderValueType,
-  type ValueDefinition,
 } from "./value-types.ts";

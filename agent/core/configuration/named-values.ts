@@ -24,6 +24,7 @@ import {
   type Shape,
   TEMPLATE,
   type ValueSet,
+  type ValueType,
 } from "../model/index.ts";
 import { quote, renderNearNames } from "./near-names.ts";
 import { findDefinition, storedName } from "./value-tables.ts";
@@ -33,7 +34,6 @@ import {
   readText,
   renderValueType,
   type ValueTable,
-  type ValueType,
 } from "./value-types.ts";
 
 /** Longest value, in UTF-16 units. */

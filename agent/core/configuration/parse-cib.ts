@@ -10,9 +10,9 @@ import {
   type LastChange,
   LINEAGE_MAX,
   listShapeProblems,
-  NEWER_PROPERTIES,
   type NodeName,
   type Problem,
+  propertiesOfNewCluster,
   splitNewer,
 } from "../model/index.ts";
 
@@ -43,8 +43,7 @@ export function parseCib(value: unknown): ParsedCib {
  */
 export function firstCib(nodes: readonly NodeName[]): Cib {
   const resourceDefaults = { "resource-stickiness": "1" };
-  const set = Object.entries(NEWER_PROPERTIES).filter(([, value]) => value !== "");
-  return { ...emptyCib(nodes), properties: Object.fromEntries(set), resourceDefaults };
+  return { ...emptyCib(nodes), properties: propertiesOfNewCluster(), resourceDefaults };
 }
 
 /**

@@ -1,13 +1,10 @@
-import { CLONE_INSTANCES_MAX } from "../model/index.ts";
-import { PROPERTIES } from "./cluster-properties.ts";
 import {
-  duration,
-  flag,
-  score,
+  CLONE_INSTANCES_MAX,
+  PROPERTIES,
   type ValueDefinition,
-  type ValueTable,
   type ValueType,
-} from "./value-types.ts";
+} from "../model/index.ts";
+import { duration, flag, score, type ValueTable } from "./value-types.ts";
 
 const COUNT: ValueType = { kind: "count" };
 const DURATION: ValueType = { kind: "duration" };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseBoolean } from "../../../base/index.ts";
-import { renderScore } from "../model/index.ts";
+import { renderScore, type ValueType } from "../model/index.ts";
 import {
   normalValue,
   parseDuration,
@@ -13,7 +13,6 @@ import {
   readText,
   renderDuration,
   renderValueType,
-  type ValueType,
 } from "./value-types.ts";
 
 suite("values as people write them", () => {

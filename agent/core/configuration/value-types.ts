@@ -1,46 +1,16 @@
 import { parseBoolean, parseMs } from "../../../base/index.ts";
-import { INFINITY_SCORE, type NameValues, renderScore } from "../model/index.ts";
+import {
+  INFINITY_SCORE,
+  type NameValues,
+  renderScore,
+  type ValueDefinition,
+  type ValueType,
+} from "../model/index.ts";
 
 /** Longest duration that is accepted, in milliseconds: what a 32-bit timer can wait, 24.8 days. */
 export const DURATION_MAX_MS = 0x7fff_ffff;
 
 const WHOLE_NUMBER = /^[+-]?\d{1,15}$/;
-
-/**
- * Form that a value must have; the list is closed, so that every kind can be checked and described.
- */
-export type ValueType =
-  | { readonly kind: "boolean" }
-  | { readonly kind: "integer"; readonly min: number; readonly max: number }
-  /** A whole number from 0, or INFINITY. */
-  | { readonly kind: "count" }
-  | { readonly kind: "score" }
-  | { readonly kind: "duration" }
-  /** A duration, or -1: the cluster determines it. */
-  | { readonly kind: "durationOrAuto" }
-  | { readonly kind: "percentage" }
-  | {
-      readonly kind: "choice";
-      readonly choices: readonly string[];
-      /** Choices of other releases of Pacemaker, each with the choice that is stored for it. */
-      readonly otherWords?: Readonly<Record<string, string>>;
-    }
-  /** Paths of URLs, separated by blanks. */
-  | { readonly kind: "paths" }
-  | { readonly kind: "portsAndPaths" }
-  | { readonly kind: "text" };
-
-/** One name that may be set, with its type and what it means to people. */
-export interface ValueDefinition {
-  readonly name: string;
-  readonly type: ValueType;
-  /** The value that applies when it is not set; "" when there is none. */
-  readonly default: string;
-  /** One line for people. */
-  readonly description: string;
-  /** Names of other releases of Pacemaker under which people may set it; it is stored as `name`. */
-  readonly otherNames?: readonly string[];
-}
 
 export function flag(name: string, isOn: boolean, description: string): ValueDefinition {
   return { name, type: { kind: "boolean" }, default: String(isOn), description };

@@ -67,6 +67,14 @@ export {
   type Transport,
 } from "./configuration/cluster-config.ts";
 export {
+  listPropertiesAfter,
+  PROPERTIES,
+  type PropertyDefinition,
+  type PropertyName,
+  propertiesOfNewCluster,
+  WITHOUT_EFFECT,
+} from "./configuration/cluster-properties.ts";
+export {
   CONSTRAINT,
   CONSTRAINT_OPTIONS,
   CONSTRAINT_ROLES,
@@ -98,6 +106,7 @@ export {
   splitNewer,
   splitProperties,
 } from "./configuration/newer-members.ts";
+export { knowsProperty, readProperty, readPropertyText } from "./configuration/read-property.ts";
 export {
   type Clone,
   type Group,
@@ -147,6 +156,11 @@ export {
   VALUES,
   type ValueOf,
 } from "./configuration/shape.ts";
+export {
+  readLeadingScore,
+  type ValueDefinition,
+  type ValueType,
+} from "./configuration/value-definition.ts";
 export type {
   DrainFacts,
   DrainOrder,

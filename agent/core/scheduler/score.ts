@@ -16,17 +16,6 @@ export function isInfinite(score: number): boolean {
   return Math.abs(score) >= INFINITY_SCORE;
 }
 
-/**
- * Reads a score or count; a text that does not begin as one gives `fallback`. Anything after the
- * digits is ignored, as in Pacemaker: its configurations say `2.0` for a priority.
- */
-export function readLeadingScore<Else>(text: string | undefined, fallback: Else): number | Else {
-  const [, sign, digits] = (text && /^([+-]?)(INFINITY|\d+)/i.exec(text.trim())) || [];
-  if (digits === undefined) return fallback;
-  const size = /^\d/.test(digits) ? Math.min(Number(digits), INFINITY_SCORE) : INFINITY_SCORE;
-  return sign === "-" ? -size : size;
-}
-
 /** Roles by rank: a resource in a higher role has all that the lower ones have. */
 export const ROLE = { unknown: 0, stopped: 1, started: 2, unpromoted: 3, promoted: 4 } as const;
 

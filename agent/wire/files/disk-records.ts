@@ -9,6 +9,7 @@ import {
   type ClusterEvent,
   hasShape,
   joinNewer,
+  listPropertiesAfter,
   NEWER_PROPERTIES,
   type NewerMembers,
   NO_NOTES,
@@ -97,19 +98,10 @@ const NOTES = { name: "notes", kind: "lb-cluster-cib-notes" } as const;
 const LATER = { name: "later", kind: "lb-cluster-later-properties" } as const;
 
 /**
- * The only properties that go into `NEWER`. Releases 0.2.0 and 0.3.0 load all that they find there.
+ * The properties that go into `LATER`. Releases 0.2.0 and 0.3.0 load all that they find in `NEWER`.
  * One that they do not know changes their digest, so a downgrade would be reported as a split.
  */
-const READ_BY_0_3 = [
-  "auto-recovery",
-  "hold-connections",
-  "reset-connections",
-  "server-units",
-  "service-watch",
-  "service-watch-paths",
-  "service-watch-skip",
-  "witness-backs-fencing",
-];
+const LATER_PROPERTIES = listPropertiesAfter("0.3.0");
 
 /** The name of an older generation, 1 being the newest. */
 export function generationName(number: number): string {
@@ -118,10 +110,7 @@ export function generationName(number: number): string {
 
 /** The text of the file. */
 export function sealCib(cib: Cib, notes: CibNotes): string {
-  const { kept, properties } = splitProperties(
-    cib,
-    Object.keys(NEWER_PROPERTIES).filter((name) => !READ_BY_0_3.includes(name)),
-  );
+  const { kept, properties } = splitProperties(cib, LATER_PROPERTIES);
   const { known, newer } = splitNewer(kept);
   const more = newer === null ? [] : [{ ...NEWER, content: newer }];
   const later = kept === cib ? [] : [{ ...LATER, content: properties }];
@@ -137,7 +126,7 @@ export function openCib(text: string): OpenedRecord {
   const cib = opened.content as Cib;
   // After a downgrade to this release, the record may have properties that it does not know.
   const known = Object.entries(later.content as Cib["properties"]).filter(([name]) =>
-    Object.hasOwn(NEWER_PROPERTIES, name),
+    NEWER_PROPERTIES.includes(name),
   );
   const properties = { ...cib.properties, ...Object.fromEntries(known) };
   return { kind: "good", content: { ...cib, properties } };

@@ -7,9 +7,7 @@ import {
   mapValues,
   nodeOf,
   OPERATION_DEFAULTS,
-  PROPERTIES,
   resourcesNamedIn,
-  type ValueDefinition,
   type ValueMapper,
 } from "../../../agent/core/configuration/index.ts";
 import {
@@ -23,6 +21,7 @@ import {
   listPrimitives,
   type NameValues,
   type NodeName,
+  PROPERTIES,
   type Primitive,
   type Problem,
   primitivesOf,
@@ -30,6 +29,7 @@ import {
   type ResourceTemplate,
   type Rule,
   renderResourceAgentName,
+  type ValueDefinition,
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { OWN_PROPERTIES } from "../read/old-names.ts";

@@ -3,7 +3,6 @@ import {
   attributesOf,
   listResources,
   optionWords,
-  PROPERTIES,
   renderLevelTarget,
   resourcesNamedIn,
 } from "../../../agent/core/configuration/index.ts";
@@ -25,6 +24,7 @@ import {
   type OperationDefinition,
   type OrderConstraint,
   type OrderSets,
+  PROPERTIES,
   type Primitive,
   type Problem,
   primitivesOf,

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import {
-  META_ATTRIBUTES,
-  OPERATION_DEFAULTS,
-  PROPERTIES,
-} from "../../../agent/core/configuration/index.ts";
+import { META_ATTRIBUTES, OPERATION_DEFAULTS } from "../../../agent/core/configuration/index.ts";
+import { PROPERTIES } from "../../../agent/core/model/index.ts";
 import { OLD_META_NAMES, OLD_PROPERTY_NAMES } from "./old-names.ts";
 
 const KNOWN = {

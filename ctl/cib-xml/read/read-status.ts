@@ -1,21 +1,20 @@
 /** Reads the status section: the nodes, and what ran on them. */
 
-import { readBoolean } from "../../../agent/core/configuration/index.ts";
-import type {
-  Failcount,
-  NameValues,
-  NodeHistory,
-  NodeState,
-  OperationOutcome,
-  OperationRecord,
-  ResourceHistory,
+import {
+  type Failcount,
+  type NameValues,
+  type NodeHistory,
+  type NodeState,
+  type OperationOutcome,
+  type OperationRecord,
+  type ResourceHistory,
+  readProperty,
 } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
 import type { Configuration, ConfiguredNode } from "./read-configuration.ts";
 import { resourceAgentOf } from "./read-resources.ts";
 import {
   type CibElement,
-  readIntervalText,
   readScoreText,
   readSecondsAsMs,
   readWholeNumber,
@@ -267,13 +266,13 @@ export function readPresenceRules(
   properties: NameValues,
   { root, isQuorate, nowMs }: { root: CibElement; isQuorate: boolean; nowMs: number },
 ): PresenceRules {
-  const hasFencing = readBoolean(properties, "stonith-enabled", true);
-  const policy = properties["no-quorum-policy"]?.toLowerCase();
+  const hasFencing = readProperty(properties, "stonith-enabled");
+  const policy = readProperty(properties, "no-quorum-policy");
   const isPanic = readWholeNumber(root.attribute("no-quorum-panic")) !== 0;
   return {
     hasFencing,
-    fencesUnseen: hasFencing && readBoolean(properties, "startup-fencing", true),
-    pendingTimeoutMs: readIntervalText(properties["node-pending-timeout"] ?? "0") ?? 0,
+    fencesUnseen: hasFencing && readProperty(properties, "startup-fencing"),
+    pendingTimeoutMs: readProperty(properties, "node-pending-timeout"),
     fencesWithoutQuorum:
       hasFencing && !isQuorate && isPanic && (policy === "suicide" || policy === "fence"),
     nowMs,

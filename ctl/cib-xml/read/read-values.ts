@@ -4,10 +4,8 @@ import {
   META_ATTRIBUTES,
   normalValue,
   OPERATION_DEFAULTS,
-  PROPERTIES,
   parseOptions,
   renderDuration,
-  type ValueDefinition,
 } from "../../../agent/core/configuration/index.ts";
 import {
   COMPARISONS,
@@ -23,12 +21,14 @@ import {
   ORDER_STRENGTHS,
   type OrderAction,
   type OrderConstraint,
+  PROPERTIES,
   type ResourceSet,
   type Rule,
   renderScore,
   SET_ORDERINGS,
   VALUE_SOURCES,
   VALUE_TYPES,
+  type ValueDefinition,
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { parseBoolean, shownValue } from "../../../base/index.ts";

@@ -4,13 +4,13 @@ import {
   type ProtectionOptions,
   warnOfWeakProtection,
 } from "../../../agent/core/arbitration/index.ts";
-import { readBoolean } from "../../../agent/core/configuration/index.ts";
 import {
   type Cib,
   type ClusterConfig,
   isAddressAgent,
   listPrimitives,
   type Primitive,
+  readProperty,
 } from "../../../agent/core/model/index.ts";
 import { findAgentPath, findNamedPath, PATHS } from "../../../base/index.ts";
 import { CtlError, orError } from "../../ctl-error.ts";
@@ -35,7 +35,7 @@ export async function listAddressWarnings(call: Call, cib: Cib): Promise<readonl
 
 function readOptions({ watchdog, witness }: ClusterConfig, cib: Cib | null): ProtectionOptions {
   const primitives = cib === null ? [] : listPrimitives(cib);
-  const isFencingOn = readBoolean(cib?.properties ?? {}, "stonith-enabled", true);
+  const isFencingOn = readProperty(cib?.properties ?? {}, "stonith-enabled");
   return {
     usesWatchdog: watchdog !== undefined,
     hasFenceDevice: isFencingOn && primitives.some(({ agent }) => agent.standard === "stonith"),

@@ -8,6 +8,7 @@ import {
   type Cib,
   type ClusterStatus,
   fitsDriftEntry,
+  readProperty,
   renderResourceAgentName,
   runtimeEntriesFile,
   splitDriftEntries,
@@ -70,7 +71,7 @@ async function pull(call: Call, agent: AgentClient, id: string): Promise<void> {
 
 /** The items to copy. Throws if all that differ were changed on both hosts. */
 function choose(differences: readonly RuntimeDifference[], cib: Cib, overwrites: boolean) {
-  const ignored = splitDriftEntries(cib.properties["drift-ignore"] ?? "");
+  const ignored = splitDriftEntries(readProperty(cib.properties, "drift-ignore"));
   const copyable = differences
     .filter(({ here, there }) => here?.isCopyable && there?.isCopyable)
     .filter(

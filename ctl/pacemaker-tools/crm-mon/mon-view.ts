@@ -1,11 +1,11 @@
 /** The parts of a page of `crm_mon`, by the names that `--include` and `--exclude` take. */
 
-import { readBoolean, readText } from "../../../agent/core/configuration/index.ts";
-import type {
-  Cib,
-  ClusterStatus,
-  FencingRecord,
-  ResourceStatus,
+import {
+  type Cib,
+  type ClusterStatus,
+  type FencingRecord,
+  type ResourceStatus,
+  readProperty,
 } from "../../../agent/core/model/index.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
 import { joinSections, titled } from "../../render/render-agents.ts";
@@ -196,8 +196,8 @@ function summary({ whole, cib, sections, given }: MonView): readonly string[] {
   const { properties } = cib;
   const options = [
     `  * Fencing of failed nodes ${whole.isStonithEnabled ? "enabled" : "disabled"}`,
-    `  * Cluster is ${readBoolean(properties, "symmetric-cluster", true) ? "" : "a"}symmetric`,
-    `  * No quorum policy: ${readText(properties, "no-quorum-policy") ?? "stop"}`,
+    `  * Cluster is ${readProperty(properties, "symmetric-cluster") ? "" : "a"}symmetric`,
+    `  * No quorum policy: ${readProperty(properties, "no-quorum-policy")}`,
   ];
   const parts: readonly (readonly [Section, readonly string[]])[] = [
     ["stack", stack],

@@ -1,11 +1,12 @@
 /** The XML output of `crm_mon`, valid against the schemas that Pacemaker publishes for it. */
 
-import { readBoolean, readDurationMs, readText } from "../../../agent/core/configuration/index.ts";
+import { readText } from "../../../agent/core/configuration/index.ts";
 import {
   type FailureStatus,
   type NodeStatus,
   type ResourcePlace,
   type ResourceStatus,
+  readProperty,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { compareText } from "../../../base/index.ts";
@@ -73,12 +74,12 @@ function writeSummary(view: MonView): readonly XmlTree[] {
       [
         xml("cluster_options", {
           "stonith-enabled": whole.isStonithEnabled,
-          "symmetric-cluster": readBoolean(cib.properties, "symmetric-cluster", true),
-          "no-quorum-policy": readText(cib.properties, "no-quorum-policy") ?? "stop",
+          "symmetric-cluster": readProperty(cib.properties, "symmetric-cluster"),
+          "no-quorum-policy": readProperty(cib.properties, "no-quorum-policy"),
           "maintenance-mode": whole.isMaintenance,
-          "stop-all-resources": readBoolean(cib.properties, "stop-all-resources", false),
-          "stonith-timeout-ms": readDurationMs(cib.properties, "stonith-timeout", 60_000),
-          "priority-fencing-delay-ms": readDurationMs(cib.properties, "priority-fencing-delay", 0),
+          "stop-all-resources": readProperty(cib.properties, "stop-all-resources"),
+          "stonith-timeout-ms": readProperty(cib.properties, "stonith-timeout"),
+          "priority-fencing-delay-ms": readProperty(cib.properties, "priority-fencing-delay"),
         }),
       ],
     ],

@@ -25,6 +25,7 @@ import {
   primitivesOf,
   type ResourceId,
   type ResourceState,
+  readProperty,
   renderScore,
   type SchedulerInput,
   tellOwnConstraint,
@@ -426,7 +427,7 @@ function enable(cib: Cib, resource: ResourceId, name: string): readonly Remedy[]
 function manage(input: SchedulerInput, held: HeldResource, name: string): readonly Remedy[] {
   const { cib } = input;
   const remedies: Remedy[] = [];
-  if (readBoolean(cib.properties, "maintenance-mode", false)) {
+  if (readProperty(cib.properties, "maintenance-mode")) {
     const effect = "ends the maintenance of the whole cluster";
     remedies.push({ command: "lbctl property set maintenance-mode=false", effect });
   }
@@ -450,7 +451,7 @@ function manage(input: SchedulerInput, held: HeldResource, name: string): readon
 }
 
 function ofCluster({ cib }: SchedulerInput): readonly Remedy[] {
-  if (!readBoolean(cib.properties, "stop-all-resources", false)) return [];
+  if (!readProperty(cib.properties, "stop-all-resources")) return [];
   return [remedy("lbctl property set stop-all-resources=false", "lets resources run again")];
 }
 

@@ -1,8 +1,11 @@
 /** Conditions that keep the whole cluster from acting, and actions that are under way. */
 
-import { readBoolean } from "../../../agent/core/configuration/index.ts";
 import { listOtherWarnings } from "../../../agent/core/inspection/index.ts";
-import type { ClusterStatus, SchedulerInput } from "../../../agent/core/model/index.ts";
+import {
+  type ClusterStatus,
+  readProperty,
+  type SchedulerInput,
+} from "../../../agent/core/model/index.ts";
 import { type Remedy, remedy } from "./explanation.ts";
 
 /** Resources have their own explanations, and the properties are reported from the input. */
@@ -26,21 +29,20 @@ export function explainCluster(
   status: ClusterStatus | null,
 ): ExplainedCluster {
   const { properties } = input.cib;
-  const isOn = (name: string): boolean => readBoolean(properties, name, false);
   const matters: string[] = [];
   const remedies: Remedy[] = [];
-  if (isOn("maintenance-mode")) {
+  if (readProperty(properties, "maintenance-mode")) {
     matters.push("the cluster is in maintenance mode: it does not start, stop or monitor anything");
     remedies.push(remedy("lbctl property set maintenance-mode=false", "ends the maintenance"));
   }
-  if (isOn("stop-all-resources")) {
+  if (readProperty(properties, "stop-all-resources")) {
     matters.push("the property stop-all-resources keeps every resource stopped");
     remedies.push(
       remedy("lbctl property set stop-all-resources=false", "lets resources run again"),
     );
   }
   if (!input.isQuorate) {
-    const policy = properties["no-quorum-policy"] ?? "stop";
+    const policy = readProperty(properties, "no-quorum-policy");
     matters.push(`there is no quorum, and no-quorum-policy is ${policy}`);
   }
   for (const { name, presence, uncleanReason } of input.nodes) {

@@ -21,6 +21,8 @@ import {
   type Resource,
   type ResourceId,
   type ResourceSet,
+  readProperty,
+  readPropertyText,
   renderProblem,
   type SchedulerInput,
   sortFindings,
@@ -73,7 +75,7 @@ function verifySwitches(cib: Cib): readonly PlacedFinding[] {
     ["stop-all-resources", "nothing runs while it is on"],
   ] as const;
   return switches
-    .filter(([name]) => readBoolean(cib.properties, name, false))
+    .filter(([name]) => readProperty(cib.properties, name))
     .map(([name, expected]) =>
       warningOf("switched-on", { path: `property "${name}"`, found: "true", expected }),
     );
@@ -81,13 +83,13 @@ function verifySwitches(cib: Cib): readonly PlacedFinding[] {
 
 function verifyFencing(cib: Cib): readonly PlacedFinding[] {
   const devices = listPrimitives(cib).filter(({ agent }) => agent.standard === "stonith");
-  const isFencing = readBoolean(cib.properties, "stonith-enabled", true);
-  const hasAny = devices.length > 0 || readBoolean(cib.properties, "have-watchdog", false);
+  const isFencing = readProperty(cib.properties, "stonith-enabled");
+  const hasAny = devices.length > 0 || readProperty(cib.properties, "have-watchdog");
   if (isFencing && !hasAny && cib.resources.length > 0) {
     return [
       errorOf("no-fence-device", {
         path: 'property "stonith-enabled"',
-        found: cib.properties["stonith-enabled"] ?? "true (the default)",
+        found: readPropertyText(cib.properties, "stonith-enabled") ?? "true (the default)",
         expected:
           "needs a fence device (lbctl stonith create), or a watchdog on both hosts (lbctl " +
           "stonith watchdog enable); without one nothing starts, unless it is false",

@@ -1,7 +1,8 @@
 /**
  * The words that a shell may offer after each command of lbctl: the table in each shell's script.
  */
-import { PROPERTIES } from "../../../agent/core/configuration/index.ts";
+
+import { PROPERTIES } from "../../../agent/core/model/index.ts";
 import { listBuiltInResourceAgents, resourceAgentName } from "../../../resource-agents/index.ts";
 import { flatten, type TreeCommand, type TreeOption } from "../command-tree.ts";
 

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { PROPERTIES } from "../../../agent/core/configuration/index.ts";
+import { PROPERTIES } from "../../../agent/core/model/index.ts";
 import { CLUSTER_FILE_FIELDS } from "../../../agent/wire/index.ts";
 import { flatten, readCommandTree } from "../../../packaging/generate/command-tree.ts";
 import { listBuiltInResourceAgents } from "../../../resource-agents/index.ts";

@@ -1,14 +1,14 @@
 /** When this node ends a drain, and when it stops forwarding: see `state/drains-part.ts`. */
 import { earliest, groupBy, type Instant, isSameContent } from "../../../../base/index.ts";
-import { readBoolean } from "../../configuration/index.ts";
-import type {
-  AgentEffect,
-  DrainFacts,
-  DrainOrder,
-  DrainPackets,
-  DrainReport,
-  PacketCount,
-  ResourceId,
+import {
+  type AgentEffect,
+  type DrainFacts,
+  type DrainOrder,
+  type DrainPackets,
+  type DrainReport,
+  type PacketCount,
+  type ResourceId,
+  readProperty,
 } from "../../model/index.ts";
 import {
   drainEndsAt,
@@ -223,7 +223,7 @@ function endSome(
   const problem = end === "failed" || end === "undelivered" ? text : "";
   const isFailure = problem !== "" || end === "unforwarded";
   const isNews = cut > 0 || draining.every(({ phase }) => phase === "ending");
-  const resets = end !== "back" && readBoolean(propertiesOf(state, now), "reset-connections", true);
+  const resets = end !== "back" && readProperty(propertiesOf(state, now), "reset-connections");
   return perform(
     change(state, { draining, cut: drains.cut + cut, problem: isFailure ? text : drains.problem }),
     order({ what: "end", resources: ending.map(({ resource }) => resource), resets, problem }),

@@ -4,7 +4,6 @@
  */
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, headStartMs } from "../../arbitration/index.ts";
-import { readDurationMs, readInteger } from "../../configuration/index.ts";
 import {
   beginFencing,
   cancelFencing,
@@ -18,12 +17,13 @@ import {
   stepFencing,
 } from "../../fencing/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
-import type {
-  Action,
-  ActionTask,
-  ApiRequest,
-  FenceOutcome,
-  FencingRecord,
+import {
+  type Action,
+  type ActionTask,
+  type ApiRequest,
+  type FenceOutcome,
+  type FencingRecord,
+  readProperty,
 } from "../../model/index.ts";
 import { forgetGone } from "../operations/histories.ts";
 import { endAction, setAttributes, shareAttributes } from "../operations/local-operations.ts";
@@ -47,9 +47,6 @@ import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../upda
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { forgetPeerFacts, send } from "../updates/ring-updates.ts";
 import { notePeerFenced } from "../updates/takeover-updates.ts";
-
-const TIMEOUT_DEFAULT_MS = 60_000;
-const ATTEMPTS_DEFAULT = 10;
 
 /**
  * Stands in for a device when watchdogs fence: the other host is told to reset, and this one waits.
@@ -265,8 +262,8 @@ function factsOf(state: AgentState, now: Instant): FencingFacts {
     formerLife: state.peerLife,
     isAwaited: isDoubted,
     noticedWithinMs: leastWaitMs(state.selfFencing.there?.timeoutMs ?? 0, tokenTimeoutMs),
-    timeoutMs: readDurationMs(properties, "stonith-timeout", TIMEOUT_DEFAULT_MS),
-    attemptsMax: readInteger(properties, "stonith-max-attempts", ATTEMPTS_DEFAULT),
+    timeoutMs: readProperty(properties, "stonith-timeout"),
+    attemptsMax: readProperty(properties, "stonith-max-attempts"),
     nextCallId: state.nextId,
     levels: () => levelsOf(state, now),
   };

@@ -1,6 +1,5 @@
 /** Operations on this node: orders to its executor, and their results in its own history. */
 import type { Instant } from "../../../../base/index.ts";
-import { readBoolean } from "../../configuration/index.ts";
 import {
   forgetOperation,
   forgetResource,
@@ -18,6 +17,7 @@ import {
   type OperationReport,
   type OperationRequest,
   type ResourceId,
+  readProperty,
   withoutNumber,
 } from "../../model/index.ts";
 import { packFailcounts, packResource } from "../../replication/index.ts";
@@ -300,7 +300,7 @@ function recordOutcome(state: AgentState, open: OpenOrder, result: Result): Agen
     ...(order.migration === undefined ? {} : { migration: order.migration }),
     ...describeRestart(order, result.restartParameters),
   };
-  const isFatal = readBoolean(propertiesOf(state, result.now), "start-failure-is-fatal", true);
+  const isFatal = readProperty(propertiesOf(state, result.now), "start-failure-is-fatal");
   const localHistory = recordResult(state.localHistory, order.resource, record, {
     isStartFailureFatal: isFatal,
     onFail: hasFailed && isNoFault(state, open) ? "ignore" : order.onFail,

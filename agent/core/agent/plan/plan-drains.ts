@@ -5,7 +5,7 @@ import {
   HANDOVER_DEFAULT_S,
   type Instant,
 } from "../../../../base/index.ts";
-import { readBoolean, readDurationMs } from "../../configuration/index.ts";
+import { readBoolean } from "../../configuration/index.ts";
 import {
   type Action,
   DRAIN_MAX_MS,
@@ -14,6 +14,7 @@ import {
   type NameValues,
   type NodeName,
   type OperationRequest,
+  readProperty,
 } from "../../model/index.ts";
 import { historyOf, listActiveIds } from "../queries/active.ts";
 import { asideOf } from "../queries/asides.ts";
@@ -66,7 +67,7 @@ function listMetas(state: AgentState, actions: readonly Action[], source: NodeNa
       .map((order) => [order.resource, order]),
   );
   const isPlanned = isPlannedMove(state, source, now);
-  const usualMs = readDurationMs(propertiesOf(state, now), "drain-timeout", SHORT_MS);
+  const usualMs = readProperty(propertiesOf(state, now), "drain-timeout");
   const limitMs = Math.min(usualMs, isPlanned ? DRAIN_MAX_MS : SHORT_MS);
   // A server that moves along has closed its connections, and clients are waiting.
   const isAlone = [...arrivals.values()].every(({ agent }) => isAddressAgent(agent));

@@ -1,15 +1,12 @@
 /** What this node does for the connections of clients: docs/configure/resources.md. */
 
-import { readBoolean } from "../../configuration/index.ts";
-import type { ResourceId } from "../../model/index.ts";
+import { knowsProperty, type ResourceId, readProperty } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, isActive, listActiveIds, newestRecord } from "./active.ts";
 import { propertiesOf, viewAt } from "./effective-values.ts";
 import { hasPeer } from "./ring-members.ts";
 import { listWatchedIds } from "./watched-service.ts";
-
-const RESETS = "reset-connections";
 
 /** The addresses and servers whose connections are looked after. */
 export interface ConnectionDuties {
@@ -46,8 +43,8 @@ export function describeConnectionDuties(state: AgentState, wallMs: number): Con
   });
   const own = new Set(settled.map(({ resource }) => resource));
   const draining = new Set(state.drains.draining.map(({ resource }) => resource));
-  const holds = readBoolean(properties, "hold-connections", false);
-  const resets = readBoolean(properties, RESETS, true);
+  const holds = readProperty(properties, "hold-connections");
+  const resets = readProperty(properties, "reset-connections");
   return {
     addresses: addresses.map(({ ip }) => ip),
     own: addresses.filter(({ id }) => own.has(id)).map(({ ip }) => ip),
@@ -55,7 +52,7 @@ export function describeConnectionDuties(state: AgentState, wallMs: number): Con
     holdsFor: holds ? listActiveIds(localHistory).filter((id) => !ids.has(id)) : null,
     peerAddresses: listPeerAddresses(state),
     resets,
-    tellsPeer: resets && hasPeer(state) && meeting.peerHello?.properties?.[RESETS] !== undefined,
+    tellsPeer: resets && hasPeer(state) && knowsProperty(meeting.peerHello, "reset-connections"),
   };
 }
 

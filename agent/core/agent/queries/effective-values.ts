@@ -1,6 +1,6 @@
 /** Resources and nodes as the scheduler sees them: their values, and the instances of clones. */
 import { type Instant, rememberFor } from "../../../../base/index.ts";
-import { readBoolean, readScore } from "../../configuration/index.ts";
+import { readScore } from "../../configuration/index.ts";
 import {
   type Cib,
   type Clone,
@@ -11,6 +11,7 @@ import {
   type Primitive,
   primitivesOf,
   type ResourceId,
+  readProperty,
   withContents,
   withoutNumber,
 } from "../../model/index.ts";
@@ -43,7 +44,7 @@ export function propertiesOf({ cib, wallAheadMs }: AgentState, now: Instant): Na
 
 /** True when the property `auto-recovery` is on. */
 export function isAutoRecovering(state: AgentState, now: Instant): boolean {
-  return readBoolean(propertiesOf(state, now), "auto-recovery", false);
+  return readProperty(propertiesOf(state, now), "auto-recovery");
 }
 
 /** The meta attributes that apply now to a primitive, or to an instance of it. */

@@ -1,13 +1,13 @@
 /** Who has to be fenced, by a device or by its own watchdog. */
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent } from "../../arbitration/index.ts";
-import { readBoolean, readDurationMs, readText } from "../../configuration/index.ts";
 import { listDevices } from "../../fencing/index.ts";
 import {
   type Cib,
   HELD_FOR_AGENT_MAX_MS,
   type ProbeAnswer,
   type ProbeTarget,
+  readProperty,
 } from "../../model/index.ts";
 import { FENCING_FIRST_MS, isPeerGone, mayKeep, type Witness } from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -27,16 +27,13 @@ import { countVotes, hasOtherFiles, hasPeer } from "./ring-members.ts";
 // 3. The witness.
 // 4. Silent addresses, which all of the above need as well, as far as the network lets them tell.
 
-/** The property that lets the witness decide when fencing fails. */
-export const BACKING_PROPERTY = "witness-backs-fencing";
-
 /**
  * True when a lost peer is fenced, and silent addresses are not enough. A node that was never
  * seen is not fenced if `startup-fencing` is off.
  */
 export function mustFencePeer({ cib, arbitration }: AgentState): boolean {
   if (!hasFencing(cib)) return false;
-  return arbitration.reason !== "started" || readBoolean(cib.properties, "startup-fencing", true);
+  return arbitration.reason !== "started" || readProperty(cib.properties, "startup-fencing");
 }
 
 /** True when a takeover waits for a fence device: no other evidence has replaced it. */
@@ -62,7 +59,7 @@ export function isUnblocked(state: AgentState): boolean {
 /** True when the witness decides if fencing fails. A gateway would let both nodes serve. */
 export function isFencingBacked({ cib, witness }: AgentState): boolean {
   if (witness?.keepsRecords !== true || !hasFencing(cib)) return false;
-  return readBoolean(cib.properties, BACKING_PROPERTY, false);
+  return readProperty(cib.properties, "witness-backs-fencing");
 }
 
 /** True while the witness must not be asked for a takeover, because a device may still fence. */
@@ -227,21 +224,18 @@ export function isStartDoubtful(state: AgentState, now: Instant): boolean {
 /** The property that switches it on, and says how long the other node waits. */
 export const WAIT_PROPERTY = "stonith-watchdog-timeout";
 
-/** The value of that property that means twice the watchdog's timeout. */
-const AUTOMATIC = "-1";
-
 /** True when the hosts fence themselves by watchdog: `cluster.yaml` and the CIB ask for it. */
 export function usesWatchdog({ identity, cib }: Pick<AgentState, "identity" | "cib">): boolean {
   return identity.config.watchdog !== undefined && wantsWatchdog(cib);
 }
 
 export function isStonithEnabled({ properties }: Cib): boolean {
-  return readBoolean(properties, "stonith-enabled", true);
+  return readProperty(properties, "stonith-enabled");
 }
 
 /** True when the properties ask for watchdogs, and there is no fence device. */
 export function wantsWatchdog(cib: Cib): boolean {
-  const isOff = readText(cib.properties, WAIT_PROPERTY) !== AUTOMATIC && askedWaitMs(cib) === 0;
+  const isOff = readProperty(cib.properties, WAIT_PROPERTY) === 0;
   return !isOff && isStonithEnabled(cib) && listDevices(cib).length === 0;
 }
 
@@ -255,7 +249,7 @@ export function resetWaitMs(
   const { cib, identity, selfFencing, wereBothSeen } = state;
   const { here, there } = selfFencing;
   const timeoutMs = (wereBothSeen ? there : here)?.timeoutMs ?? 0;
-  const isAutomatic = readText(cib.properties, WAIT_PROPERTY) === AUTOMATIC;
+  const isAutomatic = readProperty(cib.properties, WAIT_PROPERTY) === "auto";
   if (timeoutMs === 0) return wereBothSeen || isAutomatic ? null : askedWaitMs(cib);
   const askedMs = isAutomatic ? 2 * timeoutMs : askedWaitMs(cib);
   return Math.max(askedMs, leastWaitMs(timeoutMs, identity.config.tokenTimeoutMs));
@@ -279,7 +273,8 @@ export function noticeMs(tokenTimeoutMs: number): number {
 
 /** The wait in `stonith-watchdog-timeout`; 0: none is given, or it follows from the watchdog. */
 export function askedWaitMs(cib: Cib): number {
-  return readDurationMs(cib.properties, WAIT_PROPERTY, 0);
+  const waitMs = readProperty(cib.properties, WAIT_PROPERTY);
+  return waitMs === "auto" ? 0 : waitMs;
 }
 
 /** True while a lost peer may still run what it could not stop: nothing of it may start here. */

@@ -16,6 +16,7 @@ import {
   type OperationRequest,
   type Primitive,
   type ResourceId,
+  readProperty,
   withoutNumber,
 } from "../../model/index.ts";
 import { planOperationOn, type Viewpoint } from "../../scheduler/index.ts";
@@ -109,7 +110,7 @@ export function isStoppedHere({ localHistory }: AgentState, id: ResourceId): boo
 export function compareNodes(state: AgentState): Comparison | null {
   const { here, there, sites } = state.inspections;
   if (here === null || there === null || isPartOff(state, "drift")) return null;
-  const declared = state.cib.properties["drift-ignore"] ?? "";
+  const declared = readProperty(state.cib.properties, "drift-ignore");
   const { comparison } = compareOnce({
     here: here.inspection,
     there: there.inspection,
@@ -136,10 +137,11 @@ const compareOnce = rememberRecent(
  * A warning about entries of `drift-ignore` that are new and match nothing that is compared now.
  */
 export function warnOfUnusedEntries(state: AgentState, next: Cib): readonly string[] {
-  const declared = next.properties["drift-ignore"] ?? "";
+  const declared = readProperty(next.properties, "drift-ignore");
   const { here, there } = state.inspections;
   const known = [here, there].flatMap((one) => (one === null ? [] : [one.inspection]));
-  if (known.length === 0 || declared === (state.cib.properties["drift-ignore"] ?? "")) return [];
+  const before = readProperty(state.cib.properties, "drift-ignore");
+  if (known.length === 0 || declared === before) return [];
   const places = state.inspections.sites.flatMap((one) => one.places);
   const unused = listUnusedEntries(known, declared, places);
   if (unused.length === 0) return [];

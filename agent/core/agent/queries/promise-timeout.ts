@@ -1,7 +1,6 @@
 /** Whether the standby's promise may end by itself once the witness is back (decision 0028). */
 import { findServer, type Instant } from "../../../../base/index.ts";
-import { readDurationMs } from "../../configuration/index.ts";
-import { isAddressAgent, type Primitive } from "../../model/index.ts";
+import { isAddressAgent, type Primitive, readProperty } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { cloneOf, isForEveryNode, metaOf, viewOf } from "./effective-values.ts";
@@ -14,7 +13,7 @@ import { traitsIn } from "./network-paths.ts";
  */
 export function promiseTimeoutMs(state: AgentState, now: Instant): number | null {
   const { cib } = state;
-  const timeoutMs = readDurationMs(cib.properties, "witness-promise-timeout", 0);
+  const timeoutMs = readProperty(cib.properties, "witness-promise-timeout");
   if (timeoutMs === 0 || isStonithEnabled(cib)) return null;
   const traitsOf = traitsIn(state, now);
   const moving = listPrimitivesFor(viewOf(state, now)).filter(({ id, agent }) => {

@@ -81,12 +81,10 @@ export function countVotes(state: AgentState, now: Instant): Quorum {
 
 // The configuration while the peer runs an older release, as during an upgrade.
 
-const NEWER_NAMES = Object.keys(NEWER_PROPERTIES);
-
 /** The newer members for a hello, because the stamp of a configuration leaves them out. */
 export function describeNewer(cib: Cib): Required<Pick<Hello, "newer" | "properties">> {
-  const { newer } = splitNewer(splitProperties(cib, NEWER_NAMES).kept);
-  const values = NEWER_NAMES.map((name) => [name, cib.properties[name] ?? ""] as const);
+  const { newer } = splitNewer(splitProperties(cib, NEWER_PROPERTIES).kept);
+  const values = NEWER_PROPERTIES.map((name) => [name, cib.properties[name] ?? ""] as const);
   return { newer: digestText(canonicalJson(newer)), properties: Object.fromEntries(values) };
 }
 
@@ -142,7 +140,7 @@ function knowsAlerts({ meeting }: AgentState): boolean {
 
 function listUnknownProperties({ meeting: { peerHello } }: AgentState): readonly string[] {
   if (peerHello === null) return [];
-  return NEWER_NAMES.filter((name) => peerHello.properties?.[name] === undefined);
+  return NEWER_PROPERTIES.filter((name) => peerHello.properties?.[name] === undefined);
 }
 
 function namesPath(change: Change): boolean {

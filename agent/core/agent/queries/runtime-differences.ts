@@ -10,6 +10,7 @@ import {
   type Difference,
   fitsDriftEntry,
   type ResourceId,
+  readProperty,
   splitDriftEntries,
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -32,7 +33,7 @@ export function listRuntimeDifferences(state: AgentState): readonly ServerDiffer
   return here.inspection.resources.flatMap(({ resource, runtime }) => {
     const other = runtime && there.inspection.resources.find((one) => one.resource === resource);
     if (runtime === undefined || other?.runtime === undefined) return [];
-    const entries = splitDriftEntries(state.cib.properties["drift-ignore"] ?? "");
+    const entries = splitDriftEntries(readProperty(state.cib.properties, "drift-ignore"));
     return compareRuntime({ here: runtime, there: other.runtime }, peerAheadMs ?? 0).map((one) => {
       const fact = { kind: "runtime", name: one.name } as const;
       return { ...one, resource, ignoredBy: entries.find((entry) => fitsDriftEntry(entry, fact)) };

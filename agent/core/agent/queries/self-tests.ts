@@ -6,8 +6,12 @@ import {
   type Mechanism,
   type MechanismResult,
 } from "../../../../base/index.ts";
-import { readBoolean } from "../../configuration/index.ts";
-import { isBuiltInAddressAgent, type NodeName, type Primitive } from "../../model/index.ts";
+import {
+  isBuiltInAddressAgent,
+  type NodeName,
+  type Primitive,
+  readProperty,
+} from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { listAddresses } from "./addresses-elsewhere.ts";
 import { propertiesOf, viewOf } from "./effective-values.ts";
@@ -26,9 +30,9 @@ export function listNeededMechanisms(state: AgentState, now: Instant): readonly 
   if (addresses.length === 0) return [];
   const properties = propertiesOf(state, now);
   const needed = new Set<Mechanism>(["lease", "ping", ...addresses.flatMap(listNeeds)]);
-  if (readBoolean(properties, "hold-connections", false)) needed.add("hold");
-  if (readBoolean(properties, "reset-connections", true)) needed.add("reset").add("close-sockets");
-  if (properties["service-watch"]?.toLowerCase() !== "off") needed.add("watch");
+  if (readProperty(properties, "hold-connections")) needed.add("hold");
+  if (readProperty(properties, "reset-connections")) needed.add("reset").add("close-sockets");
+  if (readProperty(properties, "service-watch") !== "off") needed.add("watch");
   return [...needed, "time-limit", "low-priority", "lock"];
 }
 

@@ -5,8 +5,12 @@ import { readBoolean } from "../../configuration/index.ts";
 import type { DeployedServer } from "../../deployment/index.ts";
 import {
   type Change,
+  knowsProperty,
   listClusterMounts,
+  type PropertyName,
   type ResourceId,
+  readProperty,
+  readPropertyText,
   splitDriftEntries,
   withoutNumber,
 } from "../../model/index.ts";
@@ -64,14 +68,14 @@ export function describeDeployed(
     handsOver: addresses.every((one) =>
       parseBoolean(metaAt(cib, one.id, wallMs)["allow-migrate"] ?? ""),
     ),
-    paths: (properties["service-watch-paths"] ?? "").split(/\s+/).filter((one) => /^\//.test(one)),
+    paths: readProperty(properties, "service-watch-paths"),
     protectsEdits: readBoolean(
       metaAt(cib, id, wallMs),
       "protect-edits",
-      readBoolean(properties, "protect-edits", false),
+      readProperty(properties, "protect-edits"),
     ),
     clusterMounts: listClusterMounts(listPrimitivesFor(view)),
-    ignored: splitDriftEntries(properties["drift-ignore"] ?? ""),
+    ignored: splitDriftEntries(readProperty(properties, "drift-ignore")),
   };
 }
 
@@ -79,12 +83,15 @@ export function describeDeployed(
 
 /** True when the resource's server belongs in a systemd unit, on a host that has systemd. */
 export function belongsInUnit(state: AgentState, id: ResourceId, now: Instant): boolean {
-  const byDefault = readBoolean(propertiesOf(state, now), "server-units", false);
+  const byDefault = readProperty(propertiesOf(state, now), "server-units");
   return readBoolean(metaOf(state, id, now), "server-unit", byDefault);
 }
 
 /** Properties that are true in new clusters, each with the meta attribute for one server. */
-const SERVER_DEFAULTS = { "server-units": "server-unit", "protect-edits": "protect-edits" };
+const SERVER_DEFAULTS = [
+  ["server-units", "server-unit"],
+  ["protect-edits", "protect-edits"],
+] as const;
 
 /** In a cluster that has not decided on these properties, a new server still gets their effect. */
 export function withServerDefaults(
@@ -92,11 +99,10 @@ export function withServerDefaults(
   changes: readonly Change[],
 ): readonly Change[] {
   const { peerHello } = meeting;
-  const isKnown = (name: string) =>
-    peerHello === null || peerHello.properties?.[name] !== undefined;
-  const defaults = Object.entries(SERVER_DEFAULTS)
-    .filter(([property]) => isKnown(property) && cib.properties[property] === undefined)
-    .map(([, name]) => [name, "true"] as const);
+  const isKnown = (name: PropertyName) => peerHello === null || knowsProperty(peerHello, name);
+  const defaults = SERVER_DEFAULTS.filter(
+    ([property]) => isKnown(property) && readPropertyText(cib.properties, property) === null,
+  ).map(([, name]) => [name, "true"] as const);
   return changes.map((change) =>
     change.kind === "createResource" && findServer(change.agent.type) !== null
       ? { ...change, meta: { ...Object.fromEntries(defaults), ...change.meta } }

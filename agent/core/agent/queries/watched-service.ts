@@ -1,14 +1,15 @@
 /** The service as its watch sees it: what is watched, and what is wrong. */
 
 import { type Instant, isSameContent, rememberFor } from "../../../../base/index.ts";
-import type {
-  Cib,
-  ClientReport,
-  ClientStatus,
-  NodeHistory,
-  NodeName,
-  ResourceId,
-  WatchedService,
+import {
+  type Cib,
+  type ClientReport,
+  type ClientStatus,
+  type NodeHistory,
+  type NodeName,
+  type ResourceId,
+  readProperty,
+  type WatchedService,
 } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
 import {
@@ -57,8 +58,7 @@ export interface ClientVerdict {
 
 /** The value of the property `service-watch`. */
 export function watchMode(state: AgentState, now: Instant): "move" | "warn" | "off" {
-  const value = propertiesOf(state, now)["service-watch"]?.toLowerCase();
-  return value === "move" || value === "off" ? value : "warn";
+  return readProperty(propertiesOf(state, now), "service-watch");
 }
 
 /** True when the peer is a member, and takes part in the watch. */
@@ -110,13 +110,13 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
       const hasWaiting = state.slowServers.some((one) => one.isHere && one.resource === resource);
       return { resource, runsHere: isRunning(state.localHistory, resource), runsThere, hasWaiting };
     });
-  const wordsOf = (name: string) => propertiesOf(state, now)[name]?.match(/[!-~]+/g) ?? [];
+  const properties = propertiesOf(state, now);
   return {
     servers,
     addresses,
     peerAddresses: (isPeerAsked && state.inspections.there?.inspection.host?.addresses) || [],
-    paths: wordsOf("service-watch-paths").filter((path) => path.startsWith("/")),
-    skipped: wordsOf("service-watch-skip"),
+    paths: readProperty(properties, "service-watch-paths"),
+    skipped: readProperty(properties, "service-watch-skip"),
     movesRoutes: primitives.some(({ agent }) => agent.type.toLowerCase() === "route"),
     ...describePeerPages(state.serviceWatch.there),
   };

@@ -2,7 +2,6 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { isPeerSilent, type TakeoverHold } from "../../arbitration/index.ts";
-import { readBoolean } from "../../configuration/index.ts";
 import {
   type Finding,
   type FindingCode,
@@ -11,6 +10,7 @@ import {
   KEPT_BY,
   listPrimitives,
   type NodeName,
+  readProperty,
   type WatchdogFacts,
   type WatchdogsStatus,
   WITHOUT_END_MS,
@@ -371,7 +371,8 @@ interface Hold {
 
 /** What keeps both nodes from taking anything over; null: nothing. */
 export function whyNothingStarts(state: AgentState, now: Instant): Hold | null {
-  const isOn = (name: string): boolean => readBoolean(propertiesOf(state, now), name, false);
+  const isOn = (name: "maintenance-mode" | "stop-all-resources") =>
+    readProperty(propertiesOf(state, now), name);
   if (isOn("maintenance-mode")) return { reason: KEPT_BY.maintenance, code: "switched-on" };
   if (isOn("stop-all-resources")) return { reason: KEPT_BY.stopAll, code: "switched-on" };
   if (lacksFenceDevice(state)) return { reason: KEPT_BY.noFenceDevice, code: "no-fence-device" };

@@ -33,6 +33,7 @@ import {
   type ResourcePlace,
   type ResourceState,
   type ResourceStatus,
+  readProperty,
   renderCibVersion,
   renderFinding,
   renderResourceAgentName,
@@ -123,7 +124,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     pending,
     heartbeatScheduling: state.heartbeat.scheduling,
     isStonithEnabled: isStonithEnabled(state.cib),
-    isMaintenance: readBoolean(propertiesOf(state, now), "maintenance-mode", false),
+    isMaintenance: readProperty(propertiesOf(state, now), "maintenance-mode"),
     resourceCount: countInstances(resources),
     disabledCount: countInstances(resources.filter((resource) => resource.isDisabled)),
     blockedCount: countInstances(resources.filter((resource) => resource.isBlocked)),
@@ -177,7 +178,7 @@ function coverageOf(state: AgentState, isFenced: boolean, now: Instant) {
     unfenceable: listUnfenceable(state, now).map(({ node }) => node),
     aloneAfterMs: config.quorum.aloneAfterMs,
     witness: witnessCoverage(state),
-    promiseTimeoutMs: readBoolean(state.cib.properties, "witness-fail-static", false)
+    promiseTimeoutMs: readProperty(state.cib.properties, "witness-fail-static")
       ? promiseTimeoutMs(state, now)
       : null,
     resetWaitMs: watchdogCoverage(state),

@@ -2,7 +2,7 @@
 
 import { type Instant, OCF_STATUS, sortedText } from "../../../../base/index.ts";
 import { decidePresence, explainHold, type TakeoverHold } from "../../arbitration/index.ts";
-import { readBoolean, resourcesNamedIn, rulesOf } from "../../configuration/index.ts";
+import { resourcesNamedIn, rulesOf } from "../../configuration/index.ts";
 import { findTrouble } from "../../messaging/index.ts";
 import {
   type Finding,
@@ -14,6 +14,7 @@ import {
   type OperationRecord,
   PROFILE_TOKEN_MS,
   profileOf,
+  readProperty,
 } from "../../model/index.ts";
 import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
@@ -350,7 +351,7 @@ function explainFiles(state: AgentState): readonly Finding[] {
 
 function explainProtection(state: AgentState, now: Instant): readonly Finding[] {
   const { cib } = state;
-  const isStopped = readBoolean(propertiesOf(state, now), "stop-all-resources", false);
+  const isStopped = readProperty(propertiesOf(state, now), "stop-all-resources");
   const what = KEPT_BY.stopAll;
   const stopped = isStopped
     ? [

@@ -2,7 +2,6 @@
 
 import { earliest, type Instant, isSameAddress } from "../../../../base/index.ts";
 import { isHeldByVoice, noteElsewhere } from "../../arbitration/index.ts";
-import { readBoolean } from "../../configuration/index.ts";
 import {
   type Constraint,
   type HeartbeatReport,
@@ -10,6 +9,7 @@ import {
   type OperationRequest,
   type ResourceHistory,
   type ResourceId,
+  readProperty,
 } from "../../model/index.ts";
 import { listPrimitivesFor, planOperationOn } from "../../scheduler/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
@@ -103,7 +103,7 @@ function awaitsOlderPeer(state: AgentState): boolean {
   const { cib, meeting, peerHistory } = state;
   if (meeting.peerHello?.holdings !== undefined) return false;
   const isChosen = (one: Constraint) => "discovery" in one && one.discovery !== "always";
-  const areAllProbed = readBoolean(cib.properties, "enable-startup-probes", true);
+  const areAllProbed = readProperty(cib.properties, "enable-startup-probes");
   if (!areAllProbed || cib.constraints.some(isChosen)) return false;
   return [...listWatchedIds(state)].some((id) => newestRecordOf(peerHistory, id) === null);
 }

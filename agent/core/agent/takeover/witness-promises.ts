@@ -1,8 +1,7 @@
 /** Connects the promises of `witness/promises.ts` to the peer, the disk and the log. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { readBoolean } from "../../configuration/index.ts";
-import type { PromiseReport } from "../../model/index.ts";
+import { knowsProperty, type PromiseReport, readProperty } from "../../model/index.ts";
 import {
   exchangePromises,
   notePromisesWritten,
@@ -18,8 +17,6 @@ import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
-
-const PROPERTY = "witness-fail-static";
 
 export function settlePromises(state: AgentState, now: Instant): AgentStep {
   if (state.witness === null) return withoutEffects(state);
@@ -54,11 +51,11 @@ function exchange(state: AgentState, now: Instant): AgentStep {
   const isSilent =
     isWitnessSilent(witness) &&
     witnessInForce(state) !== null &&
-    readBoolean(cib.properties, PROPERTY, false);
+    readProperty(cib.properties, "witness-fail-static");
   const { state: promises, report } = exchangePromises(witness.promises, {
     isSilent,
     isOwner: isSilent && isOwner(state, witness),
-    isPeerAble: meeting.peerHello?.properties?.[PROPERTY] !== undefined,
+    isPeerAble: knowsProperty(meeting.peerHello, "witness-fail-static"),
   });
   const next = withPromises(state, promises);
   return report === null

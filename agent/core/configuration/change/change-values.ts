@@ -13,6 +13,7 @@ import {
   type NameValues,
   type NodeName,
   type Problem,
+  readProperty,
   splitDriftEntries,
   type ValueSet,
 } from "../../model/index.ts";
@@ -57,12 +58,14 @@ export function setProperties(cib: Cib, { values }: ChangeOf<"setProperties">): 
  * changes.
  */
 function checkDriftEntries(values: Assignments): readonly Problem[] {
-  return splitDriftEntries(values["drift-ignore"] ?? "").flatMap((entry): readonly Problem[] => {
-    const expected = explainDriftEntry(entry);
-    if (expected === null) return [];
-    const path = `property ${quote("drift-ignore")}`;
-    return [{ code: "bad-value", path, found: quote(entry), expected }];
-  });
+  return splitDriftEntries(readProperty(values, "drift-ignore")).flatMap(
+    (entry): readonly Problem[] => {
+      const expected = explainDriftEntry(entry);
+      if (expected === null) return [];
+      const path = `property ${quote("drift-ignore")}`;
+      return [{ code: "bad-value", path, found: quote(entry), expected }];
+    },
+  );
 }
 
 /** Sets meta attributes that apply to every resource without its own. */

@@ -15,9 +15,9 @@ import {
   type Cib,
   emptyCib,
   type OperationInput,
+  PROPERTIES,
   renderProblem,
 } from "../../model/index.ts";
-import { PROPERTIES } from "../cluster-properties.ts";
 import { applyChanges } from "../index.ts";
 import { META_ATTRIBUTES } from "../value-tables.ts";
 

@@ -5,11 +5,12 @@ import {
   type Constraint,
   emptyCib,
   type OrderConstraint,
+  PROPERTIES,
   type Primitive,
   type Resource,
   renderProblem,
 } from "../../model/index.ts";
-import { checkCib, META_ATTRIBUTES, OPERATION_DEFAULTS, PROPERTIES } from "../index.ts";
+import { checkCib, META_ATTRIBUTES, OPERATION_DEFAULTS } from "../index.ts";
 import { renderNearNames } from "../near-names.ts";
 import { normalValue } from "../value-types.ts";
 

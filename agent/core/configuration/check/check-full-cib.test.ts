@@ -7,17 +7,17 @@ import {
   ruleOf,
   setOf,
 } from "../../../../test/support/configuration/full-cib.ts";
-import type {
-  Cib,
-  Clone,
-  Constraint,
-  FencingLevel,
-  LocationRules,
-  Primitive,
-  Tag,
+import {
+  type Cib,
+  type Clone,
+  type Constraint,
+  type FencingLevel,
+  type LocationRules,
+  PROPERTIES,
+  type Primitive,
+  renderProblem,
+  type Tag,
 } from "../../model/index.ts";
-import { renderProblem } from "../../model/index.ts";
-import { PROPERTIES } from "../cluster-properties.ts";
 import { checkCib } from "../index.ts";
 import { META_ATTRIBUTES } from "../value-tables.ts";
 import { FENCING_LEVELS_MAX, TAGS_MAX } from "./check-cib.ts";

@@ -4,27 +4,12 @@
  */
 import type { Alert } from "./alert.ts";
 import type { Cib } from "./cib.ts";
+import { listPropertiesAfter } from "./cluster-properties.ts";
 import type { Group, Primitive } from "./resource.ts";
 import type { NameValues } from "./shape.ts";
 
-/**
- * Cluster properties that earlier releases refuse, each with the value that a new cluster begins
- * with; "": none. Other clusters have the default of `PROPERTIES` until somebody sets one.
- */
-export const NEWER_PROPERTIES: NameValues = {
-  "auto-recovery": "true",
-  "drain-timeout": "15min",
-  "hold-connections": "true",
-  "protect-edits": "true",
-  "reset-connections": "",
-  "server-units": "true",
-  "service-watch": "move",
-  "service-watch-paths": "",
-  "service-watch-skip": "",
-  "witness-backs-fencing": "true",
-  "witness-fail-static": "true",
-  "witness-promise-timeout": "20s",
-};
+/** Names of the cluster properties that the first release refuses. */
+export const NEWER_PROPERTIES = listPropertiesAfter("0.1.0");
 
 /** The newer members of one configuration. */
 export interface NewerMembers {
@@ -40,7 +25,7 @@ export function splitNewer(cib: Cib): {
   readonly known: Cib;
   readonly newer: NewerMembers | null;
 } {
-  const { kept, properties } = splitProperties(cib, Object.keys(NEWER_PROPERTIES));
+  const { kept, properties } = splitProperties(cib, NEWER_PROPERTIES);
   const { alerts, ...rest } = kept;
   const texts = new Map<string, string>();
   const known = describeAll(rest, ({ id, description }) => {

@@ -1,6 +1,6 @@
 /** The instances of clones: the node of each, and which of them are promoted. */
 
-import { INFINITY_SCORE } from "../../model/index.ts";
+import { INFINITY_SCORE, readLeadingScore } from "../../model/index.ts";
 import {
   type Assignment,
   isUsable,
@@ -21,7 +21,7 @@ import {
   withParents,
 } from "../fact-queries.ts";
 import type { Location, Node, Resource } from "../facts.ts";
-import { addScores, ROLE, readLeadingScore } from "../score.ts";
+import { addScores, ROLE } from "../score.ts";
 import { type Assigning, forbid, rescore, setRole, takeBack } from "./assigning.ts";
 import {
   addDependentScores,

@@ -15,6 +15,7 @@ import {
   type PromotionExplanation,
   type PromotionScore,
   type ResourceId,
+  readLeadingScore,
   renderScore,
 } from "../../model/index.ts";
 import { promotedLocations, promotionAttribute } from "../assign/assign-instances.ts";
@@ -51,7 +52,7 @@ import {
 } from "../facts.ts";
 import type { Action } from "../operations.ts";
 import type { Plan } from "../order/order-actions.ts";
-import { addScores, isInfinite, memo, ROLE, readLeadingScore } from "../score.ts";
+import { addScores, isInfinite, memo, ROLE } from "../score.ts";
 
 /** What happens, in words, and why. Empty causes are left out. */
 interface Words extends Pick<Decision, "what">, Partial<Pick<Decision, "isBlocked" | "isHeld">> {

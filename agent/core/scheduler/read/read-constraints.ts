@@ -9,12 +9,13 @@ import {
   type LocationRule,
   type LocationRules,
   type ResourceSet,
+  readLeadingScore,
   renderScore,
   tellOwnConstraint,
 } from "../../model/index.ts";
 import { constraintRole, type Targets } from "../fact-queries.ts";
 import type { Colocation, Facts, Location, Node, Resource } from "../facts.ts";
-import { type Draft, memo, ROLE, type Role, readLeadingScore } from "../score.ts";
+import { type Draft, memo, ROLE, type Role } from "../score.ts";
 import { attributeIn, evaluateRule, parametersOn } from "../values/resource-values.ts";
 import { nodeNamed, type Reading } from "./reading.ts";
 

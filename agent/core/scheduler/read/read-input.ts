@@ -6,12 +6,13 @@ import {
   type NodeHistory,
   type NodeState,
   type ResourceHistory,
+  readLeadingScore,
   type SchedulerInput,
   withContents,
 } from "../../model/index.ts";
 import { healthValues, indexTargets, isPromotable, onlyOf } from "../fact-queries.ts";
 import type { Facts, Node, Resource } from "../facts.ts";
-import { addScores, ROLE, readLeadingScore } from "../score.ts";
+import { addScores, ROLE } from "../score.ts";
 import { type Options, readOptions } from "../values/resource-settings.ts";
 import { resolveAttributes, resolveValues } from "../values/resource-values.ts";
 import { compareNumbered, readAmounts, readFlag } from "../values/scalars.ts";

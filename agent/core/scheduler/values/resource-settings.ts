@@ -3,9 +3,12 @@ import {
   CLONE_INSTANCES_MAX,
   INFINITY_SCORE,
   type NameValues,
+  readLeadingScore,
+  readProperty,
+  readPropertyText,
   type SchedulerInput,
 } from "../../model/index.ts";
-import { readLeadingScore, readRole } from "../score.ts";
+import { readRole } from "../score.ts";
 import { readChoice, readCount, readFlag, readMs } from "./scalars.ts";
 
 /** Meta attributes of a resource of any kind, as `readSettings` reads them. */
@@ -92,55 +95,51 @@ export type Options = ReturnType<typeof readOptions>;
 /** Timeout of an operation for which neither it nor any default names one. */
 const OPERATION_TIMEOUT_MS = 20_000;
 
-const POLICIES = ["stop", "ignore", "freeze", "demote", "suicide", "fence"] as const;
-const PLACEMENTS = ["default", "utilization", "minimal", "balanced"] as const;
-const HEALTH = ["none", "migrate-on-red", "only-green", "progressive", "custom"] as const;
-
 /** Reads the cluster properties; a value that makes no sense counts as the default. */
 export function readOptions(
   properties: NameValues,
   { isQuorate, hadQuorum = false }: Pick<SchedulerInput, "isQuorate" | "hadQuorum">,
 ) {
-  const text = (name: string, oldName = name) => properties[name] ?? properties[oldName];
-  const isFencingEnabled = readFlag(text("fencing-enabled", "stonith-enabled"), true);
-  const action = text("fencing-action", "stonith-action");
-  const policy = readChoice(text("no-quorum-policy"), POLICIES);
+  const isFencingEnabled = readProperty(properties, "stonith-enabled");
+  const isPoweroff = readPropertyText(properties, "stonith-action") === "poweroff";
+  const policy = readProperty(properties, "no-quorum-policy");
   // Nodes without quorum fence themselves only where fencing is on and they had quorum once.
   const suicide = isFencingEnabled && (isQuorate || hadQuorum) ? "suicide" : "stop";
-  const nodeHealthStrategy = readChoice(text("node-health-strategy"), HEALTH);
+  const nodeHealthStrategy = readProperty(properties, "node-health-strategy");
   return {
-    clusterName: text("cluster-name"),
+    clusterName: properties["cluster-name"],
     isFencingEnabled,
-    hasWatchdog: readFlag(text("have-watchdog"), false),
-    fencingAction: action === "off" || action === "poweroff" ? "off" : "reboot",
-    isFencingConcurrent: readFlag(text("concurrent-fencing"), true),
-    isSymmetric: readFlag(text("symmetric-cluster"), true),
-    isInMaintenance: readFlag(text("maintenance-mode"), false),
-    stopsAllResources: readFlag(text("stop-all-resources"), false),
-    stopsOrphans: readFlag(text("stop-removed-resources", "stop-orphan-resources"), true),
-    stopsOrphanActions: readFlag(text("cancel-removed-actions", "stop-orphan-actions"), true),
-    removesAfterStop: readFlag(text("remove-after-stop"), false),
-    probesAtStartup: readFlag(text("enable-startup-probes"), true),
+    hasWatchdog: readProperty(properties, "have-watchdog"),
+    fencingAction: isPoweroff ? "off" : readProperty(properties, "stonith-action"),
+    isFencingConcurrent: readProperty(properties, "concurrent-fencing"),
+    isSymmetric: readProperty(properties, "symmetric-cluster"),
+    isInMaintenance: readProperty(properties, "maintenance-mode"),
+    stopsAllResources: readProperty(properties, "stop-all-resources"),
+    stopsOrphans: readProperty(properties, "stop-orphan-resources"),
+    stopsOrphanActions: readProperty(properties, "stop-orphan-actions"),
+    removesAfterStop: readProperty(properties, "remove-after-stop"),
+    probesAtStartup: readProperty(properties, "enable-startup-probes"),
     noQuorumPolicy: policy === "suicide" || policy === "fence" ? suicide : policy,
-    placementStrategy: readChoice(text("placement-strategy"), PLACEMENTS),
+    placementStrategy: readProperty(properties, "placement-strategy"),
     nodeHealthStrategy,
-    healthScores: readHealthScores(nodeHealthStrategy, properties),
-    priorityFencingDelayMs: readMs(text("priority-fencing-delay"), 0),
-    isShutdownLockEnabled: readFlag(text("shutdown-lock"), false),
-    shutdownLockLimitMs: readMs(text("shutdown-lock-limit"), 0),
-    defaultTimeoutMs: readMs(text("default-action-timeout"), OPERATION_TIMEOUT_MS),
+    healthScores: readHealthScores(properties),
+    priorityFencingDelayMs: readProperty(properties, "priority-fencing-delay"),
+    isShutdownLockEnabled: readProperty(properties, "shutdown-lock"),
+    shutdownLockLimitMs: readProperty(properties, "shutdown-lock-limit"),
+    defaultTimeoutMs: readMs(properties["default-action-timeout"], OPERATION_TIMEOUT_MS),
   } as const;
 }
 
 /** Scores of the colours of health attributes, and the `base` to which they are added. */
-function readHealthScores(strategy: (typeof HEALTH)[number], properties: NameValues) {
-  const isCustom = strategy === "progressive" || strategy === "custom";
-  const read = (name: string, fallback: number): number =>
-    isCustom ? readLeadingScore(properties[`node-health-${name}`], fallback) : fallback;
+function readHealthScores(properties: NameValues) {
+  const strategy = readProperty(properties, "node-health-strategy");
+  // The other strategies have fixed scores, which are the defaults.
+  const scores = strategy === "progressive" || strategy === "custom" ? properties : {};
   return {
-    red: read("red", -INFINITY_SCORE),
-    yellow: read("yellow", strategy === "only-green" ? -INFINITY_SCORE : 0),
-    green: read("green", 0),
-    base: strategy === "progressive" ? read("base", 0) : 0,
+    red: readProperty(scores, "node-health-red"),
+    yellow:
+      strategy === "only-green" ? -INFINITY_SCORE : readProperty(scores, "node-health-yellow"),
+    green: readProperty(scores, "node-health-green"),
+    base: strategy === "progressive" ? readProperty(scores, "node-health-base") : 0,
   } as const;
 }

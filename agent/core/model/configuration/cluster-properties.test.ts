@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import {
+  listPropertiesAfter,
+  PROPERTIES,
+  PROPERTY_ROWS,
+  type PropertyName,
+  WITHOUT_EFFECT,
+} from "./cluster-properties.ts";
+import { readProperty } from "./read-property.ts";
+
+suite("the table of cluster properties", () => {
+  // A new row that names a past release would be sent to peers that refuse it, and a changed one
+  // would move to another record of the stored configuration.
+  test("each past release has the properties that it was released with", () => {
+    const namesOf = (release: string) =>
+      PROPERTIES.filter(({ since }) => since === release).map(({ name }) => name);
+    assert.equal(PROPERTIES.length - listPropertiesAfter("0.1.0").length, 46);
+    assert.deepEqual(["0.2.0", "0.3.0", "0.4.0", "0.5.0"].map(namesOf), [
+      [
+        "auto-recovery",
+        "server-units",
+        "service-watch",
+        "service-watch-paths",
+        "witness-backs-fencing",
+      ],
+      ["hold-connections", "reset-connections", "service-watch-skip"],
+      ["drain-timeout", "witness-fail-static"],
+      ["protect-edits", "witness-promise-timeout"],
+    ]);
+  });
+
+  test("each row with an effect can be read while it is unset", () => {
+    const hasEffect = (name: string): name is PropertyName => Object.hasOwn(PROPERTY_ROWS, name);
+    for (const name of Object.keys(PROPERTY_ROWS).filter(hasEffect)) {
+      assert.doesNotThrow(() => readProperty({}, name), name);
+    }
+  });
+
+  test("protect-edits is described by its effect", () => {
+    assert.ok(WITHOUT_EFFECT.every(({ name }) => name !== "protect-edits"));
+    const row = PROPERTIES.find(({ name }) => name === "protect-edits");
+    assert.match(row?.description ?? "", /deployment/);
+  });
+
+  for (const [name, text, expected] of [
+    ["auto-recovery", null, false],
+    ["auto-recovery", "Yes", true],
+    ["stonith-enabled", "perhaps", true],
+    ["drain-timeout", null, 2000],
+    ["drain-timeout", "15min", 900_000],
+    ["stonith-max-attempts", "3", 3],
+    ["stonith-watchdog-timeout", "-1", "auto"],
+    ["stonith-watchdog-timeout", "10", 10_000],
+    ["node-health-red", null, -1_000_000],
+    ["service-watch", "MOVE", "move"],
+    ["service-watch", "loud", "warn"],
+    ["service-watch-paths", null, []],
+    ["service-watch-skip", "8080  /admin", ["8080", "/admin"]],
+  ] as const) {
+    test(`${name} ${text ?? "unset"} is read as ${JSON.stringify(expected)}`, () => {
+      assert.deepEqual(readProperty(text === null ? {} : { [name]: text }, name), expected);
+    });
+  }
+});

@@ -1,0 +1,396 @@
+/** The table of cluster properties. `read-property.ts` reads their values. */
+import { compareText } from "../../../../base/index.ts";
+import type { NameValues } from "./shape.ts";
+import type { ValueDefinition, ValueType } from "./value-definition.ts";
+
+/** The releases, oldest first. The last one may be the release that is being written. */
+const RELEASES = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"] as const;
+
+type Release = (typeof RELEASES)[number];
+
+/** One row of the table. Its `default` applies in every cluster that has not set the property. */
+export interface PropertyRow extends Omit<ValueDefinition, "name"> {
+  /** The first release that knows it. It decides how the property is stored and sent. */
+  readonly since: Release;
+  /** Absent: a new cluster has the default too. */
+  readonly newClusters?: NewClusterValue;
+}
+
+/** The value that a new cluster begins with, and the doctor's advice to clusters that lack it. */
+interface NewClusterValue {
+  readonly value: string;
+  readonly gain: string;
+  readonly price: string;
+  /** The command that adopts it. Absent: setting the property is enough. */
+  readonly command?: string;
+  /** The pairs on which it has an effect. Absent: all. */
+  readonly onlyIf?: { readonly hasEtcd?: boolean; readonly hasFencing?: boolean };
+}
+
+/** A row with its name. */
+export interface PropertyDefinition extends PropertyRow {
+  readonly name: string;
+}
+
+const BOOLEAN = { kind: "boolean" } as const;
+const DURATION = { kind: "duration" } as const;
+const SCORE = { kind: "score" } as const;
+
+/** Properties that have an effect. Those of Pacemaker (2.1 and 3.0) keep its types and defaults. */
+export const PROPERTY_ROWS = {
+  "auto-recovery": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.2.0",
+    description: "retry after failures, and leave a copy that keeps crashing",
+    newClusters: {
+      value: "true",
+      gain: "a failed resource is tried again without a cleanup",
+      price: "a server that keeps crashing is restarted, and can move the service",
+    },
+  },
+  "concurrent-fencing": {
+    type: BOOLEAN,
+    default: "true",
+    since: "0.1.0",
+    description: "whether several nodes may be fenced at the same time",
+  },
+  "drain-timeout": {
+    type: DURATION,
+    default: "2s",
+    since: "0.4.0",
+    description: "time for open connections after a planned move, up to 1h",
+    newClusters: {
+      value: "15min",
+      gain: "open connections survive a planned move",
+      price: "a restart or standby may wait that long for them",
+    },
+  },
+  "drift-ignore": {
+    type: { kind: "text" },
+    default: "",
+    since: "0.1.0",
+    description:
+      "what may differ between the nodes: names, separated by blanks; * matches anything",
+  },
+  "enable-startup-probes": {
+    type: BOOLEAN,
+    default: "true",
+    since: "0.1.0",
+    description: "whether to probe resources when a node starts",
+  },
+  "have-watchdog": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.1.0",
+    description: "whether the nodes have a watchdog",
+  },
+  "hold-connections": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.3.0",
+    description: "new connections wait while a server restarts",
+    newClusters: {
+      value: "true",
+      gain: "new connections wait while a server restarts",
+      price: "clients learn a little later that a server is really down",
+    },
+  },
+  "maintenance-mode": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.1.0",
+    description: "start, stop and monitor nothing on any node",
+  },
+  "no-quorum-policy": {
+    type: choice("stop", "freeze", "ignore", "demote", "fence", "suicide"),
+    default: "stop",
+    since: "0.1.0",
+    description: "what a node without quorum does with its resources",
+  },
+  "node-health-base": {
+    type: SCORE,
+    default: "0",
+    since: "0.1.0",
+    description: "base score of every node, before its health is added",
+  },
+  "node-health-green": {
+    type: SCORE,
+    default: "0",
+    since: "0.1.0",
+    description: "score for a health attribute that is green",
+  },
+  "node-health-red": {
+    type: SCORE,
+    default: "-INFINITY",
+    since: "0.1.0",
+    description: "score for a health attribute that is red",
+  },
+  "node-health-strategy": {
+    type: choice("none", "migrate-on-red", "only-green", "progressive", "custom"),
+    default: "none",
+    since: "0.1.0",
+    description: "how node health moves resources",
+  },
+  "node-health-yellow": {
+    type: SCORE,
+    default: "0",
+    since: "0.1.0",
+    description: "score for a health attribute that is yellow",
+  },
+  "node-pending-timeout": {
+    type: DURATION,
+    default: "0",
+    since: "0.1.0",
+    description: "how long a node may take to join before it is fenced; 0 means forever",
+  },
+  "placement-strategy": {
+    type: choice("default", "utilization", "minimal", "balanced"),
+    default: "default",
+    since: "0.1.0",
+    description: "how node capacity decides where resources go",
+  },
+  "priority-fencing-delay": {
+    type: DURATION,
+    default: "0",
+    since: "0.1.0",
+    description: "head start in fencing for the node with the more important resources",
+  },
+  "protect-edits": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.5.0",
+    description: "a deployment stops if it would overwrite an edit on the other host",
+    newClusters: {
+      value: "true",
+      gain: "a deployment does not undo an edit that was made on the other host",
+      price: "a script that relies on that needs --overwrite",
+    },
+  },
+  "remove-after-stop": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.1.0",
+    description: "whether to forget a resource once it has stopped; leave it false",
+  },
+  "reset-connections": {
+    type: BOOLEAN,
+    default: "true",
+    since: "0.3.0",
+    description: "after a failover, send idle connections a TCP reset",
+  },
+  "server-units": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.2.0",
+    description: "start servers in their systemd units",
+    newClusters: {
+      value: "true",
+      gain: "systemctl, logrotate and package updates reach the server",
+      price: "each server restarts once, and gets its unit's /tmp and SELinux domain",
+      command: "lbctl resource use-units",
+    },
+  },
+  "service-watch": {
+    type: choice("move", "warn", "off"),
+    default: "warn",
+    since: "0.2.0",
+    description: "what happens when the other host would serve clients better",
+    newClusters: {
+      value: "move",
+      gain: "the service leaves a host on which clients fail",
+      price: "the address can move although no resource has failed",
+    },
+  },
+  "service-watch-paths": {
+    type: { kind: "paths" },
+    default: "",
+    since: "0.2.0",
+    description: "paths that the service watch probes; by default the proxied ones",
+  },
+  "service-watch-skip": {
+    type: { kind: "portsAndPaths" },
+    default: "",
+    since: "0.3.0",
+    description: "ports and path prefixes that the service watch ignores",
+  },
+  "shutdown-lock": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.1.0",
+    description: "whether resources wait for a node that was stopped cleanly",
+  },
+  "shutdown-lock-limit": {
+    type: DURATION,
+    default: "0",
+    since: "0.1.0",
+    description: "how long they wait; 0 means forever",
+  },
+  "start-failure-is-fatal": {
+    type: BOOLEAN,
+    default: "true",
+    since: "0.1.0",
+    description: "whether one failed start keeps the resource off that node",
+  },
+  "startup-fencing": {
+    type: BOOLEAN,
+    default: "true",
+    since: "0.1.0",
+    description: "whether nodes that were never seen are fenced; leave it true",
+  },
+  "stonith-action": {
+    otherNames: ["fencing-action"],
+    type: choice("reboot", "off"),
+    default: "reboot",
+    since: "0.1.0",
+    description: "what fencing does to a node",
+  },
+  "stonith-enabled": {
+    otherNames: ["fencing-enabled"],
+    type: BOOLEAN,
+    default: "true",
+    since: "0.1.0",
+    description: "whether a lost node must be fenced before its resources move",
+  },
+  "stonith-max-attempts": {
+    otherNames: ["fencing-max-attempts"],
+    type: integer(1),
+    default: "10",
+    since: "0.1.0",
+    description: "failed attempts after which fencing is retried only once a minute",
+  },
+  "stonith-timeout": {
+    otherNames: ["fencing-timeout"],
+    type: DURATION,
+    default: "60s",
+    since: "0.1.0",
+    description: "how long one fencing may take",
+  },
+  "stonith-watchdog-timeout": {
+    otherNames: ["fencing-watchdog-timeout"],
+    type: { kind: "durationOrAuto" },
+    default: "0",
+    since: "0.1.0",
+    description:
+      "time after which a lost node has reset itself; 0: no watchdog, -1: as the watchdog says",
+  },
+  "stop-all-resources": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.1.0",
+    description: "stop every resource in the cluster",
+  },
+  "stop-orphan-actions": {
+    otherNames: ["stop-removed-actions", "cancel-removed-actions"],
+    type: BOOLEAN,
+    default: "true",
+    since: "0.1.0",
+    description: "whether to cancel monitors that are no longer configured",
+  },
+  "stop-orphan-resources": {
+    otherNames: ["stop-removed-resources"],
+    type: BOOLEAN,
+    default: "true",
+    since: "0.1.0",
+    description: "whether to stop resources that are no longer configured",
+  },
+  "symmetric-cluster": {
+    type: BOOLEAN,
+    default: "true",
+    since: "0.1.0",
+    description: "whether resources may run where no constraint names them",
+  },
+  "witness-backs-fencing": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.2.0",
+    description: "the witness decides when fencing fails",
+    newClusters: {
+      value: "true",
+      gain: "a failover works when the fence device dies with its host",
+      price: "a host that reaches neither peer nor witness fences the peer, or stops serving",
+      onlyIf: { hasEtcd: true, hasFencing: true },
+    },
+  },
+  "witness-fail-static": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.4.0",
+    description: "keep serving if the witness and then the standby are lost",
+    newClusters: {
+      value: "true",
+      gain: "the active host keeps serving when the witness and the standby are both down",
+      price: 'if it fails while the witness is down, a takeover needs "lbctl quorum unblock"',
+      onlyIf: { hasEtcd: true },
+    },
+  },
+  "witness-promise-timeout": {
+    type: DURATION,
+    default: "0",
+    since: "0.5.0",
+    description: "end of the standby's promise once the witness is back; 0: never",
+    newClusters: {
+      value: "20s",
+      gain: "with witness-fail-static, the standby takes over by itself once the witness is back",
+      price: "an active host that is cut off from both peer and witness becomes a second owner",
+      onlyIf: { hasEtcd: true, hasFencing: false },
+    },
+  },
+} as const satisfies Readonly<Record<string, PropertyRow>>;
+
+/** The name of a property that has an effect. */
+export type PropertyName = keyof typeof PROPERTY_ROWS;
+
+/** Properties that tune parts of Pacemaker which this cluster does not have. Nothing reads them. */
+export const WITHOUT_EFFECT: readonly PropertyDefinition[] = [
+  withoutEffect("batch-limit", integer(0), "0"),
+  withoutEffect("cluster-delay", DURATION, "60s"),
+  withoutEffect("cluster-ipc-limit", integer(1), "500"),
+  withoutEffect("cluster-recheck-interval", DURATION, "15min"),
+  withoutEffect("dc-deadtime", DURATION, "20s"),
+  withoutEffect("election-timeout", DURATION, "2min"),
+  withoutEffect("enable-acl", BOOLEAN, "false"),
+  withoutEffect("fence-reaction", choice("stop", "panic"), "stop"),
+  withoutEffect("join-finalization-timeout", DURATION, "30min"),
+  withoutEffect("join-integration-timeout", DURATION, "3min"),
+  withoutEffect("load-threshold", { kind: "percentage" }, "80%"),
+  withoutEffect("migration-limit", integer(-1), "-1"),
+  withoutEffect("node-action-limit", integer(0), "0"),
+  withoutEffect("pe-error-series-max", integer(-1), "-1"),
+  withoutEffect("pe-input-series-max", integer(-1), "4000"),
+  withoutEffect("pe-warn-series-max", integer(-1), "5000"),
+  withoutEffect("shutdown-escalation", DURATION, "20min"),
+  withoutEffect("transition-delay", DURATION, "0s"),
+];
+
+/** All properties that may be set, in code-unit order. */
+export const PROPERTIES: readonly PropertyDefinition[] = [
+  ...Object.entries(PROPERTY_ROWS).map(([name, row]) => ({ name, ...row })),
+  ...WITHOUT_EFFECT,
+].sort((a, b) => compareText(a.name, b.name));
+
+/** Names of the properties that `release` does not know, in code-unit order. */
+export function listPropertiesAfter(release: Release): readonly string[] {
+  const isLater = ({ since }: PropertyRow) => RELEASES.indexOf(since) > RELEASES.indexOf(release);
+  return PROPERTIES.filter(isLater).map(({ name }) => name);
+}
+
+/** The properties that the first configuration of a cluster sets. */
+export function propertiesOfNewCluster(): NameValues {
+  return Object.fromEntries(
+    PROPERTIES.flatMap(({ name, newClusters }) => (newClusters ? [[name, newClusters.value]] : [])),
+  );
+}
+
+function withoutEffect(name: string, type: ValueType, usual: string): PropertyDefinition {
+  const description = "accepted as with Pacemaker, and has no effect here";
+  return { name, type, default: usual, since: "0.1.0", description };
+}
+
+function integer(min: number) {
+  return { kind: "integer", min, max: Number.MAX_SAFE_INTEGER } as const;
+}
+
+function choice<const Choice extends string>(...choices: readonly Choice[]) {
+  return { kind: "choice", choices } as const;
+}
