@@ -12,10 +12,15 @@
 #   LB_MEMORY  memory of each host in MiB, 1024 unless it is set
 #   LB_POWER_CUT=1 vagrant halt --force ip1
 #              ends the host as it is; without it libvirt asks the host to shut down first
+require "json"
+
 BOX = ENV.fetch("LB_BOX", "almalinux/9")
 MEMORY = Integer(ENV.fetch("LB_MEMORY", "1024"))
 ADDRESSES = { "ip1" => "192.168.33.18", "ip2" => "192.168.33.19", "client" => "192.168.33.17" }
-PACKAGES = Dir[File.join(__dir__, "packages", "lb-cluster[-_]*.{rpm,deb}")]
+RELEASE = JSON.parse(File.read(File.join(__dir__, "package.json"))).fetch("version")
+PACKAGES = File.readlines(File.join(__dir__, "packaging/vagrant/packages"), chomp: true)
+  .grep_v(/^#/)
+  .flat_map { |name| Dir.glob("packages/#{name.sub("VERSION", RELEASE)}", base: __dir__) }
 
 Vagrant.configure("2") do |config|
   config.vm.box = BOX
@@ -42,8 +47,11 @@ Vagrant.configure("2") do |config|
         libvirt__dhcp_enabled: false, libvirt__forward_mode: "none"
       next unless is_host
 
+      # Packages of an earlier run must not be installed beside these.
+      machine.vm.provision "shell", inline: "rm -f /tmp/lb-cluster[-_]*.rpm /tmp/lb-cluster[-_]*.deb"
       PACKAGES.each do |package|
-        machine.vm.provision "file", source: package, destination: "/tmp/#{File.basename(package)}"
+        machine.vm.provision "file",
+          source: File.join(__dir__, package), destination: "/tmp/#{File.basename(package)}"
       end
       machine.vm.provision "shell", path: "packaging/vagrant/provision.sh"
     end

@@ -1,34 +1,49 @@
 #!/usr/bin/env bash
 # Gives a host of the pair of this machine httpd, the package of lb-cluster and a watchdog. The rest
-# is the work of `lbctl init` and `lbctl join`. Run by `vagrant up` as root, after the packages of
-# `npm run package` were put into /tmp; may be run again.
+# is the work of `lbctl init` and `lbctl join`. Run by `vagrant up` as root, after the files that
+# packaging/vagrant/packages lists were put into /tmp; may be run again.
 set -euo pipefail
 
 fail() { printf 'provision: %s\n' "$*" >&2; exit 1; }
 say() { printf 'provision: %s\n' "$*"; }
 
-install_everything() {
-  if command -v dnf >/dev/null; then
-    # Enterprise Linux 10 has no module streams; its nodejs is new enough.
-    dnf -q -y module enable nodejs:22 2>/dev/null || true
-    dnf -q -y install httpd nftables libndp firewalld /tmp/lb-cluster-*.noarch.rpm
-    systemctl enable --now firewalld
-  elif command -v apt-get >/dev/null; then
-    # No firewall is on in Debian's boxes. What is in the box already needs no network.
-    export DEBIAN_FRONTEND=noninteractive
-    if ! dpkg --install /tmp/lb-cluster[_-]*.deb 2>/dev/null ||
-      ! { command -v apache2 && command -v nft; } >/dev/null; then
-      apt-get -q -y update
-      # apt completes what dpkg has left only when it is given no package.
-      apt-get -q -y --no-install-recommends --fix-broken install
-      apt-get -q -y --no-install-recommends install apache2 nftables /tmp/lb-cluster[_-]*.deb
-    fi
-  else
-    fail "no dnf and no apt-get here: this knows Enterprise Linux and Debian"
-  fi
+install_rpm() {
+  # Enterprise Linux 10 has no module streams; its nodejs is new enough.
+  dnf -q -y module enable nodejs:22 2>/dev/null || true
+  dnf -q -y install httpd nftables libndp firewalld "$@"
+  systemctl enable --now firewalld
 }
 
-install_everything
+# No firewall is on in Debian's boxes. A box that has all that is needed works without a network.
+install_deb() {
+  export DEBIAN_FRONTEND=noninteractive
+  if { command -v apache2 && command -v nft; } >/dev/null && dpkg --install "$@" 2>/dev/null; then
+    return
+  fi
+  # apt cannot install anything beside a package that dpkg has left without its dependencies.
+  if [ "$(dpkg-query --show --showformat '${db:Status-Status}' lb-cluster 2>&1)" = unpacked ]; then
+    dpkg --remove lb-cluster
+  fi
+  apt-get -q -y update || say "apt-get update failed; going on with the lists as they are"
+  local install=(apt-get -q -y --no-install-recommends install apache2 nftables "$@")
+  local node=(/tmp/lb-cluster-node_*.deb)
+  # The Node.js of Debian 12 and older is too old.
+  if "${install[@]}" --simulate >/dev/null 2>&1; then node=(); fi
+  "${install[@]}" "${node[@]}"
+}
+
+shopt -s nullglob
+if command -v dnf >/dev/null; then
+  family=rpm packages=(/tmp/lb-cluster-[0-9]*.rpm)
+elif command -v apt-get >/dev/null; then
+  family=deb packages=(/tmp/lb-cluster_*.deb)
+else
+  fail "no dnf and no apt-get here: this knows Enterprise Linux and Debian"
+fi
+if [ "${#packages[@]}" -eq 0 ]; then
+  fail "no $family of lb-cluster in /tmp; run: npm run package && vagrant provision"
+fi
+"install_$family" "${packages[@]}"
 say "$(lbctl --version), node $(/usr/libexec/lb-cluster/node --version)"
 
 # Clients see which host answers.

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { RELEASE } from "../../../agent/core/model/index.ts";
 import { monotonicMs } from "../../lab/clock.ts";
 import { endChild } from "../../lab/run-command.ts";
 import { startBackend } from "./init/balancers.ts";
@@ -10,18 +11,19 @@ import type { Outcome } from "./outcome.ts";
 import type { Pair } from "./pair.ts";
 
 const SCRIPT = "packaging/vagrant/provision.sh";
-/** What `npm run package` makes for these hosts: this release, and Node.js where ours is needed. */
-const PUT_PACKAGES = `cp "$(ls /packages/lb-cluster_*.deb | head -n 1)" /tmp/ &&
-  for file in /packages/lb-cluster-node_*.deb; do [ ! -e "$file" ] || cp "$file" /tmp/; done`;
+/** The Vagrantfile reads this list too. */
+const PACKAGE_LIST = "packaging/vagrant/packages";
 /** What the script has to have made; each line is a command that succeeds then. */
 const MADE = [
-  "lbctl --version",
+  `lbctl --version | grep -F ${RELEASE}`,
+  "! dpkg --status lb-cluster-cockpit && ! dpkg --status lb-cluster-pacemaker-tools",
+  '[ -z "$(dpkg --audit)" ]',
   'test "$(cat /var/www/html/index.html)" = "$(hostname)"',
   "! systemctl is-active --quiet lb-agent && ! systemctl is-enabled --quiet lb-agent",
   "grep -qx RuntimeWatchdogSec=30 /etc/systemd/system.conf.d/lb-watchdog.conf",
 ];
 
-/** Runs the script of Vagrant's hosts on both of these, twice: it may be run again. */
+/** Provisions both hosts, which have no network, as Vagrant does. Twice: it may be run again. */
 export async function provisionBoth(pair: Pair): Promise<Outcome> {
   const at = monotonicMs();
   const found = await Promise.all(pair.machines.map((machine) => provision(machine)));
@@ -55,10 +57,20 @@ export async function useQuickStart({ machines, recorder, say }: Pair): Promise<
   };
 }
 
+/** The command that copies the listed packages from all that `npm run package` has made. */
+function putPackages(): string {
+  const patterns = readFileSync(PACKAGE_LIST, "utf8")
+    .split("\n")
+    .filter((line) => !line.startsWith("#"))
+    .map((line) => line.replace("VERSION", RELEASE));
+  const copy = '[ ! -e "$file" ] || cp "$file" /tmp/';
+  return `cd /packages && for file in ${patterns.join(" ")}; do ${copy}; done`;
+}
+
 async function provision(
   machine: Machine,
 ): Promise<{ readonly said: string; readonly complaints: readonly string[] }> {
-  await machine.must(["sh", "-c", PUT_PACKAGES]);
+  await machine.must(["sh", "-c", putPackages()]);
   await machine.must(["sh", "-c", "cat >/tmp/provision.sh"], {
     input: readFileSync(SCRIPT, "utf8"),
   });
