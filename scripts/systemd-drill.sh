@@ -183,27 +183,27 @@ has_node() {
   [ "${found:-0}" -ge "$least" ]
 }
 
-# Makes lb-cluster_VERSION-1_all.deb of these sources with another version, and other
-# versions of the protocol: package_as VERSION OLDEST NEWEST.
+# Makes lb-cluster_VERSION-1_all.deb from the package of these sources, with another version and
+# other versions of the protocol: package_as VERSION OLDEST NEWEST.
 package_as() {
-  local tree=$work/sources-$1
-  mkdir "$tree"
-  tar -c --exclude=./node_modules --exclude='./dist*' --exclude=./packages ./* .npmrc | tar -x -C "$tree"
-  # Only a link to .cache, where files come and go while other tests run.
-  local modules=(node_modules/* node_modules/.bin node_modules/.package-lock.json)
-  mkdir "$tree/node_modules"
-  cp -al "${modules[@]}" "$tree/node_modules/" 2>/dev/null || cp -a "${modules[@]}" "$tree/node_modules/"
-  ln -s "$PWD/node_modules/.cache" "$tree/node_modules/"
-  (
-    cd "$tree"
-    sed -i "s/\(\"version\": \)\"$version\"/\1\"$1\"/" package.json
-    sed -i "s/\(RELEASE = \)\"$version\"/\1\"$1\"/" agent/core/model/release.ts
-    sed -i "s/^\(Version: *\)$version/\1$1/" packaging/rpm/lb-cluster.spec
-    sed -i "s/^\(lb-cluster (\)$version-/\1$1-/" packaging/deb/changelog
-    sed -i "s/oldest: [0-9]*, newest: [0-9]* }/oldest: $2, newest: $3 }/" agent/wire/packets/seal.ts
-    bash scripts/package.sh --output "$built.new" --without-node deb
-  )
+  local tree=$work/package-$1
+  dpkg-deb --raw-extract "$built.new/lb-cluster_$version-1_all.deb" "$tree"
+  replace_in "$tree/DEBIAN" "Version: $version-1" "Version: $1-1"
+  replace_in "$tree/usr/lib/lb-cluster" "RELEASE=\"$version\"" "RELEASE=\"$1\""
+  replace_in "$tree/usr/lib/lb-cluster" "{oldest:$oldest,newest:$newest}" "{oldest:$2,newest:$3}"
+  (cd "$tree" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' |
+    xargs -0 md5sum >DEBIAN/md5sums)
+  # With that variable the changed files would keep their time, by which lbctl tells them apart.
+  env -u SOURCE_DATE_EPOCH dpkg-deb --root-owner-group -Znone --build "$tree" "$built.new/" >/dev/null
   rm -rf "$tree"
+}
+
+# replace_in FOLDER OLD NEW: changes the files that have that text. It fails if there is none.
+replace_in() {
+  local files
+  mapfile -t files < <(grep -rlF -- "$2" "$1")
+  [ "${#files[@]}" -gt 0 ] || fail "no file of the package has $2"
+  sed -i "s/${2//./\\.}/$3/" "${files[@]}"
 }
 
 # This release, the next minor one, and one that gives up the protocols of this one.

@@ -25,12 +25,20 @@ export interface BuiltPackages {
   readonly cockpitDeb: string;
   /** SHA-256 of each file by its name, of both builds. */
   readonly digests: readonly Readonly<Record<string, string>>[];
-  close(): void;
+}
+
+let built: BuiltPackages | undefined;
+
+/** The first call builds them. They are removed when this process ends. */
+export function sharedPackages(): BuiltPackages {
+  built ??= buildTwice();
+  return built;
 }
 
 /** Builds twice, the second time under another language, time zone and umask. */
-export function buildTwice(): BuiltPackages {
+function buildTwice(): BuiltPackages {
   const folder = mkdtempSync(join(tmpdir(), "lb-packages-"));
+  process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
   const first = join(folder, "first");
   const second = join(folder, "second");
   build(first, { command: "umask 022", environment: { TZ: "UTC" } });
@@ -50,7 +58,6 @@ export function buildTwice(): BuiltPackages {
     cockpitRpm: named(/-cockpit-.*\.rpm$/),
     cockpitDeb: named(/-cockpit_.*\.deb$/),
     digests: [first, second].map(digestsIn),
-    close: () => rmSync(folder, { recursive: true, force: true }),
   };
 }
 

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { RELEASE } from "../../../agent/core/model/index.ts";
-import { BUILD_MAX_MS, digestsIn } from "./built-packages.ts";
+import { BUILD_MAX_MS, digestsIn, sharedPackages } from "./built-packages.ts";
 import { Overlay } from "./overlay.ts";
 
 const COMMAND_MAX_MS = 300_000;
@@ -28,7 +28,8 @@ suite("lb-cluster-node", function () {
       mkdirSync(output);
       run(["bash", "scripts/package-node.sh", output, "rpm", "deb"], BUILD_MAX_MS);
     }
-    run(["bash", "scripts/package.sh", "--without-node", "--output", first, "deb"], BUILD_MAX_MS);
+    const { deb } = sharedPackages();
+    copyFileSync(deb, join(first, basename(deb)));
     host = new Overlay();
     // A host without a Node.js of its own.
     host.must("rm -f /usr/bin/node /usr/local/bin/node");

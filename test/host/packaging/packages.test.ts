@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 import { RELEASE } from "../../../agent/core/model/index.ts";
 import { TOOLS } from "../../../ctl/pacemaker-tools/index.ts";
-import { BUILD_MAX_MS, type BuiltPackages, buildTwice } from "./built-packages.ts";
+import { BUILD_MAX_MS, type BuiltPackages, sharedPackages } from "./built-packages.ts";
 import { Overlay } from "./overlay.ts";
 
 /** All that a host needs besides; the rest is for people who want more. */
@@ -97,10 +97,8 @@ suite("packages", function () {
 
   suiteSetup(function () {
     this.timeout(2 * BUILD_MAX_MS);
-    built = buildTwice();
+    built = sharedPackages();
   });
-
-  suiteTeardown(() => built?.close());
 
   test("the same sources give the same bytes", () => {
     const [first, second] = built.digests;
