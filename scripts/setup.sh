@@ -13,11 +13,14 @@
 #   systemd   two hosts with systemd as PID 1, made of Debian's packages
 #   guest     one emulated machine beside them
 #   vagrant   hosts of the Vagrantfile under emulation, with a box made from Debian's packages
-# Usage: scripts/setup.sh [PURPOSE [SERVER...]]; `export` and `systemd` may also follow a purpose.
+# Usage: scripts/setup.sh [--only-system] [PURPOSE [SERVER...]]; `export` and `systemd` may also
+# follow a purpose. --only-system installs the system packages and leaves the checkout alone.
 # No unit is enabled afterwards that was not before. Without root, missing packages are only named.
 # exit 1: something failed, 3: root is needed.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
+only_system=no
+if [ "${1:-}" = --only-system ]; then only_system=yes && shift; fi
 purpose=${1:-test}
 servers=("${@:2}")
 node_least=20.19
@@ -284,9 +287,14 @@ build_programs() {
 
 check_node
 if [ "$purpose" = sim ] && ! lacks_npm_packages; then exit 0; fi
-# Two calls in one checkout take turns.
+# Two calls in one checkout take turns, at the system packages and at the rest.
+if [ "$purpose" != sim ]; then
+  exec 9<scripts
+  flock 9 2>/dev/null || true
+  install_packages
+fi
+if [ "$only_system" = yes ]; then exit 0; fi
 exec 9<.
 flock 9 2>/dev/null || true
-if [ "$purpose" != sim ]; then install_packages; fi
 install_npm_packages
 case $purpose in sim | planner | export) ;; *) build_programs ;; esac

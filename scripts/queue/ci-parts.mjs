@@ -12,11 +12,11 @@ import {
   SIMULATING,
 } from "./tier-parts.mjs";
 
-const SETUP = ["bash", "scripts/setup.sh", "test", "export", "systemd"];
+const setUp = (...options) => ["bash", "scripts/setup.sh", ...options, "test", "export", "systemd"];
 const CORPUS = join(SHARED, "scheduler-corpus");
 /** The first release is in that folder itself, and each later one in a folder below it. */
-const RELEASES = ["", "75a1bef8", "34cac994", "f7565553", "95316526", "b419b3c2"].map((commit) =>
-  join(SHARED, "released", commit),
+const RELEASES = ["32dc421", "75a1bef8", "34cac994", "f7565553", "95316526", "b419b3c2"].map(
+  (commit, index) => ({ commit, folder: join(SHARED, "released", index === 0 ? "" : commit) }),
 );
 
 /** Leaves room for one other part: the agent of 0.1.0 gives its address up on a crowded machine. */
@@ -41,7 +41,6 @@ const simulating = (name, seconds, options) => ({
 export function ciParts(work) {
   // The hosts with systemd build their trees and packages once.
   const built = ["--base", join(work, "trees"), "--packages", join(work, "packages")];
-  const older = RELEASES.flatMap(listPackages).flatMap((file) => ["--older", file]);
   const onSystemd = (name, seconds, options, ...more) => ({
     ...part(name, seconds, INSTALLING_PAIR, long(`systemd ${options}`, ...built, ...more)),
     after: ["systemd-base"],
@@ -55,9 +54,13 @@ export function ciParts(work) {
     simulating("sim-pairs", 300, "--search 2"),
     simulating("sim", 60, "--hours 1 --focus handover"),
     onSystemd("debian-13", 700, "--release 13"),
-    needing(RELEASES.at(-1), {
-      ...onSystemd("upgrades", 800, "--only-older", ...older),
-      uses: CALM_PAIR,
+    ...RELEASES.map(({ commit, folder }) => {
+      const files = listPackages(folder);
+      const older = files.flatMap((file) => ["--older", file]);
+      // Before the lab files, so that the pairs with systemd do not end the run one by one.
+      const upgrade = onSystemd(`upgrades/${commit}`, 600, "--only-older", ...older);
+      const isFirstVersion = files.some((file) => file.includes("lb-cluster_0.1.0"));
+      return needing(folder, isFirstVersion ? { ...upgrade, uses: CALM_PAIR } : upgrade);
     }),
     onSystemd("life", 290, "--init life-nginx certbot"),
     part("faults", 270, PAIR, npmRun("drill -- faults --sequences 4 --seed 1")),
@@ -66,21 +69,23 @@ export function ciParts(work) {
     needing(CORPUS, part("corpus", 10, COMPUTING, long("corpus", CORPUS))),
     part("oracle-A", 60, COMPUTING, long("oracle --count 400 --seed 1 --mix A")),
     part("oracle-B", 60, COMPUTING, long("oracle --count 400 --seed 1 --mix B")),
-    ...RELEASES.map((release, index) =>
-      needing(release, part(`commands-${index + 1}`, 35, COMPUTING, surface(release))),
+    ...RELEASES.map(({ folder }, index) =>
+      needing(folder, part(`commands-${index + 1}`, 35, COMPUTING, surface(folder))),
     ),
     ...hostParts([]),
     ...labParts([]),
   ];
   return [
     { ...part("quick", 90, { cores: 2 }, ["npm", "--silent", "test"]), hasTests: true },
-    { ...part("setup", 170, { cores: 1 }, SETUP), after: ["quick"] },
+    // Beside the quick tests, which cannot see what it installs.
+    part("setup/system", 80, {}, setUp("--only-system")),
+    { ...part("setup/build", 1000, { cores: 1 }, setUp()), after: ["quick", "setup/system"] },
     // At the usual priority: a simulator that fetched it would make the others wait.
     { ...part("node", 1000, {}, [...FASTER_NODE, "true"]), after: ["quick"] },
     ...later.map((each) =>
       isSimulation(each)
         ? { ...each, command: [...FASTER_NODE, ...each.command], after: ["quick", "node"] }
-        : { ...each, after: ["quick", "setup", ...(each.after ?? [])] },
+        : { ...each, after: ["quick", "setup/build", ...(each.after ?? [])] },
     ),
   ];
 }

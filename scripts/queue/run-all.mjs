@@ -23,7 +23,8 @@ export const SHARED = resolve(process.env.LB_SHARED || "../shared");
 
 /**
  * Runs the parts that `listParts` returns; it is given a folder for temporary files. A part whose
- * `needs` is a missing path is left out. Logs and evidence stay on disk if anything fails.
+ * `needs` is a missing path is left out, and so is one with a reason in `leftOut`. Logs and
+ * evidence stay on disk if anything fails.
  */
 export async function runAll(listParts) {
   const parent = resolve(process.env.LB_EVIDENCE || process.env.TMPDIR || "/var/tmp");
@@ -37,9 +38,8 @@ export async function runAll(listParts) {
   console.log(`logs: ${folder}`);
   const crowding = watchCrowding(BUDGET.cores);
   const run = async (part) => {
-    const { name, needs = "." } = part;
+    const { name } = part;
     if (signal.aborted) return { name, outcome: "not run" };
-    if (!existsSync(needs)) return { name: `${name}: no ${needs}`, outcome: "left out" };
     console.log(`== ${name}: started at ${Math.round(process.uptime())} s`);
     const isCounted = !("idleCores" in part.uses);
     if (isCounted) crowding.noteStart();
@@ -49,12 +49,18 @@ export async function runAll(listParts) {
     console.log(renderPart(result));
     return result;
   };
-  const parts = listParts(work);
+  const listed = listParts(work).map((part) =>
+    existsSync(part.needs ?? ".") ? part : { ...part, leftOut: `no ${part.needs}` },
+  );
+  const parts = listed.filter(({ leftOut }) => leftOut === undefined);
+  const left = listed
+    .filter((part) => !parts.includes(part))
+    .map(({ name, leftOut }) => ({ name: `${name}: ${leftOut}`, outcome: "left out" }));
   // Only live pairs suffer from a crowd.
   const hasPairs = parts.some(({ uses }) => "pairs" in uses);
   const results = await runQueue(parts, BUDGET, run, hasPairs ? crowding.hasRoom : undefined);
-  console.log(renderSummary(results, process.uptime()));
-  const isGood = results.every(({ outcome }) => outcome === "passed" || outcome === "left out");
+  console.log(renderSummary([...results, ...left], process.uptime()));
+  const isGood = results.every(({ outcome }) => outcome === "passed");
   if (isGood) rmSync(folder, { recursive: true });
   else process.exitCode = signal.aborted ? 130 : 1;
 }

@@ -5,6 +5,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { openCpuCounter } from "./count-cpu.mjs";
 
 const LIMIT_DEFAULT_SECONDS = 2400;
 const KILL_AFTER_MS = 30_000;
@@ -14,6 +15,7 @@ const FAILURE = /^ +(FAILED|BROKEN): |^[\w-]+: .*FAILED(: |$)|NOT GOOD|^== \S+ .
 export const COUNTS = /^(\d+) passed, (\d+) failed$/;
 // With the trap, the shell outlives a signal until its command has cleaned up.
 const TIMED = 'trap : TERM; "$@"; status=$?; times >"$0"; exit $status';
+const COUNTED = '{ echo $$ >"$0"; } 2>/dev/null; exec "$@"';
 // Linux shares the processors among sessions first, so `nice` alone would change nothing.
 const IDLY = '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"';
 
@@ -25,7 +27,12 @@ export async function runPart(part, { folder, signal, onFailure }) {
   const { name, command, uses, limitSeconds = LIMIT_DEFAULT_SECONDS } = part;
   const log = join(folder, `${name.replaceAll("/", "-")}.log`);
   const output = openSync(log, "a");
-  const argv = "idleCores" in uses ? ["bash", "-c", IDLY, "idly", ...command] : command;
+  const counter = openCpuCounter();
+  const argv = [
+    ...(counter === null ? [] : ["bash", "-c", COUNTED, counter.procs]),
+    ...("idleCores" in uses ? ["bash", "-c", IDLY, "idly"] : []),
+    ...command,
+  ];
   const startedAt = performance.now();
   const child = spawn("bash", ["-c", TIMED, `${log}.times`, ...argv], {
     detached: true,
@@ -46,7 +53,7 @@ export async function runPart(part, { folder, signal, onFailure }) {
   follow();
   const lines = readFileSync(log, "utf8").trimEnd().split("\n");
   const seconds = (performance.now() - startedAt) / 1000;
-  const cpuSeconds = takeCpuSeconds(`${log}.times`);
+  const cpuSeconds = Math.max(takeCpuSeconds(`${log}.times`), counter?.close() ?? 0);
   return { name, log, lines, failures, seconds, cpuSeconds, ...judge(part, lines, problem) };
 }
 
@@ -85,7 +92,7 @@ function judge({ hasTests }, lines, problem) {
   return { outcome: "FAILED", why: problem ?? "exit 0", passed, failed: Math.max(1, failed) };
 }
 
-/** The sum of the shell's `times`. It misses daemons, because nobody waits for them. */
+/** The sum of the shell's `times`, which needs no root but misses daemons. */
 function takeCpuSeconds(file) {
   if (!existsSync(file)) return 0;
   const times = [...readFileSync(file, "utf8").matchAll(/(\d+)m(\d+)[.,](\d+)s/g)];

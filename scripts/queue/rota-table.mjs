@@ -1,0 +1,77 @@
+// The parts of continuous integration that take turns. Every other part runs every time.
+
+/** Each part is listed under one turn, and the turns take about equally long. */
+export const TURN_COUNT = 5;
+
+/** What an upgrade from an older release needs, and the one from the last release does not show. */
+const OLDER_RELEASES = [
+  "agent/core/model/configuration/newer-members.ts",
+  "agent/wire/packets/seal.ts",
+  "agent/wire/packets/token-packet.ts",
+  "packaging/deb/postinst",
+  "packaging/deb/prerm",
+  "packaging/keep-members",
+  "packaging/restart-agent",
+  "resource-agents/drain-state/older-files.ts",
+  "test/long/systemd/replace-package.ts",
+];
+const SIMULATED = ["agent/core", "agent/driver", "agent/wire", "test/sim"];
+const SCHEDULER = ["agent/core/scheduler", "test/quick/scheduler/oracle"];
+const EXPORT = ["ctl/cib-xml", "xml", "test/long/cib-export"];
+const IMPORT = "ctl/cluster-import";
+const TOOLS = ["ctl/pacemaker-tools", "packaging/pacemaker-tools"];
+const PATHS = ["resource-agents/ipaddr2/paths", "test/lab/networks"];
+const HOST_TOOLS = ["resource-agents/nft", "agent/shell/self-test", "agent/shell/ip-batch.ts"];
+
+const part = (turn, name, subject) => ({ name, turn, subject });
+/** A lab file belongs to its own subject. */
+const lab = (turn, name, subject) =>
+  part(turn, `lab/${name}`, [`test/lab/${name}.test.ts`, ...subject]);
+const example = (turn, name) => lab(turn, `examples/${name}`, ["examples"]);
+
+/** A part runs in its `turn`, and in every turn while a path of its `subject` has changed. */
+export const ROTA = [
+  part(1, "upgrades/32dc421", OLDER_RELEASES),
+  part(1, "sim-hours", SIMULATED),
+  lab(1, "pair/mon", ["ctl/commands/mon-commands.ts", "ctl/commands/live-page.ts", "ctl/terminal"]),
+  lab(1, "pair/cib", ["ctl/cib-xml"]),
+
+  part(2, "upgrades/75a1bef8", OLDER_RELEASES),
+  lab(2, "pair/host-programs", [...HOST_TOOLS, "resource-agents/find-program.ts"]),
+  lab(2, "pair/fips", ["agent/wire/packets/seal.ts", "agent/wire/files/join-token.ts"]),
+  lab(2, "pair/node-health", ["resource-agents/healthcpu", "resource-agents/sysinfo"]),
+  lab(2, "pair/connectivity", ["resource-agents/ping"]),
+  lab(2, "pair/alerts", [
+    "agent/core/agent/alerts",
+    "agent/alert-program.ts",
+    "agent/shell/run-alert.ts",
+  ]),
+  lab(2, "pair/optional-parts", [
+    "agent/shell/fault-boundary.ts",
+    "agent/core/agent/checks/optional-parts.ts",
+  ]),
+
+  part(3, "upgrades/34cac994", OLDER_RELEASES),
+  part(3, "oracle-A", SCHEDULER),
+  part(3, "oracle-B", SCHEDULER),
+  part(3, "cib-export", EXPORT),
+  lab(3, "pair/clones", ["agent/core/scheduler"]),
+  lab(3, "pair/standards", ["resource-agents/external"]),
+
+  part(4, "upgrades/f7565553", OLDER_RELEASES),
+  part(4, "sim", SIMULATED),
+  lab(4, "pair/beside-keepalived", [IMPORT, "resource-agents/track", "resource-agents/notify"]),
+  lab(4, "pair/keepalived", [IMPORT]),
+  lab(4, "pair/import", [IMPORT]),
+  lab(4, "pair/consumers/consumers", TOOLS),
+  lab(4, "pair/drill", ["ctl/drill", "agent/core/agent/drill", "agent/shell/drill-faults.ts"]),
+
+  part(5, "upgrades/95316526", OLDER_RELEASES),
+  lab(5, "pair/cockpit", ["cockpit"]),
+  lab(5, "pair/network-api", [...PATHS, "resource-agents/ipaddr2/api-address.ts"]),
+  lab(5, "pair/network-probe", PATHS),
+  lab(5, "pair/network-routed", [...PATHS, "resource-agents/route"]),
+  ...["cluster-scripts", "co-browse", "orchestration", "recording", "web-engagement"].map((name) =>
+    example(5, name),
+  ),
+];
