@@ -31,7 +31,7 @@ const EVERY_TIME = [
   ...["host/others", "packets"],
   ...["access", "certificates", "deploy-content", "deploy-edits", "reports"].map(labPair),
   // What releases stored; the quick tests have the rest.
-  ...["released-backup"].map(labPair),
+  ...["released-backup", "released-site"].map(labPair),
 ];
 
 function labPair(name: string): string {

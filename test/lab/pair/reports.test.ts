@@ -6,32 +6,33 @@ import {
   openPair,
   type Pair,
   run,
+  startBoth,
+  stopBoth,
   untilServedBy,
-  untilServing,
+  untilTrue,
   whoServes,
 } from "./pair.ts";
 import { startEachTestSettled } from "./starting-state.ts";
 
 const PASSWORD = "hunter2-and-more";
 
-suite("pair: lbctl report", function () {
+suite("pair: lbctl report, and the recordings", function () {
   this.timeout(240_000);
   let pair: Pair;
 
   suiteSetup(async () => {
     pair = await openPair();
     await formGuidePair(pair);
+    const create = "resource create keeper ocf:heartbeat:Dummy --force --wait";
+    await must(pair.first, `lbctl ${create} passwd=${PASSWORD}`);
   });
   startEachTestSettled(() => pair);
   suiteTeardown(async () => {
     await pair?.lab.close();
   });
 
-  test("has what both nodes know, up to now, for root alone and without passwords", async () => {
-    const active = await untilServing(pair);
-    const standby = pair.lab.peerOf(active);
-    const create = "resource create keeper ocf:heartbeat:Dummy --force --wait";
-    await must(active, `lbctl ${create} passwd=${PASSWORD}`);
+  test("a report has what both nodes know, up to now, for root alone and without passwords", async () => {
+    const standby = pair.lab.peerOf(pair.lab.host(await whoServes(pair)));
     const said = await must(standby, "lbctl report --to /tmp/both.tar.gz");
     assert.match(
       said,
@@ -45,7 +46,7 @@ suite("pair: lbctl report", function () {
       for (const file of ["agent.log", "cib.json", "cluster.yaml", "status.txt", "versions.txt"]) {
         assert.ok(files.split("\n").includes(file), `${name}: ${file} among\n${files}`);
       }
-      // The change above is in it, although a recording is written some time later.
+      // The new resource is in it, although a recording is written some time later.
       await must(standby, `grep -q keeper ${folder}/*.rec`);
       assert.match(await must(standby, `lb-agent replay ${folder}/*.rec`), /all decided the same/);
     }
@@ -55,7 +56,28 @@ suite("pair: lbctl report", function () {
     assert.equal((await run(standby, `grep -rl -e '${key.trim()}' /tmp/both`)).status, 1);
   });
 
-  test("has what this node knows when the other one is gone, and without its agent", async () => {
+  test("after a failover the recordings of both nodes are replayed without a difference", async () => {
+    const active = pair.lab.host(await whoServes(pair));
+    const standby = pair.lab.peerOf(active);
+    await active.crash();
+    await untilServedBy(pair, standby.name);
+    await active.boot();
+    await startBoth(pair);
+    await stopBoth(pair);
+    for (const host of pair.lab.hosts) {
+      const all = "for file in /var/log/lb-cluster/*.rec; do lb-agent replay $file || exit; done";
+      const said = await must(host, all);
+      assert.match(said, /all decided the same/);
+      const text = await must(host, "cat /var/log/lb-cluster/*.rec");
+      assert.ok(!text.includes(PASSWORD), `${host.name}: a recording has a password`);
+    }
+    const takeover = await must(standby, "cat /var/log/lb-cluster/*.rec");
+    assert.match(takeover, /run webserver start/);
+    await startBoth(pair);
+    await untilTrue("the pair serves again", async () => (await whoServes(pair)) !== "");
+  });
+
+  test("a report has what this node knows when the other one is gone, and without its agent", async () => {
     const active = pair.lab.host(await whoServes(pair));
     const standby = pair.lab.peerOf(active);
     await active.crash();
