@@ -73,6 +73,7 @@ export {
 export { coversPath, findInnermost, fitsPattern, isWithin } from "./path-patterns.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export { isSameJson, rememberByText, rememberFor, rememberRecent } from "./remember.ts";
+export { type RsyncCopy, renderRsync } from "./rsync-line.ts";
 export type { RuntimeEntry, RuntimeItem } from "./runtime-state.ts";
 export {
   hasLogField,

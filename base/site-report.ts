@@ -23,6 +23,7 @@ export type UncomparedReason =
   | "system"
   | "ignored"
   | "one-host"
+  | "foreign-link"
   | "refused"
   | "older-peer"
   | "unknown"
@@ -59,6 +60,8 @@ export interface SiteDifference {
   readonly isOtherKind?: true;
   /** The path leads through a link on one host, and through a folder on the other. */
   readonly isThroughLink?: true;
+  /** The hosts on which a folder above its item keeps other users out. */
+  readonly closedOn?: readonly ("here" | "there")[];
   /** For a link: the real paths of the items that it leads to on each host. */
   readonly targets?: { readonly here: readonly string[]; readonly there: readonly string[] };
   /** The mount point of a network file system that one host lacks. */

@@ -7,7 +7,7 @@ import type { SiteReport } from "../../base/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import { SiteComparer } from "../../site/drift/index.ts";
 import type { ScanInput } from "../../site/drift/scan-site.ts";
-import { listSharedMounts } from "../../site/files/real-paths.ts";
+import { listSharedMounts } from "../../site/inventory/shared-mounts.ts";
 import { describeSite } from "../../site/inventory/site-source.ts";
 import {
   type AgentState,

@@ -21,7 +21,7 @@ import {
   renewalFileOf,
 } from "../../resource-agents/certbot/index.ts";
 import { describeCertificate, readCertificates } from "../../resource-agents/host-checks/index.ts";
-import { listSharedMounts } from "../../site/files/real-paths.ts";
+import { listSharedMounts } from "../../site/inventory/shared-mounts.ts";
 import { askCertificates } from "../commands/certificate-commands.ts";
 import type { Paths } from "../paths.ts";
 import type { Session } from "../session.ts";

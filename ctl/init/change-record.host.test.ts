@@ -1,19 +1,15 @@
 import assert from "node:assert/strict";
 import * as fs from "node:fs";
+import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
+import { listFiles } from "../../site/files/former-files.ts";
+import { REMOVED_FOLDER } from "../commands/cluster/join-cluster.ts";
 import { readPaths } from "../paths.ts";
 import type { Session } from "../session.ts";
 import { carryOut } from "./carry-out.ts";
-import {
-  BROUGHT,
-  listFiles,
-  noteBegun,
-  REMOVED_FOLDER,
-  readRecord,
-  undoEntry,
-} from "./change-record.ts";
+import { BROUGHT, noteBegun, readRecord, undoEntry } from "./change-record.ts";
 import { command, type InitStep } from "./plan-steps.ts";
 
 const CHANGE =
@@ -53,6 +49,26 @@ suite("init: the record of changes", () => {
     const removed = join(session.paths.lib, REMOVED_FOLDER, site, "more/key");
     assert.equal(fs.readFileSync(removed, "utf8"), "key\n");
     assert.deepEqual(readRecord(session.paths)?.entries, []);
+  });
+
+  test("an undo removes nothing through a link that has replaced a folder", async () => {
+    for (const folder of [join(site, "media"), join(home, "share")]) {
+      fs.mkdirSync(folder);
+      fs.writeFileSync(join(folder, "logo"), folder);
+    }
+    fs.utimesSync(join(site, "media/logo"), 1000, 1000);
+    const before = listFiles([site, join(home, "share")]);
+    await carryOut(session, [step("rm -r media; ln -s ../share media")]);
+    await undoEntry(session, BROUGHT);
+    assert.deepEqual(listFiles([site, join(home, "share")]), before);
+    assert.equal(fs.statSync(join(site, "media/logo")).mtimeMs, 1_000_000);
+  });
+
+  test("a socket among the files stops nothing", async () => {
+    const server = createServer().listen(join(site, "socket"));
+    await carryOut(session, [step(CHANGE)]).finally(() => server.close());
+    await undoEntry(session, BROUGHT);
+    assert.equal(fs.readFileSync(join(site, "a"), "utf8"), "a");
   });
 
   test("files that somebody has changed since stay as they are", async () => {

@@ -4,10 +4,10 @@
  */
 
 import { createHash } from "node:crypto";
-import * as fs from "node:fs";
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
+import { REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
 import {
   type FixStep,
   hasShape,
@@ -17,19 +17,25 @@ import {
   VALUES,
   type ValueOf,
 } from "../../agent/core/model/index.ts";
-import { codeOf, parseJson } from "../../base/index.ts";
+import { parseJson } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
+import {
+  copyFormer,
+  type Listing,
+  listChanged,
+  listFiles,
+  restoreFormer,
+} from "../../site/files/former-files.ts";
+import { toStop } from "../../site/files/stopped.ts";
 import { commandLine } from "../command-line.ts";
-import { BACKUP_ENDING } from "../commands/cluster/join-cluster.ts";
+import { BACKUP_ENDING, REMOVED_FOLDER } from "../commands/cluster/join-cluster.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import { replaceFile } from "../host/cluster-texts.ts";
-import { runHost } from "../host/run-host.ts";
 import type { Paths } from "../paths.ts";
+import { renderCause } from "../render/render-deployment.ts";
 import { openSession, type Session } from "../session.ts";
 import type { InitStep } from "./plan-steps.ts";
 
-/** In the state folder: the files that `cluster destroy` took off the host. They outlive it. */
-export const REMOVED_FOLDER = "removed-files";
 /** The key of the entry for the files that a join or a restore brings. */
 export const BROUGHT = "brought files";
 const LISTING = "listing.json";
@@ -93,7 +99,7 @@ export function noteBegun(paths: Paths, step: Omit<InitStep, "text" | "run"> & {
   if (files.length > 0 && isOutdated) {
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(paths.lib, { recursive: true, mode: 0o750 });
-    copyInto(folder, files);
+    onFiles(() => copyFormer(folder, files));
     replaceFile(join(folder, LISTING), JSON.stringify(listFiles(files)), 0o600);
   }
   const all = [...(known?.undo ?? []), ...undo.map(({ words }) => words)];
@@ -140,20 +146,36 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
   }
   await tryEach({ terminal }, entry.undo);
   if (mayRestore) {
-    const [before, now] = [readListing(folder), listFiles(entry.files)];
-    const lost = listChanged(before, now).filter((path) => now[path]?.startsWith("file"));
-    if (key === BROUGHT && lost.length > 0) {
-      // The other host may be gone, and these the last copies.
-      copyInto(join(paths.lib, REMOVED_FOLDER), lost);
-      terminal.out(`The files that the join had brought are in ${join(paths.lib, REMOVED_FOLDER)}`);
-    }
-    restoreFiles(folder, before, now);
+    // The other host may be gone, and the files that it has brought the last copies.
+    const keptFolder = key === BROUGHT ? join(paths.lib, REMOVED_FOLDER) : null;
+    const former = { folder, listing: readListing(folder), tops: entry.files };
+    if (onFiles(() => restoreFormer(former, keptFolder)))
+      terminal.out(`The files that the join had brought are in ${keptFolder}`);
     await tryEach({ terminal }, entry.reload);
   } else if (entry.files.length > 0 && entry.undo.length === 0) {
     terminal.out(`Left in place, because it has changed since: ${entry.files[0]}`);
   }
   changeRecord(paths, ({ entries }) => ({ entries: entries.filter((one) => one.key !== key) }));
   rmSync(folder, { recursive: true, force: true });
+}
+
+/** Saves the copies that joins and deployments have kept, before the state folder is emptied. */
+export function saveKeptFiles({ paths, terminal }: Session): void {
+  const kept = join(paths.lib, REVISIONS_FOLDER, "kept");
+  if (!existsSync(kept)) return;
+  const time = new Date().toISOString().replace(/[-:]|\..*/g, "");
+  const folder = join(paths.lib, REMOVED_FOLDER, `replaced-${time}`);
+  mkdirSync(dirname(folder), { recursive: true, mode: 0o700 });
+  renameSync(kept, folder);
+  terminal.out(`The files that the join and deployments had replaced here are in ${folder}`);
+}
+
+function onFiles<Result>(work: () => Result): Result {
+  try {
+    return work();
+  } catch (error) {
+    throw failed(renderCause(toStop(error, "this host"), ""));
+  }
 }
 
 /** Runs all commands, with a warning for each that fails. True: none has. */
@@ -229,81 +251,11 @@ function copiesOf({ lib }: Paths, key: string): string {
   return join(lib, `before-${digest(key).slice(0, 12)}${BACKUP_ENDING}`);
 }
 
-// Copies of files from before a step, and the way back to them.
-
-/** Kind, content, mode and owner of each file, link and folder, by its path. */
-type Listing = Readonly<Record<string, string>>;
-
-/** Lists these files and folders, and all below them. Links are not followed. */
-export function listFiles(tops: readonly string[]): Listing {
-  const found: Record<string, string> = {};
-  const visit = (path: string): void => {
-    const stat = fs.lstatSync(path, { throwIfNoEntry: false });
-    if (stat === undefined) return;
-    const access = `${stat.mode} ${stat.uid} ${stat.gid}`;
-    if (stat.isSymbolicLink()) found[path] = `link ${fs.readlinkSync(path)}`;
-    if (stat.isFile()) found[path] = `file ${access} ${digest(fs.readFileSync(path))}`;
-    if (!stat.isDirectory()) return;
-    found[path] = `folder ${access}`;
-    for (const name of fs.readdirSync(path).sort()) visit(join(path, name));
-  };
-  for (const top of tops) visit(top);
-  return found;
-}
-
-function digest(content: string | Buffer): string {
-  return createHash("sha256").update(content).digest("hex");
-}
-
-/** The paths at which two listings differ, each folder before its files. */
-function listChanged(one: Listing, other: Listing): readonly string[] {
-  return Object.keys({ ...one, ...other })
-    .filter((path) => one[path] !== other[path])
-    .sort();
-}
-
-/** Copies files below a folder that only root may enter, with their owners and labels. */
-function copyInto(folder: string, paths: readonly string[]): void {
-  fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const present = paths.filter((path) => fs.lstatSync(path, { throwIfNoEntry: false }));
-  // Some releases of cp fail with `--parents` and a full path.
-  const words = ["-a", "--parents", "-t", folder, "--", ...present.map((path) => path.slice(1))];
-  if (present.length > 0) must("env", ["--chdir=/", "cp", ...words]);
-  must("find", [folder, "!", "-type", "l", "-exec", "sync", "{}", "+"]);
+function digest(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
 }
 
 /** The highest folder above a file that does not exist yet, or else the file. */
 export function topOf(path: string): string {
-  return fs.existsSync(dirname(path)) ? path : topOf(dirname(path));
-}
-
-/** Makes the files as they were. It can be repeated. */
-function restoreFiles(folder: string, before: Listing, now: Listing): void {
-  const changed = listChanged(before, now);
-  const isFolder = (listing: Listing, path: string) => listing[path]?.startsWith("folder") === true;
-  for (const path of changed.toReversed()) {
-    if (!isFolder(now, path)) fs.rmSync(path, { force: true });
-    else if (!isFolder(before, path)) removeIfEmpty(path);
-  }
-  for (const path of changed.filter((one) => before[one] !== undefined)) {
-    fs.mkdirSync(isFolder(before, path) ? path : dirname(path), { recursive: true });
-    if (isFolder(before, path)) {
-      const { mode, uid, gid } = fs.statSync(folder + path);
-      fs.chownSync(path, uid, gid);
-      fs.chmodSync(path, mode);
-    } else must("cp", ["-a", "-T", "--", folder + path, path]);
-  }
-}
-
-function removeIfEmpty(path: string): void {
-  try {
-    fs.rmdirSync(path);
-  } catch (error) {
-    if (codeOf(error) !== "ENOTEMPTY") throw error;
-  }
-}
-
-function must(program: string, words: readonly string[]): void {
-  const { isDone, said } = runHost(program, words);
-  if (!isDone) throw failed(said);
+  return existsSync(dirname(path)) ? path : topOf(dirname(path));
 }

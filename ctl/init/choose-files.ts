@@ -9,7 +9,7 @@ import { findEdited, findPackages } from "../../resource-agents/find-packages.ts
 import { listFolder, readLink, readText, statOf } from "../../resource-agents/host-checks/index.ts";
 import { expandGlob } from "../../resource-agents/server-process/expand-glob.ts";
 import { openWriteTest, STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
-import { WELCOME_PAGES } from "../../site/files/digest-file.ts";
+import { WELCOME_PAGES } from "../../site/drift/digest-file.ts";
 import { COPIED_MAX, type SiteSource, takeInventory } from "../../site/inventory/index.ts";
 
 /** Files of the host rather than of the balancer. */

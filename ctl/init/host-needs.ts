@@ -5,7 +5,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { NOT_OF_A_SERVER } from "../../base/index.ts";
+import { NOT_OF_A_SERVER, renderRsync } from "../../base/index.ts";
 import { findEdited, findPackages } from "../../resource-agents/find-packages.ts";
 import {
   listFolder,
@@ -16,13 +16,9 @@ import {
   readText,
   statOf,
 } from "../../resource-agents/host-checks/index.ts";
-import {
-  type InventoryItem,
-  lstatOf,
-  openResolver,
-  SEED_MAX,
-  takeInventory,
-} from "../../site/inventory/index.ts";
+import { lstatOf, openClosedTest, openResolver } from "../../site/files/real-paths.ts";
+import { walk } from "../../site/files/walk.ts";
+import { type InventoryItem, SEED_MAX, takeInventory } from "../../site/inventory/index.ts";
 import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
 import { isIncludable, listOwnFiles, listTooLarge, withoutPackaged } from "./choose-files.ts";
@@ -144,10 +140,14 @@ function listCopied({ source }: FoundServer): readonly string[] {
     (one) => one.notCopied === null || (scope.data.includes(one.path) && isSeeded(one)),
   );
   const others = new Set(items.map(({ path }) => path));
-  const found = tops.map(({ path }) => path);
-  for (const folder of found) {
-    const names = lstatOf(folder)?.isDirectory() ? listFolder(folder) : [];
-    for (const name of names) if (!others.has(join(folder, name))) found.push(join(folder, name));
+  const found: string[] = [];
+  for (const { path: top } of tops) {
+    const visit = (path: string, held: string) => {
+      if (path !== top && others.has(path)) return "pass";
+      found.push(path);
+      return lstatOf(held)?.isDirectory() ? "enter" : "pass";
+    };
+    walk(top, { visit, onUnread: () => "pass" });
   }
   return found;
 }
@@ -177,12 +177,10 @@ function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
     const places = paths
       .map(openResolver(() => false))
       .flatMap(({ real, links }) => [real, ...links]);
-    const command = commandLine([
-      "rsync",
-      "-acR",
-      ...new Set(places),
-      peer.includes(":") ? `[${peer}]:/` : `${peer}:/`,
-    ]);
+    const isBehindClosed = places.some(openClosedTest());
+    // The other host's layout is not known yet.
+    const copying = { paths: [...new Set(places)], isBehindClosed, keepsLinks: isBehindClosed };
+    const command = renderRsync({ ...copying, to: peer });
     return note(paths, `${why}; to copy it`).map((one) => ({ ...one, command }));
   };
   return [

@@ -1,6 +1,7 @@
 /** What a deployment leaves as each host has it, with the command that would copy it. */
+
 import type { KeptContent, LeftAlone, SkippedContent } from "../../agent/core/deployment/index.ts";
-import { groupBy, shellWord, visibleLine } from "../../base/index.ts";
+import { groupBy, renderRsync, shellWord, visibleLine } from "../../base/index.ts";
 
 const PATHS_SHOWN = 5;
 
@@ -60,11 +61,17 @@ export function renderInclude(id: string, value: string): string {
 }
 
 function renderSkipped(
-  { path, why, differing }: SkippedContent,
+  { path, why, differing, isBehindClosed }: SkippedContent,
   { peer, included }: LeftAlone,
   id: string,
 ) {
-  const copy = `  If this host has the newer files: rsync -acR ${shellWord(path)} ${peer}:/`;
+  const line = renderRsync({
+    to: peer,
+    paths: [path],
+    isBehindClosed,
+    keepsLinks: isBehindClosed === true,
+  });
+  const copy = `  If this host has the newer files: ${line}`;
   switch (why) {
     case "changing":
       return [`Not copied, because it was being written: ${path}`];

@@ -23,8 +23,7 @@ import {
 } from "../../resource-agents/host-checks/index.ts";
 import { expandGlob } from "../../resource-agents/server-process/expand-glob.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
-import { openResolver } from "../files/real-paths.ts";
-import { realOf } from "../files/scan-files.ts";
+import { openResolver, realOf } from "../files/real-paths.ts";
 import type { BundleState, NamedCertificate } from "../plan/certificate-exchange.ts";
 
 /** The folders in which dehydrated and acme.sh keep the state of one certificate. */

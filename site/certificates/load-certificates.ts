@@ -3,7 +3,7 @@
 import { renderProblem } from "../../agent/core/model/index.ts";
 import { areUnchanged, readText } from "../../resource-agents/host-checks/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
-import { realOf } from "../files/scan-files.ts";
+import { realOf } from "../files/real-paths.ts";
 import type { Bundle } from "./bundles.ts";
 import type { LocalSite } from "./survey-certificates.ts";
 import { openRevisions } from "./versions.ts";

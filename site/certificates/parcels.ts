@@ -10,11 +10,10 @@ import { isWithin } from "../../base/index.ts";
 import { RENEWAL_FOLDER, withoutPause } from "../../resource-agents/certbot/index.ts";
 import { readText, statOf } from "../../resource-agents/host-checks/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
-import { checkExposure } from "../files/parent-folders.ts";
-import { putFiles } from "../files/put-files.ts";
-import { openResolver } from "../files/real-paths.ts";
+import { checkPutting, putFiles } from "../files/put-files.ts";
+import { openResolver, realOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
-import { realOf, scanFiles } from "../files/scan-files.ts";
+import { scanFiles } from "../files/scan-files.ts";
 import { Stopped } from "../files/stopped.ts";
 import { changeDuties } from "./record.ts";
 
@@ -69,7 +68,7 @@ export function installParcel(
   const paths = [...files.map(({ path }) => path), ...parcel.gone];
   const barred = paths.find((path) => closed.some((folder) => isWithin(path, folder)));
   if (barred !== undefined) throw new Stopped("notAllowed", barred);
-  checkExposure(files);
+  checkPutting({ scope: parcel.scope, files }, scanFiles(parcel.scope, paths).files);
   changeDuties(store, { isUnfinished: true });
   store.writeNamed(OPEN_CERTIFICATES, parcel);
   finishInstalling(store);

@@ -14,8 +14,9 @@ import { type Files, readText } from "../files/read-changes.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { ACME_STATE } from "../inventory/index.ts";
-import { diffContent, isSameEntry } from "../plan/content-changes.ts";
+import { diffContent } from "../plan/content-changes.ts";
 import { listAbove } from "../plan/content-layout.ts";
+import { isSameEntry } from "../plan/three-way.ts";
 import { readChoices } from "./record.ts";
 
 const LINKS_MAX = 8;

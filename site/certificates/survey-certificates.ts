@@ -13,7 +13,7 @@ import {
 } from "../../resource-agents/certbot/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import { type Host, serverOf } from "../deploy/deploy-host.ts";
-import { realOf } from "../files/scan-files.ts";
+import { realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import type { BundleState, SettingsState } from "../plan/certificate-exchange.ts";
 import { type Bundle, isLineage, listBundles, parseNamed, readBundle, sha256 } from "./bundles.ts";

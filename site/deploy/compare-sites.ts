@@ -22,7 +22,7 @@ import {
 import { addressFamily, isWithin, looksLikeAction } from "../../base/index.ts";
 import { listFolder, readText as readFile } from "../../resource-agents/host-checks/index.ts";
 import { readText } from "../files/read-changes.ts";
-import { realOf } from "../files/scan-files.ts";
+import { realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { diffContent, toFileChange } from "../plan/content-changes.ts";
 import { ask, fetchObjects, type Host, type Survey } from "./deploy-host.ts";

@@ -1,11 +1,10 @@
 /** The part of a host's steps that concerns content, and the state that both hosts have. */
 
 import { type FileEntry, isData, listChanges } from "../../agent/core/deployment/index.ts";
-import { checkContent, putContent } from "../files/content-files.ts";
-import { checkExposure } from "../files/parent-folders.ts";
-import { findOwners } from "../files/put-files.ts";
+import { recordCommonState } from "../drift/baseline.ts";
+import { checkContent, locateContent, putContent } from "../files/content-files.ts";
 import { listContents } from "../files/revision-store.ts";
-import { recordCommonState } from "../inventory/index.ts";
+import { checkWriting } from "../files/write-entries.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
 import { fetchObjects, type Host, type Plan } from "./deploy-host.ts";
 import { type ContentPlan, NO_CONTENT } from "./plan-content.ts";
@@ -23,8 +22,8 @@ export async function prepareContent(host: Host, plan: Plan): Promise<readonly F
     host,
     listContents([...written, ...changes.flatMap(({ from }) => from ?? [])]),
   );
-  findOwners(written);
-  if (!plan.wish.isForced) checkExposure(written);
+  const [files, locate] = [[...listFolders(host, plan), ...written], locateContent(content.layout)];
+  checkWriting({ written, files, locate, mayExpose: plan.wish.isForced });
   return written;
 }
 
@@ -34,7 +33,13 @@ export function putOwnContent(host: Host, plan: Plan): boolean {
   if (plan.content === undefined || changes.length === 0) return false;
   const known = [...readCommon(host, plan.resource).values()];
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
-  return putContent(host.store, plan.content.layout, changes, { known, keptFolder });
+  const keeping = {
+    known,
+    keptFolder,
+    folders: listFolders(host, plan),
+    mayExpose: plan.wish.isForced,
+  };
+  return putContent(host.store, plan.content.layout, changes, keeping).isKept;
 }
 
 /** Takes back what `putOwnContent` has done, however far that got. */
@@ -43,7 +48,7 @@ export function undoContent(host: Host, plan: Plan): void {
   if (plan.content === undefined || changes.length === 0) return;
   const known = changes.flatMap(({ from }) => from ?? []);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
-  putContent(host.store, plan.content.layout, changes, { known, keptFolder });
+  putContent(host.store, plan.content.layout, changes, { known, keptFolder, mayExpose: true });
 }
 
 /** A comparison may have seen the new content on both hosts, and take its undo for an edit. */
@@ -68,6 +73,12 @@ export function commitContent(host: Host, plan: Plan): void {
     [...files.filter(({ path }) => !hosts.some(({ scope }) => isData(scope, path))), ...common],
     [...dropped.map(({ path }) => path), ...removed],
   );
+}
+
+/** A leader of release 0.5.0 names only the folders that are the same on both hosts. */
+function listFolders(host: Host, plan: Plan): readonly FileEntry[] {
+  const { folders, common } = readContentPlan(host, plan);
+  return folders ?? common.filter(({ kind }) => kind === "folder");
 }
 
 function listOwn(host: Host, plan: Plan): readonly ContentChange[] {

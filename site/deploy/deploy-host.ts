@@ -24,10 +24,13 @@ import { findPackages } from "../../resource-agents/find-packages.ts";
 import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
 import type { ServerNeeds } from "../../resource-agents/server-process/server-files.ts";
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
+import { recordCommonState } from "../drift/baseline.ts";
 import { checkContent, scanContent, storeContent } from "../files/content-files.ts";
-import { digestFile, listContents, type RevisionStore, withOpen } from "../files/revision-store.ts";
+import { digestFile } from "../files/read-entry.ts";
+import { inFolder, placeOf, withOpen } from "../files/real-paths.ts";
+import { listContents, type RevisionStore } from "../files/revision-store.ts";
 import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
-import { recordCommonState, type SiteSource } from "../inventory/index.ts";
+import type { SiteSource } from "../inventory/index.ts";
 import type { ContentLayout, HostContent } from "../plan/content-layout.ts";
 import type { AgentLink } from "./agent-link.ts";
 import { listUsedPages } from "./ejecting-pages.ts";
@@ -340,7 +343,7 @@ async function survey(host: Host, asked: Requests["survey"][0]): Promise<Survey>
   const digests = [...outside.values()]
     .filter((path) => fs.statSync(path).isFile() && !isExcluded(scope, path))
     .filter((path) => !host.closed.some((folder) => isWithin(path, folder)))
-    .map((path) => [path, digestFile(fs.realpathSync(path))]);
+    .map((path) => [path, inFolder(placeOf(path), digestFile)]);
   const exits = findFiles(
     scope,
     needed.map(({ path }) => path),

@@ -14,7 +14,7 @@ import {
 import { isSafeToProbe } from "../../agent/core/service-watch/index.ts";
 import { makeLogScanner, type ServedParts } from "../../base/index.ts";
 import { statOf } from "../../resource-agents/host-checks/index.ts";
-import { withOpen } from "../files/revision-store.ts";
+import { withOpen } from "../files/real-paths.ts";
 
 /** The end of an access log that is searched for successful requests. */
 const TAIL_BYTES = 256 * 1024;

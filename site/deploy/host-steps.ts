@@ -25,8 +25,7 @@ import { type Command, renderProblem } from "../../agent/core/model/index.ts";
 import { codeOf } from "../../base/index.ts";
 import { stampFiles } from "../../resource-agents/host-checks/index.ts";
 import { withRenewals } from "../certificates/renewals.ts";
-import { checkExposure } from "../files/parent-folders.ts";
-import { checkFiles, checkSpace, putFiles } from "../files/put-files.ts";
+import { checkFiles, checkPutting, checkSpace, putFiles } from "../files/put-files.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
 import {
@@ -68,15 +67,13 @@ export async function prepare(context: StepContext): Promise<void> {
     await fetchRevision(host, digest);
   }
   const files = store.readFiles(plan.revision.files);
-  checkFiles(scope, files);
-  if (!plan.wish.isForced) checkExposure(files);
-  // An undo that could not be done would be repeated for ever.
-  checkFiles(scope, store.readFiles(own.fallback));
-  const changed = new Set(listChanges(store.readFiles(own.files), files).map(({ path }) => path));
+  const putting = { scope, files, mayExpose: plan.wish.isForced };
   const written = [
-    ...files.filter(({ path }) => changed.has(path)),
+    ...checkPutting(putting, store.readFiles(own.files)),
     ...(await prepareContent(host, plan)),
   ];
+  // An undo that could not be done would be repeated for ever.
+  checkFiles(scope, store.readFiles(own.fallback));
   checkSpace(
     store,
     written.filter(({ kind }) => kind === "file"),
@@ -178,11 +175,14 @@ function replaceFiles(
   const judged = [before, plan.revision.files].flatMap((one) =>
     store.readFiles(store.has(one) ? one : ""),
   );
+  const isUndo = deployment.stop !== null;
   const putting = {
     scope,
     files: withRenewals(store, scope, store.readFiles(digest), judged),
     gone,
     known,
+    mayExpose: isUndo || plan.wish.isForced,
+    surveyed: { files: judged, onEdit: isUndo ? "leave" : "stop" } as const,
   };
   const isFirst = host.node !== deployment.leader && store.readList(plan.resource).inForce === 0;
   if (putFiles(store, { ...putting, keptFolder, isFirst }) || isKept) note("kept", keptFolder);
@@ -297,7 +297,14 @@ export async function serveDraft(host: Host, request: DeployRequest): Promise<De
       one.isSingle ? one.path : [],
     );
     const files = applyDraft(scanFiles(scope, singles).files, sides);
-    return putFiles(store, { scope, files, gone: [], known: sides.base, keptFolder });
+    return putFiles(store, {
+      scope,
+      files,
+      gone: [],
+      known: sides.base,
+      keptFolder,
+      mayExpose: true,
+    });
   };
   const kept = request.kind === "restore" && restore() ? keptFolder : "";
   const takenBack = drafts.takenBack.filter((one) => one !== draft);

@@ -13,7 +13,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
 import { readText } from "../files/read-changes.ts";
-import { realOf } from "../files/scan-files.ts";
+import { realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { ask, type Host, type Plan, type PlannedHost } from "./deploy-host.ts";
 import { listWithheld, mayRequest } from "./ejecting-pages.ts";

@@ -21,10 +21,11 @@ import { coversPath } from "../../base/index.ts";
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
 import { type Files, isRestartDue, readText, showChange } from "../files/read-changes.ts";
-import { realOf } from "../files/scan-files.ts";
+import { openClosedTest, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
-import { isSameEntry, toFileChange } from "../plan/content-changes.ts";
+import { toFileChange } from "../plan/content-changes.ts";
 import { listLostEdits } from "../plan/other-edits.ts";
+import { isSameEntry } from "../plan/three-way.ts";
 import {
   ask,
   fetchRevision,
@@ -222,7 +223,7 @@ function describeLeft(
   const own = new Set([here, there].flatMap(({ scope }) => scope.data ?? []));
   const skipped = [
     ...[...own].map((path) => ({ path, why: "writable", differing: null }) as const),
-    ...content.skipped,
+    ...content.skipped.map((one) => ({ ...one, isBehindClosed: openClosedTest()(one.path) })),
   ];
   const kept = { kept: content.kept.slice(0, NAMED_MAX), keptCount: content.kept.length };
   return {

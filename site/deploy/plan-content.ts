@@ -22,7 +22,6 @@ import {
   applyChanges,
   type ContentChange,
   diffContent,
-  isSameEntry,
   mergeContent,
   revertContent,
 } from "../plan/content-changes.ts";
@@ -32,6 +31,7 @@ import {
   joinLayouts,
   listOutermost,
 } from "../plan/content-layout.ts";
+import { isSameEntry } from "../plan/three-way.ts";
 import { ask, fetchObjects, fetchRevision, type Host } from "./deploy-host.ts";
 
 /** The layout, with the host that content is copied from and the other one. */
@@ -68,6 +68,8 @@ export interface ContentPlan {
   readonly removed: readonly string[];
   /** The common state of the changed paths before. */
   readonly former: readonly FileEntry[];
+  /** The source's entries that say who can reach the written files. */
+  readonly folders?: readonly FileEntry[];
 }
 
 export const NO_CONTENT: ContentPlan = {
@@ -193,6 +195,9 @@ export async function planContent(host: Host, request: ContentRequest): Promise<
   const isListed = (path: string) => findInnermost(tops, path) && !findInnermost(unlisted, path);
   return {
     changes,
+    folders: [...source.files.values(), ...source.data.values()].filter(
+      ({ kind, mode, parents }) => kind === "folder" && (parents !== undefined || !(mode & 0o001)),
+    ),
     former: Object.values(changes)
       .flat()
       .flatMap(({ path }) => common.get(path) ?? []),

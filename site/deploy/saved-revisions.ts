@@ -4,7 +4,6 @@
  */
 
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
 import {
   byPath,
@@ -16,9 +15,10 @@ import { isWithin } from "../../base/index.ts";
 import { withRole } from "../../resource-agents/server-process/site-path.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { checkContent, putContent, readContent, scanContent } from "../files/content-files.ts";
-import { checkExposure } from "../files/parent-folders.ts";
-import { checkFiles, putFiles } from "../files/put-files.ts";
+import { checkPutting, putFiles } from "../files/put-files.ts";
+import { readBytes } from "../files/read-entry.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
+import { scanFiles } from "../files/scan-files.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import { mergeContent } from "../plan/content-changes.ts";
 import { type ContentLayout, joinLayouts } from "../plan/content-layout.ts";
@@ -55,7 +55,7 @@ export function saveRevisions(store: RevisionStore, closed: readonly string[]) {
       return digest;
     };
     const files = withRenewals(store, scope, store.readFiles(known.files)).map((one) =>
-      one.kind === "file" ? { ...one, content: pack(readFileSync(store.placeOf(one))) } : one,
+      one.kind === "file" ? { ...one, content: pack(readBytes(store.placeOf(one)) ?? "") } : one,
     );
     const revision = {
       ...known,
@@ -94,11 +94,13 @@ export function restoreRevisions(
     const { number } = revision;
     const keeping = { known: [], keptFolder: store.keptFolder(resource, number) };
     const files = withRenewals(store, scope, store.readFiles(revision.files));
-    checkFiles(scope, files);
-    checkExposure([...files, ...(content?.files ?? [])]);
+    const singles = files.flatMap(({ path, isSingle }) => (isSingle ? path : []));
+    checkPutting({ scope, files }, scanFiles(scope, singles).files);
     const restoring = content && planRestore(content, { excluded: scope.excluded, closed });
+    const folders = content?.files ?? [];
     const copies = [
-      restoring && putContent(store, restoring.layout, restoring.changes, keeping),
+      restoring &&
+        putContent(store, restoring.layout, restoring.changes, { ...keeping, folders }).isKept,
       putFiles(store, {
         ...keeping,
         scope: withPresentData(scope),

@@ -1,16 +1,15 @@
 /** Turns the inventory of this host into the places that a deployment reads and writes. */
-import { dirname } from "node:path";
+
 import type { FileScope } from "../../agent/core/deployment/index.ts";
 import { fitsPattern, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { listParents } from "../../resource-agents/host-checks/index.ts";
 import { pathsOf, withRole } from "../../resource-agents/server-process/site-path.ts";
+import { isBeside, lstatOf, openResolver } from "../files/real-paths.ts";
 import {
   findTree,
   type Inventory,
   type InventoryItem,
-  lstatOf,
   openItemFinder,
-  openResolver,
   type SiteSource,
   takeInventory,
 } from "../inventory/index.ts";
@@ -73,9 +72,9 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
   const links = [...new Set([...roots, ...assumed])]
     .map(follow)
     .flatMap(({ real, links }) => links.map((link) => [link, real] as const));
-  const isBeside = (link: string): boolean =>
-    !["/", "/var"].includes(dirname(link)) && isWithin(follow(link).real, dirname(link));
-  const switches = [...new Set(links.map(([link]) => link))].filter(isBeside);
+  const switches = [...new Set(links.map(([link]) => link))].filter((link) =>
+    isBeside(link, follow(link).real),
+  );
   const own = source.configs.map(findTree);
   const included = inventory.scope.trees.map((path): IncludedPlace => {
     const { real, links } = follow(path);
@@ -87,11 +86,8 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
     const folder = [...listParents(path), path].findLast(isFolder) ?? "";
     return { path, real, links, folder, isContent: mayBeContent && (isKnown || isServed(item)) };
   });
-  // Root must not copy whatever another user points a link at.
-  const isTrusted = (link: string): boolean =>
-    [0, process.geteuid?.()].includes(lstatOf(link)?.uid) || isBeside(link);
   const unsafe = included
-    .filter(({ real, links }) => !links.every(isTrusted) || NOT_OF_A_SERVER.test(real))
+    .filter(({ real }) => NOT_OF_A_SERVER.test(real))
     .map(({ real }): LeftContent => ({ path: real, why: "unsafe" }));
   return {
     places: [...included, ...listInnerRoots(inventory, included)],

@@ -9,6 +9,7 @@ import { execa, execaSync } from "execa";
 import { type DeployedServer, findTop } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
 import { putFiles } from "../files/put-files.ts";
+import { placeOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import type { ContentLayout } from "../plan/content-layout.ts";
 import { type HostPlaces, openServer } from "./local-server.ts";
@@ -68,7 +69,8 @@ export async function stageAndTest(store: RevisionStore, host: HostPlaces, input
     fs.chownSync(upper, uid, gid);
     mount("overlay", `lowerdir=${folder},upperdir=${upper},workdir=${work}`, folder);
   }
-  putFiles(store, { scope, files, gone: input.gone, known, keptFolder: join(scratch, "kept") });
+  const keptFolder = join(scratch, "kept");
+  putFiles(store, { scope, files, gone: input.gone, known, keptFolder, mayExpose: true });
   return server.test();
 }
 
@@ -76,7 +78,7 @@ export async function stageAndTest(store: RevisionStore, host: HostPlaces, input
 function findFolder(path: string): string {
   const stat = fs.statSync(path, { throwIfNoEntry: false });
   if (stat === undefined) return findFolder(dirname(path));
-  return stat.isDirectory() ? fs.realpathSync(path) : dirname(fs.realpathSync(path));
+  return stat.isDirectory() ? placeOf(path) : dirname(placeOf(path));
 }
 
 function mount(type: string, options: string, place: string): void {

@@ -20,13 +20,13 @@ import {
   type Rivalry,
   targetOf,
 } from "../certificates/renewals.ts";
+import { readCommonState } from "../drift/baseline.ts";
 import { checkFiles } from "../files/put-files.ts";
 import type { Files } from "../files/read-changes.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { Stopped } from "../files/stopped.ts";
-import { readCommonState } from "../inventory/index.ts";
-import { isSameEntry } from "../plan/content-changes.ts";
 import type { ContentLayout } from "../plan/content-layout.ts";
+import { isSameEntry } from "../plan/three-way.ts";
 import { ask, fetchRevision, type Host, type Survey, serverOf } from "./deploy-host.ts";
 
 /** An older survey is repeated: the peer's process ends when idle, and drops what it has stored. */

@@ -2,8 +2,10 @@
  * The last state of each path that both hosts had. The comparison is its only writer. A deployment
  * adds a patch file, which the next comparison merges, so the two need no lock.
  */
+
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import type { FileEntry, KeyedEntry } from "../../agent/core/deployment/index.ts";
 import { listFolder } from "../../resource-agents/host-checks/index.ts";
 import { PATCH_NAME, readStored, siteFolder, writeStored } from "./site-store.ts";
 
@@ -11,51 +13,20 @@ const COMMON_FILE = "common";
 /** Nothing merges them while the peer runs an older release. */
 const PATCHES_MAX = 30;
 
-/** A file, link or folder, as far as it is copied and compared. */
-export interface FileState {
-  readonly kind: "file" | "link" | "folder";
-  /** The SHA-256 of a file, the target of a link. */
-  readonly content: string;
-  readonly mode: number;
-  /** `user:group` by name, because the numbers differ between hosts. */
-  readonly owner: string;
-  /** The SELinux type; "": the host has none. */
-  readonly label: string;
-}
-
 interface Stored {
   /** The installation on the other host. A replaced host has lost files, and not removed them. */
   readonly peerId: string;
-  readonly files: readonly (readonly [string, FileState])[];
+  readonly files: readonly (readonly [string, KeyedEntry])[];
 }
 
-type Patch = readonly (readonly [string, FileState | null])[];
-
-/** Undefined stands for a path that is absent. */
-export function isSameState(a: FileState | undefined, b: FileState | undefined): boolean {
-  if (a === undefined || b === undefined) return a === b;
-  if (a.kind !== b.kind || a.content !== b.content) return false;
-  const isSameLabel = a.label === b.label || a.label === "" || b.label === "";
-  return a.kind === "link" || (a.mode === b.mode && a.owner === b.owner && isSameLabel);
-}
-
-/** The host that has changed a path since both had `common`. */
-export function whoChanged(
-  here: FileState | undefined,
-  there: FileState | undefined,
-  common: FileState | undefined,
-): "same" | "here" | "there" | "both" {
-  if (isSameState(here, there)) return "same";
-  if (isSameState(there, common)) return "here";
-  return isSameState(here, common) ? "there" : "both";
-}
+type Patch = readonly (readonly [string, KeyedEntry | null])[];
 
 /** By real path; empty if nothing is known. With `peerId`, only what that installation had. */
 export function readCommonState(
   stateFolder: string,
   resource: string,
   peerId?: string,
-): Map<string, FileState> {
+): Map<string, KeyedEntry> {
   const folder = siteFolder(stateFolder, resource);
   // The patches come first: one that is removed meanwhile has been merged.
   const patches = listPatches(folder).flatMap(
@@ -74,13 +45,13 @@ export function readCommonState(
 export function recordCommonState(
   stateFolder: string,
   resource: string,
-  entries: readonly (FileState & { readonly path: string })[],
+  entries: readonly FileEntry[],
   removed: readonly string[],
 ): void {
   const folder = siteFolder(stateFolder, resource);
   const patch: Patch = [
     ...removed.map((path) => [path, null] as const),
-    ...entries.map((entry) => [entry.path, toFileState(entry)] as const),
+    ...entries.map((entry) => [entry.path, toCommon(entry)] as const),
   ];
   const number = Math.max(Date.now(), numberOf(listPatches(folder).at(-1) ?? "") + 1);
   writeStored(join(folder, `deployed-${number}`), patch);
@@ -101,7 +72,7 @@ function listPatches(folder: string): readonly string[] {
 }
 
 /** Drops all other members. */
-export function toFileState({ kind, content, mode, owner, label }: FileState): FileState {
+export function toCommon({ kind, content, mode, owner, label }: KeyedEntry): KeyedEntry {
   return { kind, content, mode, owner, label };
 }
 

@@ -1,6 +1,7 @@
 /** Compares three states of each path: this host's, the other host's, and the last common one. */
 
 import { dirname } from "node:path";
+import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import {
   compareText,
   findInnermost,
@@ -8,7 +9,9 @@ import {
   type UncomparedReason,
 } from "../../base/index.ts";
 import { listParents } from "../../resource-agents/host-checks/file-access.ts";
-import { type FileState, isSameState, toFileState, whoChanged } from "./baseline.ts";
+import { isUnnameable } from "../files/walk.ts";
+import { isSameEntry, whoChanged } from "../plan/three-way.ts";
+import { toCommon } from "./baseline.ts";
 import { excuseDifference, type Mismatch } from "./harmless-differences.ts";
 import type { Found, HostView } from "./host-view.ts";
 
@@ -30,24 +33,24 @@ export interface ManifestComparison {
   /** One entry for each path that was not compared, with the name under which it is counted. */
   readonly uncompared: readonly { readonly name: string; readonly reason: UncomparedReason }[];
   /** The common state from now on. */
-  readonly common: ReadonlyMap<string, FileState>;
+  readonly common: ReadonlyMap<string, KeyedEntry>;
 }
 
 export function compareManifests(
   hosts: Hosts,
-  common: ReadonlyMap<string, FileState>,
+  common: ReadonlyMap<string, KeyedEntry>,
 ): ManifestComparison {
   return new ManifestComparer(hosts, common).compare();
 }
 
 class ManifestComparer {
   readonly #hosts: Hosts;
-  readonly #before: ReadonlyMap<string, FileState>;
-  readonly #common = new Map<string, FileState>();
+  readonly #before: ReadonlyMap<string, KeyedEntry>;
+  readonly #common = new Map<string, KeyedEntry>();
   readonly #differences = new Map<string, PathDifference>();
   readonly #uncompared = new Map<string, ManifestComparison["uncompared"][number]>();
 
-  constructor(hosts: Hosts, before: ReadonlyMap<string, FileState>) {
+  constructor(hosts: Hosts, before: ReadonlyMap<string, KeyedEntry>) {
     this.#hosts = hosts;
     this.#before = before;
   }
@@ -74,15 +77,20 @@ class ManifestComparer {
     if (common !== undefined) this.#common.set(path, common);
     if (here === null || there === null) return null;
     const unread = here.entry?.unread ?? there.entry?.unread;
-    if (unread !== undefined && here.entry !== undefined && there.entry !== undefined) {
+    const isOnBoth = here.entry !== undefined && there.entry !== undefined;
+    // No command can copy a name that is not UTF-8.
+    if (unread !== undefined && (isOnBoth || isUnnameable(path))) {
       const isWritable = [here, there].some(({ item }) => item.kind === "writable");
       const name = isWritable || unread === "pending" ? here.item.path : path;
       this.#uncompared.set(path, { name, reason: unread });
-      if (here.entry.unread !== "too-large" || there.entry.unread !== "too-large") return null;
+      if (here.entry?.unread !== "too-large" || there.entry?.unread !== "too-large") return null;
     }
-    const changed = whoChanged(here.entry, there.entry, common);
-    if (changed === "same") {
-      if (here.entry !== undefined) this.#common.set(path, toFileState(here.entry));
+    const changed = whoChanged(
+      { here: here.entry, there: there.entry, bases: [common] },
+      isSameEntry,
+    );
+    if (changed === "neither") {
+      if (here.entry !== undefined) this.#common.set(path, toCommon(here.entry));
       return null;
     }
     const mismatch = { here, there, common };
@@ -178,6 +186,7 @@ class ManifestComparer {
   }
 
   #noteSkippedItems(own: HostView, other: HostView): void {
+    for (const name of own.unfollowed) this.#uncompared.set(name, { name, reason: "foreign-link" });
     for (const { path, kind, role, form, compared, notCopied, names, isMissing } of own.items) {
       const note = (reason: UncomparedReason) => this.#uncompared.set(path, { name: path, reason });
       if (isMissing || role === "folder" || role === "state" || role === "module") continue;
@@ -194,5 +203,5 @@ class ManifestComparer {
 function isSwitch({ here, there, common }: PathDifference): boolean {
   const entries = [here.entry, there.entry];
   if (entries.every((entry) => entry === undefined || entry.kind === "link")) return true;
-  return common?.kind === "link" && entries.some((entry) => isSameState(entry, common));
+  return common?.kind === "link" && entries.some((entry) => isSameEntry(entry, common));
 }

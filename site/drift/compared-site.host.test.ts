@@ -4,7 +4,7 @@ import { chmodSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { SitePair } from "../../test/support/site/site-pair.ts";
-import { readCommonState, recordCommonState } from "../inventory/index.ts";
+import { readCommonState, recordCommonState } from "./baseline.ts";
 import { GRACE_MS } from "./compared-site.ts";
 
 suite("comparing a site on two hosts", () => {

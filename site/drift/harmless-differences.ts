@@ -1,15 +1,11 @@
 /** Tells the differences that healthy pairs have, which are listed without a warning. */
+
+import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import { fitsPattern, type ListedReason } from "../../base/index.ts";
-import type { FileState } from "./baseline.ts";
+import { isByProduct, isChallenge, isGenerated } from "../plan/by-products.ts";
 import type { Found } from "./host-view.ts";
 import { PLACEHOLDER } from "./manifest.ts";
 
-/** Files in a server's folder that no module reads: disabled sites, backups, logs, OCSP answers. */
-const SPARE = /-available\/|(?:~|\.(?:bak|old|orig|save|dpkg-\w+|rpm\w+|log|pid|lock|ocsp))$/;
-/** Files that programs on each host make for themselves. */
-const GENERATED = /\/__pycache__(?:\/|$)|\.log(?:[.-]\d+)?(?:\.gz)?$/;
-/** An ACME client makes these folders on the host that renews. One may be a root of its own. */
-const CHALLENGES = /\/\.well-known(?:$|\/acme-challenge(?:\/|$))/;
 /** The bits of a mode that let any user read a file, run it, or enter a folder. */
 const OPEN_TO_ALL = 0o005;
 
@@ -17,7 +13,7 @@ const OPEN_TO_ALL = 0o005;
 export interface Mismatch {
   readonly here: Found;
   readonly there: Found;
-  readonly common: FileState | undefined;
+  readonly common: KeyedEntry | undefined;
 }
 
 /** True if only owner, mode or label differ. */
@@ -52,12 +48,13 @@ export function excuseDifference(mismatch: Mismatch): ListedReason | null {
   return isPage && onlyNamesHost(mismatch) ? "host-name" : null;
 }
 
-function isUnused({ path, item }: Found, common: FileState | undefined): boolean {
+function isUnused({ path, item }: Found, common: KeyedEntry | undefined): boolean {
   // A module may read a file that no directive names, so a change counts once both hosts had it.
-  if (item.role === "server-folder") return common === undefined || SPARE.test(path);
+  if (item.role === "server-folder")
+    return common === undefined || path.includes("-available/") || isByProduct(path);
   // An ACME client's state has its own checks.
   if (item.role === "included" && item.kind === "certificates") return true;
-  if (CHALLENGES.test(path) || (path !== item.path && GENERATED.test(path))) return true;
+  if (isChallenge(path) || (path !== item.path && isGenerated(path))) return true;
   if (item.served === undefined || item.notCopied === null) return false;
   return !item.served.some((pattern) => fitsPattern(pattern, path.slice(item.path.length)));
 }

@@ -17,9 +17,11 @@ export class HostView {
   readonly itemOf: (path: string) => ManifestItem | undefined;
   /** The real path to which each configured name leads. */
   readonly targets: ReadonlyMap<string, string>;
+  readonly unfollowed: readonly string[];
   readonly #children: ReadonlyMap<string, readonly string[]>;
 
-  constructor({ items, entries }: Manifest) {
+  constructor({ items, entries, unfollowed = [] }: Manifest) {
+    this.unfollowed = unfollowed;
     this.items = items;
     this.entries = new Map(entries);
     this.itemOf = openItemFinder(items);

@@ -1,12 +1,12 @@
 /** The state of a site on one host, in the form in which the other host gets it. */
+import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import type { UncomparedReason } from "../../base/index.ts";
 import type { InventoryItem } from "../inventory/inventory-item.ts";
-import type { FileState } from "./baseline.ts";
 
 /** The `anonymous` of a distribution's welcome page, and of a page with only a host's name. */
 export const PLACEHOLDER = "placeholder";
 
-export interface ManifestEntry extends FileState {
+export interface ManifestEntry extends KeyedEntry {
   /** For a small file that names a host: its digest without that name. */
   readonly anonymous?: string;
   /** Why its contents are not known. A file that is `too-large` has a digest of samples. */
@@ -16,12 +16,16 @@ export interface ManifestEntry extends FileState {
 export interface ManifestItem extends Omit<InventoryItem, "files" | "bytes"> {
   /** The mount point of a shared item, unless the cluster mounts it. */
   readonly mount?: string;
+  /** A folder above it keeps other users out. Release 0.5.0 does not say. */
+  readonly isBehindClosed?: true;
 }
 
 export interface Manifest {
   readonly items: readonly ManifestItem[];
   /** By real path. */
   readonly entries: readonly (readonly [string, ManifestEntry])[];
+  /** See `Inventory`. Release 0.5.0 follows all links. */
+  readonly unfollowed?: readonly string[];
   /** True: the server refuses its configuration, so the items may be incomplete. */
   readonly isRefused: boolean;
 }

@@ -87,6 +87,11 @@ function describe(hosts: Hosts, difference: PathDifference): Undated {
   ];
   const targets = item.form === "link" && { here: targetsOn("here"), there: targetsOn("there") };
   const from = changedOn === "there" ? "there" : "here";
+  const closedOn = (["here", "there"] as const).filter((side) =>
+    [difference[side].item, ...(targets ? targets[side].map(hosts[side].itemOf) : [])].some(
+      (one) => one?.isBehindClosed,
+    ),
+  );
   const isTargetCopied = (target: string) => hosts[from].itemOf(target)?.notCopied === null;
   return {
     ...{ path, changedOn, kind: entry?.kind ?? "file", siteKind: item.kind },
@@ -99,6 +104,7 @@ function describe(hosts: Hosts, difference: PathDifference): Undated {
     ...(isAccess && hasOtherLabel(difference) && { hasOtherLabel: true }),
     ...(here.path !== there.path && { isThroughLink: true }),
     ...(targets && { targets }),
+    ...(closedOn.length > 0 && { closedOn }),
   };
 }
 

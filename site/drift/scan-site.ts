@@ -1,13 +1,16 @@
 /** Reads the state of each file of an inventory. A file is read again only after a change. */
-import { spawnSync } from "node:child_process";
-import { type BigIntStats, existsSync, lstatSync, readdirSync } from "node:fs";
+
+import { type BigIntStats, lstatSync } from "node:fs";
+import { basename } from "node:path";
 import { codeOf, isWithin } from "../../base/index.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
-import { readLink } from "../../resource-agents/host-checks/read-files.ts";
-import { type FileDigest, openDigester } from "../files/digest-file.ts";
+import { hasLabels, readEntry, readLabels } from "../files/read-entry.ts";
+import { openClosedTest, unlessChanged } from "../files/real-paths.ts";
+import { isUnnameable, walk } from "../files/walk.ts";
 import { ENTRIES_MAX, SKIPPED_NAME, takeInventory } from "../inventory/inventory.ts";
 import type { InventoryItem } from "../inventory/inventory-item.ts";
 import type { SiteSource } from "../inventory/site-source.ts";
+import { type FileDigest, type HeldFile, openDigester } from "./digest-file.ts";
 import type { Manifest, ManifestEntry, ManifestItem } from "./manifest.ts";
 import { stampOf, UNSTABLE, type WatchedPaths } from "./watch-paths.ts";
 
@@ -18,8 +21,16 @@ const READING_MAX_MS = 20_000;
 const SMALL_BYTES = 16 * 1024;
 /** File times are coarse: a second change within this time may leave the same stamp. */
 const TIME_STEP_MS = { fine: 20, wholeSeconds: 2000 };
-const MODE_BITS = 0o7777;
-const LABELS_AT_ONCE = 500;
+/** They are not compared here, but a peer of release 0.5.0 would miss them. */
+const SET_ID_BITS = 0o6000;
+const UNREADABLE: ManifestEntry = {
+  kind: "file",
+  content: "",
+  mode: 0,
+  owner: "",
+  label: "",
+  unread: "unreadable",
+};
 /** ACME clients put short-lived tokens here. */
 const CHALLENGES = "/.well-known/acme-challenge";
 
@@ -48,6 +59,7 @@ class SiteScanner {
   readonly #input: ScanInput;
   readonly #known: ReadonlyMap<string, DigestCache[number][1]>;
   readonly #digest: ReturnType<typeof openDigester>;
+  readonly #isBehindClosed = openClosedTest();
   readonly #nameOwner = openOwnerNames();
   readonly #startedAtMs = Date.now();
   readonly #endsAtMs = performance.now() + READING_MAX_MS;
@@ -63,7 +75,7 @@ class SiteScanner {
 
   scan(): Scan {
     const { source, mounts } = this.#input;
-    const { items, searched } = takeInventory(source, mounts);
+    const { items, searched, unfollowed } = takeInventory(source, mounts);
     const own = new Set(items.map(({ path }) => path));
     const read = items.filter(({ compared, kind }) => compared !== "no" && kind !== "shared");
     // If the limit is reached, that leaves out uploads and the largest root.
@@ -74,6 +86,7 @@ class SiteScanner {
     const manifest = {
       items: items.map((item) => this.#describe(item)),
       entries: withLabels([...this.#entries]),
+      ...(unfollowed.length > 0 && { unfollowed }),
       isRefused: source.paths === null,
     };
     return { manifest, cache: this.#cache, watched: this.#watched };
@@ -83,45 +96,46 @@ class SiteScanner {
     const { source, mounts } = this.#input;
     const holds = (mount: string): boolean => isWithin(item.path, mount);
     const mount = source.clusterMounts?.some(holds) ? undefined : mounts.find(holds);
-    return mount === undefined ? item : { ...item, mount };
+    if (mount !== undefined) return { ...item, mount };
+    const isClosed = item.kind !== "shared" && this.#isBehindClosed(item.path);
+    return isClosed ? { ...item, isBehindClosed: true } : item;
   }
 
   #scanItem(item: InventoryItem, items: ReadonlySet<string>): void {
     const { entriesMax = ENTRIES_MAX } = this.#input;
     const group = item.kind === "writable" ? "writable" : "site";
     const room = Math.min(entriesMax[group], entriesMax.site - this.#entries.size);
-    const paths = [item.path];
-    for (const path of paths) {
-      const entry = this.#read(path, group);
-      if (entry === null) continue;
-      this.#entries.set(path, entry);
-      if (entry.kind !== "folder") continue;
-      const names = listNames(path);
-      if (names === null || paths.length + names.length > room) {
-        this.#entries.set(path, { ...entry, unread: names === null ? "unreadable" : "too-many" });
-        continue;
-      }
-      for (const inner of names.map((name) => `${path}/${name}`)) {
-        if (!items.has(inner) && !inner.endsWith(CHALLENGES)) paths.push(inner);
-      }
-    }
+    // An item that is absent is watched too.
+    this.#watched[group].set(item.path, null);
+    walk(item.path, {
+      entriesMax: room,
+      visit: (path, held) => {
+        if (path !== item.path && (items.has(path) || isSkipped(path))) return "pass";
+        const entry = this.#read(path, held, group);
+        if (entry !== null) this.#entries.set(path, entry);
+        return entry?.kind === "folder" ? "enter" : "pass";
+      },
+      onUnread: (folder, unread) => {
+        this.#entries.set(folder, { ...(this.#entries.get(folder) ?? UNREADABLE), unread });
+        return "pass";
+      },
+    });
   }
 
   /** Null for a path that is absent, or is a socket, a pipe or a device. */
-  #read(path: string, group: keyof WatchedPaths): ManifestEntry | null {
-    const stat = this.#stat(path, group);
+  #read(path: string, held: string, group: keyof WatchedPaths): ManifestEntry | null {
+    const stat = this.#stat(path, group, held);
     if (stat === "absent") return null;
-    if (stat === "unreadable")
-      return { kind: "file", content: "", mode: 0, owner: "", label: "", unread: stat };
-    const owner = this.#nameOwner({ uid: Number(stat.uid), gid: Number(stat.gid) });
-    const access = { mode: Number(stat.mode) & MODE_BITS, owner, label: "" };
-    if (stat.isDirectory()) return { kind: "folder", content: "", ...access };
-    if (stat.isSymbolicLink()) return { kind: "link", content: readLink(path) ?? "", ...access };
-    if (!stat.isFile()) return null;
-    return { kind: "file", ...this.#readContent(path, Number(stat.size), group), ...access };
+    if (stat === "unreadable") return UNREADABLE;
+    const entry = unlessChanged(() => readEntry(held, stat, this.#nameOwner, () => ""));
+    if (entry === null) return null;
+    const digest =
+      entry.kind === "file" && this.#readContent({ path, held }, Number(stat.size), group);
+    return { ...entry, ...digest, mode: entry.mode | (Number(stat.mode) & SET_ID_BITS) };
   }
 
-  #readContent(path: string, size: number, group: keyof WatchedPaths): FileDigest {
+  #readContent(file: HeldFile, size: number, group: keyof WatchedPaths): FileDigest {
+    const { path } = file;
     const watched = this.#watched[group];
     const stamp = `${watched.get(path)} ${size} ${group}`;
     const { stamp: before, ...known } = this.#known.get(path) ?? { stamp: "", content: "" };
@@ -130,51 +144,41 @@ class SiteScanner {
       watched.set(path, UNSTABLE);
       return { content: "", unread: "pending" };
     }
-    const digest = before === stamp ? known : this.#digest(path, size, WHOLE_MAX_BYTES[group]);
+    const digest = before === stamp ? known : this.#digest(file, size, WHOLE_MAX_BYTES[group]);
     if (watched.get(path) !== UNSTABLE && digest.content !== "")
       this.#cache.push([path, { ...digest, stamp }]);
     return digest;
   }
 
   /** Also notes the path as one to watch. */
-  #stat(path: string, group: keyof WatchedPaths): BigIntStats | "absent" | "unreadable" {
+  #stat(
+    path: string,
+    group: keyof WatchedPaths,
+    held = path,
+  ): BigIntStats | "absent" | "unreadable" {
     this.#watched[group].set(path, null);
     try {
-      const stat = lstatSync(path, { bigint: true });
+      const stat = lstatSync(held, { bigint: true });
       const changedAtMs = Number(stat.ctimeMs);
       const stepMs = changedAtMs % 1000 === 0 ? TIME_STEP_MS.wholeSeconds : TIME_STEP_MS.fine;
       const isRecent = changedAtMs > this.#startedAtMs - stepMs && changedAtMs <= Date.now();
       this.#watched[group].set(path, isRecent ? UNSTABLE : stampOf(stat));
       return stat;
     } catch (error) {
-      // A name that is not UTF-8 cannot be opened again.
-      const isAbsent = ["ENOENT", "ENOTDIR"].includes(codeOf(error)) && !path.includes("\ufffd");
+      const isAbsent = ["ENOENT", "ENOTDIR"].includes(codeOf(error)) && !isUnnameable(path);
       return isAbsent ? "absent" : "unreadable";
     }
   }
 }
 
-function listNames(folder: string): readonly string[] | null {
-  try {
-    return readdirSync(folder)
-      .filter((name) => !SKIPPED_NAME.test(name) && name !== "lost+found")
-      .sort();
-  } catch {
-    return null;
-  }
+function isSkipped(path: string): boolean {
+  const name = basename(path);
+  return SKIPPED_NAME.test(name) || name === "lost+found" || path.endsWith(CHALLENGES);
 }
 
-/** Adds SELinux types, which Node.js cannot read. A file that has gone meanwhile gets none. */
+/** A file that has gone meanwhile gets no label. */
 function withLabels(entries: Manifest["entries"]): Manifest["entries"] {
-  if (!existsSync("/sys/fs/selinux/enforce")) return entries;
-  const types = new Map<string, string>();
-  for (let at = 0; at < entries.length; at += LABELS_AT_ONCE) {
-    const paths = entries.slice(at, at + LABELS_AT_ONCE).map(([path]) => path);
-    const { stdout } = spawnSync("stat", ["--printf=%C %n\\0", "--", ...paths]);
-    for (const line of String(stdout ?? "").split("\0")) {
-      const end = line.indexOf(" ");
-      types.set(line.slice(end + 1), line.slice(0, end).split(":")[2] ?? "");
-    }
-  }
+  if (!hasLabels()) return entries;
+  const types = readLabels(entries.map(([path]) => path));
   return entries.map(([path, entry]) => [path, { ...entry, label: types.get(path) ?? "" }]);
 }

@@ -1,4 +1,7 @@
-/** The files in which a host keeps what it knows of a site. All of them can be made again. */
+/**
+ * The files in which a host keeps what it knows of a site. Only the common state cannot be made
+ * again, while the hosts differ.
+ */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";

@@ -1,29 +1,36 @@
 /** Reads and changes the content of this host. Other programs may publish at the same moment. */
+
 import * as fs from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { dirname } from "node:path";
 import {
   byPath,
   type FileEntry,
   isExcluded,
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
-import { codeOf, findInnermost, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
+import { findInnermost, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
-import { listFolder, openOwnerNames } from "../../resource-agents/host-checks/index.ts";
-import { COPIED_MAX, lstatOf, SEED_MAX } from "../inventory/index.ts";
-import { type ContentChange, isSameEntry } from "../plan/content-changes.ts";
+import { openOwnerNames } from "../../resource-agents/host-checks/index.ts";
+import { COPIED_MAX, ENTRIES_MAX, SEED_MAX } from "../inventory/index.ts";
+import type { ContentChange } from "../plan/content-changes.ts";
 import { type ContentLayout, listAbove } from "../plan/content-layout.ts";
-import { describeParents } from "./parent-folders.ts";
-import { type Putting, removeTemporary, replaceEntries, TEMPORARY } from "./put-files.ts";
+import { isSameEntry } from "../plan/three-way.ts";
+import { describeParents, describeWay } from "./parent-folders.ts";
+import { kindOf, readEntry, readLabels } from "./read-entry.ts";
 import {
-  followOwnLinks,
   ITSELF,
   inFolder,
-  type RevisionStore,
+  lstatOf,
+  openLocator,
+  placeOf,
+  placeOfName,
+  unlessChanged,
   withOpen,
-} from "./revision-store.ts";
-import { readEntry, readLabels } from "./scan-files.ts";
+} from "./real-paths.ts";
+import type { RevisionStore } from "./revision-store.ts";
 import { Stopped } from "./stopped.ts";
+import { isUnnameable, type Unread, walk } from "./walk.ts";
+import { isTemporary, type Replacing, removeTemporary, replaceEntries } from "./write-entries.ts";
 
 type Size = typeof SEED_MAX;
 type Places = Pick<ContentLayout, "tops" | "followed">;
@@ -37,7 +44,7 @@ export interface ContentScan {
   readonly unlisted: readonly string[];
   /** Tops and writable places that were not read, because they have too much. */
   readonly large: readonly string[];
-  /** Tops behind another user's link, and folders with a name that is not UTF-8. */
+  /** Tops behind another user's link, and names that are not UTF-8. */
   readonly unsafe: readonly string[];
 }
 
@@ -49,29 +56,38 @@ export function scanContent(
   const locate = locateContent(layout);
   const left = new Map(layout.left.map(({ path, why }) => [path, why]));
   const [unlisted, large, unsafe]: [string[], string[], string[]] = [[], [], []];
-  const walk = (top: string, room: Size, isData: boolean): readonly string[] => {
-    const [found, queue, size]: [string[], string[], Size] = [[], [top], { files: 0, bytes: 0 }];
-    for (const path of queue) {
+  const list = (top: string, room: Size, isData: boolean): readonly string[] => {
+    const [found, size]: [string[], Size] = [[], { files: 0, bytes: 0 }];
+    let isLarge = false;
+    const visit = (path: string, held: string) => {
       const why = left.get(path);
       // A network file system may hang, so it is not looked at.
-      const stat = why === "other" ? null : lstatOf(locate(path));
-      if (stat === null && path.includes("\ufffd")) unsafe.push(dirname(path));
-      if ((stat === null && why !== "other") || basename(path).startsWith(TEMPORARY)) continue;
+      const stat = why === "other" ? null : lstatOf(held);
+      const isLost = stat === null && isUnnameable(path);
+      if (isLost) unsafe.push(path);
+      if ((stat === null && why !== "other" && !isLost) || isTemporary(path)) return "pass";
       const isLeft = why !== undefined && !(isData && path === top);
-      if (stat === null || isLeft || !isCopiable(stat) || isExcluded(limits, path)) {
+      if (stat === null || isLeft || kindOf(stat) === null || isExcluded(limits, path)) {
         unlisted.push(path);
-        continue;
+        return "pass";
       }
       found.push(path);
       size.files += stat.isDirectory() ? 0 : 1;
       size.bytes += stat.isFile() ? stat.size : 0;
-      if (size.files > room.files || size.bytes > room.bytes) {
-        large.push(top);
-        unlisted.push(top);
-        return isData && lstatOf(locate(top))?.isDirectory() ? [top] : [];
-      }
-      for (const name of stat.isDirectory() ? listFolder(locate(path)) : [])
-        queue.push(join(path, name));
+      isLarge = size.files > room.files || size.bytes > room.bytes;
+      return isLarge ? "stop" : stat.isDirectory() ? "enter" : "pass";
+    };
+    const onUnread = (folder: string, why: Unread) => {
+      if (why === "unreadable") throw new Stopped("failed", `${folder} cannot be read`);
+      isLarge = true;
+      return "stop" as const;
+    };
+    const entriesMax = isData ? ENTRIES_MAX.writable : ENTRIES_MAX.site;
+    walk(top, { place: locate(top), entriesMax, visit, onUnread });
+    if (isLarge) {
+      large.push(top);
+      unlisted.push(top);
+      return isData && lstatOf(locate(top))?.isDirectory() ? [top] : [];
     }
     if (isData)
       Object.assign(room, { files: room.files - size.files, bytes: room.bytes - size.bytes });
@@ -79,14 +95,14 @@ export function scanContent(
   };
   const files = layout.tops.flatMap((top) => {
     const place = unlessChanged(() => locate(top));
-    if (place !== null && !isClosed(place, limits.closed)) return walk(top, COPIED_MAX, false);
+    if (place !== null && !isClosed(place, limits.closed)) return list(top, COPIED_MAX, false);
     unsafe.push(top);
     return [];
   });
   const room = { ...SEED_MAX };
   const data = unlisted
     .filter((path) => left.get(path) === "writable")
-    .flatMap((path) => walk(path, room, true));
+    .flatMap((path) => list(path, room, true));
   return {
     files: readEntries(layout, files),
     data: readEntries(layout, data),
@@ -140,14 +156,17 @@ export function readContent(
 
 /**
  * Makes the changes, except where a path is no longer as they expect: somebody has published
- * meanwhile. It may be repeated, and reversed, after a crash. True when copies were kept.
+ * meanwhile. It may be repeated, and reversed, after a crash. `skipped` are those paths.
  */
 export function putContent(
   store: RevisionStore,
   layout: Places,
   changes: readonly ContentChange[],
-  keeping: Pick<Putting, "known" | "keptFolder">,
-): boolean {
+  keeping: Pick<Replacing, "known" | "keptFolder" | "mayExpose"> & {
+    /** Folders of the source host above the changes. */
+    readonly folders?: readonly FileEntry[];
+  },
+): { readonly isKept: boolean; readonly skipped: readonly string[] } {
   const locate = locateContent(layout);
   const present = byPath(
     readEntries(
@@ -174,46 +193,42 @@ export function putContent(
   const lost = once.flatMap(({ path, from, to }) =>
     from?.kind === to?.kind && from?.content === to?.content ? [] : (present.get(path) ?? []),
   );
-  return replaceEntries(store, {
+  const files = [...(keeping.folders ?? []), ...written];
+  const isKept = replaceEntries(store, {
     ...keeping,
-    files: written,
+    files,
     written,
     lost,
     locate,
     isServed: true,
   });
+  const done = new Set(due);
+  const skipped = changes.filter(
+    (one) => !done.has(one) && !(one.path in owned) && !isSameEntry(present.get(one.path), one.to),
+  );
+  return { isKept, skipped: skipped.map(({ path }) => path) };
 }
 
-/** Root's links above a top are followed, and the top itself only if the layout says so. */
-function locateContent({ tops, followed }: Places): (path: string) => string {
+/** The links above a top are followed, and the top itself only if the layout says so. */
+export function locateContent({ tops, followed }: Places): (path: string) => string {
   const all = new Map(tops.map((top) => [top, top]));
-  const places = new Map<string, string>();
-  const find = (top: string): string =>
-    followed.includes(top)
-      ? followOwnLinks(top)
-      : `${followOwnLinks(dirname(top))}/${basename(top)}`;
-  return (path) => {
-    const top = findInnermost(all, path) ?? path;
-    if (!places.has(top)) places.set(top, find(top));
-    return `${places.get(top)}${path.slice(top.length)}`;
-  };
+  return openLocator(
+    (path) => findInnermost(all, path),
+    (top) => (followed.includes(top) ? placeOf(top) : placeOfName(top)),
+  );
 }
 
 function readEntries(layout: Places, paths: readonly string[]): readonly FileEntry[] {
   const [locate, nameOf, tops] = [locateContent(layout), openOwnerNames(), new Set(layout.tops)];
-  const read = (path: string): FileEntry | null => {
-    const stat = lstatOf(locate(path));
-    if (stat === null || !isCopiable(stat)) return null;
-    const entry = { ...readEntry(locate(path), stat, nameOf), path };
-    return tops.has(path) ? { ...entry, parents: describeParents(path, nameOf) } : entry;
+  const read = (path: string): FileEntry => {
+    const entry = inFolder(locate(path), (held) => readEntry(held, fs.lstatSync(held), nameOf));
+    if (!tops.has(path)) return { path, ...entry };
+    const describe = entry.kind === "link" ? describeParents : describeWay;
+    return { path, ...entry, parents: describe(path, nameOf) };
   };
   const entries = paths.flatMap((path) => unlessChanged(() => read(path)) ?? []);
   const labels = readLabels(entries.map(({ path }) => locate(path)));
   return sortEntries(entries.map((one) => ({ ...one, label: labels.get(locate(one.path)) ?? "" })));
-}
-
-function isCopiable(stat: fs.Stats): boolean {
-  return stat.isFile() || stat.isDirectory() || stat.isSymbolicLink();
 }
 
 function isRealFolder(place: string): boolean {
@@ -223,15 +238,4 @@ function isRealFolder(place: string): boolean {
 function isClosed(top: string, closed: readonly string[]): boolean {
   const isOfSystem = NOT_OF_A_SERVER.test(top) && lstatOf(top)?.isDirectory() === true;
   return isOfSystem || closed.some((one) => isWithin(one, top) || isWithin(top, one));
-}
-
-/** Null if the path has gone, or has become something else. */
-function unlessChanged<Result>(act: () => Result): Result | null {
-  try {
-    return act();
-  } catch (error) {
-    const isGone = ["ENOENT", "ENOTDIR", "ELOOP", "EISDIR", "EINVAL"].includes(codeOf(error));
-    if (isGone || error instanceof Stopped) return null;
-    throw error;
-  }
 }

@@ -13,7 +13,6 @@ import {
 import { describeReaders } from "../../resource-agents/host-checks/index.ts";
 import { restoreRevisions, saveRevisions } from "../deploy/saved-revisions.ts";
 import { readScope } from "../deploy/site-scope.ts";
-import { checkExposure } from "./parent-folders.ts";
 import { putFiles } from "./put-files.ts";
 import { RevisionStore } from "./revision-store.ts";
 import { listSeeds, scanFiles } from "./scan-files.ts";
@@ -143,6 +142,7 @@ suite("the files of a revision", () => {
     fs.unlinkSync(at("own"));
     fs.symlinkSync(at("outside"), at("own"));
     fs.lchownSync(at("own"), 65534, 65534);
+    fs.chmodSync(root, 0o1777);
     assert.throws(() => put(files), stops("badFolder"));
     assert.deepEqual(fs.readdirSync(at("outside")), ["victim"]);
   });
@@ -176,7 +176,6 @@ suite("the files of a revision", () => {
     test("get the folders above them with the owner and mode of the source", () => {
       const [files, readers] = [take(), describeReaders(at(KEY))];
       fs.rmSync(at("site"), { recursive: true });
-      checkExposure(files);
       put(files);
       assert.deepEqual([modeOf("site/keys"), describeReaders(at(KEY))], [0o710, readers]);
     });
@@ -204,8 +203,8 @@ suite("the files of a revision", () => {
       fs.chmodSync(at("site/keys"), 0o755);
       // The temporary folder of this test may itself be closed.
       const isOpen = describeReaders(at("own/main.conf"))?.who === "all users";
-      if (isOpen) assert.throws(() => checkExposure(files), /mode 710/);
-      else checkExposure(files);
+      if (isOpen) assert.throws(() => put(files), /mode 710/);
+      else put(files);
     });
   });
 

@@ -1,12 +1,12 @@
 /** Looks into the files that a deployment changes: what may be shown, and what needs a restart. */
 
-import { readFileSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { structuredPatch } from "diff";
 import { byPath, type FileEntry, listChanges } from "../../agent/core/deployment/index.ts";
 import { withoutAssignedSecrets } from "../../base/index.ts";
 import { describeCertificate, parseCertificates } from "../../resource-agents/host-checks/index.ts";
 import { joinFiles, type RestartRule } from "../../resource-agents/server-process/restart-rules.ts";
+import { readBytes } from "./read-entry.ts";
 import type { RevisionStore } from "./revision-store.ts";
 
 const LINES_MAX = 200;
@@ -69,10 +69,12 @@ export function showChange(store: RevisionStore, path: string, ...sides: readonl
 }
 
 /** The text of a file, the target of a link; "" for all else. */
-export function readText(store: RevisionStore, entry: FileEntry | undefined): string {
+export function readText(
+  store: Pick<RevisionStore, "placeOf">,
+  entry: FileEntry | undefined,
+): string {
   if (entry?.kind !== "file") return entry?.content ?? "";
-  const path = store.placeOf(entry);
-  return statSync(path).size > TEXT_BYTES_MAX ? "" : readFileSync(path, "utf8");
+  return readBytes(store.placeOf(entry), TEXT_BYTES_MAX)?.toString() ?? "";
 }
 
 /** True when everybody may read the file. The server's top folder does not count. */

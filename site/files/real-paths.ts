@@ -1,23 +1,40 @@
-/** Where paths lead: through which links, and onto which file systems. */
-import { lstatSync, type Stats } from "node:fs";
+/**
+ * Root's access to paths in folders that other users may own. `openResolver` decides which links
+ * are followed. Such a user can turn any name into a link at any time, so a resolved path is then
+ * used only through `inFolder`. docs/decisions/0061-one-way-to-files.md has the reasons.
+ */
+import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { readLink, readText } from "../../resource-agents/host-checks/index.ts";
+import { getSystemErrorMap } from "node:util";
+import { codeOf, isWithin } from "../../base/index.ts";
+import { readLink } from "../../resource-agents/host-checks/read-files.ts";
+import { Stopped } from "./stopped.ts";
 
 /** Links that are followed from one name, as in the kernel. */
-const LINKS_MAX = 40;
-const SHARED_TYPES: ReadonlySet<string> = new Set(
-  `nfs nfs4 cifs smb3 ceph gfs2 ocfs2 lustre gpfs beegfs afs fuse.glusterfs fuse.ceph-fuse
-  fuse.sshfs fuse.s3fs fuse.gcsfuse fuse.rclone fuse.juicefs fuse.mfs autofs`.split(/\s+/),
-);
+export const LINKS_MAX = 40;
+/** Flags that open the name itself. They refuse a link, and do not wait for a pipe. */
+export const ITSELF = fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK;
+/** Linux's flag for a handle that needs no right to read. Node.js has no name for it. */
+const O_PATH = 0o10000000;
+const STICKY = 0o1000;
 
 /** A path without links, which need not exist, and the links that lead to it. */
 export interface RealPath {
   readonly real: string;
   readonly links: readonly string[];
+  /** True: the way ends early, and `real` is a link that must not be followed. */
+  readonly isUnfollowed?: true;
 }
 
-/** Returns a resolver that looks at each folder once. It does not look into `closed` folders. */
-export function openResolver(isClosed: (path: string) => boolean): (path: string) => RealPath {
+/**
+ * Returns a resolver that looks at each folder once. It follows root's links. Another user's link
+ * is followed only below its own folder, or to something that this user owns. It does not look into
+ * `isShared` folders, which may hang.
+ */
+export function openResolver(
+  isShared: (path: string) => boolean = () => false,
+  look: typeof lstatOf = lstatOf,
+): (path: string) => RealPath {
   const known = new Map<string, RealPath>();
   const follow = (path: string, depth: number): RealPath => {
     if (path === dirname(path)) return { real: path, links: [] };
@@ -27,34 +44,139 @@ export function openResolver(isClosed: (path: string) => boolean): (path: string
   };
   const followLast = (path: string, depth: number): RealPath => {
     const parent = follow(dirname(path), depth);
+    if (parent.isUnfollowed) return parent;
     const real = join(parent.real, basename(path));
-    const isLink = depth < LINKS_MAX && !isClosed(real) && lstatOf(real)?.isSymbolicLink();
-    const target = isLink ? readLink(real) : null;
-    if (target === null) return { real, links: parent.links };
-    const next = follow(target.startsWith("/") ? target : `${parent.real}/${target}`, depth + 1);
-    return { real: next.real, links: [...new Set([...parent.links, real, ...next.links])] };
+    const stat = isShared(real) ? null : look(real);
+    if (!stat?.isSymbolicLink()) return { real, links: parent.links };
+    const unfollowed = { real, links: parent.links, isUnfollowed: true } as const;
+    const [target, again] = [readLink(real), look(real)];
+    // The owner and the target have to be those of the same link.
+    const isSteady = again?.ino === stat.ino && again.ctimeMs === stat.ctimeMs;
+    if (target === null || !isSteady || depth >= LINKS_MAX) return unfollowed;
+    const next = follow(
+      target.startsWith("/") ? target : join(parent.real, "/") + target,
+      depth + 1,
+    );
+    if (!isOwn(stat) && !mayLead(real, stat.uid, next)) return unfollowed;
+    return { ...next, links: [...new Set([...parent.links, real, ...next.links])] };
+  };
+  const mayLead = (link: string, uid: number, { real, links }: RealPath): boolean => {
+    // In a folder like /tmp, whoever has made a link has no rights to what lies beside it.
+    const isOwnFolder = ((look(dirname(link))?.mode ?? STICKY) & STICKY) === 0;
+    const isTheirs = (path: string): boolean =>
+      (isOwnFolder && isBeside(link, path)) || isShared(path) || look(path)?.uid === uid;
+    // The links on the way are copied too, so a detour must not choose one.
+    const isOnTheWay = (one: string): boolean => isWithin(real, follow(one, LINKS_MAX).real);
+    return isTheirs(real) && links.every((one) => isTheirs(one) || isOnTheWay(one));
   };
   return (path) => follow(path, 0);
 }
 
-/** The mount points of network and cluster file systems. */
-export function listSharedMounts(mountinfo = readText("/proc/self/mountinfo")): readonly string[] {
-  const lines = mountinfo.split("\n").map((line) => line.split(" "));
-  // The last mount at a place hides the others, such as that of the automounter.
-  const types = new Map(lines.map((fields) => [fields[4], fields[fields.indexOf("-") + 1]]));
-  return [...types].flatMap(([point = "", type = ""]) => {
-    if (!SHARED_TYPES.has(type) || point === "/") return [];
-    return point.replace(/\\([0-7]{3})/g, (_all, code: string) =>
-      String.fromCharCode(Number.parseInt(code, 8)),
-    );
+/** True for a path in the folder of a link, such as the release that it selects. */
+export function isBeside(link: string, path: string): boolean {
+  return !["/", "/var"].includes(dirname(link)) && isWithin(path, dirname(link));
+}
+
+/** The place to which a path leads, or the link at which it ends; itself if nothing is there. */
+export function realOf(path: string): string {
+  return fs.existsSync(path) ? openResolver()(path).real : path;
+}
+
+/** The real path, which need not exist. Throws for a link that must not be followed. */
+export function placeOf(path: string): string {
+  const { real, isUnfollowed } = openResolver()(path);
+  if (isUnfollowed) throw new Stopped("badFolder", real);
+  return real;
+}
+
+/** The same for a path that stands for itself, also if it is a link. */
+export function placeOfName(path: string): string {
+  return join(placeOf(dirname(path)), basename(path));
+}
+
+/**
+ * Gives the places of paths. Only their tops are resolved, each once: no link below is followed.
+ */
+export function openLocator(
+  topOf: (path: string) => string | undefined,
+  placeOfTop: (top: string) => string = placeOf,
+): (path: string) => string {
+  const places = new Map<string, string>();
+  return (path) => {
+    const top = topOf(path) ?? path;
+    if (!places.has(top)) places.set(top, placeOfTop(top));
+    return `${places.get(top)}${path.slice(top.length)}`;
+  };
+}
+
+/** Acts on a handle of a real folder. Throws if a link has come into its path. */
+export function holdFolder<Result>(folder: string, act: (handle: string) => Result): Result {
+  return withOpen(folder, O_PATH | fs.constants.O_DIRECTORY, (file) => {
+    const handle = `/proc/self/fd/${file}`;
+    if (fs.readlinkSync(handle) !== folder) throw new Stopped("changed");
+    try {
+      return act(handle);
+    } catch (error) {
+      // The system's message names the handle, which means nothing to people.
+      const [code, words] = getSystemErrorMap().get(Object(error).errno) ?? [];
+      if (code === undefined) throw error;
+      throw Object.assign(new Error(`${folder}: ${words}`, { cause: error }), {
+        code,
+        path: folder,
+      });
+    }
   });
 }
 
-/** Null for a path that leads nowhere, whatever the reason. */
-export function lstatOf(path: string): Stats | null {
+/** Acts on a real place while its folder is held. `act` must not follow the last name. */
+export function inFolder<Result>(place: string, act: (held: string) => Result): Result {
+  return holdFolder(dirname(place), (handle) => act(`${handle}/${basename(place)}`));
+}
+
+/** Acts on an open file. A new one is for root alone. */
+export function withOpen<Result>(path: string, flags: fs.OpenMode, act: (file: number) => Result) {
+  const file = fs.openSync(path, flags, 0o600);
   try {
-    return lstatSync(path, { throwIfNoEntry: false }) ?? null;
+    return act(file);
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
+/** Returns a test for real paths below a folder that keeps other users out. */
+export function openClosedTest(): (path: string) => boolean {
+  const known = new Map([["/", false]]);
+  const isBehindClosed = (path: string): boolean => {
+    const folder = dirname(path);
+    const found =
+      known.get(folder) ?? (isBehindClosed(folder) || ((lstatOf(folder)?.mode ?? 1) & 0o001) === 0);
+    known.set(folder, found);
+    return found;
+  };
+  return isBehindClosed;
+}
+
+/** Null if the path has gone, or has become something else. */
+export function unlessChanged<Result>(act: () => Result): Result | null {
+  try {
+    return act();
+  } catch (error) {
+    const isGone = ["ENOENT", "ENOTDIR", "ELOOP", "EISDIR", "EINVAL"].includes(codeOf(error));
+    if (isGone || error instanceof Stopped) return null;
+    throw error;
+  }
+}
+
+/** Null for a path that leads nowhere, whatever the reason. */
+export function lstatOf(path: string): fs.Stats | null {
+  try {
+    return fs.lstatSync(path, { throwIfNoEntry: false }) ?? null;
   } catch {
     return null;
   }
+}
+
+/** True for what root owns, or the user who runs this program in its place. */
+export function isOwn({ uid }: Pick<fs.Stats, "uid">): boolean {
+  return uid === 0 || uid === process.geteuid?.();
 }

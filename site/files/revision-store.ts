@@ -11,28 +11,25 @@
 
 import { createHash, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
-import { basename, dirname, join } from "node:path";
-import { getSystemErrorMap } from "node:util";
+import { dirname, join } from "node:path";
 import { execaSync } from "execa";
 import {
   type Deployment,
   DRAFTS_FOLDER,
   type Drafts,
   type FileEntry,
-  type FileScope,
-  findTop,
   OPEN_DEPLOYMENT,
   type RevisionList,
 } from "../../agent/core/deployment/index.ts";
 import { assert } from "../../base/index.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
+import { digestFile } from "./read-entry.ts";
+import { inFolder, placeOf, withOpen } from "./real-paths.ts";
 import { Stopped } from "./stopped.ts";
 
 /** From this many files on, one flush of their file systems is faster than one for each. */
 const FLUSHED_SINGLY_MAX = 40;
-/** Files are read in parts of this size, so that a large one takes no more memory. */
-const PART = Buffer.allocUnsafe(256 * 1024);
 
 /** The revisions of a resource, with the facts by which a backup finds its content. */
 export type StoredList = RevisionList & { readonly site?: SiteSource };
@@ -80,9 +77,8 @@ export class RevisionStore {
   addFile(path: string, digest: string): void {
     if (this.has(digest)) return;
     const part = this.newPart();
-    fs.copyFileSync(path, part);
-    fs.chmodSync(part, 0o600);
-    this.adopt(part, digest);
+    if (copyOut(placeOf(path), part) !== digest) throw new Stopped("changed");
+    this.#unsettled.set(digest, part);
   }
 
   settle(): void {
@@ -203,16 +199,11 @@ export function listContents(files: readonly FileEntry[]): readonly string[] {
   return files.flatMap(({ kind, content }) => (kind === "file" ? [content] : []));
 }
 
-/** The SHA-256 of a file that is no link. `take` gets its parts, each valid until the next one. */
-export function digestFile(path: string, take?: (part: Buffer) => void): string {
-  const hash = createHash("sha256");
-  withOpen(path, ITSELF, (file) => {
-    for (let size = fs.readSync(file, PART); size > 0; size = fs.readSync(file, PART)) {
-      hash.update(PART.subarray(0, size));
-      take?.(PART.subarray(0, size));
-    }
-  });
-  return hash.digest("hex");
+/** Copies a real place into a new file of the cluster's own folders, and gives the digest. */
+export function copyOut(place: string, copy: string): string {
+  return inFolder(place, (held) =>
+    withOpen(copy, "w", (file) => digestFile(held, (part) => fs.writeFileSync(file, part))),
+  );
 }
 
 /** Makes files and folders durable. */
@@ -234,57 +225,4 @@ function writeRecord(path: string, value: unknown): void {
   fs.writeFileSync(temporary, JSON.stringify(value), { mode: 0o600, flush: true });
   fs.renameSync(temporary, path);
   flush([dirname(path)]);
-}
-
-// Root's access to folders that other users may own. Such a user can turn any name in them into a
-// link at any time, so a path that was checked a moment ago proves nothing.
-
-/** Flags that open the name itself. They refuse a link, and do not wait for a pipe. */
-export const ITSELF = fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK;
-
-/** Gives the true place of each path of a scope. Only root's links may lead to its folders. */
-export function locateIn(scope: FileScope): (path: string) => string {
-  const tops = new Map<string, string>();
-  return (path) => {
-    const top = findTop(scope, path) ?? path;
-    if (!tops.has(top)) tops.set(top, followOwnLinks(top));
-    return `${tops.get(top)}${path.slice(top.length)}`;
-  };
-}
-
-/** Acts on a true place while its folder is held open. `act` must not follow the last name. */
-export function inFolder<Result>(place: string, act: (held: string) => Result): Result {
-  return withOpen(dirname(place), fs.constants.O_DIRECTORY, (folder) => {
-    const handle = `/proc/self/fd/${folder}`;
-    if (fs.readlinkSync(handle) !== dirname(place)) throw new Stopped("changed");
-    try {
-      return act(`${handle}/${basename(place)}`);
-    } catch (error) {
-      // The system's message names the handle, which means nothing to people.
-      const [code, words] = getSystemErrorMap().get(Object(error).errno) ?? [];
-      if (code === undefined) throw error;
-      const path = dirname(place);
-      throw Object.assign(new Error(`${path}: ${words}`, { cause: error }), { code, path });
-    }
-  });
-}
-
-/** Acts on an open file. A new one is for root alone. */
-export function withOpen<Result>(path: string, flags: fs.OpenMode, act: (file: number) => Result) {
-  const file = fs.openSync(path, flags, 0o600);
-  try {
-    return act(file);
-  } finally {
-    fs.closeSync(file);
-  }
-}
-
-/** The real path, as far as it exists. Throws for a link that another user owns. */
-export function followOwnLinks(path: string): string {
-  if (path === "/") return "";
-  const place = `${followOwnLinks(dirname(path))}/${basename(path)}`;
-  const stat = fs.lstatSync(place, { throwIfNoEntry: false });
-  if (stat?.isSymbolicLink() !== true) return place;
-  if (stat.uid !== 0 && stat.uid !== process.geteuid?.()) throw new Stopped("badFolder", place);
-  return fs.realpathSync(place);
 }

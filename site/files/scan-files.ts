@@ -1,8 +1,7 @@
-/** Reads the files of a server as they are on this host. */
+/** Reads the files of a revision as they are on this host. */
 
 import * as fs from "node:fs";
-import { dirname, join, resolve } from "node:path";
-import { execaSync } from "execa";
+import { dirname, resolve } from "node:path";
 import {
   type FileEntry,
   type FileScope,
@@ -15,61 +14,84 @@ import {
   REVISION_FILES_MAX,
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
-import { listFolder, openOwnerNames, statOf } from "../../resource-agents/host-checks/index.ts";
-import { SEED_MAX } from "../inventory/index.ts";
-import { describeTop, MODE_BITS } from "./parent-folders.ts";
-import { digestFile, inFolder, locateIn } from "./revision-store.ts";
+import { openOwnerNames, readLink } from "../../resource-agents/host-checks/index.ts";
+import { ENTRIES_MAX, SEED_MAX } from "../inventory/inventory.ts";
+import { describeTop } from "./parent-folders.ts";
+import { kindOf, readEntry, readLabels } from "./read-entry.ts";
+import {
+  inFolder,
+  LINKS_MAX,
+  lstatOf,
+  openLocator,
+  openResolver,
+  unlessChanged,
+} from "./real-paths.ts";
 import { Stopped } from "./stopped.ts";
+import { isUnnameable, walk } from "./walk.ts";
 
-/** Links that are followed from one name, as in the kernel. */
-const LINKS_MAX = 40;
-const ARGUMENTS_MAX = 500;
+/** Gives the real place of each path of a scope. Only its outermost folders may be links. */
+export function locateIn(scope: FileScope): (path: string) => string {
+  return openLocator((path) => findTop(scope, path));
+}
 
 /**
  * Lists the trees of the scope and the named files, with the links and folders on the way to them.
  * With `isLimited`, too much is refused. `outside`: the places of named files that are left out.
  */
 export function findFiles(scope: FileScope, names: readonly string[], isLimited: boolean) {
+  const [locate, resolvePath] = [locateIn(scope), openResolver()];
   const found = new Map<string, fs.Stats>();
   const size = { files: 0, bytes: 0 };
-  const visit = (path: string): fs.Stats | undefined => {
-    if (found.has(path) || isExcluded(scope, path)) return found.get(path);
-    const look = findTop(scope, path) === path ? fs.statSync : fs.lstatSync;
-    const stat = look(path, { throwIfNoEntry: false });
-    // A name that is not UTF-8 cannot be opened again, and must not be left out in silence.
-    if (stat === undefined && path.includes("\ufffd")) throw new Stopped("notAllowed", path);
-    if (!stat?.isFile() && !stat?.isDirectory() && !stat?.isSymbolicLink()) return undefined;
+  const visit = (path: string, held: string) => {
+    if (found.has(path) || isExcluded(scope, path)) return "pass";
+    const stat = fs.lstatSync(held, { throwIfNoEntry: false }) ?? null;
+    // It must not be left out in silence.
+    if (stat === null && isUnnameable(path)) throw new Stopped("notAllowed", path);
+    if (stat === null || kindOf(stat) === null) return "pass";
     found.set(path, stat);
     size.files += stat.isDirectory() ? 0 : 1;
     size.bytes += stat.isFile() ? stat.size : 0;
     const isLarge = size.files > REVISION_FILES_MAX || size.bytes > REVISION_BYTES_MAX;
     if (isLimited && isLarge) throw new Stopped("tooLarge", path);
-    if (!stat.isDirectory() || !isInTree(scope, path) || isData(scope, path)) return stat;
-    const inner = fs.readdirSync(path).map((name) => join(path, name));
-    for (const one of inner) if (!isContent(scope, one)) visit(one);
-    return stat;
+    return stat.isDirectory() && isInTree(scope, path) && !isData(scope, path) ? "enter" : "pass";
+  };
+  const look = (top: string): fs.Stats | undefined => {
+    if (found.has(top) || isExcluded(scope, top)) return found.get(top);
+    walk(top, {
+      place: locate(top),
+      ...(isLimited && { entriesMax: ENTRIES_MAX.site }),
+      visit: (path, held) => (path !== top && isContent(scope, path) ? "pass" : visit(path, held)),
+    });
+    return found.get(top);
   };
   /** The path at which the way leaves the scope, or meets an excluded file; null: it does not. */
   const follow = (name: string, links: number): string | null => {
     const top = findTop(scope, name);
     if (top === undefined || links > LINKS_MAX) return name;
+    // The owner of a document root must not be able to hold up the configuration with a link.
+    if (!scope.trees.includes(top) && resolvePath(top).isUnfollowed) return null;
     const parts = name.slice(top.length).split("/");
     for (let count = 1; count <= parts.length; count++) {
       const path = `${top}${parts.slice(0, count).join("/")}`;
-      const stat = visit(path);
+      const stat = look(path);
       if (stat?.isDirectory() === true) continue;
       if (stat?.isSymbolicLink() !== true) return isExcluded(scope, path) ? name : null;
-      return follow(
-        resolve(dirname(path), fs.readlinkSync(path), ...parts.slice(count)),
-        links + 1,
-      );
+      const { real } = resolvePath(path);
+      if (real === locate(path)) return null;
+      // The target keeps its written name, unless a `..` after a link makes that mean another
+      // place.
+      const written = resolve(dirname(path), readLink(locate(path)) ?? "");
+      const next = resolvePath(written).real === real ? written : real;
+      return follow(resolve(next, ...parts.slice(count)), links + 1);
     }
     return null;
   };
   for (const tree of scope.trees) follow(tree, 0);
   const exits = [...new Set(names)].flatMap((name) => {
-    const exit = fs.existsSync(name) ? follow(resolve(name), 0) : null;
-    return exit === null ? [] : [[name, exit] as const];
+    // Whether something exists behind another user's link says nothing, but the link is copied.
+    const { isUnfollowed } = resolvePath(resolve(name));
+    const exit = isUnfollowed || fs.existsSync(name) ? follow(resolve(name), 0) : null;
+    return exit === null || isUnfollowed ? [] : [[name, exit] as const];
   });
   return { found, outside: new Map(exits) };
 }
@@ -77,90 +99,46 @@ export function findFiles(scope: FileScope, names: readonly string[], isLimited:
 /** Reads what `findFiles` finds. */
 export function scanFiles(scope: FileScope, names: readonly string[], isLimited = false) {
   const { found, outside } = findFiles(scope, names, isLimited);
-  const nameOf = openOwnerNames();
+  const [nameOf, locate] = [openOwnerNames(), locateIn(scope)];
   const labels = readLabels([...found.keys()]);
-  const locate = locateIn(scope);
-  const files = [...found].map(([path, stat]): FileEntry => {
-    return {
-      ...readEntry(locate(path), stat, nameOf),
+  const files = [...found].map(
+    ([path, stat]): FileEntry => ({
       path,
+      ...inFolder(locate(path), (held) => readEntry(held, stat, nameOf)),
       label: labels.get(path) ?? "",
       ...(isInTree(scope, path) && !isData(scope, path) ? {} : { isSingle: true }),
       ...(findTop(scope, path) === path ? describeTop(path, nameOf) : {}),
-    };
-  });
+    }),
+  );
   return { files: sortEntries(files), outside };
 }
 
-/** Reads a real path, without its label. Throws if a link has come into the way. */
-export function readEntry(
-  place: string,
-  stat: fs.Stats,
-  nameOf: (stat: fs.Stats) => string,
-): FileEntry {
-  const kind = stat.isFile() ? "file" : stat.isDirectory() ? "folder" : "link";
-  const content = inFolder(place, (held) =>
-    kind === "file" ? digestFile(held) : kind === "link" ? fs.readlinkSync(held) : "",
-  );
-  return {
-    path: place,
-    kind,
-    content,
-    mode: stat.mode & MODE_BITS,
-    owner: nameOf(stat),
-    label: "",
-  };
-}
-
 /** The files of those data folders that are small enough to be copied to a new host. */
-export function listSeeds({ data = [] }: FileScope): readonly string[] {
-  let used = { files: 0, bytes: 0 };
-  return data.flatMap((top) => {
-    const [size, paths] = [{ ...used }, [top]];
-    for (const path of paths) {
-      const stat = path === top ? statOf(top) : fs.lstatSync(path, { throwIfNoEntry: false });
-      size.files += 1;
-      size.bytes += stat?.isFile() ? stat.size : 0;
-      if (size.files > SEED_MAX.files || size.bytes > SEED_MAX.bytes) return [];
-      for (const name of stat?.isDirectory() ? listFolder(path) : []) paths.push(join(path, name));
-    }
-    used = size;
+export function listSeeds(scope: FileScope): readonly string[] {
+  const [locate, room] = [locateIn(scope), { ...SEED_MAX }];
+  return (scope.data ?? []).flatMap((top) => {
+    const left = { ...room };
+    const paths: string[] = [];
+    const place = unlessChanged(() => locate(top));
+    if (place === null) return [];
+    walk(top, {
+      ...{ place, entriesMax: room.files },
+      visit: (path, held) => {
+        const stat = lstatOf(held);
+        // A link may lead to the logs.
+        if (stat === null || (path === top && stat.isSymbolicLink())) return "pass";
+        paths.push(path);
+        left.files -= 1;
+        left.bytes -= stat.isFile() ? stat.size : 0;
+        return stat.isDirectory() ? "enter" : "pass";
+      },
+      onUnread: () => {
+        left.files = -1;
+        return "stop";
+      },
+    });
+    if (left.files < 0 || left.bytes < 0) return [];
+    Object.assign(room, left);
     return paths;
   });
-}
-
-/** The place to which a path leads; itself if nothing is there. */
-export function realOf(path: string): string {
-  return fs.existsSync(path) ? fs.realpathSync(path) : path;
-}
-
-/** True where files have SELinux labels. */
-export function hasLabels(): boolean {
-  return fs.existsSync("/sys/fs/selinux/enforce");
-}
-
-/** The output of a command that is run for any number of paths. Node.js cannot reach labels. */
-export function runForAll(
-  words: readonly string[],
-  paths: readonly string[],
-  reject = true,
-): string {
-  const [command = "", ...options] = words;
-  let output = "";
-  for (let at = 0; at < paths.length; at += ARGUMENTS_MAX) {
-    const some = paths.slice(at, at + ARGUMENTS_MAX);
-    output += execaSync(command, [...options, "--", ...some], {
-      stripFinalNewline: false,
-      reject,
-    }).stdout;
-  }
-  return output;
-}
-
-/** The type alone: the user of a label differs with the program that made the file. */
-export function readLabels(paths: readonly string[]): ReadonlyMap<string, string> {
-  // A path that has gone meanwhile is an error for stat, which goes on with the others.
-  const text = hasLabels() ? runForAll(["stat", String.raw`--printf=%C %n\0`], paths, false) : "";
-  const found = [...text.matchAll(/(\S+) ([^\0]*)\0/g)];
-  return new Map(found.map(([, label = "", path = ""]) => [path, label.split(":")[2] ?? ""]));
 }

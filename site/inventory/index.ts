@@ -1,12 +1,5 @@
-export {
-  type FileState,
-  readCommonState,
-  recordCommonState,
-  whoChanged,
-} from "../drift/baseline.ts";
-export { lstatOf, openResolver } from "../files/real-paths.ts";
 export { listAdoptedRoots } from "./adopted-roots.ts";
-export { ACME_STATE, COPIED_MAX, SEED_MAX, takeInventory } from "./inventory.ts";
+export { ACME_STATE, COPIED_MAX, ENTRIES_MAX, SEED_MAX, takeInventory } from "./inventory.ts";
 export {
   type Inventory,
   type InventoryItem,

@@ -53,6 +53,8 @@ export interface Inventory {
     readonly excluded: readonly string[];
     readonly data: readonly string[];
   };
+  /** Links of other users that lead elsewhere. They are copied, and their targets are not read. */
+  readonly unfollowed: readonly string[];
   /** Folders in which a new file may become an item, because a pattern matches it. */
   readonly searched: readonly string[];
 }

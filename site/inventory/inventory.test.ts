@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { truncateSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
 import { SiteFolder } from "../../test/support/site/site-folder.ts";
-import { listSharedMounts } from "../files/real-paths.ts";
 import { COPIED_MAX, takeInventory } from "./inventory.ts";
+import { listSharedMounts } from "./shared-mounts.ts";
 import type { SiteSource } from "./site-source.ts";
 
 suite("the inventory of a site", () => {

@@ -2,7 +2,8 @@
  * The one list of the files that make up a site, with the kind of each. It reads folders, but not
  * the contents of files. docs/decisions/0050-site-inventory.md has the reasons.
  */
-import { dirname } from "node:path";
+
+import { basename, dirname } from "node:path";
 import {
   compareText,
   coversPath,
@@ -10,11 +11,13 @@ import {
   isWithin,
   NOT_OF_A_SERVER,
 } from "../../base/index.ts";
-import { listFolder, listParents } from "../../resource-agents/host-checks/index.ts";
+import { listParents } from "../../resource-agents/host-checks/index.ts";
 import { openWriteTest, STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
-import { listSharedMounts, lstatOf, openResolver, type RealPath } from "../files/real-paths.ts";
+import { lstatOf, openResolver, type RealPath } from "../files/real-paths.ts";
+import { walk } from "../files/walk.ts";
 import { findPlaces, type Place, plainPath } from "./find-places.ts";
 import type { Inventory, InventoryItem, ItemRole, SiteKind } from "./inventory-item.ts";
+import { listSharedMounts } from "./shared-mounts.ts";
 import type { SiteSource } from "./site-source.ts";
 
 /** Most that deployments copy before content is left out. */
@@ -105,8 +108,14 @@ class InventoryReader {
     // Outer places come first: an item's kind depends on the one around it.
     const sorted = [...places.values()].sort((a, b) => compareText(a.real, b.real));
     for (const place of sorted) this.#addPlace(place);
+    const unfollowed = new Set(
+      sorted.flatMap(({ real, isUnfollowed }) =>
+        isUnfollowed && this.#items.get(real)?.compared === "yes" ? real : [],
+      ),
+    );
     for (const link of this.#servedLinks) {
       const target = this.#follow(link);
+      if (target.isUnfollowed) unfollowed.add(target.real);
       if (findInnermost(this.#items, target.real) !== undefined) continue;
       const place = { ...target, role: "linked", names: [link], served: [] } as const;
       this.#add(place);
@@ -118,7 +127,8 @@ class InventoryReader {
       notCopied === "writable" && this.#isIncluded(path) ? path : [],
     );
     const excluded = [...NEVER_COPIED, ...this.#excluded];
-    return { items, scope: { trees, shared: CERTIFICATE_FOLDERS, excluded, data }, searched };
+    const scope = { trees, shared: CERTIFICATE_FOLDERS, excluded, data };
+    return { items, scope, searched, unfollowed: [...unfollowed].sort() };
   }
 
   /** A test for paths in one of these folders, by its name or by its real path. */
@@ -220,30 +230,35 @@ class InventoryReader {
   /** Measures a tree, and adds the parts of it that are of another kind as items. */
   #walk(tree: InventoryItem): Pick<InventoryItem, "files" | "bytes"> {
     const size = { files: 0, bytes: 0 };
-    const filesMax = tree.kind === "writable" ? ENTRIES_MAX.writable : ENTRIES_MAX.site;
-    const folders = [tree.path];
-    for (const folder of folders) {
-      if (this.#entriesLeft <= 0 || size.files > filesMax)
-        return { ...size, files: Math.max(size.files, COPIED_MAX.files + 1) };
-      for (const name of listFolder(folder).filter((one) => !SKIPPED_NAME.test(one))) {
-        const path = `${folder}/${name}`;
-        if (tree.kind !== "writable") this.#entriesLeft -= 1;
-        const stat = this.#visit(tree, path);
-        if (stat?.isDirectory()) folders.push(path);
-        else if (stat !== null) size.files += 1;
+    const isData = tree.kind === "writable";
+    let isPastLimit = false;
+    walk(tree.path, {
+      entriesMax: isData ? ENTRIES_MAX.writable : this.#entriesLeft,
+      visit: (path, held) => {
+        if (path === tree.path) return "enter";
+        if (SKIPPED_NAME.test(basename(path))) return "pass";
+        if (!isData) this.#entriesLeft -= 1;
+        const stat = this.#visit(tree, path, held);
+        if (stat?.isDirectory()) return "enter";
+        size.files += stat === null ? 0 : 1;
         size.bytes += stat?.isFile() ? stat.size : 0;
-      }
-    }
-    return size;
+        return "pass";
+      },
+      onUnread: (_folder, why) => {
+        isPastLimit ||= why === "too-many";
+        return isPastLimit ? "stop" : "pass";
+      },
+    });
+    return isPastLimit ? { ...size, files: Math.max(size.files, COPIED_MAX.files + 1) } : size;
   }
 
   /** Null for a path that is gone, or is an item of its own. */
-  #visit(tree: InventoryItem, path: string) {
+  #visit(tree: InventoryItem, path: string, held: string) {
     const place = this.#found.places.get(path);
     if (this.#items.has(path) || (place !== undefined && this.#isOwnItem(place))) return null;
     const names = tree.names.map((name) => name + path.slice(tree.path.length));
     const isShared = this.#isShared(path);
-    const stat = isShared ? null : lstatOf(path);
+    const stat = isShared ? null : lstatOf(held);
     const isData = stat?.isDirectory()
       ? this.#holdsData(tree, path)
       : tree.kind === "content" && DATABASE.test(path) && !tree.isNamed;

@@ -11,6 +11,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { compareText, isWithin } from "../../base/index.ts";
 import { type HostContent, listAbove } from "./content-layout.ts";
+import { isSameEntry, whoChanged } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
 
@@ -35,13 +36,6 @@ export interface ContentSides {
   readonly served: Readonly<Record<"source" | "target", readonly string[]>>;
 }
 
-/** True when nothing would have to be written. The owner of a link has no effect. */
-export function isSameEntry(a: FileEntry | null | undefined, b: FileEntry | null | undefined) {
-  if (!a || !b) return !a && !b;
-  const how = compareEntries(a, b);
-  return how === null || (how === "access" && a.kind === "link");
-}
-
 /** All that differs between two lists, sorted by path. */
 export function diffContent(from: Files, to: Files): readonly ContentChange[] {
   return [...new Set([...from.keys(), ...to.keys()])]
@@ -59,8 +53,9 @@ export function mergeContent(sides: ContentSides) {
     for (const { path } of all) if (isWithin(path, folder) && !kept.has(path)) kept.set(path, why);
   };
   for (const { path, from, to } of all) {
-    if (sides.isOverwritten(path) || isSameEntry(from, common.get(path))) continue;
-    kept.set(path, isSameEntry(to, common.get(path)) ? "theirs" : "both");
+    const who = whoChanged({ here: to, there: from, bases: [common.get(path)] }, isSameEntry);
+    if (who === "here" || sides.isOverwritten(path)) continue;
+    kept.set(path, who === "there" ? "theirs" : "both");
   }
   // A root that is gone or empty is a fault, such as a missing mount, and no publication.
   const [ours, theirs] = [listFilled(source), listFilled(target)];

@@ -1,8 +1,8 @@
 /** Finds the edits of the other host that a deployment would overwrite. */
 
 import { byPath, type FileEntry, listChanges } from "../../agent/core/deployment/index.ts";
-import { isSameEntry } from "./content-changes.ts";
 import { listAbove } from "./content-layout.ts";
+import { isSameEntry } from "./three-way.ts";
 
 /** Backups of editors and packages, and files that programs write on each host. */
 const BY_PRODUCT = /(?:~|\.(?:bak|old|orig|save|dpkg-\w+|rpm\w+|log|pid|lock|ocsp))$/;

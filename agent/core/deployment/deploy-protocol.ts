@@ -70,6 +70,8 @@ export interface SkippedContent {
   readonly why: "too-large" | "writable" | "unsafe" | "changing";
   /** The paths in a writable folder that differ between the hosts; null: it was not read. */
   readonly differing: readonly string[] | null;
+  /** A folder above it keeps other users out. */
+  readonly isBehindClosed?: boolean;
 }
 
 /** The differences that a deployment leaves. */

@@ -13,6 +13,9 @@ export const REVISION_BYTES_MAX = 64_000_000;
 /** Revisions that a host keeps, beside the one in force. */
 const KEPT_MAX = 30;
 
+/** The bits of a mode that are compared and copied. The agent's unit may not set the others. */
+export const MODE_BITS = 0o1777;
+
 /** One file, link or folder. */
 export interface FileEntry {
   readonly path: string;
@@ -29,6 +32,9 @@ export interface FileEntry {
   /** For an outermost entry: the folders above it, from the top. Release 0.3.0 stores none. */
   readonly parents?: readonly Pick<FileEntry, "path" | "mode" | "owner">[];
 }
+
+/** An entry in a map that has its path as the key. */
+export type KeyedEntry = Omit<FileEntry, "path">;
 
 /** The places that a host lets a deployment write to, by its own copy of the resource. */
 export interface FileScope {
@@ -134,7 +140,8 @@ export function findForbidden(scope: FileScope, files: readonly FileEntry[]): st
 
 /**
  * What turns one set of files into the other, by path. Files are removed only from folders that
- * `to` has as a whole, or when `gone` names them.
+ * `to` has as a whole, or when `gone` names them. A folder above single files belongs to its host,
+ * so its owner and mode are no change.
  */
 export function listChanges(
   from: readonly FileEntry[],
@@ -152,7 +159,8 @@ export function listChanges(
     .map(({ path }): FileChange => ({ path, how: "removed" }));
   const others = to.flatMap((entry) => {
     const how = compareEntries(old.get(entry.path), entry);
-    return how === null ? [] : [{ path: entry.path, how }];
+    const isAbove = how === "access" && entry.kind === "folder" && entry.isSingle === true;
+    return how === null || isAbove ? [] : [{ path: entry.path, how }];
   });
   return [...removed, ...others].sort((a, b) => compareText(a.path, b.path));
 }
@@ -233,13 +241,14 @@ export function sortEntries(files: Iterable<FileEntry>): readonly FileEntry[] {
 
 /** How an entry differs from the one before; null: it does not. */
 export function compareEntries(
-  old: FileEntry | undefined,
-  next: FileEntry,
+  old: KeyedEntry | undefined,
+  next: KeyedEntry,
 ): FileChange["how"] | null {
   if (old === undefined) return "added";
   if (old.kind !== next.kind || old.content !== next.content) return "changed";
   const isLabelled = old.label === next.label || old.label === "" || next.label === "";
-  return old.mode === next.mode && old.owner === next.owner && isLabelled ? null : "access";
+  const isSameMode = (old.mode & MODE_BITS) === (next.mode & MODE_BITS);
+  return isSameMode && old.owner === next.owner && isLabelled ? null : "access";
 }
 
 function parentOf(path: string): string {

@@ -2,6 +2,8 @@
 import {
   COPY_LISTS,
   groupBy,
+  type RsyncCopy,
+  renderRsync,
   type SiteDifference,
   type SiteReport,
   shellWord,
@@ -85,20 +87,18 @@ function renderFix(files: readonly SiteDifference[], from: Side, facts: AdviceFa
 function listRsyncs(files: readonly SiteDifference[], from: Side, facts: AdviceFacts): string[] {
   const { nodes, report } = facts;
   const to = nodes[otherOf(from)];
-  const rsync = (words: readonly string[], copied: readonly SiteDifference[]): string[] => {
-    if (words.length === 0) return [];
-    // -c: a changed file may have the same size and time. -K keeps a link to a folder.
-    const keepsLinks = copied.some(({ isThroughLink }) => isThroughLink);
-    const hasLabels = copied.some(({ hasOtherLabel }) => hasOtherLabel);
-    const removes = copied.some(
-      (one) => (one.isOtherKind && one[otherOf(from)] !== "") || report.moreCount > 0,
-    );
-    const options = [
-      `-acR${keepsLinks ? "K" : ""}${hasLabels ? "X" : ""}`,
-      ...(removes ? ["--delete-missing-args", "--force"] : []),
-    ];
-    const target = to.includes(":") ? `[${to}]:/` : `${to}:/`;
-    return [["rsync", ...options, ...words, target].map(shellWord).join(" ")];
+  const rsync = (paths: RsyncCopy["paths"], copied: readonly SiteDifference[]): string[] => {
+    if ("length" in paths && paths.length === 0) return [];
+    const line = renderRsync({
+      ...{ to, paths },
+      isBehindClosed: files.some(({ closedOn }) => closedOn?.includes(from)),
+      keepsLinks: copied.some(({ isThroughLink }) => isThroughLink),
+      hasLabels: copied.some(({ hasOtherLabel }) => hasOtherLabel),
+      removes: copied.some(
+        (one) => (one.isOtherKind && one[otherOf(from)] !== "") || report.moreCount > 0,
+      ),
+    });
+    return [line];
   };
   const links = files.filter(({ targets }) => targets !== undefined);
   const plain = files.filter(({ targets }) => targets === undefined);
@@ -106,13 +106,11 @@ function listRsyncs(files: readonly SiteDifference[], from: Side, facts: AdviceF
   const needsList = ({ kind, isAccess, path }: SiteDifference): boolean =>
     (kind === "folder" && isAccess === true) || visibleLine(path) !== path;
   const list = COPY_LISTS[plain[0]?.changedOn === "both" ? "both" : "here"];
-  const words =
-    plain.length > PATHS_TYPED_MAX || plain.some(needsList)
-      ? ["--from0", `--files-from=${report.folder}/${list}`, "/"]
-      : plain.map(({ path }) => path);
+  const isListed = plain.length > PATHS_TYPED_MAX || plain.some(needsList);
+  const words = isListed ? [] : plain.map(({ path }) => path);
   const targets = new Set(links.flatMap((one) => one.targets?.[from] ?? []));
   return [
-    ...rsync(words, plain),
+    ...rsync(isListed ? { list: `${report.folder}/${list}` } : words, plain),
     ...rsync(
       [...targets].filter((path) => !words.includes(path)),
       [],

@@ -93,7 +93,10 @@ suite("inspections and site reports together", () => {
     assert.deepEqual(advise([EDIT], { broken: ["there"] }), [""]);
     assert.deepEqual(
       advise([EDIT, { ...EDIT, path: "/etc/web/b", names: [], changedOn: "here" }]),
-      [`on b: rsync -acR ${AVAILABLE} a:/`, "on a: rsync -acR /etc/web/b b:/"],
+      [
+        `on b: rsync -acR --no-implied-dirs ${AVAILABLE} a:/`,
+        "on a: rsync -acR --no-implied-dirs /etc/web/b b:/",
+      ],
     );
   });
 });

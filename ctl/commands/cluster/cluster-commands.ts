@@ -324,7 +324,13 @@ async function destroy(call: Call): Promise<void> {
   if (call.has("plan")) {
     const { lines } = await prepared.foreseeLeaving(call);
     const removal = `remove the cluster's files from ${paths.etc} and ${paths.lib}`;
-    const steps = ["stop and disable lb-agent", ...(await prepared.describeUndo(call)), removal];
+    const keeping = `keep replaced files of the site in ${paths.lib}/${prepared.REMOVED_FOLDER}`;
+    const steps = [
+      "stop and disable lb-agent",
+      ...(await prepared.describeUndo(call)),
+      keeping,
+      removal,
+    ];
     const title = `Plan for this host${call.has("all") ? ", after the other one" : ""}:`;
     terminal.out([title, ...steps.map((step) => `  ${step}`), ...lines].join("\n"));
     return;
@@ -355,5 +361,6 @@ async function destroy(call: Call): Promise<void> {
   terminal.out("Removing all cluster configuration files...");
   removeClusterTexts(paths.etc);
   await prepared.undoInit(call);
+  prepared.saveKeptFiles(call);
   removeState(paths.lib, (name) => name === prepared.REMOVED_FOLDER);
 }

@@ -22,6 +22,8 @@ import { readToken, refuseUnlessRoot, refuseWhileRunning, writeTexts } from "./f
 
 /** Names in the state folder that end so outlive a join. */
 export const BACKUP_ENDING = ".backup";
+/** In the state folder: the files that `cluster destroy` took off the host. They outlive it. */
+export const REMOVED_FOLDER = "removed-files";
 
 /** `cluster token`. Invalid files are refused on this host, where they can be fixed. */
 export async function printToken({ paths, terminal }: Session): Promise<void> {
@@ -95,5 +97,5 @@ function leaveState({ paths, terminal }: Session, texts: ClusterTexts): void {
     terminal.out(`Previous configuration: ${file}`);
     terminal.out(`  "${PROGRAM} config restore FILE" brings that cluster back`);
   }
-  removeState(paths.lib, (name) => name.endsWith(BACKUP_ENDING));
+  removeState(paths.lib, (name) => name.endsWith(BACKUP_ENDING) || name === REMOVED_FOLDER);
 }

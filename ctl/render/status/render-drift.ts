@@ -32,6 +32,7 @@ const REASONS: Readonly<Record<ListedReason | UncomparedReason, string>> = {
   shared: "on shared storage",
   system: "a folder of the system",
   ignored: "in drift-ignore",
+  "foreign-link": "another user's link leads out of its folder",
   "one-host": "only one host's configuration uses it",
   refused: "the server refuses its configuration, so some of its paths are not known",
   "older-peer": "the other host runs an older release, or cannot inspect this server",

@@ -1,0 +1,93 @@
+/** Reads one file, link or folder as an entry. */
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import { type KeyedEntry, MODE_BITS } from "../../agent/core/deployment/index.ts";
+import { ITSELF, inFolder, placeOf, withOpen } from "./real-paths.ts";
+import { Stopped } from "./stopped.ts";
+
+/** Files are read in parts of this size, so that a large one takes no more memory. */
+export const PART_BYTES = 256 * 1024;
+const PART = Buffer.allocUnsafe(PART_BYTES);
+const ARGUMENTS_MAX = 500;
+
+/** Gives `user:group`; see `openOwnerNames`. */
+export type OwnerNames = (stat: Pick<fs.Stats, "uid" | "gid">) => string;
+
+/** Null for a socket, a pipe or a device, which are neither compared nor copied. */
+export function kindOf(stat: fs.Stats | fs.BigIntStats | null): KeyedEntry["kind"] | null {
+  if (stat?.isFile()) return "file";
+  return stat?.isDirectory() ? "folder" : stat?.isSymbolicLink() ? "link" : null;
+}
+
+/** The entry at a held path, without its label. `digest` gives the content of a file. */
+export function readEntry(
+  held: string,
+  stat: fs.Stats | fs.BigIntStats,
+  nameOf: OwnerNames,
+  digest: (held: string) => string = digestFile,
+): KeyedEntry {
+  const kind = kindOf(stat);
+  if (kind === null) throw new Stopped("changed");
+  return {
+    kind,
+    content: kind === "file" ? digest(held) : kind === "link" ? fs.readlinkSync(held) : "",
+    mode: Number(stat.mode) & MODE_BITS,
+    owner: nameOf({ uid: Number(stat.uid), gid: Number(stat.gid) }),
+    label: "",
+  };
+}
+
+/** The SHA-256 of a file that is no link. `take` gets its parts, each valid until the next one. */
+export function digestFile(path: string, take?: (part: Buffer) => void): string {
+  const hash = createHash("sha256");
+  withOpen(path, ITSELF, (file) => {
+    for (let size = fs.readSync(file, PART); size > 0; size = fs.readSync(file, PART)) {
+      hash.update(PART.subarray(0, size));
+      take?.(PART.subarray(0, size));
+    }
+  });
+  return hash.digest("hex");
+}
+
+/** A digest of the size, the start and the end of a file that is too large to be read. */
+export function digestSamples(path: string, size: number): string {
+  const hash = createHash("sha256").update(`${size} bytes`);
+  withOpen(path, ITSELF, (file) => {
+    for (const at of [0, size - PART_BYTES])
+      hash.update(PART.subarray(0, fs.readSync(file, PART, 0, PART_BYTES, at)));
+  });
+  return hash.digest("hex");
+}
+
+/** The bytes of a file of the site. Null: it has more than `bytesMax`. */
+export function readBytes(path: string, bytesMax = Number.POSITIVE_INFINITY): Buffer | null {
+  const read = (file: number) =>
+    fs.fstatSync(file).size > bytesMax ? null : fs.readFileSync(file);
+  return inFolder(placeOf(path), (held) => withOpen(held, ITSELF, read));
+}
+
+/** True where files have SELinux labels. */
+export function hasLabels(): boolean {
+  return fs.existsSync("/sys/fs/selinux/enforce");
+}
+
+/** The type alone: the user of a label differs with the program that made the file. */
+export function readLabels(paths: readonly string[]): ReadonlyMap<string, string> {
+  // A path that has gone meanwhile is an error for stat, which goes on with the others.
+  const text = hasLabels() ? runForAll(["stat", String.raw`--printf=%C %n\0`], paths).output : "";
+  const found = [...text.matchAll(/(\S+) ([^\0]*)\0/g)];
+  return new Map(found.map(([, label = "", path = ""]) => [path, label.split(":")[2] ?? ""]));
+}
+
+/** Runs a command for any number of paths, because Node.js cannot reach labels. */
+export function runForAll([command = "", ...options]: readonly string[], paths: readonly string[]) {
+  let [output, failure] = ["", ""];
+  for (let at = 0; at < paths.length; at += ARGUMENTS_MAX) {
+    const words = [...options, "--", ...paths.slice(at, at + ARGUMENTS_MAX)];
+    const { status, stdout, stderr } = spawnSync(command, words, { encoding: "utf8" });
+    output += stdout ?? "";
+    if (status !== 0) failure ||= stderr || `${command} has failed`;
+  }
+  return { output, failure };
+}

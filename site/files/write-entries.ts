@@ -1,0 +1,272 @@
+/**
+ * The one writer of the site's files. Deployments, certificates, restores and `cluster destroy`
+ * give it entries to write and to remove. It follows no link, changes no existing folder above
+ * them, adds no reader, and keeps a copy of what it replaces.
+ */
+
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
+import { codeOf, groupBy } from "../../base/index.ts";
+import { readAccounts } from "../../resource-agents/host-checks/index.ts";
+import { listAbove } from "../plan/content-layout.ts";
+import { checkReaders, listMissingParents } from "./parent-folders.ts";
+import { digestFile, hasLabels, runForAll } from "./read-entry.ts";
+import { ITSELF, inFolder, isOwn, placeOf, unlessChanged, withOpen } from "./real-paths.ts";
+import { copyOut, flush, type RevisionStore } from "./revision-store.ts";
+import { Stopped } from "./stopped.ts";
+
+/** With its dot, no pattern of a server includes such a file. */
+const TEMPORARY = ".lb-deploy-";
+/** Characters of a link's name that leave room for the endings of its copy. */
+const NAME_MAX = 60;
+const FOLDER_ITSELF = ITSELF | fs.constants.O_DIRECTORY;
+
+/** Where the contents of new files come from. */
+export interface Originals extends Pick<RevisionStore, "placeOf" | "has"> {
+  /** True: they are copies whose times, ACLs and labels are restored too. */
+  readonly hasAttributes?: true;
+}
+
+/** What is to be written, as far as it can be checked beforehand. */
+export interface Writing {
+  /** Sorted by path. */
+  readonly written: readonly FileEntry[];
+  /** Entries of the source host, for the folders above the written ones. */
+  readonly files: readonly FileEntry[];
+  readonly locate: (path: string) => string;
+  /** True for `--force`, and for a host's own former files: the readers are not checked. */
+  readonly mayExpose?: boolean | undefined;
+}
+
+export interface Replacing extends Writing {
+  /** Present entries that are replaced or removed, sorted by path. */
+  readonly lost: readonly FileEntry[];
+  /** Entries that need no copy when they are lost, and the folder for the copies of others. */
+  readonly known: readonly FileEntry[];
+  readonly keptFolder: string;
+  /** True: clients read these files now, so a folder is moved aside before it is emptied. */
+  readonly isServed?: true;
+}
+
+/** Throws for all that the writer would refuse. Gives the numbers of the owners. */
+export function checkWriting(writing: Writing) {
+  const owners = findOwners(writing.written);
+  if (writing.mayExpose !== true) checkReaders(writing);
+  return owners;
+}
+
+/** The numbers of the owners. Throws for one that this host lacks. */
+export function findOwners(files: readonly FileEntry[]) {
+  const accounts = ["/etc/passwd", "/etc/group"].map((file) => [...readAccounts(file)]);
+  const toIds = (owner: string): readonly number[] =>
+    owner.split(":").map((name, at) => {
+      const id = accounts[at]?.find(([, each]) => each === name)?.[0] ?? Number(name);
+      if (!Number.isInteger(id)) throw new Stopped("noOwner", name);
+      return id;
+    });
+  return new Map([...new Set(files.map(({ owner }) => owner))].map((one) => [one, toIds(one)]));
+}
+
+/**
+ * Writes all new files beside the old ones first, so that a full disk changes none. Then come the
+ * files, the links that may lead to them, and last the removals, so that clients miss nothing. True
+ * when copies were kept.
+ */
+export function replaceEntries(originals: Originals, replacing: Replacing): boolean {
+  const { files, written, lost, locate } = replacing;
+  const owners = checkWriting(replacing);
+  const isKept = keepCopies(originals, replacing);
+  const newPlace = ({ path, kind }: FileEntry): string =>
+    kind === "folder" ? locate(path) : temporaryOf(locate(path));
+  const made = new Set<string>();
+  createFolders(originals, listMissingParents(originals, { files, written }));
+  try {
+    // A folder comes before its files.
+    for (const entry of written) {
+      const place = newPlace(entry);
+      if (entry.kind !== "folder") made.add(place);
+      inFolder(place, (held) => write(originals, entry, held, owners.get(entry.owner) ?? []));
+    }
+    for (const [label, some] of groupBy(hasLabels() ? written : [], (one) => one.label)) {
+      if (label !== "") run(["chcon", "-h", `--type=${label}`], some.map(newPlace));
+    }
+    flush(written.filter(({ kind }) => kind === "file").map(newPlace));
+    switchEntries(replacing);
+  } catch (error) {
+    for (const place of made) unlessChanged(() => remove(place, "file"));
+    throw error;
+  }
+  const folders = new Set([...written, ...lost].map(({ path }) => dirname(locate(path))));
+  flush([...folders].filter((one) => fs.existsSync(one)));
+  return isKept;
+}
+
+/** True for what an interrupted write has left. */
+export function isTemporary(path: string): boolean {
+  return path.includes(`/${TEMPORARY}`);
+}
+
+/** Gives the written files and links their names, and removes the lost ones. */
+function switchEntries({ written, lost, locate, isServed }: Replacing): void {
+  const next = byPath(written);
+  const removed = lost
+    .filter(({ path, kind }) => kind === "folder" || !next.has(path))
+    .toReversed();
+  const isInTheWay = (path: string): boolean =>
+    [...listAbove(path), path].some((one) => (next.get(one)?.kind ?? "folder") !== "folder");
+  const early = new Set(removed.filter(({ path }) => !isServed && isInTheWay(path)));
+  for (const { path, kind } of early) remove(locate(path), kind);
+  const aside = new Map<string, string>();
+  // The link to a release lies above the links inside of it.
+  const links = written
+    .filter(({ kind }) => kind === "link")
+    .sort((a, b) => listAbove(b.path).length - listAbove(a.path).length);
+  for (const entry of [...written.filter(({ kind }) => kind === "file"), ...links]) {
+    const name = basename(locate(entry.path));
+    inFolder(temporaryOf(locate(entry.path)), (held) => {
+      const place = join(dirname(held), name);
+      if (isServed && fs.lstatSync(place, { throwIfNoEntry: false })?.isDirectory()) {
+        fs.renameSync(place, `${held}.${process.pid}`);
+        aside.set(entry.path, `${temporaryOf(locate(entry.path))}.${process.pid}`);
+      }
+      fs.renameSync(held, place);
+    });
+  }
+  for (const { path, kind } of removed.filter((one) => !early.has(one))) {
+    const top = [...listAbove(path), path].find((one) => aside.has(one));
+    remove(top === undefined ? locate(path) : `${aside.get(top)}${path.slice(top.length)}`, kind);
+  }
+}
+
+/** A folder gets its name last, so that a crash leaves none with the wrong owner or mode. */
+function createFolders(originals: Originals, folders: readonly FileEntry[]) {
+  const owners = findOwners(folders);
+  for (const folder of folders) {
+    const place = placeOf(folder.path);
+    inFolder(temporaryOf(place), (held) => {
+      write(originals, folder, held, owners.get(folder.owner) ?? []);
+      fs.renameSync(held, join(dirname(held), basename(place)));
+    });
+    flush([dirname(place)]);
+  }
+}
+
+/** Owner and mode go to the open file, because its name may have become a link. */
+function write(originals: Originals, entry: FileEntry, held: string, ids: readonly number[]) {
+  const [uid = 0, gid = 0] = ids;
+  const there = fs.lstatSync(held, { throwIfNoEntry: false });
+  if (there?.isDirectory() === false) fs.unlinkSync(held);
+  if (entry.kind === "link") return writeLink(entry.content, held, { uid, gid });
+  const isFile = entry.kind === "file";
+  if (!isFile && !there?.isDirectory()) fs.mkdirSync(held, 0o700);
+  withOpen(held, isFile ? "wx" : FOLDER_ITSELF, (file) => {
+    const original = isFile ? originals.placeOf(entry) : "";
+    if (isFile && digestFile(original, (part) => fs.writeFileSync(file, part)) !== entry.content) {
+      throw new Error(`the stored copy of ${entry.path} is damaged`);
+    }
+    fs.fchownSync(file, uid, gid);
+    fs.fchmodSync(file, entry.mode);
+    if (isFile && originals.hasAttributes) {
+      const copy = `/proc/${process.pid}/fd/${file}`;
+      run(["cp", "--attributes-only", "--preserve=all"], [original, copy]);
+    }
+  });
+}
+
+/**
+ * A new link belongs to root for a moment, and root's links are followed anywhere. So it gets its
+ * owner in a closed folder, out of which nobody can take it.
+ */
+function writeLink(target: string, held: string, { uid, gid }: Pick<fs.Stats, "uid" | "gid">) {
+  const closed = `${held}.link`;
+  fs.mkdirSync(closed, { mode: 0o700, recursive: true });
+  try {
+    withOpen(closed, FOLDER_ITSELF, (folder) => {
+      const [stat, link] = [fs.fstatSync(folder), `/proc/self/fd/${folder}/link`];
+      if (!isOwn(stat) || (stat.mode & 0o077) !== 0) throw new Stopped("changed");
+      if (fs.lstatSync(link, { throwIfNoEntry: false })) fs.unlinkSync(link);
+      fs.symlinkSync(target, link);
+      fs.lchownSync(link, uid, gid);
+      fs.renameSync(link, held);
+    });
+  } finally {
+    unlessChanged(() => removeName(closed, "folder"));
+  }
+}
+
+function remove(place: string, kind: FileEntry["kind"]): void {
+  try {
+    inFolder(place, (held) => removeName(held, kind));
+  } catch (error) {
+    if (codeOf(error) !== "ENOENT") throw error;
+  }
+}
+
+/** A folder stays if it has files that belong to this host. */
+function removeName(held: string, kind: FileEntry["kind"]): void {
+  try {
+    if (kind === "folder") fs.rmdirSync(held);
+    else fs.unlinkSync(held);
+  } catch (error) {
+    if (codeOf(error) !== "ENOTEMPTY") throw error;
+  }
+}
+
+/** Copies what a person may have written. A link becomes a file, so that none leads out of here. */
+function keepCopies(originals: Originals, { lost, known, keptFolder, locate }: Replacing): boolean {
+  const contents = new Set(known.map(({ content }) => content));
+  const due = lost.filter(
+    ({ path, kind, content }) => kind !== "folder" && !isTemporary(path) && !contents.has(content),
+  );
+  const copies = due.flatMap(({ path, kind, content, mode }) => {
+    const part = join(keptFolder, TEMPORARY);
+    try {
+      fs.mkdirSync(keptFolder, { recursive: true, mode: 0o700 });
+      if (kind === "link") fs.writeFileSync(part, `${content}\n`, { mode: 0o600 });
+      const digest = kind === "link" ? digestFile(part) : copyOut(locate(path), part);
+      if (kind === "file") fs.chmodSync(part, (mode & 0o777) | 0o600);
+      const name = join(dirname(path), basename(path).slice(0, NAME_MAX));
+      const copy = nameCopy(keptFolder, kind === "link" ? `${name}.symlink` : path, digest);
+      fs.renameSync(part, copy);
+      return [copy];
+    } catch (error) {
+      fs.rmSync(part, { force: true });
+      // A full disk must not hold up an undo, if a revision has the file anyway.
+      if (codeOf(error) === "ENOSPC" && (kind === "link" || originals.has(content))) return [];
+      throw error;
+    }
+  });
+  flush([...copies, ...new Set(copies.map(dirname))]);
+  return copies.length > 0;
+}
+
+/** Creates the folders of a copy. No earlier copy is replaced, also where the kinds differ. */
+function nameCopy(keptFolder: string, path: string, digest: string): string {
+  let folder = keptFolder;
+  for (const name of dirname(path).split("/")) {
+    const isFile = fs.lstatSync(join(folder, name), { throwIfNoEntry: false })?.isFile();
+    folder = join(folder, isFile ? `${name}.folder` : name);
+  }
+  fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+  const plain = join(folder, basename(path));
+  const there = fs.lstatSync(plain, { throwIfNoEntry: false });
+  const isFree = there === undefined || (there.isFile() && digestFile(plain) === digest);
+  return isFree ? plain : `${plain}.${digest.slice(0, 8)}`;
+}
+
+function run(words: readonly string[], paths: readonly string[]): void {
+  const { failure } = runForAll(words, paths);
+  if (failure !== "") throw new Error(failure);
+}
+
+/** Removes what an interrupted write of this place has left. */
+export function removeTemporary(place: string): void {
+  remove(temporaryOf(place), "file");
+}
+
+function temporaryOf(path: string): string {
+  const name = createHash("sha256").update(path).digest("hex").slice(0, 16);
+  return join(dirname(path), `${TEMPORARY}${name}`);
+}
