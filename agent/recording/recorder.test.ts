@@ -305,7 +305,8 @@ suite("files that a person asked to see", () => {
     startPair(step);
     step({ kind: "filesRead", askId: 1, files: [file] }, 3);
     const [text = ""] = close();
-    assert.ok(!text.includes("secret") && text.length < 6000);
+    const line = text.split("\n").find((one) => one.includes("filesRead")) ?? "";
+    assert.ok(!text.includes("secret") && line.includes(file.name) && line.length < 300);
     assert.equal(replayRecording(text).kind, "same");
   });
 

@@ -274,6 +274,13 @@ const COMMANDS: readonly Command[] = [
     },
   },
   {
+    form: /^an agent on (a|b) sets (\S+) to (\w+)$/,
+    run: (sim, [node = "", name = "", value = ""]) => {
+      const command = { kind: "setTransientAttributes", node, values: { [name]: value } } as const;
+      ask(sim, sideOf(node), { kind: "command", command, by: "agent", atWallMs: 0 });
+    },
+  },
+  {
     form: /^the agent of db on (a|b) sets its score to (\d+)$/,
     run: (sim, [node = "", score = ""]) => {
       const values = { "master-db": score };

@@ -5,6 +5,7 @@ import { isPeerFenced, isUnblocked } from "../../agent/core/agent/index.ts";
 import {
   type ClusterConfig,
   isSameRing,
+  type LogEventName,
   type QuorumConfig,
   type ResourceId,
   type WitnessConfig,
@@ -89,6 +90,8 @@ export class Simulation {
   readonly cannotStart: [boolean, boolean] = [false, false];
   /** The agent of each host; `mixed-pair.ts` puts that of an older release here. */
   readonly programs: [typeof AgentProcess, typeof AgentProcess] = [AgentProcess, AgentProcess];
+  /** Gets each event that an agent logs, with all its fields. */
+  onEvent: ((node: string, event: LogEventName, fields: Fields) => void) | null = null;
   readonly #habits: HostHabits;
   /** Nodes that a person stopped: nothing starts them again but a person. */
   readonly #isStopped: [boolean, boolean] = [true, true];
@@ -356,7 +359,8 @@ export class Simulation {
           if (event === "deepCheckJudged") {
             this.checks.noteJudged(where, String(fields["resource"]), String(fields["verdict"]));
           }
-          this.write(where.name, [event, ...renderFields(fields)].join(" "));
+          this.write(where.name, [event, ...renderFields(event, fields)].join(" "));
+          this.onEvent?.(where.name, event, fields);
           this.service.noteLog(event, fields);
         },
         onToken: (where, token) => this.checks.noteToken(where.side, token),
@@ -450,9 +454,12 @@ function configOf(options: SimulationOptions): ClusterConfig {
   };
 }
 
-function renderFields(fields: Readonly<Record<string, string | number | boolean>>): string[] {
-  // `standby` repeats the request, which has a line of its own.
+type Fields = Readonly<Record<string, string | number | boolean>>;
+
+function renderFields(event: LogEventName, fields: Fields): string[] {
+  // `standby` repeats the request, which has a line of its own. So has the cause of a plan.
   return Object.entries(fields)
+    .filter(([name]) => event !== "transitionStarted" || !name.startsWith("cause"))
     .filter(([name, value]) => value !== "" && name !== "standby")
     .map(
       ([name, value]) =>

@@ -7,6 +7,7 @@ import {
   describeServiceCause,
   type EventCode,
   inSentences,
+  parsePlanCause,
   parseServiceCause,
   tellAside,
 } from "../model/index.ts";
@@ -118,7 +119,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
       : inSentences(`does not take over from ${peer}: ${reason}`, advice),
   transitionAborted: DETAIL,
   transitionFinished: DETAIL,
-  transitionStarted: ({ decisions = "" }) => (decisions === "" ? null : `decides: ${decisions}`),
+  transitionStarted: tellPlan,
   unitBack: ({ resource = "", unit = "", isStopped }) =>
     isStopped === "true"
       ? `${resource} started again: the cluster runs ${unit}; standby keeps it stopped`
@@ -173,6 +174,8 @@ export function causeWordsOf(event: ClusterEvent): string | null {
   if (code === "clientsUnserved") return causeOf(fields);
   if (code === "restarting") return `the address expired while the agent of ${node} restarted`;
   if (code === "stopping") return `${node} left the cluster`;
+  const ofPlan = code === "transitionStarted" ? tellPlanCause(fields) : null;
+  if (ofPlan !== null) return ofPlan;
   const end = readOperation(event);
   if (end?.isFailure === true) {
     return `${end.resource} failed on ${node}: ${fields["reason"] || fields["outcome"]}`;
@@ -215,6 +218,27 @@ export function deedOf(fields: Fields): string {
 /** The node on which a command was typed; the event belongs to the node that carried it out. */
 export function typedOn({ node, fields }: ClusterEvent): string {
   return / on (\S+)$/.exec(fields["by"] ?? "")?.[1] ?? node;
+}
+
+function tellPlan(fields: Fields): string | null {
+  const { decisions = "" } = fields;
+  if (decisions === "") return null;
+  const cause = tellPlanCause(fields);
+  // A long line is cut at its end, and the lines that follow show what was decided.
+  return cause === null ? `decides: ${decisions}` : `${cause}; decides: ${decisions}`;
+}
+
+/** The cause of a plan as a clause; null: it has an event of its own, or is not known. */
+function tellPlanCause(fields: Fields): string | null {
+  const cause = parsePlanCause(fields);
+  if (cause === null) return null;
+  const { kind, name, node, value } = cause;
+  if (kind === "clock") return "the clock was set";
+  if (kind === "time") return "a timeout or a time rule took effect";
+  if (kind === "path")
+    return `the path to ${name} on ${node} ${value === "" ? "came back" : `went down (${value})`}`;
+  if (kind !== "attribute") return null;
+  return `attribute ${name} of ${node} ${value === "" ? "was removed" : `became ${value}`}`;
 }
 
 function tellDrillEnd({ scenario = "", outageMs, problem = "", staysFor }: Fields): string {

@@ -1,6 +1,7 @@
 /** The causes of events, and the failover or drill that they belong to. */
 import type { ClusterEvent, EventCode, NodeName, ResourceId } from "../model/index.ts";
 import { joinSpans, type Outage, type Span, sureFromMs } from "./find-outages.ts";
+import { CLOCK_ERROR_MS, findPlanEvent } from "./find-plan-cause.ts";
 import { numberOf, readOperation } from "./read-facts.ts";
 
 // One interruption of the service with all that belongs to it.
@@ -154,8 +155,6 @@ interface Rule {
 const SOON_MS = 5000;
 /** Longest time of a transition, of a fencing, or of a takeover that is withheld. */
 const LONG_MS = 3_600_000;
-/** Clocks are known to some milliseconds: a cause on the other node may seem to come later. */
-const CLOCK_ERROR_MS = 50;
 /** Events that can only cause others on their own node, whatever the rule. */
 const OWN_ONLY: readonly EventCode[] = ["resourcesDropped"];
 
@@ -185,25 +184,6 @@ const RULES: Partial<Record<EventCode, Rule>> = {
   transitionFinished: { ...OF_PLAN, isOwn: true },
   transitionAborted: { ...OF_PLAN, isOwn: true },
   operationFinished: { ...OF_PLAN, codes: ["transitionStarted", "resourcesDropped"] },
-  transitionStarted: {
-    codes: [
-      "asideEnded",
-      "cibCommitted",
-      "commandGiven",
-      "dcChanged",
-      "drainEnded",
-      "failuresForgotten",
-      "fencingEnded",
-      "moveChecked",
-      "operationFinished",
-      "serviceLeaves",
-      "stepsAside",
-      "stopping",
-      "takeoverAllowed",
-    ],
-    withinMs: SOON_MS,
-    isOwn: false,
-  },
 };
 
 /** An event that may cause those that follow it. */
@@ -225,7 +205,10 @@ export function findCauses(events: readonly ClusterEvent[]): ReadonlyMap<string,
   const last: Candidates = new Map();
   for (const [index, event] of events.entries()) {
     const rule = hasCause(event) ? RULES[event.code] : undefined;
-    const cause = rule && (findLast(last, event, rule) ?? findLate(events, index, rule));
+    const cause =
+      event.code === "transitionStarted"
+        ? findPlanEvent(events, index)
+        : rule && (findLast(last, event, rule) ?? findLate(events, index, rule));
     if (cause !== undefined) causes.set(event.id, cause.id);
     if (event.code === "transitionFinished") endPlan(last, event);
     if (event.fields["reason"] === "joined") for (const code of PARTING) last.delete(code);
@@ -244,10 +227,9 @@ function hasCause(event: ClusterEvent): boolean {
   return end === null || !(end.isRecurring && end.isFailure);
 }
 
-/** An operation can be a cause only if it failed, and a link only if it went down. */
-function mayCause(event: ClusterEvent): boolean {
-  if (event.code === "linkChanged") return event.fields["isUp"] === "false";
-  return event.code !== "operationFinished" || readOperation(event)?.isFailure === true;
+/** A link can be a cause only if it went down. */
+function mayCause({ code, fields }: ClusterEvent): boolean {
+  return code !== "linkChanged" || fields["isUp"] === "false";
 }
 
 /**

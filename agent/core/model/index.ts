@@ -355,6 +355,13 @@ export {
   splitDriftEntries,
 } from "./status/inspection.ts";
 export {
+  type PlanCause,
+  type PlanCauseKind,
+  parsePlanCause,
+  planCauseFields,
+  type RecordedPlanCause,
+} from "./status/plan-cause.ts";
+export {
   isRuntimeFile,
   parseRuntimeEntriesFile,
   RUNTIME_FILE,

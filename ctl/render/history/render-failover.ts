@@ -19,6 +19,8 @@ import type { ClusterEvent } from "../../../agent/core/model/index.ts";
 import { listWords } from "../../list-words.ts";
 import { renderDay, renderLasted, renderTime } from "./render-timeline.ts";
 
+const SAME_TIME_MS = 5000;
+
 /** The three sentences, one a line; the first one says if it was a drill. */
 export function renderFailover(
   failover: Failover,
@@ -41,7 +43,9 @@ function renderCause(failover: Failover): string {
   const at = renderMoment(fromWallMs);
   if (first === undefined) return `${joinNames(listMissed(failover))} stopped ${at}.`;
   const { code, fields, node } = first;
-  if (isCommand(first)) return `Nothing had failed: ${renderTyped(first)} ${at}.`;
+  // A drain can put minutes between a command and the interruption.
+  const typedAt = fromWallMs - first.atWallMs > SAME_TIME_MS ? renderMoment(first.atWallMs) : at;
+  if (isCommand(first)) return `Nothing had failed: ${renderTyped(first)} ${typedAt}.`;
   if (code === "clientsUnserved") return `A fault began ${at}, or soon after: ${causeOf(fields)}.`;
   if (code === "ringChanged" && fields["reason"] === "tokenLost") {
     const silence = renderSeconds(numberOf(first, "silentForMs"));

@@ -39,6 +39,8 @@ import {
   type Finding,
   findingOf,
   type News,
+  type PlanCauseKind,
+  parsePlanCause,
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
@@ -359,6 +361,14 @@ const WANTED: readonly EventCode[] = [
   "unitBack",
 ];
 
+/** The same for a plan whose cause is no longer among the recent events, as after a long drain. */
+const WANTED_PLANS: readonly PlanCauseKind[] = ["aside", "configuration", "shutdown"];
+
+function isWanted({ code, fields }: ClusterEvent): boolean {
+  const cause = code === "transitionStarted" ? parsePlanCause(fields) : null;
+  return cause === null ? WANTED.includes(code) : WANTED_PLANS.includes(cause.kind);
+}
+
 function readNews(state: AgentState, event: ClusterEvent): readonly SubjectNews[] {
   const subject = NEWS[event.code];
   const text = wordsOf(event);
@@ -421,7 +431,7 @@ function findEndedOutages(
     code === "transitionStarted" && findDrill(events, atWallMs) !== null;
   return {
     outages: [...causes].flatMap(([outage, cause]) =>
-      cause !== undefined && (WANTED.includes(cause.code) || isOfDrill(cause)) ? [] : [outage],
+      cause !== undefined && (isWanted(cause) || isOfDrill(cause)) ? [] : [outage],
     ),
     settled: ended
       .filter((outage) => isSettled(outage) || causes.has(outage))

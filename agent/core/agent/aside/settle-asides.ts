@@ -100,7 +100,7 @@ function advance(state: AgentState, before: Aside, now: Instant): AgentStep {
   const noted = { ...state, asides };
   if (after === null || !isDcHere(state)) return withoutEffects(noted);
   const isPlanned = isInForce(after) === isInForce(before);
-  return perform(isPlanned ? noted : withPlanDue(noted), ...tellChange(before, after));
+  return perform(isPlanned ? noted : withPlanDue(noted, "aside"), ...tellChange(before, after));
 }
 
 function tellChange(before: Aside, after: Aside): readonly AgentEffect[] {

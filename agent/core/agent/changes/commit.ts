@@ -202,7 +202,10 @@ function finishCommit(state: AgentState, end: CommitEnd): AgentStep {
   const reply = { kind: "applied", cibVersion, notes, savedOn, decisions: [] } as const;
   const unshared = end.savedOnPeer ? [] : open.unshared;
   const noted = withNotes(state, open.cibNotes, end.now);
-  const changed = withPlanDue({ ...noted, openCommit: null, cib: open.next, unshared });
+  const changed = withPlanDue(
+    { ...noted, openCommit: null, cib: open.next, unshared },
+    "configuration",
+  );
   const { by, asked } = open.commit;
   const command = asked === undefined || asked.command === "" ? {} : { command: asked.command };
   const terminal = asked?.terminal === undefined ? {} : { terminal: asked.terminal };

@@ -196,7 +196,7 @@ function judge(state: AgentState, now: Instant): AgentStep {
     ...(isBegun && fields && !result ? [log("warning", "serviceLeaves", fields)] : []),
   ];
   const isPlanned = Boolean(departure?.hold) === Boolean(before?.hold) && !isBegun;
-  return inTurn(isPlanned ? noted : withPlanDue(noted), [
+  return inTurn(isPlanned ? noted : withPlanDue(noted, "serviceWatch"), [
     (next) => perform(next, ...lines),
     (next) => shareVerdict(next, departure, now),
   ]);

@@ -232,7 +232,7 @@ function noteWallClock(state: AgentState, wallAheadMs: number): AgentStep {
   const byMs = wallAheadMs - state.wallAheadMs;
   if (Math.abs(byMs) < CLOCK_JUMP_MS) return withoutEffects(state);
   const noted = withWallAhead(noteClockSet(state, byMs), wallAheadMs);
-  return withoutEffects(state.plan === null ? noted : withPlanDue(noted));
+  return withoutEffects(state.plan === null ? noted : withPlanDue(noted, "clock"));
 }
 
 function acceptWritten(

@@ -168,7 +168,7 @@ function runCommand(state: AgentState, asker: Asker, command: Command, now: Inst
     case "endDrain":
       return done([])(command.node === state.identity.local.name ? abandonDrains(state) : state);
     case "unblockQuorum":
-      return inTurn(unblockQuorum(state), [planAgain, done([])]);
+      return inTurn(unblockQuorum(state), [(next) => planAgain(next, "unblock"), done([])]);
     case "stopNode":
       return inTurn(state, [
         (next) =>

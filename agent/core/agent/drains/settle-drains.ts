@@ -135,7 +135,7 @@ export function drainsDeadline(state: AgentState, now: Instant): Instant | null 
 
 /** The stops that were put off are due. A walk need not be aborted, since a plan follows it. */
 function releaseServers(state: AgentState): AgentState {
-  return state.walk === null ? withPlanDue(state) : state;
+  return state.walk === null ? withPlanDue(state, "followUp") : state;
 }
 
 function change(state: AgentState, more: Partial<DrainsPart["drains"]>): AgentState {

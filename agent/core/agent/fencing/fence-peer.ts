@@ -110,7 +110,7 @@ function confirmByPerson(state: AgentState, client: string, now: Instant): Agent
 export function settleFencing(state: AgentState, now: Instant): AgentStep {
   const isDue = findFencingDue(state, now);
   const noted =
-    isDue === state.isFencingDue ? state : withPlanDue({ ...state, isFencingDue: isDue });
+    isDue === state.isFencingDue ? state : withPlanDue({ ...state, isFencingDue: isDue }, "ring");
   const answers = !hasPeer(noted) && noted.arbitration.answers.length > 0;
   // The peer answers again before a device was used: only the path between the agents is cut.
   const wanted = hasWitnessDecided(noted, now) ? leaveToWitness(noted) : noted;
@@ -209,7 +209,7 @@ function free(state: AgentState, now: Instant): AgentStep {
   const isWaitedFor =
     state.walk !== null && state.fencingWaiters.some(({ kind }) => kind === "action");
   // A plan that waits for this fencing goes on. Otherwise a new plan is needed.
-  return endWaiters(isWaitedFor ? freed : withPlanDue(freed), now);
+  return endWaiters(isWaitedFor ? freed : withPlanDue(freed, "fenced"), now);
 }
 
 /** Resources that require unfencing look for this attribute, as those of Pacemaker do. */

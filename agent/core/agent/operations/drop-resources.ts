@@ -80,7 +80,7 @@ export function settleDrop(state: AgentState, now: Instant): AgentStep {
   if (!state.isDropping) return withoutEffects(state);
   const isUnderWay = [...state.orders.values()].some(({ purpose }) => purpose.kind === "drop");
   if (isUnderWay) return withoutEffects(state);
-  const ended = withPlanDue({ ...state, isDropping: false });
+  const ended = withPlanDue({ ...state, isDropping: false }, "dropped");
   return state.meeting.sentHello === null
     ? withoutEffects(ended)
     : send(ended, { kind: "dropped" }, now);

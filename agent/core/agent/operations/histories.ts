@@ -30,6 +30,7 @@ import { isActive, listActiveIds, newestRecordOf } from "../queries/active.ts";
 import { historyOfGone } from "../queries/ask-scheduler.ts";
 import { expandResource, findPrimitive } from "../queries/effective-values.ts";
 import { buildOwnership, greetOwnership } from "../queries/ownership.ts";
+import { attributeTrigger, historyTrigger } from "../queries/plan-causes.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
@@ -61,12 +62,18 @@ export function acceptHistory(
         taskResource(task) === resource,
     ) ?? false;
   const next = withHistory(state, "peer", peerHistory, resource);
-  return isExpected ? withoutEffects(next) : planAgain(next);
+  if (isExpected) return withoutEffects(next);
+  return planAgain(
+    next,
+    historyTrigger({ before: state.peerHistory, after: peerHistory }, resource),
+  );
 }
 
 /** The peer's attributes that last until its agent restarts. */
 export function acceptAttributes(state: AgentState, attributes: NameValues): AgentStep {
-  return planAgain(withPeerHistory(state, { ...state.peerHistory, attributes }));
+  const history = { ...state.peerHistory, attributes };
+  const trigger = attributeTrigger(state.cib, state.peerHistory, history);
+  return planAgain(withPeerHistory(state, history), trigger);
 }
 
 /** Takes in the history of a hello. A returning node does not know its locks, so they are added. */
@@ -151,7 +158,7 @@ export function forget(
     if (history === next.localHistory) return withoutEffects(next);
     return changeHistory(next, id, () => history, now);
   });
-  return inTurn(state, [...parts, planAgain]);
+  return inTurn(state, [...parts, (next) => planAgain(next, "cleanup")]);
 }
 
 /** No plan probes a deleted resource, so one that may still run is probed as it was last called. */
@@ -181,7 +188,7 @@ function forgetThere(
     (one) =>
       newestRecordOf(history, one.resource) === newestRecordOf(state.peerHistory, one.resource),
   );
-  return planAgain(replacePeer(placed, history, kept));
+  return planAgain(replacePeer(placed, history, kept), "cleanup");
 }
 
 /** The lines that pcs prints after a cleanup: one for each resource and node. */

@@ -28,13 +28,14 @@ import { withNetworkWait } from "../queries/declined-moves.ts";
 import { instanceIds, propertiesOf, viewOf } from "../queries/effective-values.ts";
 import { hangsHere } from "../queries/hanging-copies.ts";
 import { enterHolding, isTracked } from "../queries/ownership.ts";
+import { attributeTrigger, historyTrigger } from "../queries/plan-causes.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep, Part } from "../state/agent-state.ts";
 import { withoutPeer } from "../state/asker.ts";
 import type { OpenOrder, OperationsPart, Purpose } from "../state/operations-part.ts";
 import { noteTurnEnd } from "../updates/changes-updates.ts";
 import { dropEvent, inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
-import { noteInWalk, planAgain, withPlanDue } from "../updates/plan-updates.ts";
+import { noteInWalk, planAgain, withPlanDue, withPlanTrigger } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { noteOwnFound, noteSurvey } from "../updates/takeover-updates.ts";
 
@@ -270,7 +271,11 @@ export function withHistory(
         (one) =>
           one.resource !== resource || (one.state !== "released" && isTracked(next, host, one)),
       );
-  return { ...next, ownership: { ...state.ownership, [host]: record } };
+  const changed = { ...next, ownership: { ...state.ownership, [host]: record } };
+  // A failure is the cause of the next plan even if a walk was waiting for this result.
+  const old = host === "local" ? state.localHistory : state.peerHistory;
+  const trigger = historyTrigger({ before: old, after: history }, resource);
+  return trigger.kind === "failure" ? withPlanTrigger(changed, trigger) : changed;
 }
 
 interface Result {
@@ -391,7 +396,7 @@ export function finishOperation(
   const accepted = (next: AgentState) => acceptReport(next, report, clock);
   if (open === undefined) return accepted(state);
   const isOk = isExpected(open.order, report);
-  if (open.hasReported) return inTurn(state, [accepted, planAgain]);
+  if (open.hasReported) return inTurn(state, [accepted, (next) => planAgain(next, "result")]);
   // A probe that finds a running resource is news that the plan did not count on.
   const isNews = open.order.expectedStatus === null && open.order.operation === "monitor";
   const { outcome } = report;
@@ -423,7 +428,9 @@ export function setAttributes(
 ): AgentState {
   const merged = Object.entries({ ...state.localHistory.attributes, ...values });
   const attributes = Object.fromEntries(merged.filter(([, value]) => value !== ""));
-  return withPlanDue({ ...state, localHistory: { ...state.localHistory, attributes } });
+  const localHistory = { ...state.localHistory, attributes };
+  const trigger = attributeTrigger(state.cib, state.localHistory, localHistory);
+  return withPlanDue({ ...state, localHistory }, trigger);
 }
 
 export function shareAttributes(state: AgentState, now: Instant): AgentStep {
@@ -438,7 +445,8 @@ export function endAction(
   purpose: Purpose,
   end: { readonly isOk: boolean; readonly reason?: string; readonly now: Instant },
 ): AgentStep {
-  if (purpose.kind !== "action") return planAgain(state);
+  if (purpose.kind === "former") return planAgain(state, "followUp");
+  if (purpose.kind !== "action") return planAgain(state, "result");
   const { transitionId, actionId, from } = purpose;
   if (from === "peer") {
     const { isOk, reason = "" } = end;
@@ -528,5 +536,5 @@ function endSurvey(state: AgentState, now: Instant): AgentStep {
   const hasTime = state.surveyEndsAt !== null && now < state.surveyEndsAt;
   if (isUnderWay && hasTime) return withoutEffects(state);
   const found: AgentState = { ...noteOwnFound(state, now), survey: "done", surveyEndsAt: null };
-  return planAgain(found);
+  return planAgain(found, "result");
 }

@@ -30,6 +30,6 @@ export function acceptLetGo(state: AgentState, ip: string, now: Instant): AgentS
   if (history === state.localHistory) return withoutEffects(noted);
   return inTurn(noted, [
     (next) => changeHistory(next, entry.resource, () => history, now),
-    planAgain,
+    (next) => planAgain(next, "result"),
   ]);
 }

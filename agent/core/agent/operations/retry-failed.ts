@@ -86,7 +86,7 @@ export function retryFailed(state: AgentState, now: Instant): AgentStep {
   if (allowed.length === 0) return isDown ? checkSoon(noted, cases, now) : withoutEffects(noted);
   return inTurn(noted, [
     ...allowed.map((one) => (next: AgentState) => retry(next, one, now)),
-    planAgain,
+    (next) => planAgain(next, "cleanup"),
   ]);
 }
 

@@ -48,7 +48,7 @@ export function beginStopping(state: AgentState, asker: Asker | null, now: Insta
   const marked = setAttributes(state, { standby: "on", shutdown });
   return inTurn({ ...marked, stopping: { ...under, askers } }, [
     (next) => shareAttributes(next, now),
-    planAgain,
+    (next) => planAgain(next, { kind: "shutdown", node: state.identity.local.name }),
   ]);
 }
 

@@ -7,6 +7,7 @@ import {
   type Decision,
   INFINITY_SCORE,
   isAddressAgent,
+  planCauseFields,
   type ResourceId,
   type ResourceState,
   type Transition,
@@ -38,6 +39,7 @@ import { isStartDoubtful, listEvidence, mustFencePeer } from "../queries/fencing
 import { hasJustFailed, isWell } from "../queries/hanging-copies.ts";
 import { listHeldBack } from "../queries/held-stops.ts";
 import { isServing } from "../queries/ownership.ts";
+import { findPlanCause } from "../queries/plan-causes.ts";
 import {
   avoidedUntil,
   ENDS,
@@ -51,7 +53,7 @@ import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { PlanPart } from "../state/plan-part.ts";
 import type { RingChange } from "../state/ring-part.ts";
 import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
-import { withPlanDue } from "../updates/plan-updates.ts";
+import { withPlanDue, withPlanTrigger } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { askAgain, endProspect } from "../updates/takeover-updates.ts";
 import { addressesAtOnce, listAhead, startsBehind, togetherForPeer } from "./addresses-at-once.ts";
@@ -77,12 +79,23 @@ type BeginAction = (state: AgentState, action: Action, now: Instant) => AgentSte
 
 /** Goes on with the walk, and plans when that is due and nothing is under way. */
 export function settlePlan(given: AgentState, now: Instant, begin: BeginAction): AgentStep {
-  if (!isDcHere(given)) return sendLeftoverPosts({ ...given, walk: null, isPlanDue: false }, now);
-  const state = settleSteadiness(given, now);
+  if (!isDcHere(given)) {
+    return sendLeftoverPosts({ ...given, walk: null, isPlanDue: false, planTrigger: null }, now);
+  }
+  const state = dateTrigger(settleSteadiness(given, now), now);
   if (state.walk !== null) return advanceWalk(passSlowStarts(state, now), now, begin);
   const isTimeDue = (state.plan?.recheckAt ?? now + 1) <= now;
   if (!mayPlan(state, now) || !(state.isPlanDue || isTimeDue)) return withoutEffects(state);
-  return beginTransition(state, now, begin);
+  return beginTransition(isTimeDue ? withPlanTrigger(state, "time") : state, now, begin);
+}
+
+/** A plan may have to wait, and the timeline finds the event of its cause by the time. */
+function dateTrigger(state: AgentState, now: Instant): AgentState {
+  const { planTrigger, walk, isPlanDue } = state;
+  if (planTrigger === null) return state;
+  // A failure that has made no plan due must not be blamed for a later one.
+  if (walk === null && !isPlanDue) return { ...state, planTrigger: null };
+  return planTrigger.at === null ? { ...state, planTrigger: { ...planTrigger, at: now } } : state;
 }
 
 /** Time at which the plan changes without an event; null: never, or not here. */
@@ -125,7 +138,15 @@ function beginTransition(state: AgentState, now: Instant, begin: BeginAction): A
   const isRollback = rollbacks.length > 0;
   const plan = { ...scheduled, actions: isRollback ? rollbacks : withOwedPosts(state, actions) };
   const { id: transitionId, taken } = takeId(endProspect(state));
-  const planned = { ...taken, planRate: countPlan(state, now), isPlanDue: false, plan };
+  const cause = findPlanCause(state, plan, now);
+  const planned = {
+    ...taken,
+    planRate: countPlan(state, now),
+    isPlanDue: false,
+    plan,
+    planTrigger: null,
+    planCause: plan.actions.length > 0 ? cause : (state.planCause ?? cause),
+  };
   // A node that leaves decides by itself when it has nothing left: a walk would only lead to the
   // next plan.
   if (plan.actions.every(({ task }) => task.kind === "shutdown")) return withoutEffects(planned);
@@ -138,7 +159,8 @@ function beginTransition(state: AgentState, now: Instant, begin: BeginAction): A
   const decisions = isRollback
     ? "roll back a move"
     : wordsOfDecisions(plan, state.plan?.states ?? []);
-  const fields = { transitionId, actions: plan.actions.length, decisions };
+  const why = planCauseFields({ ...cause, msAgo: now - cause.at });
+  const fields = { transitionId, actions: plan.actions.length, decisions, ...why };
   return inTurn({ ...planned, walk }, [
     (next) => perform(next, log("info", "transitionStarted", fields)),
     (next) => advanceWalk(next, now, begin),
@@ -184,7 +206,8 @@ function finishWalk(state: AgentState, now: Instant, begin: BeginAction): AgentS
   const transitionId = state.walk?.transitionId ?? 0;
   const isAborted = state.walk?.isAborting === true;
   const event = isAborted ? "transitionAborted" : "transitionFinished";
-  return inTurn({ ...state, walk: null, isPlanDue: true, owedPosts: listOwedPosts(state) }, [
+  const ended = { ...state, walk: null, owedPosts: listOwedPosts(state) };
+  return inTurn(withPlanDue(ended, "followUp"), [
     (next) => perform(next, log("info", event, { transitionId })),
     (next) => settlePlan(next, now, begin),
   ]);
@@ -204,13 +227,22 @@ export function planAfterRing(
   const owedPosts = listOwedPosts(state)
     .filter(({ node }) => node === state.identity.local.name)
     .map((post) => ({ ...post, isLeftover: true }));
-  return { walk: null, isPlanDue: true, slowStarts: [], peerEnds, owedPosts };
+  const { isPlanDue, planTrigger } = withPlanDue(state, "ring");
+  return {
+    walk: null,
+    isPlanDue,
+    planTrigger,
+    planCause: null,
+    slowStarts: [],
+    peerEnds,
+    owedPosts,
+  };
 }
 
 /** The peer counts as steady again once its agent has kept running. */
 function settleSteadiness(state: AgentState, now: Instant): AgentState {
   const until = avoidedUntil(state);
-  return until === null || now < until ? state : withPlanDue({ ...state, peerEnds: [] });
+  return until === null || now < until ? state : withPlanDue({ ...state, peerEnds: [] }, "time");
 }
 
 /**

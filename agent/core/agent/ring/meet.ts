@@ -97,7 +97,7 @@ export function acceptHello(state: AgentState, hello: Hello, now: Instant): Agen
  */
 export function notePeerSynced(state: AgentState, problem: string | null): AgentStep {
   const shared = problem === null ? forgetUnshared(state) : state;
-  return planAgain({ ...shared, meeting: { ...state.meeting, awaitsCib: false } });
+  return planAgain({ ...shared, meeting: { ...state.meeting, awaitsCib: false } }, "meeting");
 }
 
 /** Takes in the changes that the DC made while it was alone; its configuration comes next. */
@@ -116,7 +116,10 @@ export function noteMadeThere(
  * so they are announced again.
  */
 export function notePeerDropped(state: AgentState): AgentStep {
-  const noted = withPlanDue({ ...state, meeting: { ...state.meeting, awaitsDrop: false } });
+  const noted = withPlanDue(
+    { ...state, meeting: { ...state.meeting, awaitsDrop: false } },
+    "meeting",
+  );
   const resources = listUnreleasedIds(state, "local");
   return resources.length === 0
     ? withoutEffects(noted)
@@ -168,7 +171,7 @@ function meet(state: AgentState, now: Instant): AgentStep {
     awaitsCib: isDc && !isSame,
     awaitsDrop: keepsHere,
   };
-  const met = withPlanDue({ ...state, dc, meeting });
+  const met = withPlanDue({ ...state, dc, meeting }, "meeting");
   const again: AgentEffect = { kind: "announceAgain", resources: ownership.shared };
   return inTurn(met, [
     (next) => perform(next, log("info", "dcChanged", { dc })),

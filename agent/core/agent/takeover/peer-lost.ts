@@ -315,7 +315,7 @@ function listRestarting(state: AgentState, up: "start" | "promote"): readonly st
 export function settleQuorum(state: AgentState, now: Instant): AgentStep {
   const quorum = countVotes(state, now);
   if (quorum.isQuorate === state.wasQuorate) return withoutEffects(state);
-  const changed = withPlanDue({ ...state, wasQuorate: quorum.isQuorate });
+  const changed = withPlanDue({ ...state, wasQuorate: quorum.isQuorate }, "quorum");
   const line = log("info", "quorumChanged", { isQuorate: quorum.isQuorate });
   const startsAlone = quorum.isQuorate && !hasPeer(state) && state.arbitration.reason === "started";
   if (!startsAlone) return perform(changed, line);
@@ -425,7 +425,7 @@ export function settleArbitration(state: AgentState, now: Instant): AgentStep {
   if (!isFreed) return { state: stepped, effects };
   const peer = state.identity.peer.name;
   const left = withPeerHistory(stepped, markLeftThere(stepped));
-  const freed = withPlanDue(forgetGone(left));
+  const freed = withPlanDue(forgetGone(left), "takeover");
   return perform(freed, ...effects, log("warning", "takeoverAllowed", { peer }));
 }
 

@@ -162,7 +162,10 @@ function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
   const arbitration = noteElsewhere(state.arbitration, addressesElsewhere(state, now), now);
   // A store refuses the next renewal if the peer has taken over meanwhile. A gateway cannot.
   const ownAtLoss = witness.keepsRecords ? state.ownAtLoss : NOTHING_OWN;
-  const freed = withPlanDue({ ...state, arbitration, ownAtLoss, witness: noteLetGo(witness, now) });
+  const freed = withPlanDue(
+    { ...state, arbitration, ownAtLoss, witness: noteLetGo(witness, now) },
+    "dropped",
+  );
   return giveUpResources(freed, given, now);
 }
 
