@@ -97,12 +97,29 @@ async function applyRules(pass: Pass): Promise<void> {
     ...ofKind(pass.missing, "table", "element").map((one) => install(pass, one)),
   ]);
   await Promise.all(ofKind(pass.missing, "tunnel").map((one) => install(pass, one)));
+  await Promise.all(ofKind(pass.wanted, "tunnel").map((one) => closeIfUnfiltered(pass, one)));
+}
+
+/** A flush can take the filters of an open tunnel. A failed update leaves the former rules. */
+async function closeIfUnfiltered(pass: Pass, { id, object, needs = [] }: Wanted): Promise<void> {
+  const gone = needs.filter((table) => (pass.before[table]?.version ?? null) === null);
+  const [problem] = gone.flatMap((table) => pass.failed.get(table) ?? []);
+  if (problem === undefined || pass.before[id] === undefined) return;
+  pass.failed.set(id, problem);
+  pass.installed.set(id, { object, version: null });
+  const leftover = await removeObject(pass, object);
+  if (leftover !== null) pass.leftovers.push(leftover);
+}
+
+/** Why a table that an object needs is not in place; undefined: all are. */
+function findUnmet({ failed, installed }: Pass, { needs = [] }: Wanted): string | undefined {
+  const table = needs.find((one) => (installed.get(one)?.version ?? null) === null);
+  return table === undefined ? undefined : (failed.get(table) ?? `table ${table} is missing`);
 }
 
 async function install(pass: Pass, wanted: Wanted): Promise<void> {
-  const { id, object, version, needs = [] } = wanted;
-  const [unmet] = needs.flatMap((table) => pass.failed.get(table) ?? []);
-  const problem = unmet ?? (await addObject(pass.tools, wanted));
+  const { id, object, version } = wanted;
+  const problem = findUnmet(pass, wanted) ?? (await addObject(pass.tools, wanted));
   if (problem === null) pass.installed.set(id, { object, version });
   else pass.failed.set(id, problem);
   // A refused transaction has changed nothing.
