@@ -5,6 +5,10 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 PATH=$PATH:/usr/sbin:/sbin
 bash scripts/setup.sh planner >&2
+if ! command -v crm_simulate >/dev/null; then
+  echo "bench scheduler: needs crm_simulate of Pacemaker: not found in PATH" >&2
+  exit 3
+fi
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
 # Built as it is in the programs: the loader of the tests would add a quarter to its time.
 folder=$(mktemp -d)

@@ -10,6 +10,7 @@
 #   import    an old pair of corosync and Pacemaker beside a new one
 #   package   the tools that make packages
 #   sign      the tools that sign packages and make repositories
+#   bench     after `drill`: curl and openssl, which parts of the benchmarks run
 #   systemd   two hosts with systemd as PID 1, made of Debian's packages
 #   guest     one emulated machine beside them
 #   vagrant   hosts of the Vagrantfile under emulation, with a box made from Debian's packages
@@ -38,7 +39,7 @@ esac
 for server in "${@:2}"; do
   case $server in
     apache | nginx | haproxy | keepalived | fencing | witness | certbot | routed | wrk) ;;
-    export | systemd) ;;
+    export | systemd | bench) ;;
     *)
       fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing," \
         "witness, certbot, routed or wrk"
@@ -125,9 +126,9 @@ test                              gcc                 gcc                    gcc
 test,routed                       /usr/lib/frr/bgpd   frr                    -
 test,keepalived                   keepalived          keepalived             keepalived
 keepalived,wrk                    wrk                 wrk                    -
-test,witness,systemd              openssl             openssl                openssl
+test,witness,systemd,bench        openssl             openssl                openssl
 test,witness,systemd              etcd                etcd-server            -
-test,witness,systemd              curl                curl                   curl
+test,witness,systemd,bench        curl                curl                   curl
 test                              ha_cluster_exporter prometheus-hacluster-exporter -
 test                              modprobe            kmod                   kmod
 test,planner,export,import        crm_simulate        pacemaker-cli-utils    -

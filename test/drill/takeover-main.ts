@@ -16,6 +16,7 @@ import {
 } from "../lab/index.ts";
 import { holds, untilTrue } from "../lab/pair/pair.ts";
 import { findOutages, Watch } from "../lab/watch/index.ts";
+import { expectPrograms } from "./bench/expect-programs.ts";
 import { OLDER_OPTION, unpackRelease } from "./bench/older-release.ts";
 import { wholeNumber } from "./bench/whole-number.ts";
 import { buildCluster } from "./cluster.ts";
@@ -59,6 +60,8 @@ const PARTS = [
   "lone-boot",
   "planned-move",
 ] as const;
+/** The parts in which keepalived has nothing to compare. */
+const OURS_ONLY: readonly string[] = ["witness", "lone-boot"];
 const LOADS = ["cores", "wrk", "stops"] as const;
 
 type Name = keyof typeof ENTRANTS;
@@ -96,13 +99,14 @@ async function main(): Promise<void> {
     .option("--loaded", "the faults come under the loads too, but for the stops")
     .parse()
     .opts();
+  expectPrograms(listNeeds(settings));
   const older = settings.older === undefined ? null : unpackRelease(settings.older);
   for (const part of settings.parts) {
     const contestants: Contestant[] = [];
     const loads: ChildProcess[] = [];
     const ends: (() => Promise<void>)[] = [];
     try {
-      const isOursOnly = part === "witness" || part === "lone-boot";
+      const isOursOnly = OURS_ONLY.includes(part);
       const names = settings.only.filter((name) => !isOursOnly || ENTRANTS[name] === null);
       for (const name of names) {
         contestants.push(await open(name, part === "server"));
@@ -128,6 +132,22 @@ async function main(): Promise<void> {
       for (const { lab } of contestants) await lab.close();
     }
   }
+}
+
+/** The programs that each chosen part runs. */
+function listNeeds(settings: Settings): Record<string, readonly string[]> {
+  const hasKeepalived = settings.only.some((name) => ENTRANTS[name] !== null);
+  const needsOf = (part: Settings["parts"][number]): readonly string[] => {
+    const isLoaded = part === "false-moves" || "loaded" in settings;
+    return [
+      "nginx",
+      ...(hasKeepalived && !OURS_ONLY.includes(part) ? ["keepalived"] : []),
+      ...(isLoaded && settings.loads.includes("wrk") ? ["wrk"] : []),
+      ...(part === "witness" ? ["etcd", "openssl", "curl"] : []),
+      ...(part === "planned-move" ? ["curl"] : []),
+    ];
+  };
+  return Object.fromEntries(settings.parts.map((part) => [`part ${part}`, needsOf(part)]));
 }
 
 async function open(

@@ -5,6 +5,7 @@ import { messageOf } from "../../../base/index.ts";
 import { openLab, repositoryRoot } from "../../lab/index.ts";
 import { spreadOf } from "../measure.ts";
 import { COST_PARTS, type CostSettings } from "./cost-parts.ts";
+import { expectPrograms } from "./expect-programs.ts";
 import { OLDER_OPTION, unpackRelease } from "./older-release.ts";
 import { wholeNumber } from "./whole-number.ts";
 
@@ -14,6 +15,8 @@ interface Settings extends CostSettings {
 }
 
 type Figures = ReadonlyMap<string, readonly number[]>;
+
+const WITH_CERTIFICATES: readonly string[] = ["sites", "content"];
 
 async function main(): Promise<void> {
   const parts = Object.keys(COST_PARTS);
@@ -34,6 +37,11 @@ async function main(): Promise<void> {
     )
     .parse()
     .opts();
+  const needsOf = (part: string) => [
+    "nginx",
+    ...(WITH_CERTIFICATES.includes(part) ? ["openssl"] : []),
+  ];
+  expectPrograms(Object.fromEntries(settings.parts.map((part) => [`part ${part}`, needsOf(part)])));
   const older = settings.older === undefined ? null : unpackRelease(settings.older);
   for (const part of settings.parts) {
     // One pair at a time: two would compete for the processors.

@@ -16,6 +16,7 @@ import { parseOptions } from "../options.ts";
 import { makePrinter } from "../printer.ts";
 import { ownCpuMs, sampleCost, totalCpuMs } from "../scenarios/process-cost.ts";
 import { untilReady } from "../status.ts";
+import { expectPrograms } from "./expect-programs.ts";
 import { wholeNumber } from "./whole-number.ts";
 
 const LIMIT_MS = 120_000;
@@ -85,6 +86,7 @@ async function main(): Promise<void> {
     .option("--programs <folder>", "a built checkout to measure", repositoryRoot())
     .parse()
     .opts();
+  expectPrograms({ "the load": ["wrk", "taskset", ...settings.servers] });
   for (const server of settings.servers) {
     const labs: Lab[] = [];
     const open = async (isPair: boolean): Promise<Target> => {
