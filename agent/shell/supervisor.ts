@@ -121,6 +121,8 @@ function notify(words: readonly string[], socket: string): Promise<string | null
     const timer = setTimeout(() => helper.fail("no answer in time"), NOTIFY_MAX_MS);
     const helper = new Helper(["systemd-notify", ...words], {
       environment,
+      // systemd kills an agent whose sign of life waits behind the host's other work.
+      isUrgent: true,
       onComplaint: (text) => {
         said = text;
       },

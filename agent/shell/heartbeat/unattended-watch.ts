@@ -8,6 +8,11 @@ import { describeDecision } from "../../core/model/index.ts";
 import type { DecisionReport, RecordFile } from "./record-file.ts";
 
 const LOOK_MS = 1000;
+/**
+ * A pause is at least this many times as long as the processor time of the look before it. This
+ * process has real-time priority, so on a slow host its looks would keep a new agent from starting.
+ */
+const PAUSE_PER_WORK = 10;
 /** A restart of the server must not send its clients to a standby that is not ready. */
 const CLOSED_LOOKS_MAX = 5;
 const ASK_MAX_MS = 5000;
@@ -39,8 +44,7 @@ export class UnattendedWatch {
     if (agent === this.#agent) return;
     this.#agent = agent;
     this.#closedLooks = 0;
-    clearInterval(this.#timer);
-    if (agent !== "working") this.#timer = setInterval(() => this.#look(), LOOK_MS);
+    this.#lookAfter(LOOK_MS);
     if (agent === "ended") setImmediate(() => this.#checkSuccessor());
   }
 
@@ -51,6 +55,17 @@ export class UnattendedWatch {
     const words = ["-t", "lb-heartbeat", "-p", "daemon.warning", describeDecision(decision)];
     // The fork must not delay the takeover that a release begins.
     setTimeout(() => void runCommand("logger", words, { timeoutMs: ASK_MAX_MS }), LOG_AFTER_MS);
+  }
+
+  #lookAfter(pauseMs: number): void {
+    clearTimeout(this.#timer);
+    if (this.#agent === "working") return;
+    this.#timer = setTimeout(() => {
+      const before = process.cpuUsage();
+      this.#look();
+      const { user, system } = process.cpuUsage(before);
+      this.#lookAfter(Math.max(LOOK_MS, (PAUSE_PER_WORK * (user + system)) / 1000));
+    }, pauseMs);
   }
 
   #look(): void {
