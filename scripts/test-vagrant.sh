@@ -65,7 +65,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 
 bash scripts/setup.sh vagrant
-bash scripts/package.sh deb
+bash scripts/package.sh --without-node deb
 if [ -z "$box" ]; then box=$work/debian.box; fi
 if [ ! -e "$box" ]; then
   say "making the box"

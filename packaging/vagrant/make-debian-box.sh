@@ -54,6 +54,12 @@ systemctl --root="$root" --quiet enable systemd-networkd ssh
 systemctl --root="$root" --quiet disable apache2
 systemctl --root="$root" --quiet mask apt-daily.timer apt-daily-upgrade.timer e2scrub_all.timer \
   systemd-networkd-wait-online.service
+# The emulator is up to fifty times slower than a host, and systemd's time limits do not allow for
+# that: it would kill an agent that is only slow.
+units=$root/etc/systemd/system
+mkdir -p "$units/lb-agent.service.d" "$units.conf.d"
+printf '[Manager]\nDefault%sSec=600\n' TimeoutStart DeviceTimeout >"$units.conf.d/box.conf"
+printf '[Service]\nTimeoutStartSec=600\nWatchdogSec=0\n' >"$units/lb-agent.service.d/box.conf"
 
 truncate -s "$disk_size" "$work/disk.raw"
 mke2fs -q -t ext4 -d "$root" "$work/disk.raw"
@@ -64,6 +70,7 @@ printf '{"provider": "libvirt", "format": "qcow2", "virtual_size": %d}\n' "${dis
 cat >"$work/Vagrantfile" <<'VAGRANTFILE'
 Vagrant.configure("2") do |config|
   config.ssh.insert_key = false
+  config.ssh.connect_timeout = 120
   config.vm.boot_timeout = 900
   config.vm.provider "libvirt" do |libvirt|
     libvirt.driver = "qemu"
@@ -71,7 +78,13 @@ Vagrant.configure("2") do |config|
     libvirt.cpu_model = "qemu64"
     libvirt.kernel = "#{__dir__}/vmlinuz"
     libvirt.initrd = "#{__dir__}/initrd.img"
-    libvirt.cmd_line = "root=/dev/vda rw net.ifnames=0 console=ttyS0 quiet"
+    libvirt.cmd_line = [
+      "root=/dev/vda rw net.ifnames=0 console=ttyS0 quiet",
+      # At fixed addresses, the emulator can reuse the code that it has translated.
+      "norandmaps mitigations=off systemd.ssh_auto=no modprobe.blacklist=kvm_amd,powernow_k8",
+      # QEMU 7.2 can corrupt the flags in cmpxchg16b, which the kernel's allocator would use.
+      "clearcpuid=cx16",
+    ].join(" ")
     libvirt.graphics_type = "none"
     libvirt.video_type = "none"
   end
