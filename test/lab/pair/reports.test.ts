@@ -31,7 +31,7 @@ suite("pair: lbctl report, and the recordings", function () {
     await pair?.lab.close();
   });
 
-  test("a report has what both nodes know, up to now, for root alone and without passwords", async () => {
+  test("a report has what both nodes know now, for root alone, without passwords", async () => {
     const standby = pair.lab.peerOf(pair.lab.host(await whoServes(pair)));
     const said = await must(standby, "lbctl report --to /tmp/both.tar.gz");
     assert.match(
@@ -56,7 +56,7 @@ suite("pair: lbctl report, and the recordings", function () {
     assert.equal((await run(standby, `grep -rl -e '${key.trim()}' /tmp/both`)).status, 1);
   });
 
-  test("after a failover the recordings of both nodes are replayed without a difference", async () => {
+  test("after a failover both recordings are replayed without a difference", async () => {
     const active = pair.lab.host(await whoServes(pair));
     const standby = pair.lab.peerOf(active);
     await active.crash();
@@ -77,7 +77,7 @@ suite("pair: lbctl report, and the recordings", function () {
     await untilTrue("the pair serves again", async () => (await whoServes(pair)) !== "");
   });
 
-  test("a report has what this node knows when the other one is gone, and without its agent", async () => {
+  test("a report has what this node knows without its peer, and without its agent", async () => {
     const active = pair.lab.host(await whoServes(pair));
     const standby = pair.lab.peerOf(active);
     await active.crash();
