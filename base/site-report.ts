@@ -9,6 +9,7 @@ export type ListedReason =
   | "packaged"
   | "unused"
   | "host-name"
+  | "comments"
   | "access"
   | "same-files"
   | "traffic";
@@ -78,6 +79,8 @@ export interface SiteReport {
   readonly moreCount: number;
   readonly listed: readonly Remark<ListedReason>[];
   readonly uncompared: readonly Remark<UncomparedReason>[];
+  /** All names of the files that are listed for their comments. An inspection compares them too. */
+  readonly commented?: readonly string[];
   /** The folders and other paths of the site that the server does not load at its start. */
   readonly places: readonly string[];
   /** The folder of `COPY_LISTS` on each host; "": the comparison has not finished. */

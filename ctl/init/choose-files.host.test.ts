@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { truncateSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
+import { chooseIncluded } from "../../site/inventory/choose-files.ts";
 import { SiteFolder } from "../../test/support/site/site-folder.ts";
-import { chooseIncluded } from "./choose-files.ts";
 
 suite("init: the files for the other host", () => {
   let site: SiteFolder;

@@ -18,10 +18,15 @@ import {
 } from "../../resource-agents/host-checks/index.ts";
 import { lstatOf, openClosedTest, openResolver } from "../../site/files/real-paths.ts";
 import { walk } from "../../site/files/walk.ts";
+import {
+  isIncludable,
+  listOwnFiles,
+  listTooLarge,
+  withoutPackaged,
+} from "../../site/inventory/choose-files.ts";
 import { type InventoryItem, SEED_MAX, takeInventory } from "../../site/inventory/index.ts";
 import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
-import { isIncludable, listOwnFiles, listTooLarge, withoutPackaged } from "./choose-files.ts";
 import { type FoundServer, type NamedServer, readServer } from "./look-at-servers.ts";
 import { findOwnLines } from "./own-lines.ts";
 import { command, type InitStep, type Note } from "./plan-steps.ts";

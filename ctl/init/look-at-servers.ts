@@ -19,6 +19,7 @@ import {
 import { findBuiltInResourceAgent } from "../../resource-agents/index.ts";
 import { hasSelinux } from "../../resource-agents/server-process/selinux-state.ts";
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
+import { chooseIncluded } from "../../site/inventory/choose-files.ts";
 import {
   describeSite,
   listAdoptedRoots,
@@ -31,7 +32,6 @@ import { refused } from "../ctl-error.ts";
 import { listWords } from "../list-words.ts";
 import { askingContext } from "../local-agents/index.ts";
 import type { Paths } from "../paths.ts";
-import { chooseIncluded } from "./choose-files.ts";
 import { findOwnLines, isForClients } from "./own-lines.ts";
 import type { Note, ServerState } from "./plan-steps.ts";
 import { folderOf, listIncluded, SERVER_NAMES, type ServerRecipe } from "./recipe.ts";

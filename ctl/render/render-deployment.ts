@@ -14,6 +14,7 @@ import {
   type Unseen,
 } from "../../agent/core/deployment/index.ts";
 import { visibleLine } from "../../base/index.ts";
+import { firstLines, renderChanges } from "./render-changes.ts";
 import { hasLeftDifferences, renderInclude, renderLeft } from "./render-left-alone.ts";
 import { renderWallTime } from "./wall-time.ts";
 
@@ -21,6 +22,8 @@ import { renderWallTime } from "./wall-time.ts";
 const CHANGES_SHOWN = 5;
 
 const UNSEEN_SHOWN = 10;
+/** Lines of one kind in a plan. */
+const REMARKS_SHOWN = 5;
 
 const INPUT_STOPS: readonly StopCode[] = [
   "notServer",
@@ -119,6 +122,12 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
     `This would undo an edit on ${node}: "${subject}"` +
       (detail === "1" ? "." : ` and ${Number(detail) - 1} more.`),
     `Make that edit here too, deploy from ${node}, or add --overwrite to discard it.`,
+    "A file that each host makes for itself belongs in drift-ignore.",
+  ],
+  laterEdit: ({ node, subject, detail }) => [
+    `This would undo an edit that was made on ${node} after the deployment: "${subject}"` +
+      (detail === "1" ? "." : ` and ${Number(detail) - 1} more.`),
+    "Add --overwrite to discard all later edits, or undo the change by hand and deploy that.",
   ],
   behind: ({ node, subject }, id) => [
     `${node} has never had revision ${subject}, which is in force.`,
@@ -177,6 +186,7 @@ const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
   stays: (why) => `keeps the address: ${why}`,
   restored: () => "rolled back to its previous files",
   kept: (folder) => `the files that were replaced are kept in ${folder}`,
+  skipped: (path) => `not replaced, because it has changed meanwhile: ${path}`,
   stuck: (why) => `has its previous files again, but could not load them: ${why}`,
 };
 
@@ -245,33 +255,34 @@ export function renderNote({ code, node, value }: StepNote): string {
 }
 
 /** The difference, and all that the operator should know before agreeing. */
-export function renderDeployPlan(plan: ShownPlan): string {
-  const { resource, revision, restores, changes, changeCount, nodes } = plan;
+export function renderDeployPlan(plan: ShownPlan, isFull = false): string {
+  const { resource, revision, restores, changeCount, nodes } = plan;
   const [first, second] = nodes;
   const back = restores === 0 ? "" : `, with the files of revision ${restores}`;
-  const more = changeCount - changes.length;
+  const brief = (lines: readonly string[]) => (isFull ? lines : firstLines(lines, REMARKS_SHOWN));
   return [
     `Revision ${revision} of ${resource}${back}: first on ${first}, then on ${second}.`,
-    ...changes.flatMap(({ how, path, lines }) => [
-      `  ${how.padEnd(8)}${path}`,
-      ...lines.map((line) => `      ${line}`),
-    ]),
-    ...(more > 0 ? [`  and ${more} more`] : []),
-    ...(changeCount === 0 && !hasLeftDifferences(plan.left)
+    ...renderChanges(plan, isFull),
+    ...(changeCount === 0 && !plan.newRoots && !hasLeftDifferences(plan.left)
       ? ["  No file differs between the hosts."]
       : []),
-    ...plan.replaced.map(
-      ({ node, path }) => `Overwrites a manual edit on ${node} (a copy is kept): ${path}`,
+    ...brief(
+      plan.replaced.map(
+        ({ node, path }) => `Overwrites a manual edit on ${node} (a copy is kept): ${path}`,
+      ),
     ),
-    ...plan.owned.map(
-      ({ node, path, by }) => `Not removed on ${node}, because the package ${by} owns it: ${path}`,
+    ...brief(
+      plan.owned.map(
+        ({ node, path, by }) =>
+          `Not removed on ${node}, because the package ${by} owns it: ${path}`,
+      ),
     ),
-    ...plan.unread.map(({ node, path }) => `The server on ${node} has not read ${path}`),
+    ...brief(plan.unread.map(({ node, path }) => `The server on ${node} has not read ${path}`)),
     ...(plan.withdrawnBy === 0
       ? []
       : [`Revision ${restores} was withdrawn by revision ${plan.withdrawnBy}. This restores it.`]),
-    ...plan.outside.map(renderOutside),
-    ...renderLeft(plan.left, resource),
+    ...brief(plan.outside.map(renderOutside)),
+    ...renderLeft(plan.left, resource, isFull),
     ...renderUnseen("Cannot be compared", plan.unseen),
     ...renderDrafts(plan.drafts, resource),
     renderMethod(plan),

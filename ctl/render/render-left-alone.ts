@@ -1,9 +1,11 @@
 /** What a deployment leaves as each host has it, with the command that would copy it. */
 
 import type { KeptContent, LeftAlone, SkippedContent } from "../../agent/core/deployment/index.ts";
-import { groupBy, renderRsync, shellWord, visibleLine } from "../../base/index.ts";
+import { coversPath, groupBy, renderRsync, shellWord, visibleLine } from "../../base/index.ts";
 
 const PATHS_SHOWN = 5;
+/** Writable folders that nobody wants on the other host. */
+const OF_ONE_HOST = /\/\.?(?:logs?|caches?|te?mp|sessions?|run)$/;
 
 /** The reason, and the way to end the difference. */
 const KEPT: Readonly<Record<KeptContent["why"], (node: string, id: string) => readonly string[]>> =
@@ -24,14 +26,20 @@ const KEPT: Readonly<Record<KeptContent["why"], (node: string, id: string) => re
 export function hasLeftDifferences(left: LeftAlone | undefined): boolean {
   return (
     left !== undefined &&
-    (left.keptCount > 0 || left.skipped.some(({ differing }) => differing?.length))
+    (left.keptCount > 0 || left.skipped.some((one) => isWorthALine(one) && one.differing?.length))
   );
 }
 
 /** The lines of a plan. An `lb-deploy` that has outlived an upgrade sends no `left`. */
-export function renderLeft(left: LeftAlone | undefined, id: string): readonly string[] {
+export function renderLeft(
+  left: LeftAlone | undefined,
+  id: string,
+  isFull = false,
+): readonly string[] {
   if (left === undefined) return [];
-  const { kept, keptCount, skipped, renewals } = left;
+  const { kept, keptCount, renewals, edits = [], pages = [], unfollowed = [] } = left;
+  const renderPaths = (paths: readonly string[]) => (isFull ? paths.join(", ") : namePaths(paths));
+  const skipped = left.skipped.filter((one) => isFull || isWorthALine(one));
   const groups = [...groupBy(kept, ({ node, why }) => `${node} ${why}`).values()];
   const keptLines = groups.flatMap((group) => {
     const [first] = group;
@@ -49,7 +57,21 @@ export function renderLeft(left: LeftAlone | undefined, id: string): readonly st
   ];
   return [
     ...(renewals.length > 0 ? renewalLines : []),
+    ...(edits.length === 0
+      ? []
+      : [`Keeps later edits: ${renderPaths(edits)}`, "  To discard them, add --overwrite"]),
+    ...pages.flatMap(({ paths, revision, isLost }) =>
+      isLost
+        ? [`Cannot take back these pages, of which no earlier copy was kept: ${renderPaths(paths)}`]
+        : [
+            `Leaves the pages that were deployed with it: ${renderPaths(paths)}`,
+            `  To take them back too: lbctl resource rollback ${id} ${revision} --with-content`,
+          ],
+    ),
     ...keptLines,
+    ...(unfollowed.length === 0
+      ? []
+      : [`Another user's link is copied without its target: ${renderPaths(unfollowed)}`]),
     ...(keptCount > kept.length ? [`More paths that are kept: ${keptCount - kept.length}`] : []),
     ...skipped.flatMap((one) => renderSkipped(one, left, id)),
   ].map(visibleLine);
@@ -60,8 +82,22 @@ export function renderInclude(id: string, value: string): string {
   return `lbctl resource update ${id} deploy_include=${shellWord(value)}`;
 }
 
+/** The paths that a new value of `deploy_include` no longer has; "" if there are none. */
+export function renderDropped(id: string, former: string, value: string): string {
+  const [before = [], after = []] = [former, value].map((text) =>
+    text.split(/\s+/).filter(Boolean),
+  );
+  const plain = (word: string): string => word.replace(/(?<=.)\/$/, "");
+  const dropped = before.filter(
+    (word) => !after.some((one) => coversPath(plain(one), plain(word))),
+  );
+  if (dropped.length === 0) return "";
+  const whole = renderInclude(id, [...dropped, ...after].join(" "));
+  return visibleLine(`deployments no longer copy ${dropped.join(", ")}; to keep that: ${whole}`);
+}
+
 function renderSkipped(
-  { path, why, differing, isBehindClosed }: SkippedContent,
+  { path, why, differing, isBehindClosed, isRoot }: SkippedContent,
   { peer, included }: LeftAlone,
   id: string,
 ) {
@@ -78,24 +114,36 @@ function renderSkipped(
     case "too-large":
       return [`Not copied, because it is too large: ${path}`, copy];
     case "unsafe":
-      return [
-        `Not copied, because of another user's link or a name that is not UTF-8: ${path}`,
-        copy,
-      ];
+      return path.includes("\ufffd")
+        ? [`Not copied until you rename it, because its name is not UTF-8: ${path}`]
+        : [`Not copied, because of a link that must not be followed: ${path}`];
     case "writable": {
       const head = `Left alone, because the server can write there: ${path}`;
-      if (!differing?.length) return [`${head} (to deploy it, add ${path}/ to deploy_include)`];
       const value = [...included.filter((word) => word !== path), `${path}/`].join(" ");
+      const mayOffer = isRoot === true && !/[\s*]/.test(path) && !OF_ONE_HOST.test(path);
       return [
         head,
-        `  Differs between the hosts: ${renderPaths(differing)}`,
-        `  To deploy it, if it has no uploads: ${renderInclude(id, value)}`,
+        ...(differing?.length ? [`  Differs between the hosts: ${namePaths(differing)}`] : []),
+        ...(mayOffer ? [`  To deploy it, if it has no uploads: ${renderInclude(id, value)}`] : []),
       ];
     }
   }
 }
 
-function renderPaths(paths: readonly string[]): string {
+/** A writable folder is, if it is a root that may differ, or if uploads differ. */
+function isWorthALine({ path, why, differing, isRoot }: SkippedContent): boolean {
+  if (why !== "writable") return true;
+  return !OF_ONE_HOST.test(path) && (isRoot ? differing?.length !== 0 : Boolean(differing?.length));
+}
+
+/** The error of a command that has left something that it was about. */
+export function renderUnmet(paths: readonly string[]): string {
+  return visibleLine(
+    `The hosts do not have what was asked for at ${namePaths(paths)}. The reason is given above.`,
+  );
+}
+
+function namePaths(paths: readonly string[]): string {
   const more = paths.length > PATHS_SHOWN ? ` and ${paths.length - PATHS_SHOWN} more` : "";
   return `${paths.slice(0, PATHS_SHOWN).join(", ")}${more}`;
 }

@@ -25,6 +25,7 @@ import { readText } from "../files/read-changes.ts";
 import { realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { diffContent, toFileChange } from "../plan/content-changes.ts";
+import { openScans } from "../plan/plan-content.ts";
 import { ask, fetchObjects, type Host, type Survey } from "./deploy-host.ts";
 import {
   canEject,
@@ -36,7 +37,7 @@ import {
 } from "./ejecting-pages.ts";
 import { planProbes } from "./leader-steps.ts";
 import { digestBody } from "./page-content.ts";
-import { type AgreedLayout, agreeOnLayout, readOwnLayout, scanHosts } from "./plan-content.ts";
+import { type AgreedLayout, agreeOnLayout, readOwnLayout, scanHosts } from "./survey-content.ts";
 
 const PAGES_MAX = 200;
 const FILES_MAX = 50;
@@ -169,7 +170,7 @@ async function surveySides(host: Host, { resource, compares }: DeployRequest) {
 
 async function listContentChanges(host: Host, resource: string, agreed: AgreedLayout) {
   if (agreed.layout.tops.length === 0) return [];
-  const { source, target } = await scanHosts(host, { ...agreed, resource, configured: new Set() });
+  const { source, target } = openScans(await scanHosts(host, { ...agreed, resource }), new Set());
   return diffContent(target.files, source.files).slice(0, FILES_MAX).map(toFileChange);
 }
 

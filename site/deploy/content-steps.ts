@@ -6,15 +6,15 @@ import { checkContent, locateContent, putContent } from "../files/content-files.
 import { listContents } from "../files/revision-store.ts";
 import { checkWriting } from "../files/write-entries.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
+import { type ContentPlan, NO_CONTENT } from "../plan/plan-content.ts";
 import { fetchObjects, type Host, type Plan } from "./deploy-host.ts";
-import { type ContentPlan, NO_CONTENT } from "./plan-content.ts";
 import { readCommon } from "./survey-hosts.ts";
 
 /** Gets all that the changes and their undo need. Gives the entries that this host will write. */
 export async function prepareContent(host: Host, plan: Plan): Promise<readonly FileEntry[]> {
   const { content, revision } = plan;
   if (content === undefined) return [];
-  await fetchObjects(host, [content.plan, ...(revision.content ? [revision.content] : [])]);
+  await fetchObjects(host, [content.plan, ...[revision.content || revision.pages || []].flat()]);
   const changes = listOwn(host, plan);
   checkContent(content.layout, changes, host.closed);
   const written = changes.flatMap(({ to }) => to ?? []);
@@ -27,10 +27,12 @@ export async function prepareContent(host: Host, plan: Plan): Promise<readonly F
   return written;
 }
 
-/** True when copies were kept: of files that only this host had. */
-export function putOwnContent(host: Host, plan: Plan): boolean {
+/**
+ * `isKept`: there are copies of files that only this host had. `skipped` have changed meanwhile.
+ */
+export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putContent> {
   const changes = listOwn(host, plan);
-  if (plan.content === undefined || changes.length === 0) return false;
+  if (plan.content === undefined || changes.length === 0) return { isKept: false, skipped: [] };
   const known = [...readCommon(host, plan.resource).values()];
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
   const keeping = {
@@ -39,7 +41,7 @@ export function putOwnContent(host: Host, plan: Plan): boolean {
     folders: listFolders(host, plan),
     mayExpose: plan.wish.isForced,
   };
-  return putContent(host.store, plan.content.layout, changes, keeping).isKept;
+  return putContent(host.store, plan.content.layout, changes, keeping);
 }
 
 /** Takes back what `putOwnContent` has done, however far that got. */

@@ -118,6 +118,8 @@ export interface Plan {
     readonly nodes: readonly string[];
     /** True if the hosts may go on having other content. */
     readonly mayDiffer: boolean;
+    /** True: the leader wants the note `skipped`, which release 0.5.0 does not know. */
+    readonly reportsSkipped?: boolean;
   };
 }
 

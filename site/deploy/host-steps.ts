@@ -28,6 +28,7 @@ import { withRenewals } from "../certificates/renewals.ts";
 import { checkFiles, checkPutting, checkSpace, putFiles } from "../files/put-files.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
+import { isGenerated } from "../plan/by-products.ts";
 import {
   commitContent,
   forgetContent,
@@ -36,12 +37,14 @@ import {
   undoContent,
 } from "./content-steps.ts";
 import { fetchRevision, type Host, type Plan, serverOf, storeFiles } from "./deploy-host.ts";
-import { readOwnLayout } from "./plan-content.ts";
+import { readOwnLayout } from "./survey-content.ts";
 
 const POLL_MS = 50;
 /** Longest wait for the cluster: for a restart, or for an agent that has just started. */
 const WAIT_MAX_MS = 120_000;
 const RELOADS_MAX = 3;
+/** Paths that are named because they have changed during the deployment. */
+const SKIPPED_MAX = 10;
 
 /** One step under way. `note` tells the operator, if one is watching. */
 export interface StepContext {
@@ -84,7 +87,9 @@ export async function prepare(context: StepContext): Promise<void> {
 /** Puts the files in place, and has the server test them. */
 export async function put(context: StepContext): Promise<void> {
   const { host, plan, note } = context;
-  const isKept = putOwnContent(host, plan);
+  const { isKept, skipped } = putOwnContent(host, plan);
+  const unmet = plan.content?.reportsSkipped ? skipped.filter((path) => !isGenerated(path)) : [];
+  for (const path of unmet.slice(0, SKIPPED_MAX)) note("skipped", path);
   replaceFiles(context, plan.revision.files, plan.gone, isKept);
   const problem = await (await serverOf(host, plan.resource)).test();
   if (problem !== "") throw new Stopped("testFailed", problem);

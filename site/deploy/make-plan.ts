@@ -1,4 +1,4 @@
-/** Looks at both hosts, and works out a deployment. It changes nothing but the store. */
+/** Surveys both hosts, has `planSite` decide, and adds the steps. It changes only the store. */
 
 import { randomUUID } from "node:crypto";
 import {
@@ -7,24 +7,25 @@ import {
   type DeployRequest,
   type DeployStop,
   findStepBack,
-  findWithdrawal,
   isContent,
+  isExcluded,
   joinRevisions,
   listChanges,
-  listEdits,
   type PageRequest,
   type Revision,
   type ShownPlan,
   withoutEdits,
 } from "../../agent/core/deployment/index.ts";
-import { coversPath } from "../../base/index.ts";
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
-import { type Files, isRestartDue, readText, showChange } from "../files/read-changes.ts";
+import { checkFiles } from "../files/put-files.ts";
+import { isRestartDue, readText } from "../files/read-changes.ts";
 import { openClosedTest, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { toFileChange } from "../plan/content-changes.ts";
-import { listLostEdits } from "../plan/other-edits.ts";
+import { targetOfLink } from "../plan/content-layout.ts";
+import { listRevisions, NAMED_MAX } from "../plan/list-revisions.ts";
+import { type PairSurvey, planSite, type SitePlan } from "../plan/plan-site.ts";
 import { isSameEntry } from "../plan/three-way.ts";
 import {
   ask,
@@ -38,18 +39,16 @@ import { canEject } from "./ejecting-pages.ts";
 import { listDrafts, noteRefused } from "./host-steps.ts";
 import { chooseBackends, planProbes, probeFormer, runTrials } from "./leader-steps.ts";
 import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
+import { findNewRoots } from "./new-roots.ts";
+import { showChanges, showPlan } from "./show-plan.ts";
 import {
   type AgreedLayout,
   agreeOnLayout,
-  listUndone,
-  NO_CONTENT,
-  planContent,
-} from "./plan-content.ts";
+  listPublished,
+  scanHosts,
+  secureContent,
+} from "./survey-content.ts";
 import { type Known, type Surveyed, surveyHosts } from "./survey-hosts.ts";
-
-/** Changes that are named, and those of them whose lines are shown. */
-const NAMED_MAX = 200;
-const SHOWN_MAX = 40;
 
 /** The plan, and its form for people; or the news that both hosts have these files already. */
 export async function makePlan(host: Host, request: DeployRequest) {
@@ -57,45 +56,34 @@ export async function makePlan(host: Host, request: DeployRequest) {
   const cluster = await host.link.describe(request.resource);
   const { resource } = cluster.order;
   const found = await readSites(host, cluster, { ...request, resource });
-  const { current, restored, server, here, there, files, gone, read, owned, outside, content } =
-    found;
-  const [inForce, next] = [read(found.inForce), read(files)];
-  const bases = [read(there.files), read(here.files), ...(current ? [inForce] : [])];
-  const base = bases.find((one) => listChanges(one, next, gone).length > 0);
+  const { current, restored, server, here, there, files, owned, outside, content, site } = found;
+  const { gone, changes: configured, areBothEdited } = site;
   const remarks = { outside, drafts: listDrafts(host, resource), ...describeLeft(host, found) };
   const isRestartUnread = [here, there].some(({ unread }) => unread?.needsRestart);
-  const stale =
-    base === undefined || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
-  if (base === undefined && stale.length === 0 && !isDueAnyway(request, found)) {
+  const isEqual = configured.length === 0;
+  const stale = isEqual || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
+  if (isEqual && stale.length === 0 && !isDueAnyway(request, found)) {
     await recordEqual(host, resource, found);
     return { kind: "same", revision: found.lists[0].inForce, ...remarks } as const;
   }
-  const configured = listChanges(base ?? next, next, gone);
   const changes = [...configured, ...content.patch.map(toFileChange)];
-  const old = byPath([
-    ...content.folders,
-    ...(base ?? next),
-    ...content.patch.flatMap(({ from }) => from ?? []),
-  ]);
-  const target = byPath([
-    ...content.folders,
-    ...next,
-    ...content.patch.flatMap(({ to }) => to ?? []),
-  ]);
+  const next = byPath(site.files);
   for (const { path } of server.hostOnly ? configured : []) {
-    if (server.hostOnly?.test(readText(store, target.get(path))))
+    if (server.hostOnly?.test(readText(store, next.get(path))))
       throw new Stopped("namesHost", path);
   }
   const first = chooseFirst(host, cluster, [here, there]);
   const isCopy = !here.isRefused && (await isFirstCopy(host, resource, found, here));
-  const hosts = await addFallbacks(host, found, { first, isCopy, areBothEdited: base === inForce });
-  const edited = (restored ? hosts : [hosts[1]])
-    .filter((one) => one.files !== files && base !== inForce)
-    .map((one) => ({ ...one, ...findEdits(found, one.files) }));
+  const hosts = await addFallbacks(host, found, { first, isCopy, areBothEdited });
+  const edited = site.edits
+    .flatMap((one) => hosts.flatMap((each) => (each.node === one.node ? { ...each, ...one } : [])))
+    .filter((one) => one.files !== files);
   const { undefinedNames = [] } = restored ?? here.needs ?? {};
-  const isContentOnly = configured.length === 0 && content.isReversible;
-  const patch = content.planned && (isContentOnly ? store.write(content.patch) : "");
-  const listed = listRevisions(node, { ...found, request, changes, edited, undefinedNames, patch });
+  const patch = content.planned && (content.isReversible ? store.write(content.patch) : "");
+  const listed = listRevisions(
+    { ...found, request, changes, edited, undefinedNames, patch, configCount: configured.length },
+    { node, id: randomUUID(), atWallMs: Date.now() },
+  );
   const needsRestart =
     request.isRestart === true ||
     stale.some(({ unread }) => unread?.needsRestart) ||
@@ -109,14 +97,15 @@ export async function makePlan(host: Host, request: DeployRequest) {
   const unread = stale.flatMap((one) =>
     (one.unread?.paths ?? []).map((path) => ({ node: one.node, path })),
   );
-  const isProtected = cluster.protectsEdits === true && !request.overwrites;
-  const { objections, unseen } = await check(host, plan, { ...found, unread, isProtected });
+  const { objections, unseen, newRoots } = await check(host, plan, { ...found, unread });
   const replaced = edited.flatMap(({ node, lost }) => lost.map(({ path }) => ({ node, path })));
   const shown: ShownPlan = {
-    ...showPlan(host, plan, cluster, [changes, old, target]),
+    ...showPlan(plan, cluster),
+    ...showChanges(store, found, request.isFull === true),
+    ...(newRoots.length > 0 && { newRoots }),
     replaced: current ? replaced.slice(0, NAMED_MAX) : [],
     owned: owned.slice(0, NAMED_MAX),
-    unread: base === undefined ? unread.slice(0, NAMED_MAX) : [],
+    unread: isEqual ? unread.slice(0, NAMED_MAX) : [],
     ...{ unseen, ...remarks },
   };
   return { kind: "plan", plan, shown, objections } as const;
@@ -132,60 +121,72 @@ async function readSites(host: Host, cluster: DeployedServer, request: DeployReq
   const from = known.restored && own.inForce === 0 && other.inForce !== 0 ? host.peer : host.node;
   const agreed = other.hasLayouts && (await agreeOnLayout(host, request.resource, from));
   const found = { ...known, ...(await surveyHosts(host, request, known, agreed?.layout)) };
-  const { here, there } = found;
+  const { here, there, common, scope } = found;
   const outside = Object.keys(here.outside).filter(
     (one) => here.outside[one] !== there.outside[one],
   );
-  if (agreed !== undefined)
-    return { ...found, outside, content: await readContent(host, request, found, agreed) };
-  const none = { ...NO_CONTENT, planned: undefined, patch: [], folders: [], isReversible: false };
-  return { ...found, outside, content: none };
+  const asked = { ...request, protectsEdits: cluster.protectsEdits === true };
+  const pair = agreed ? await surveyContent(host, request, found, agreed) : found.pair;
+  let site = planSite(pair, common, asked);
+  if (agreed && pair.content) {
+    const moving = await secureContent(host, agreed, site.content);
+    // The plan looks into pages that both hosts have changed, which are at hand only now.
+    if (moving.size > 0 || site.content.rivals.length > 0)
+      site = planSite({ ...pair, content: { ...pair.content, moving } }, common, asked);
+  }
+  checkFiles(
+    here.scope,
+    site.files.filter(({ path }) => !isExcluded(scope, path)),
+  );
+  const content = describeContent(host, { ...found, pair, site }, agreed);
+  return { ...found, pair, site, outside, content, files: host.store.write(site.files) };
 }
 
-async function readContent(
+async function surveyContent(
   host: Host,
-  request: DeployRequest,
-  found: Known & Surveyed,
+  { resource }: DeployRequest,
+  { pair, lists, here }: Known & Surveyed,
   agreed: AgreedLayout,
-) {
-  const { restored, lists, read, here, there } = found;
+): Promise<PairSurvey> {
+  if (agreed.layout.tops.length === 0) return pair;
   const list = lists[agreed.target.node === host.node ? 1 : 0];
-  const findUndone = async ({ number }: Revision) => {
-    if (listChanges(read(found.inForce), read(found.files)).length > 0) return [];
-    const back = { to: number, isContent: (path: string) => isContent(here.scope, path) };
-    return listUndone(host, joinRevisions(lists), back);
-  };
-  const plan = await planContent(host, {
-    ...{ ...agreed, resource: request.resource, list },
-    ...{ common: found.common, configured: found.configured },
-    isUndeployed: found.current === undefined,
-    overwrites: request.overwritesContent === true,
-    ...(restored && list.inForce !== 0 && { undone: await findUndone(restored) }),
-  });
-  const all = Object.values(plan.changes).flat();
-  const nodes = Object.keys(plan.changes).filter((node) => plan.changes[node]?.length);
+  const published =
+    pair.restored === undefined || list.inForce === 0
+      ? []
+      : await listPublished(host, pair.revisions, {
+          to: pair.restored.number,
+          isContent: (path) => isContent(here.scope, path),
+        });
+  const links = published
+    .flatMap(({ changes }) => changes)
+    .flatMap(({ from }) => (from?.kind === "link" ? targetOfLink(from) : []));
+  const scans = await scanHosts(host, { ...agreed, resource }, links);
+  const isUndeployed = pair.current === undefined;
+  return { ...pair, published, content: { ...scans, list, isUndeployed, moving: new Set() } };
+}
+
+/** The content's part of the plan, in the form that both hosts store. */
+function describeContent(
+  { store }: Host,
+  { pair, site, here, there }: Surveyed & { readonly site: SitePlan },
+  agreed: AgreedLayout | undefined,
+) {
+  const { plan, patch } = site.content;
   const hasOthers = [here, there].some(({ wanted }) =>
     wanted?.some(({ kind, isHere }) => kind === "content" && isHere),
   );
   const mayDiffer =
-    restored !== undefined ||
+    pair.restored !== undefined ||
     hasOthers ||
     plan.kept.length > 0 ||
     plan.skipped.some(({ why, differing }) => why !== "writable" || differing?.length !== 0);
-  return {
-    ...plan,
-    planned: {
-      layout: agreed.layout,
-      site: agreed.site,
-      plan: host.store.write(plan),
-      nodes,
-      mayDiffer,
-    },
-    patch: [...new Map(all.map((one) => [one.path, one])).values()],
-    // Their modes tell which files may be shown.
-    folders: plan.common.filter(({ kind }) => kind === "folder"),
-    isReversible: list.inForce !== 0 && all.length > 0,
+  const nodes = Object.keys(plan.changes).filter((node) => plan.changes[node]?.length);
+  const isReversible = pair.content?.list.inForce !== 0 && patch.length > 0;
+  const planned = agreed && {
+    ...{ layout: agreed.layout, site: agreed.site, plan: store.write(plan), nodes, mayDiffer },
+    reportsSkipped: isReversible,
   };
+  return { ...plan, patch, planned, isReversible };
 }
 
 /** Content that another tool has brought to both hosts is the base of the next change. */
@@ -218,7 +219,7 @@ function isDueAnyway(
 
 function describeLeft(
   { peer }: Host,
-  { here, there, content, renewals }: Found,
+  { here, there, content, renewals, site, pair }: Found,
 ): Pick<ShownPlan, "data" | "left"> {
   const own = new Set([here, there].flatMap(({ scope }) => scope.data ?? []));
   const skipped = [
@@ -228,7 +229,11 @@ function describeLeft(
   const kept = { kept: content.kept.slice(0, NAMED_MAX), keptCount: content.kept.length };
   return {
     data: skipped.flatMap(({ path, why }) => (why === "writable" ? path : [])).slice(0, NAMED_MAX),
-    left: { peer, ...kept, skipped, renewals, included: here.included ?? [] },
+    left: {
+      ...{ peer, ...kept, skipped, renewals, included: here.included ?? [] },
+      ...{ unmet: site.content.unmet, edits: site.later, pages: site.content.pages },
+      unfollowed: pair.content?.source.unfollowed ?? [],
+    },
   };
 }
 
@@ -255,25 +260,12 @@ async function addFallbacks(
   return [{ ...here, fallback: store.write(files) }, follower];
 }
 
-/** Throws if an edit of the other host would be lost. */
-function refuseLostEdits({ store, peer }: Host, found: Found): void {
-  const { lists, current, here, there, read, common } = found;
-  if (lists[0].inForce !== (current?.number ?? 0)) return;
-  const named = (here.included ?? []).flatMap((word) =>
-    word.endsWith("/") ? word.slice(0, -1) : [],
-  );
-  const lost = listLostEdits({
-    ...{ there: read(there.files), next: read(found.files), revision: read(found.inForce), common },
-    readText: (entry) => readText(store, entry),
-  }).filter(
-    (path) => !found.outdated.includes(path) && !named.some((one) => coversPath(one, path)),
-  );
-  // A file without which the other server cannot start was lost, and not removed on purpose.
-  const present = byPath(read(there.files));
-  const edits = lost.filter((one) => there.problem === "" || present.has(one));
-  const [path] = edits;
-  if (path !== undefined)
-    throw new Stopped("otherEdit", path, { node: peer, detail: String(edits.length) });
+/** Throws if an edit would be lost. */
+function refuseConflicts({ site: { conflicts }, restored }: Found): void {
+  const [first] = conflicts;
+  if (first === undefined) return;
+  const detail = String(new Set(conflicts.map(({ path }) => path)).size);
+  throw new Stopped(restored ? "laterEdit" : "otherEdit", first.path, { node: first.node, detail });
 }
 
 function restartFacts({ needsRestart }: ServerFiles, { needs }: Survey) {
@@ -309,11 +301,7 @@ async function listStale(
 }
 
 /** Throws for the first objection, unless `--force` overrules it. A failed test always stops. */
-async function check(
-  host: Host,
-  plan: Plan,
-  given: Found & Pick<ShownPlan, "unread"> & { readonly isProtected: boolean },
-) {
+async function check(host: Host, plan: Plan, given: Found & Pick<ShownPlan, "unread">) {
   const { hosts, revision, resource, wish: request } = plan;
   const refuse = (stops: readonly DeployStop[]): void => {
     const [stop] = stops;
@@ -345,12 +333,16 @@ async function check(
     ...lone,
     ...nameWays(hosts[0], leftOut),
   ];
-  refuse(read);
-  if (given.isProtected) refuseLostEdits(host, given);
+  const mayInclude = request.mayInclude === true && !request.isForced;
+  const newRoots = mayInclude ? findNewRoots(await given.server.readSource(), hosts[0], read) : [];
+  const stops = read.filter(({ code }) => newRoots.length === 0 || code !== "lacksFile");
+  refuse(stops);
+  refuseConflicts(given);
   const { unseen, down, failed } = await tryAhead(host, plan);
   refuse(down);
-  if (failed !== undefined) throw failed;
-  return { objections: [...read, ...down], unseen };
+  // The test may miss the new roots. It is repeated once they are included.
+  if (failed !== undefined && newRoots.length === 0) throw failed;
+  return { objections: [...stops, ...down], unseen, newRoots };
 }
 
 /** True for a first copy whose files both servers have loaded: it only has to be recorded. */
@@ -376,33 +368,6 @@ function listRequests(
   { paths }: DeployedServer,
 ): readonly PageRequest[] {
   return [...checks, ...paths.map((path) => ({ port: null, site: null, path }))];
-}
-
-function showPlan(
-  { store }: Host,
-  { resource, revision, revisions, hosts, first, needsRestart, sparesLeader }: Plan,
-  { holders, handsOver }: DeployedServer,
-  [all, ...sides]: readonly [Revision["changes"], Files, Files],
-) {
-  const isMoving =
-    hosts.every(({ pid }) => pid !== 0) &&
-    holders.some((one) => one === first || (needsRestart && !sparesLeader));
-  const order = hosts[0].node === first ? hosts : hosts.toReversed();
-  const changes = all.slice(0, NAMED_MAX).map(({ path, how }, at) => {
-    return { path, how, lines: at < SHOWN_MAX ? showChange(store, path, ...sides) : [] };
-  });
-  return {
-    resource,
-    revision: revision.number,
-    restores: revision.restores,
-    withdrawnBy: revision.restores === 0 ? 0 : findWithdrawal(revisions, revision.restores),
-    nodes: order.map((one) => one.node),
-    changes,
-    changeCount: all.length,
-    needsRestart,
-    move: !isMoving ? "none" : handsOver ? "handover" : "stop",
-    isTried: order[0]?.pid !== 0,
-  } as const;
 }
 
 /** The lists of both hosts, with the revision in force and the one that a rollback wants. */
@@ -471,65 +436,4 @@ async function chooseFallback(
   const findDownBackend = async () => false;
   const { worse } = await runTrials(host, former, probing, { ...sides, findDownBackend });
   return worse.length > 0 ? here.files : there.files;
-}
-
-/** A host's edits since the revision in force, and those that the new files replace. */
-function findEdits({ read, inForce, files, common }: Found, ofHost: string) {
-  const present = read(ofHost);
-  const edits = listEdits(read(inForce), present);
-  const differing = new Set(listChanges(present, read(files)).map(({ path }) => path));
-  const lost = edits.filter(({ path }) => differing.has(path));
-  const entries = byPath(present);
-  // If the deployment changes the same file again, only the common state shows that both had it.
-  const isCommon = (path: string) =>
-    common.has(path) && isSameEntry(entries.get(path), common.get(path));
-  const wasOnBoth = edits.some(({ path }) => !differing.has(path) || isCommon(path));
-  return { edits, lost, wasOnBoth };
-}
-
-/** The new revision, after one for the files of each host that no revision has. */
-function listRevisions(
-  node: string,
-  given: Known &
-    Required<Pick<Revision, "files" | "changes" | "undefinedNames">> & {
-      request: DeployRequest;
-      edited: (PlannedHost & ReturnType<typeof findEdits>)[];
-      patch: string | undefined;
-    },
-): Pick<Plan, "revision" | "revisions"> {
-  const { current, restored, lists, request, files, changes, edited } = given;
-  const all = joinRevisions(lists);
-  const common = { id: randomUUID(), atWallMs: Date.now(), replaces: 0, restores: 0 };
-  const format = given.patch === undefined ? {} : { content: "" };
-  let number = all.at(-1)?.number ?? 0;
-  const found = edited.flatMap(({ edits, ...one }): readonly Revision[] => {
-    if (edits.length === 0 || all.some((each) => each.files === one.files)) return [];
-    const listed = { changes: current ? edits.slice(0, NAMED_MAX) : [], changeCount: edits.length };
-    const made = { state: "found", files: one.files, node: one.node, by: "" } as const;
-    return [
-      {
-        ...common,
-        ...format,
-        ...made,
-        ...listed,
-        replaces: current?.number ?? 0,
-        number: ++number,
-      },
-    ];
-  });
-  // An edit that was made on both hosts has served before this deployment, and is no part of it.
-  const served = restored ? undefined : edited.find(({ wasOnBoth }) => wasOnBoth);
-  const before =
-    [...all, ...found].findLast((one) => one.files === served?.files) ??
-    current ??
-    [...all, ...found].findLast(({ state }) => state === "found");
-  const revision: Revision = {
-    ...common,
-    ...{ number: number + 1, state: "stopped", files, node, by: request.by },
-    ...{ replaces: before?.number ?? 0, restores: restored?.number ?? 0 },
-    ...{ changes: changes.slice(0, NAMED_MAX), changeCount: changes.length },
-    ...(given.patch !== undefined && { content: given.patch }),
-    ...(given.undefinedNames.length === 0 ? {} : { undefinedNames: given.undefinedNames }),
-  };
-  return { revision, revisions: joinRevisions(lists, [...found, revision]) };
 }

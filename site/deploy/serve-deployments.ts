@@ -150,6 +150,7 @@ class DeploymentDriver {
         for (const stop of made.kind === "plan" ? made.objections : [])
           tell({ kind: "overruled", stop });
         if (made.kind === "same") tell(made);
+        else if (made.shown.newRoots) tell({ kind: "plan", plan: made.shown });
         else if (await agrees({ kind: "plan", plan: made.shown })) {
           refuseSecond();
           reader.on("line", (line) => line === "cancel" && this.#cancel(socket));

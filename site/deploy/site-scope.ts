@@ -93,6 +93,9 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
     places: [...included, ...listInnerRoots(inventory, included)],
     ...{ roots, links, switches },
     served: roots.map((root) => follow(root).real),
+    unfollowed: inventory.scope.trees
+      .map(follow)
+      .flatMap((one) => (one.isUnfollowed ? one.real : [])),
     left: [...unsafe, ...items.flatMap(toLeft)],
   };
 }

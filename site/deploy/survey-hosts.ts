@@ -1,14 +1,17 @@
 /** Reads the configuration and the certificates of both hosts, and chooses those of a revision. */
+
 import { existsSync } from "node:fs";
 import {
   byPath,
   type DeployRequest,
+  type FileChange,
   type FileEntry,
   findTop,
   isContent,
   isData,
   isExcluded,
   isInTree,
+  joinRevisions,
   listChanges,
   type Revision,
   type RevisionList,
@@ -21,11 +24,16 @@ import {
   targetOf,
 } from "../certificates/renewals.ts";
 import { readCommonState } from "../drift/baseline.ts";
-import { checkFiles } from "../files/put-files.ts";
 import type { Files } from "../files/read-changes.ts";
+import { readText } from "../files/read-changes.ts";
+import { openResolver } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { Stopped } from "../files/stopped.ts";
+import type { SiteSource } from "../inventory/index.ts";
+import { TEXT_ROLES } from "../inventory/inventory-item.ts";
+import { diffContent } from "../plan/content-changes.ts";
 import type { ContentLayout } from "../plan/content-layout.ts";
+import type { PairSurvey } from "../plan/plan-site.ts";
 import { isSameEntry } from "../plan/three-way.ts";
 import { ask, fetchRevision, type Host, type Survey, serverOf } from "./deploy-host.ts";
 
@@ -41,7 +49,7 @@ export interface Known {
 
 export type Surveyed = Awaited<ReturnType<typeof surveyHosts>>;
 
-/** The files of both hosts and of the new revision. `read` gives those that it may touch. */
+/** The configuration of both hosts. `read` gives those that it may touch. */
 export async function surveyHosts(
   host: Host,
   request: DeployRequest,
@@ -86,35 +94,65 @@ export async function surveyHosts(
     deployed,
     restored: withoutContent(restored),
   });
-  const files = store.write(chosen.files);
-  checkFiles(here.scope, readAll(files));
   const wanted = byPath(chosen.files);
   const gone = singles.filter(
     (one) => !wanted.has(one) && (restored ? isContent(scope, one) : !existsSync(one)),
   );
-  const findOwned = async (one: typeof here) => {
-    const changes = listChanges(readAll(one.files), readAll(files), gone);
-    const paths = changes.flatMap(({ path, how }) => (how === "removed" ? path : []));
-    const isAsked = paths.length > 0 && one.needs !== undefined;
-    const packages = isAsked ? await ask(host, one.node, { kind: "packages", paths }) : {};
-    return Object.entries(packages).map(([path, by]) => ({ node: one.node, path, by }));
-  };
-  const owned = (await Promise.all([here, there].map(findOwned))).flat();
+  const owned = await findOwned(host, [here, there], (one) =>
+    listChanges(readAll(one.files), chosen.files, gone),
+  );
   const staying = new Set(owned.map(({ path }) => path));
   // A data folder itself is created where it is missing.
   const isLeft = (path: string): boolean =>
     isData(there.scope, path) || (isData(here.scope, path) && !here.scope.data?.includes(path));
-  const read = (digest = "") =>
-    readAll(digest).filter(({ path }) => !staying.has(path) && !isLeft(path));
+  const isDeployed = (path: string): boolean =>
+    !isExcluded(scope, path) && !staying.has(path) && !isLeft(path);
+  const read = (digest = "") => store.readFiles(digest).filter(({ path }) => isDeployed(path));
   // A renewal reaches the hosts without a revision, and is no edit.
   const renewed = keepRenewals(store, { wanted: deployed, present: sides.there, keeps: isRenewal });
   const inForce = current === undefined ? "" : store.write(renewed.files);
-  const configured = new Set(
-    [...present.values(), ...chosen.files].flatMap(({ path, kind }) =>
-      kind === "folder" ? [] : path,
-    ),
-  );
-  return { ...chosen, server, here, there, files, gone, read, owned, inForce, common, configured };
+  const before = restored ? byPath(withoutContent(restored)) : wanted;
+  const pair: PairSurvey = {
+    here: describeHost(here, sides.here, known.lists[1].inForce === (current?.number ?? 0)),
+    there: describeHost(there, sides.there, known.lists[0].inForce === (current?.number ?? 0)),
+    ...{ revisions: joinRevisions(known.lists), current, restored, gone, isDeployed },
+    ...{ deployed: renewed.files, wanted: chosen.files, included: here.included ?? [] },
+    renewed: new Set([...diffContent(before, wanted).map(({ path }) => path), ...chosen.outdated]),
+    texts: listTexts(await server.readSource()),
+    readText: (entry) => (store.has(entry.content) ? readText(store, entry) : ""),
+    published: [],
+  };
+  const { renewals } = chosen;
+  return { pair, renewals, server, scope, here, there, read, owned, inForce, common };
+}
+
+type NamedSurvey = Survey & { readonly node: string };
+
+function describeHost(survey: NamedSurvey, files: readonly FileEntry[], isCurrent: boolean) {
+  const { node, identity = [node], problem, isRefused = false, unread } = survey;
+  const isUnread = (unread?.paths.length ?? 0) > 0;
+  return { node, files, identity, isCurrent, isBroken: problem !== "", isRefused, isUnread };
+}
+
+/** The files that the server reads as text, by their names and their real paths. */
+function listTexts({ paths }: SiteSource): ReadonlySet<string> {
+  const names = (paths ?? []).flatMap(({ path, role }) => (TEXT_ROLES.includes(role) ? path : []));
+  return new Set([...names, ...names.map(openResolver()).map(({ real }) => real)]);
+}
+
+/** The files that would be removed from a host, and that a package owns there. */
+async function findOwned(
+  host: Host,
+  hosts: readonly NamedSurvey[],
+  changesOf: (one: NamedSurvey) => readonly FileChange[],
+) {
+  const find = async (one: NamedSurvey) => {
+    const paths = changesOf(one).flatMap(({ path, how }) => (how === "removed" ? path : []));
+    const isAsked = paths.length > 0 && one.needs !== undefined;
+    const packages = isAsked ? await ask(host, one.node, { kind: "packages", paths }) : {};
+    return Object.entries(packages).map(([path, by]) => ({ node: one.node, path, by }));
+  };
+  return (await Promise.all(hosts.map(find))).flat();
 }
 
 /** The last common state, over the entries of a revision that stand in where none is recorded. */

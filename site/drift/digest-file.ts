@@ -1,8 +1,10 @@
 /** Digests of a site's files. */
 
 import { createHash } from "node:crypto";
+import { StringDecoder } from "node:string_decoder";
 import { readText } from "../../resource-agents/host-checks/read-files.ts";
-import { digestFile, digestSamples, PART_BYTES } from "../files/read-entry.ts";
+import { digestFile, digestSamples, PART_BYTES, TEXT_BYTES_MAX } from "../files/read-entry.ts";
+import { openNameRemover, withoutComments } from "../plan/same-meaning.ts";
 import { type ManifestEntry, PLACEHOLDER } from "./manifest.ts";
 
 /** The welcome pages that Debian's packages copy into the stock root, and so do not own. */
@@ -13,27 +15,38 @@ export const WELCOME_PAGES = [
 /** A larger file is not there to show which host serves. */
 const ANONYMOUS_MAX_BYTES = 16 * 1024;
 
-export type FileDigest = Pick<ManifestEntry, "content" | "anonymous" | "unread">;
+export type FileDigest = Pick<ManifestEntry, "content" | "anonymous" | "bare" | "unread">;
 
-/** A file, and the path that reaches it during a walk. */
-export type HeldFile = Readonly<Record<"path" | "held", string>>;
+export interface HeldFile {
+  readonly path: string;
+  /** The path that reaches it during a walk. */
+  readonly held: string;
+  /** True: the server reads it as text, so it may have comments. */
+  readonly isConfig: boolean;
+}
 
 /**
  * Returns a function that digests a file. Of one above `wholeMaxBytes` only the size, the start and
  * the end count. `hostNames` are the names and addresses of the hosts.
  */
 export function openDigester(hostNames: readonly string[]) {
-  const anonymize = openAnonymizer(hostNames);
-  return ({ path, held }: HeldFile, size: number, wholeMaxBytes: number): FileDigest => {
+  const [anonymize, decoder] = [openAnonymizer(hostNames), new StringDecoder()];
+  return ({ path, held, isConfig }: HeldFile, size: number, wholeMaxBytes: number): FileDigest => {
     try {
       if (size > Math.max(wholeMaxBytes, 2 * PART_BYTES))
         return { content: digestSamples(held, size), unread: "too-large" };
-      if (size > ANONYMOUS_MAX_BYTES) return { content: digestFile(held) };
+      const isSmall = size <= ANONYMOUS_MAX_BYTES;
+      if (!isSmall && !(isConfig && size <= TEXT_BYTES_MAX)) return { content: digestFile(held) };
       let text = "";
       const content = digestFile(held, (part) => {
-        text ||= part.toString();
+        text += decoder.write(part);
       });
-      return { content, ...anonymize(path, text) };
+      text += decoder.end();
+      const bare = isConfig ? withoutComments(path, text) : null;
+      return {
+        ...{ content, ...(isSmall && anonymize(path, text)) },
+        ...(bare !== null && { bare: createHash("sha256").update(bare).digest("hex") }),
+      };
     } catch {
       return { content: "", unread: "unreadable" };
     }
@@ -41,14 +54,12 @@ export function openDigester(hostNames: readonly string[]) {
 }
 
 function openAnonymizer(hostNames: readonly string[]) {
-  const words = hostNames.toSorted((a, b) => b.length - a.length);
-  const escaped = words.map((word) => word.replace(/\W/g, "\\$&"));
-  const names = new RegExp(`\\b(?:${escaped.join("|")})\\b`, "g");
+  const withoutNames = openNameRemover(hostNames);
   const welcomePages = WELCOME_PAGES.map(readText).filter((text) => text !== "");
   return (path: string, text: string): Pick<FileDigest, "anonymous"> => {
     if (welcomePages.includes(text) && !WELCOME_PAGES.includes(path))
       return { anonymous: PLACEHOLDER };
-    const rest = text.replace(names, "");
+    const rest = withoutNames(text);
     if (rest === text) return {};
     if (rest.trim() === "") return { anonymous: PLACEHOLDER };
     return { anonymous: createHash("sha256").update(rest).digest("hex") };

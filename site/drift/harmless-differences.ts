@@ -3,6 +3,7 @@
 import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import { fitsPattern, type ListedReason } from "../../base/index.ts";
 import { isByProduct, isChallenge, isGenerated } from "../plan/by-products.ts";
+import { isSameEntry, whoChanged } from "../plan/three-way.ts";
 import type { Found } from "./host-view.ts";
 import { PLACEHOLDER } from "./manifest.ts";
 
@@ -44,6 +45,7 @@ export function excuseDifference(mismatch: Mismatch): ListedReason | null {
     if (guessed.item.compared === "presence" || common === undefined) return "guessed";
   }
   if (isOfAccess(mismatch)) return mattersToServer(mismatch) ? null : "access";
+  if (differsInComments(mismatch)) return "comments";
   const isPage = here.item.kind === "content" || /\.html?$/.test(here.path);
   return isPage && onlyNamesHost(mismatch) ? "host-name" : null;
 }
@@ -68,6 +70,13 @@ function mattersToServer({ here, there, common }: Mismatch): boolean {
   return (
     hasOtherLabel({ here, there, common }) || (a.mode & OPEN_TO_ALL) !== (b.mode & OPEN_TO_ALL)
   );
+}
+
+/** A comment that one host has got may be somebody's note, and is a change like any other. */
+function differsInComments({ here: { entry: a }, there: { entry: b }, common }: Mismatch): boolean {
+  if (a?.bare === undefined || a.bare !== b?.bare) return false;
+  const isRewritten = whoChanged({ here: a, there: b, bases: [common] }, isSameEntry) === "both";
+  return isRewritten && isSameEntry(a, { ...b, content: a.content });
 }
 
 function onlyNamesHost({ here, there, common }: Mismatch): boolean {

@@ -9,6 +9,8 @@ export const PLACEHOLDER = "placeholder";
 export interface ManifestEntry extends KeyedEntry {
   /** For a small file that names a host: its digest without that name. */
   readonly anonymous?: string;
+  /** For a file of the configuration: its digest without comments. Release 0.5.0 has none. */
+  readonly bare?: string;
   /** Why its contents are not known. A file that is `too-large` has a digest of samples. */
   readonly unread?: UncomparedReason;
 }

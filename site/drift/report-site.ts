@@ -38,6 +38,9 @@ export function reportSite(
   const listed = differences.flatMap((one) =>
     one.excuse === null ? [] : { name: listedName(one), reason: one.excuse },
   );
+  const commented = differences.flatMap(({ path, here, excuse }) =>
+    excuse === "comments" ? [path, ...namesOf(here)] : [],
+  );
   const places = [...hosts.here.items, ...hosts.there.items]
     .filter(({ role }) => !LOADED.includes(role) && role !== "module" && role !== "folder")
     .flatMap(({ path, names }) => [path, ...names]);
@@ -45,6 +48,7 @@ export function reportSite(
     differences: [...listUnmounted(hosts), ...shown.map((one) => describe(hosts, one))].map(dated),
     moreCount: warned.length - shown.length,
     listed: countRemarks(listed),
+    ...(commented.length > 0 && { commented: commented.slice(0, REPORTED_MAX.loaded) }),
     uncompared: countRemarks(uncompared),
     places: [...new Set(places)].slice(0, REPORTED_MAX.places),
   };
@@ -80,8 +84,6 @@ function describe(hosts: Hosts, difference: PathDifference): Undated {
   const [changed, other] = changedOn === "there" ? [there, here] : [here, there];
   const { entry, item } = changed.entry === undefined ? other : changed;
   const isAccess = isOfAccess(difference);
-  const namesOf = (side: Found): readonly string[] =>
-    side.item.names.map((name) => name + side.path.slice(side.item.path.length));
   const targetsOn = (side: keyof Hosts): readonly string[] => [
     ...new Set(item.names.flatMap((name) => hosts[side].targets.get(name) ?? [])),
   ];
@@ -106,6 +108,10 @@ function describe(hosts: Hosts, difference: PathDifference): Undated {
     ...(targets && { targets }),
     ...(closedOn.length > 0 && { closedOn }),
   };
+}
+
+function namesOf({ item, path }: Found): readonly string[] {
+  return item.names.map((name) => name + path.slice(item.path.length));
 }
 
 function renderEntry(entry: ManifestEntry | undefined, isAccess: boolean): string {

@@ -9,6 +9,7 @@ import { openClosedTest, unlessChanged } from "../files/real-paths.ts";
 import { isUnnameable, walk } from "../files/walk.ts";
 import { ENTRIES_MAX, SKIPPED_NAME, takeInventory } from "../inventory/inventory.ts";
 import type { InventoryItem } from "../inventory/inventory-item.ts";
+import { TEXT_ROLES } from "../inventory/inventory-item.ts";
 import type { SiteSource } from "../inventory/site-source.ts";
 import { type FileDigest, type HeldFile, openDigester } from "./digest-file.ts";
 import type { Manifest, ManifestEntry, ManifestItem } from "./manifest.ts";
@@ -105,13 +106,14 @@ class SiteScanner {
     const { entriesMax = ENTRIES_MAX } = this.#input;
     const group = item.kind === "writable" ? "writable" : "site";
     const room = Math.min(entriesMax[group], entriesMax.site - this.#entries.size);
+    const isConfig = TEXT_ROLES.includes(item.role);
     // An item that is absent is watched too.
     this.#watched[group].set(item.path, null);
     walk(item.path, {
       entriesMax: room,
       visit: (path, held) => {
         if (path !== item.path && (items.has(path) || isSkipped(path))) return "pass";
-        const entry = this.#read(path, held, group);
+        const entry = this.#read({ path, held, isConfig }, group);
         if (entry !== null) this.#entries.set(path, entry);
         return entry?.kind === "folder" ? "enter" : "pass";
       },
@@ -123,21 +125,21 @@ class SiteScanner {
   }
 
   /** Null for a path that is absent, or is a socket, a pipe or a device. */
-  #read(path: string, held: string, group: keyof WatchedPaths): ManifestEntry | null {
+  #read(file: HeldFile, group: keyof WatchedPaths): ManifestEntry | null {
+    const { path, held } = file;
     const stat = this.#stat(path, group, held);
     if (stat === "absent") return null;
     if (stat === "unreadable") return UNREADABLE;
     const entry = unlessChanged(() => readEntry(held, stat, this.#nameOwner, () => ""));
     if (entry === null) return null;
-    const digest =
-      entry.kind === "file" && this.#readContent({ path, held }, Number(stat.size), group);
+    const digest = entry.kind === "file" && this.#readContent(file, Number(stat.size), group);
     return { ...entry, ...digest, mode: entry.mode | (Number(stat.mode) & SET_ID_BITS) };
   }
 
   #readContent(file: HeldFile, size: number, group: keyof WatchedPaths): FileDigest {
     const { path } = file;
     const watched = this.#watched[group];
-    const stamp = `${watched.get(path)} ${size} ${group}`;
+    const stamp = `${watched.get(path)} ${size} ${file.isConfig ? "config" : group}`;
     const { stamp: before, ...known } = this.#known.get(path) ?? { stamp: "", content: "" };
     const patienceMs = size > SMALL_BYTES ? 0 : READING_MAX_MS;
     if (before !== stamp && performance.now() > this.#endsAtMs + patienceMs) {

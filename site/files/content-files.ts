@@ -13,7 +13,7 @@ import { findPackages } from "../../resource-agents/find-packages.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/index.ts";
 import { COPIED_MAX, ENTRIES_MAX, SEED_MAX } from "../inventory/index.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
-import { type ContentLayout, listAbove } from "../plan/content-layout.ts";
+import { type ContentLayout, type ContentScan, listAbove } from "../plan/content-layout.ts";
 import { isSameEntry } from "../plan/three-way.ts";
 import { describeParents, describeWay } from "./parent-folders.ts";
 import { kindOf, readEntry, readLabels } from "./read-entry.ts";
@@ -34,19 +34,6 @@ import { isTemporary, type Replacing, removeTemporary, replaceEntries } from "./
 
 type Size = typeof SEED_MAX;
 type Places = Pick<ContentLayout, "tops" | "followed">;
-
-/** The content of one host. */
-export interface ContentScan {
-  readonly files: readonly FileEntry[];
-  /** The writable places themselves, and the files of those that are small enough. */
-  readonly data: readonly FileEntry[];
-  /** Paths that exist, and are not in `files`. */
-  readonly unlisted: readonly string[];
-  /** Tops and writable places that were not read, because they have too much. */
-  readonly large: readonly string[];
-  /** Tops behind another user's link, and names that are not UTF-8. */
-  readonly unsafe: readonly string[];
-}
 
 /** Lists the content. `closed`: the cluster's own folders. */
 export function scanContent(

@@ -82,6 +82,34 @@ suite("the files of a revision", () => {
     assert.deepEqual(fs.readdirSync(at("ssl/archive")), ["other.pem"]);
   });
 
+  test("leave the owner and mode of an existing folder above a named file", () => {
+    write("ssl/hooks/run", "one");
+    const files = take("ssl/hooks/run");
+    fs.rmSync(at("ssl/hooks/run"));
+    fs.chmodSync(at("ssl/hooks"), 0o700);
+    put(files);
+    assert.deepEqual(
+      [fs.statSync(at("ssl/hooks")).mode & 0o777, fs.readdirSync(at("ssl/hooks"))],
+      [0o700, ["run"]],
+    );
+  });
+
+  test("replace no edit that was made after the survey", () => {
+    const files = take();
+    write("own/main.conf", "two");
+    const surveyed = take();
+    write("own/late.conf", "late");
+    const putting = { scope, files, gone: [], known: [], keptFolder: at("kept") };
+    const run = (onEdit: "stop" | "leave") =>
+      putFiles(store, { ...putting, surveyed: { files: surveyed, onEdit } });
+    assert.throws(() => run("stop"), stops("changed"));
+    run("leave");
+    assert.deepEqual(
+      ["own/main.conf", "own/late.conf"].map((path) => fs.readFileSync(at(path), "utf8")),
+      ["one", "late"],
+    );
+  });
+
   test("are never written outside of the allowed folders", () => {
     const files = take();
     const [folder, file] = files;

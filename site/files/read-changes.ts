@@ -6,15 +6,14 @@ import { byPath, type FileEntry, listChanges } from "../../agent/core/deployment
 import { withoutAssignedSecrets } from "../../base/index.ts";
 import { describeCertificate, parseCertificates } from "../../resource-agents/host-checks/index.ts";
 import { joinFiles, type RestartRule } from "../../resource-agents/server-process/restart-rules.ts";
-import { readBytes } from "./read-entry.ts";
+import { readBytes, TEXT_BYTES_MAX } from "./read-entry.ts";
 import type { RevisionStore } from "./revision-store.ts";
 
 const LINES_MAX = 200;
-/** Larger files are not looked into. */
-const TEXT_BYTES_MAX = 1024 * 1024;
 const LINKS_MAX = 8;
 /** Content, and the copies that editors and package managers leave. No server loads these. */
 const CONTENT = /(?:\.(?:[cm]?[jt]sx?|map|php|p[lmy]|sh|html?|md|txt|bak|orig|rpm\w+|dpkg-\w+)|~)$/;
+const MEDIA = /\.(?:jpe?g|png|gif|webp|avif|ico|woff2?|[ot]tf|pdf|mp[34]|webm|zip|gz|br|wasm)$/i;
 /** A key in PEM, bytes that are no text, or lines of base64 alone, as in keys of TLS tickets. */
 const SECRET_TEXT = /PRIVATE KEY|[^\P{Cc}\s]|^[A-Za-z0-9+/]{40,}={0,2}\r?$/mu;
 
@@ -60,7 +59,8 @@ export function showChange(store: RevisionStore, path: string, ...sides: readonl
     const isSecret = !isPublic(files, path) || SECRET_TEXT.test(text);
     return isSecret || /(?:\.key|passwd|digest)$/.test(path) ? null : text;
   });
-  if (before === null || after === null) return ["(not shown: it may be secret)"];
+  if (before === null || after === null)
+    return [MEDIA.test(path) ? "(binary file)" : "(not shown: it may be secret)"];
   const patch = structuredPatch("", "", before, after, "", "", { context: 1, timeout: 200 });
   return (patch?.hunks ?? [])
     .flatMap(({ newStart, lines }) => [...(newStart > 1 ? [`@@ line ${newStart}`] : []), ...lines])

@@ -9,6 +9,8 @@ import { Stopped } from "./stopped.ts";
 /** Files are read in parts of this size, so that a large one takes no more memory. */
 export const PART_BYTES = 256 * 1024;
 const PART = Buffer.allocUnsafe(PART_BYTES);
+/** Larger files are not looked into. */
+export const TEXT_BYTES_MAX = 1024 * 1024;
 const ARGUMENTS_MAX = 500;
 
 /** Gives `user:group`; see `openOwnerNames`. */

@@ -57,16 +57,21 @@ export function openResolver(
       target.startsWith("/") ? target : join(parent.real, "/") + target,
       depth + 1,
     );
-    if (!isOwn(stat) && !mayLead(real, stat.uid, next)) return unfollowed;
+    if (!isOwn(stat) && !mayLead(real, stat.uid, next, depth)) return unfollowed;
     return { ...next, links: [...new Set([...parent.links, real, ...next.links])] };
   };
-  const mayLead = (link: string, uid: number, { real, links }: RealPath): boolean => {
+  const mayLead = (
+    link: string,
+    uid: number,
+    { real, links }: RealPath,
+    depth: number,
+  ): boolean => {
     // In a folder like /tmp, whoever has made a link has no rights to what lies beside it.
     const isOwnFolder = ((look(dirname(link))?.mode ?? STICKY) & STICKY) === 0;
     const isTheirs = (path: string): boolean =>
       (isOwnFolder && isBeside(link, path)) || isShared(path) || look(path)?.uid === uid;
     // The links on the way are copied too, so a detour must not choose one.
-    const isOnTheWay = (one: string): boolean => isWithin(real, follow(one, LINKS_MAX).real);
+    const isOnTheWay = (one: string): boolean => isWithin(real, follow(one, depth + 1).real);
     return isTheirs(real) && links.every((one) => isTheirs(one) || isOnTheWay(one));
   };
   return (path) => follow(path, 0);

@@ -173,7 +173,7 @@ export class RevisionStore {
     for (const digest of [...needed].filter((one) => this.has(one))) {
       for (const content of listContents(this.readFiles(digest))) needed.add(content);
     }
-    for (const digest of lists.flatMap(({ content }) => content || [])) {
+    for (const digest of lists.flatMap(({ content, pages }) => content || pages || [])) {
       const changes = this.has(digest) ? this.read<readonly ContentChange[]>(digest) : [];
       for (const one of [digest, ...listContents(changes.flatMap(({ from }) => from ?? []))])
         needed.add(one);

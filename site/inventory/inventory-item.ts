@@ -8,6 +8,9 @@ export type SiteKind = "configuration" | "certificates" | "content" | "writable"
 /** Why a path is in the inventory. `linked`: a link in a document root leads to it. */
 export type ItemRole = PathRole | "server-folder" | "included" | "linked";
 
+/** The roles of files that a server reads as text, with comments. */
+export const TEXT_ROLES: readonly ItemRole[] = ["config", "loaded", "data"];
+
 /** A file, a link, or a folder with everything in it that is not an item of its own. */
 export interface InventoryItem {
   /** A real path: no folder above it is a link. */

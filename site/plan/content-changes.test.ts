@@ -137,16 +137,11 @@ suite("edits of the other host", () => {
   ] as const) {
     test(rule, () => {
       const list = (text: string) => [...tree(text).values()];
-      const sides = {
-        revision: list("a=1"),
-        common: tree(common),
-        there: list(there),
-        next: list(next),
+      const known = {
+        ...{ revision: tree("a=1"), common: tree(common) },
+        readText: ({ content }: FileEntry) => content.replaceAll(",", "\n"),
       };
-      assert.deepEqual(
-        listLostEdits({ ...sides, readText: ({ content }) => content.replaceAll(",", "\n") }),
-        lost,
-      );
+      assert.deepEqual(listLostEdits(list(there), list(next), known), lost);
     });
   }
 });

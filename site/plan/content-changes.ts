@@ -29,6 +29,8 @@ export interface ContentSides {
   readonly common: Files;
   /** True where the source wins, whichever host has changed. */
   readonly isOverwritten: (path: string) => boolean;
+  /** True where the source wins if both have changed. */
+  readonly winsConflict?: (change: ContentChange) => boolean;
   /** Paths of the target that are not in its list, and must stay. */
   readonly unlisted: readonly string[];
   /** The source's links to its roots, and the roots that each host serves. */
@@ -55,7 +57,14 @@ export function mergeContent(sides: ContentSides) {
   for (const { path, from, to } of all) {
     const who = whoChanged({ here: to, there: from, bases: [common.get(path)] }, isSameEntry);
     if (who === "here" || sides.isOverwritten(path)) continue;
-    kept.set(path, who === "there" ? "theirs" : "both");
+    kept.set(path, who === "both" ? who : "theirs");
+  }
+  const won = all.filter((one) => kept.get(one.path) !== "theirs" && sides.winsConflict?.(one));
+  for (const { path, to } of won) {
+    // A file needs its folders, also where the target has removed them.
+    const folders =
+      to === null ? [] : listAbove(path).filter((one) => target.get(one)?.kind !== "folder");
+    for (const one of [path, ...folders]) kept.delete(one);
   }
   // A root that is gone or empty is a fault, such as a missing mount, and no publication.
   const [ours, theirs] = [listFilled(source), listFilled(target)];
@@ -118,6 +127,13 @@ export function revertContent(patches: readonly (readonly ContentChange[])[], ho
     if (!isSameEntry(wanted.get(path), to)) later.add(path);
     else if (from === null) wanted.delete(path);
     else wanted.set(path, from);
+  }
+  // Nothing comes back into a folder that somebody has removed since.
+  for (const path of [...wanted.keys()].filter((one) => !files.has(one)).sort(compareText)) {
+    const [parent = "", ...others] = listAbove(path).toReversed();
+    if (wanted.has(parent) || !others.some((one) => wanted.has(one))) continue;
+    wanted.delete(path);
+    later.add(path);
   }
   const all = diffContent(files, wanted);
   const dangling = all.find(

@@ -1,10 +1,11 @@
 /** Where a site's content lies, as far as a deployment copies it: one view for both hosts. */
+import type { FileEntry } from "../../agent/core/deployment/index.ts";
 import { compareText, isWithin } from "../../base/index.ts";
 
 /** A part of the content that deployments leave alone. */
 export interface LeftContent {
   readonly path: string;
-  /** `unsafe`: a link that another user owns leads there. `other`: not worth a line in a plan. */
+  /** `unsafe`: a link leads into a folder of the system. `other`: not worth a line in a plan. */
   readonly why: "too-large" | "writable" | "unsafe" | "other";
 }
 
@@ -30,6 +31,21 @@ export interface HostContent {
   /** Those of the links that select a release beside them. All behind them is content. */
   readonly switches: readonly string[];
   readonly left: readonly LeftContent[];
+  /** The links of other users at which the way to an included path ends. */
+  readonly unfollowed?: readonly string[];
+}
+
+/** The content of one host, as it is read. */
+export interface ContentScan {
+  readonly files: readonly FileEntry[];
+  /** The writable places themselves, and the files of those that are small enough. */
+  readonly data: readonly FileEntry[];
+  /** Paths that exist, and are not in `files`. */
+  readonly unlisted: readonly string[];
+  /** Tops and writable places that were not read, because they have too much. */
+  readonly large: readonly string[];
+  /** Tops behind another user's link, and names that are not UTF-8. */
+  readonly unsafe: readonly string[];
 }
 
 /** The places that are read and written as content. */
@@ -101,4 +117,14 @@ export function listOutermost(paths: readonly string[]): readonly string[] {
 export function listAbove(path: string): readonly string[] {
   const parent = path.slice(0, Math.max(0, path.lastIndexOf("/")));
   return parent === "" ? [] : [...listAbove(parent), parent];
+}
+
+/** The path that a link names, by its text alone. */
+export function targetOfLink({ path, content }: Pick<FileEntry, "path" | "content">): string {
+  const names: string[] = [];
+  for (const name of (content.startsWith("/") ? content : `${path}/../${content}`).split("/")) {
+    if (name === "..") names.pop();
+    else if (name !== "" && name !== ".") names.push(name);
+  }
+  return `/${names.join("/")}`;
 }

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-
 import {
   checkCoreIsPure,
   checkDocComments,
@@ -19,6 +18,7 @@ import {
 } from "./architecture/import-table.ts";
 import { checkOwnershipReaders } from "./architecture/ownership-readers.ts";
 import { checkPropertyReaders } from "./architecture/property-readers.ts";
+import { checkSiteFiles } from "./architecture/site-files.ts";
 import { readSources } from "./architecture/source.ts";
 import { checkStateParts } from "./architecture/state-parts.ts";
 
@@ -36,6 +36,7 @@ const RULES = [
   { sentence: "a part of the agent's state has one writer", check: checkStateParts },
   { sentence: "safety decisions read only the ownership record", check: checkOwnershipReaders },
   { sentence: "no cluster property is read by a bare string", check: checkPropertyReaders },
+  { sentence: "the site's files are read, compared and written in one way", check: checkSiteFiles },
 ] as const;
 
 suite("architecture", () => {

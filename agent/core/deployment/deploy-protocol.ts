@@ -57,6 +57,12 @@ export interface DeployRequest {
   /** Replace the other host's changes of the configuration, and those of the content. */
   readonly overwrites?: boolean;
   readonly overwritesContent?: boolean;
+  /** A rollback takes back the pages of a deployment that has changed the configuration too. */
+  readonly withContent?: boolean;
+  /** True: the plan has all changes. */
+  readonly isFull?: boolean;
+  /** True: the plan may offer new roots. Its client includes them, and asks again. */
+  readonly mayInclude?: boolean;
   /** True: the plan is carried out without a question. */
   readonly isAgreed?: boolean;
   readonly by: string;
@@ -70,6 +76,8 @@ export interface SkippedContent {
   readonly why: "too-large" | "writable" | "unsafe" | "changing";
   /** The paths in a writable folder that differ between the hosts; null: it was not read. */
   readonly differing: readonly string[] | null;
+  /** It is a whole document root, and not a folder in one. */
+  readonly isRoot?: boolean;
   /** A folder above it keeps other users out. */
   readonly isBehindClosed?: boolean;
 }
@@ -85,6 +93,30 @@ export interface LeftAlone {
   readonly renewals: readonly string[];
   /** The words of `deploy_include`. */
   readonly included: readonly string[];
+  /** The paths that the command is about, and leaves as they are. With one, it fails in the end. */
+  readonly unmet?: readonly string[];
+  /** Later edits of the configuration, which a rollback keeps. */
+  readonly edits?: readonly string[];
+  /** Pages that a rollback to `revision` leaves. `isLost`: no copy of the former ones exists. */
+  readonly pages?: readonly {
+    readonly paths: readonly string[];
+    readonly revision: number;
+    readonly isLost: boolean;
+  }[];
+  /** Included links of other users, which are copied without their targets. */
+  readonly unfollowed?: readonly string[];
+}
+
+/** The number of changes of each kind in a folder of the content. */
+export type FolderChanges = { readonly folder: string } & Readonly<
+  Record<FileChange["how"], number>
+>;
+
+/** A root that the other host lacks, with its word for `deploy_include`. */
+export interface NewRoot {
+  readonly word: string;
+  readonly files: number;
+  readonly bytes: number;
 }
 
 /** A deployment before it begins. */
@@ -95,8 +127,15 @@ export interface ShownPlan {
   /** The hosts in the order in which they get it. */
   readonly nodes: readonly NodeName[];
   /** The first changes, with the differences that may be shown, and the number of all. */
-  readonly changes: readonly (FileChange & { readonly lines: readonly string[] })[];
+  readonly changes: readonly (FileChange & {
+    readonly lines: readonly string[];
+    readonly isContent?: true;
+  })[];
   readonly changeCount: number;
+  /** All changes of the content, by folder. */
+  readonly content?: readonly FolderChanges[];
+  /** With one of these, the plan is not carried out; see `mayInclude`. */
+  readonly newRoots?: readonly NewRoot[];
   /** Edits by hand that it replaces. */
   readonly replaced: readonly { readonly node: NodeName; readonly path: string }[];
   /** Files that the server reads, that differ, and that lie outside of the allowed folders. */
@@ -139,6 +178,7 @@ export interface StepNote {
     | "stays"
     | "restored"
     | "kept"
+    | "skipped"
     | "stuck";
   readonly node: DeployStep["node"];
   /** A number, a folder or a cause, as the code needs it. */

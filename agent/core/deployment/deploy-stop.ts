@@ -19,6 +19,7 @@ export type StopCode =
   | "ownedFile"
   | "leftOut"
   | "otherEdit"
+  | "laterEdit"
   | "behind"
   | "busy"
   | "peerAway"

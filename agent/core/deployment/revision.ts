@@ -74,6 +74,8 @@ export interface Revision {
   /** The first changes, and the number of all. */
   readonly changes: readonly FileChange[];
   readonly changeCount: number;
+  /** Those of them that concern the configuration, where that is not all. */
+  readonly configCount?: number;
   /** The balancers and backends that its files use and do not define. */
   readonly undefinedNames?: readonly string[];
   /**
@@ -81,6 +83,8 @@ export interface Revision {
    * to release 0.4.0, where `files` has the content.
    */
   readonly content?: string;
+  /** The same if it has changed the configuration too. Release 0.5.0 does not keep that list. */
+  readonly pages?: string;
 }
 
 /** The revisions of one resource on one host, oldest first. */
@@ -201,9 +205,11 @@ function withoutOrphans(files: readonly FileEntry[], known: readonly FileEntry[]
  */
 export function findStepBack(all: readonly Revision[], from: number): number {
   const steps = new Map<number, number>();
-  for (const { number, replaces, restores } of all) {
+  for (const { number, state, replaces, restores } of all) {
     const wasStepBack = restores !== 0 && restores === steps.get(replaces);
-    steps.set(number, wasStepBack ? (steps.get(restores) ?? 0) : replaces);
+    const before = wasStepBack ? (steps.get(restores) ?? 0) : replaces;
+    // Edits that a deployment has found are no deployment, so no step undoes them.
+    steps.set(number, state === "found" ? (steps.get(replaces) ?? 0) : before);
   }
   return steps.get(from) ?? 0;
 }

@@ -46,7 +46,9 @@ export function adviseCopies(
     const about = { resource: report.resource, count: own.length };
     const named = namePaths(own, report.moreCount > 0);
     if (changed === "both") {
-      const text = `${named}: changed on both ${nodes.here} and ${nodes.there}, or never the same`;
+      const text =
+        `${named}: changed on both ${nodes.here} and ${nodes.there}, or never the same ` +
+        "(a file that each host makes for itself belongs in drift-ignore)";
       const choices = (["here", "there"] as const).map((from) => ({
         node: nodes[from],
         command: onHost(nodes[from], listRsyncs(files, from, facts)),

@@ -29,7 +29,9 @@ export function compareHosts(hosts: ComparedHosts): Comparison {
   const entries = splitDriftEntries(hosts.declared);
   const sites = hosts.sites.filter(({ resource }) => hasSite(hosts.here, resource));
   const [own, other] = [listPaths(hosts.here), listPaths(hosts.there)];
-  const differing = new Set(comparison.differences.map(pathOfFact));
+  const commented = new Set(sites.flatMap((one) => one.commented ?? []));
+  const real = comparison.differences.filter((one) => !commented.has(pathOfFact(one)));
+  const differing = new Set(real.map(pathOfFact));
   const causes = new Map<string, SiteDifference[]>();
   const added = new Map<string, Difference>();
   const listed: Remark<ListedReason>[] = [];
@@ -47,7 +49,7 @@ export function compareHosts(hosts: ComparedHosts): Comparison {
       else added.set(one.path, toDifference(one, added.get(one.path), resource));
     }
   }
-  const explained = comparison.differences.map((one) => {
+  const explained = real.map((one) => {
     const files = causes.get(pathOfFact(one));
     return files === undefined ? one : { ...one, files };
   });

@@ -9,8 +9,9 @@ import {
   type DeployNews,
   type DeployRequest,
   type PageRequest,
+  type ShownPlan,
 } from "../../../agent/core/deployment/index.ts";
-import { visibleLine } from "../../../base/index.ts";
+import { coversPath, visibleLine } from "../../../base/index.ts";
 import { badUsage, CtlError, failed, refused, unreachable } from "../../ctl-error.ts";
 import { onSignals } from "../../host/own-process.ts";
 import {
@@ -25,7 +26,7 @@ import {
   renderUnseen,
   renderWorse,
 } from "../../render/render-deployment.ts";
-import { hasLeftDifferences, renderLeft } from "../../render/render-left-alone.ts";
+import { hasLeftDifferences, renderLeft, renderUnmet } from "../../render/render-left-alone.ts";
 import { whoAsks } from "../../session.ts";
 import { expectResources } from "../../unknown-name.ts";
 import { type Call, isRoot } from "../call.ts";
@@ -38,6 +39,7 @@ const PAGES_SHOWN = 10;
 
 const OPTIONS = [
   ["--plan", "show the difference, and change nothing"],
+  ["--full", "show all differences, also those of the content"],
   ["--yes", "do not ask; also accepts 404 for paths that the new files no longer name"],
   ["--check <url...>", "also compare this page: a path, or a URL for its site and port"],
   ["--force", "go on despite failing pages or backends, missing files, or host-specific lines"],
@@ -74,7 +76,10 @@ export const DEPLOY_COMMANDS: readonly CommandSpec[] = [
   {
     name: "rollback ID [REVISION]",
     summary: "deploy an earlier revision again, by default one step further back each time",
-    options: OPTIONS,
+    options: [
+      ...OPTIONS,
+      ["--with-content", "also take back pages that were deployed together with the configuration"],
+    ],
     run: (call, [resource, number, ...more]) => {
       if (resource === undefined || more.length > 0)
         throw badUsage("resource rollback ID [REVISION]");
@@ -106,7 +111,36 @@ function parseRevision(text: string | undefined): number | null {
   throw refused(`revision ${visibleLine(text)}: expected a number of "resource revisions"`);
 }
 
-async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" | "revision">) {
+/** One request to `lb-deploy`, and what it has brought so far. */
+interface Dialogue {
+  readonly resource: string;
+  /** The plan that the operator has agreed to before its new roots were included. */
+  readonly agreed: ShownPlan | undefined;
+  /** A plan with new roots, once the operator has agreed to it. */
+  including?: ShownPlan;
+  /** The paths that stay as they are, although the command is about them. */
+  readonly unmet: string[];
+}
+
+type Wanted = Pick<DeployRequest, "kind" | "resource" | "revision">;
+
+/** New roots are included after the confirmation, and the deployment is then planned again. */
+async function talk(call: Call, wanted: Wanted, agreed?: ShownPlan): Promise<void> {
+  const dialogue: Dialogue = { resource: wanted.resource, agreed, unmet: [] };
+  await converse(call, wanted, dialogue);
+  const { including, unmet } = dialogue;
+  if (unmet.length > 0 && !call.isPlanned()) throw failed(renderUnmet(unmet));
+  if (including === undefined) return;
+  const words = [...including.left.included, ...(including.newRoots ?? []).map(({ word }) => word)];
+  const parameters = { deploy_include: words.join(" ") };
+  await call.change([
+    { kind: "updateResource", id: including.resource, parameters, meta: {}, operations: [] },
+  ]);
+  call.terminal.out(visibleLine(`deploy_include is now: ${parameters.deploy_include}`));
+  await talk(call, wanted, including);
+}
+
+async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
   const request: DeployRequest = {
     ...wanted,
     checks: call.texts("check").map(parseCheck),
@@ -115,6 +149,9 @@ async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" 
     isRestart: call.has("restart"),
     overwrites: call.has("overwrite"),
     overwritesContent: call.has("overwriteContent"),
+    withContent: call.has("withContent"),
+    isFull: call.has("full"),
+    mayInclude: dialogue.agreed === undefined,
     isAgreed: call.has("yes") && !call.isPlanned(),
     by: whoAsks(),
   };
@@ -140,7 +177,7 @@ async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" 
       const news: DeployNews = JSON.parse(line);
       // A question is ended by Ctrl-C as everywhere, and the next command tells the rest.
       if (news.kind === "doubt") ending.forget?.();
-      const answer = await take(call, news, request.resource);
+      const answer = await take(call, news, dialogue);
       if (answer === true) ending.forget = onSignals(["SIGINT", "SIGTERM"], cancel);
       if (answer === "end") return;
       if (answer !== null) socket.write(`${answer}\n`);
@@ -160,12 +197,16 @@ async function talk(call: Call, wanted: Pick<DeployRequest, "kind" | "resource" 
 }
 
 /** Shows one piece of news, and gives the answer to a question. */
-async function take(call: Call, news: DeployNews, id: string): Promise<boolean | "end" | null> {
-  const { terminal } = call;
+async function take(
+  call: Call,
+  news: DeployNews,
+  dialogue: Dialogue,
+): Promise<boolean | "end" | null> {
+  const [{ terminal }, id] = [call, dialogue.resource];
   switch (news.kind) {
     case "list": {
       const revisions = news.list.revisions.map(
-        ({ files, id: _id, undefinedNames, content, ...shown }) => shown,
+        ({ files, id: _id, undefinedNames, content, pages, configCount, ...shown }) => shown,
       );
       call.show(
         { resource: news.resource, inForce: news.list.inForce, revisions },
@@ -189,18 +230,13 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
       return "end";
     case "same":
       showSame(call, news, id);
+      dialogue.unmet.push(...(news.left?.unmet ?? []));
       return "end";
     case "plan":
-      call.show(news.plan, renderDeployPlan);
-      for (const line of await call.withAgent((agent) => warnOfReload(agent, news.plan)))
-        terminal.err(line);
-      if (call.isPlanned()) return "end";
-      if (call.has("yes") || (await terminal.ask?.("Deploy? [y/N] "))) return true;
-      throw refused(
-        `nothing was changed${terminal.ask ? "" : "; to deploy without a prompt, add --yes"}`,
-      );
+      return takePlan(call, news.plan, dialogue);
     case "note":
       terminal.out(renderNote(news.note));
+      if (news.note.code === "skipped") dialogue.unmet.push(news.note.value);
       return null;
     case "doubt": {
       for (const page of news.pages.slice(0, PAGES_SHOWN)) terminal.out(renderWorse(page));
@@ -225,6 +261,37 @@ async function take(call: Call, news: DeployNews, id: string): Promise<boolean |
   }
 }
 
+async function takePlan(call: Call, plan: ShownPlan, dialogue: Dialogue): Promise<true | "end"> {
+  const { terminal } = call;
+  if (dialogue.agreed === undefined || !isCovered(plan, dialogue.agreed)) {
+    call.show(plan, (shown) => renderDeployPlan(shown, call.has("full")));
+    for (const line of await call.withAgent((agent) => warnOfReload(agent, plan)))
+      terminal.err(line);
+    if (call.isPlanned()) return "end";
+    if (!call.has("yes") && !(await terminal.ask?.("Deploy? [y/N] "))) {
+      throw refused(
+        `nothing was changed${terminal.ask ? "" : "; to deploy without a prompt, add --yes"}`,
+      );
+    }
+  }
+  if (plan.newRoots !== undefined) {
+    dialogue.including = plan;
+    return "end";
+  }
+  dialogue.unmet.push(...(plan.left?.unmet ?? []));
+  return true;
+}
+
+/** True if a plan does no more than an earlier one has said, with its new roots. */
+function isCovered(plan: ShownPlan, agreed: ShownPlan): boolean {
+  const isOld = ({ path, isContent }: ShownPlan["changes"][number]): boolean =>
+    !isContent && !agreed.newRoots?.some(({ word }) => coversPath(word, path));
+  const [one, other] = [plan, agreed].map(({ changes, replaced, needsRestart, move, left }) =>
+    JSON.stringify([changes.filter(isOld), replaced, needsRestart, move, left.unmet]),
+  );
+  return one === other;
+}
+
 function showSame(call: Call, news: DeployNews & { kind: "same" }, id: string): void {
   const { revision, outside, drafts, data, left } = news;
   const same = hasLeftDifferences(left)
@@ -243,7 +310,7 @@ function showSame(call: Call, news: DeployNews & { kind: "same" }, id: string): 
   const lines = [
     same,
     ...outside.map(renderOutside),
-    ...renderLeft(left, id),
+    ...renderLeft(left, id, call.has("full")),
     ...renderDrafts(drafts, id),
   ];
   call.show(facts, () => lines.join("\n"));

@@ -17,6 +17,7 @@ import {
   parseUpdate,
 } from "../../parse/parse-resource.ts";
 import { renderResourcesConfig } from "../../render/configuration/render-config.ts";
+import { renderDropped } from "../../render/render-left-alone.ts";
 import { renderResourceList } from "../../render/render-resources.ts";
 import { inLines } from "../../shown-facts.ts";
 import { expectResources, primitivesNamed, unknownResource } from "../../unknown-name.ts";
@@ -95,7 +96,7 @@ export const RESOURCE_COMMAND: CommandSpec = {
       name: "update ID [NAME=VALUE...] [op ...] [meta ...]",
       summary: "change parameters; an empty value removes one",
       options: [FORCE, WAIT],
-      run: (call, words) => call.change([parseUpdate(words)]),
+      run: updateResource,
     },
     {
       name: "delete ID...",
@@ -328,4 +329,15 @@ async function refuseSideEffects(
   const { renderEffect } = await import("../../render/transition/render-transition.ts");
   const lines = others.map((effect) => `it also ${renderEffect(effect)}`);
   throw failed("not disabled, because that would affect other resources", ...lines);
+}
+
+/** `deploy_include` is replaced as a whole, which is easily taken for an addition. */
+async function updateResource(call: Call, words: readonly string[]): Promise<void> {
+  const change = parseUpdate(words);
+  const value = change.kind === "updateResource" ? change.parameters["deploy_include"] : undefined;
+  if (value === undefined || change.kind !== "updateResource") return call.change([change]);
+  const found = listPrimitives(await call.getCib()).find(({ id }) => id === change.id);
+  await call.change([change]);
+  const warning = renderDropped(change.id, found?.parameters["deploy_include"] ?? "", value);
+  if (warning !== "") call.terminal.err(`Warning: ${warning}`);
 }

@@ -22,6 +22,7 @@ const REASONS: Readonly<Record<ListedReason | UncomparedReason, string>> = {
   packaged: "belongs to the system's packages",
   unused: "the configuration does not use it",
   "host-name": "a page that shows its host's name, or a welcome page",
+  comments: "both hosts have rewritten it, and only its comments differ",
   access: "only owners or modes differ, and they have never been the same",
   "same-files": "the link differs, but leads to the same files",
   traffic: "written by traffic or health checks",
@@ -40,7 +41,13 @@ const REASONS: Readonly<Record<ListedReason | UncomparedReason, string>> = {
   failed: "the comparison has failed",
 };
 /** With these, clients get the same site from both hosts. */
-const INVISIBLE: readonly ListedReason[] = ["unused", "host-name", "access", "same-files"];
+const INVISIBLE: readonly ListedReason[] = [
+  "unused",
+  "host-name",
+  "comments",
+  "access",
+  "same-files",
+];
 
 /** The lines of a comparison of two files, by the name of the file. */
 export type Comparisons = ReadonlyMap<string, readonly string[]>;

@@ -68,7 +68,7 @@ suite("pair: content and certificates do not go backwards", function () {
     assert.match(said, /Differs between the hosts: .*uploads\/new/);
     const pages = await Promise.all(["/", "/new", "/uploads/new", ":81/"].map(get));
     assert.deepEqual(pages.map(String), ["two,one", "new,new", ",new", "r2,r1"]);
-    await must(ip2, ROLLBACK);
+    assert.match(await must(ip2, ROLLBACK), /shop\/new\n.* --with-content/);
     assert.deepEqual(await get("/new"), ["new", "new"]);
     for (const host of [ip1, ip2]) {
       assert.deepEqual([host.readFile(MAIN), host.readFile("/etc/nginx/site.key")], [NGINX, key]);
@@ -94,6 +94,14 @@ suite("pair: content and certificates do not go backwards", function () {
     );
     assert.match(said, /rsync .*\/var\/www\/shop/);
     assert.deepEqual(await get(":81/"), ["r3", "r3"]);
+  });
+
+  test("a new root is included with the deployment that needs it", async () => {
+    const server = `server { listen 83; root ${WWW}/blog; }`;
+    await must(ip1, `mkdir ${WWW}/blog; seq 90 | split -l1 - ${WWW}/blog/`);
+    const said = await must(ip1, `sed -i '/access_log/a ${server}' ${MAIN}; ${DEPLOY}`);
+    assert.match(said, /^New root.*\/blog \(90 files/m);
+    assert.deepEqual(await get(":83/aa"), ["1", "1"]);
   });
 
   test("a backup has the pages and the certificate of today", async () => {

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-
 import {
   checkCoreIsPure,
   checkDocComments,
@@ -13,6 +12,7 @@ import {
   checkTypeAssertions,
 } from "./checks.ts";
 import { checkImportTable, checkModulesAreClosed, checkNoCircles } from "./import-table.ts";
+import { checkSiteFiles } from "./site-files.ts";
 import { type Finding, importsOf, type SourceFile, sourceFile } from "./source.ts";
 import { checkStateParts } from "./state-parts.ts";
 
@@ -110,6 +110,13 @@ const rows: readonly Row[] = [
   [checkCoreIsPure, "agent/core/a/a.ts", "const ALL: ReadonlySet<string> = new Set([1]);", 0],
   [checkCoreIsPure, "agent/core/a/a.ts", "function a() {\n  const seen = new Set();\n}", 0],
   [checkCoreIsPure, "agent/core/a/a.test.ts", "setTimeout(go, 3);", 0],
+  [
+    checkSiteFiles,
+    "site/deploy/a.ts",
+    "fs.readdirSync(a); realpathSync(a); fs.chmodSync(a, 1);",
+    3,
+  ],
+  [checkSiteFiles, "site/a.ts", 'const a = b ? "there" : "both"; run("rsync");', 2],
   [checkCoreIsPure, "agent/shell/a.ts", "setTimeout(go, 3);", 0],
   // Syntax.
   [checkSyntax, "ctl/a.ts", "export enum A { b }", 1],

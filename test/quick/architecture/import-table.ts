@@ -154,11 +154,15 @@ const IMPORT_TABLE: readonly Row[] = [
   // The site's files. Plans are pure; the other folders survey the hosts and carry plans out.
   { files: SITE_PLAN, mayImport: [DEPLOYMENT, MODEL] },
   { files: "site/files/", mayImport: [DEPLOYMENT, SITE, AGENTS, ...OUTSIDE] },
-  { files: "site/inventory/", mayImport: [DEPLOYMENT, SITE, AGENTS, ...OUTSIDE] },
+  {
+    files: "site/inventory/",
+    mayImport: [DEPLOYMENT, "agent/core/configuration/", SITE, AGENTS, ...OUTSIDE],
+  },
   {
     files: SITE,
     mayImport: [
       DEPLOYMENT,
+      "agent/core/configuration/",
       "agent/core/service-watch/",
       "agent/shell/",
       MODEL,

@@ -9,8 +9,8 @@ import { findEdited, findPackages } from "../../resource-agents/find-packages.ts
 import { listFolder, readLink, readText, statOf } from "../../resource-agents/host-checks/index.ts";
 import { expandGlob } from "../../resource-agents/server-process/expand-glob.ts";
 import { openWriteTest, STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
-import { WELCOME_PAGES } from "../../site/drift/digest-file.ts";
-import { COPIED_MAX, type SiteSource, takeInventory } from "../../site/inventory/index.ts";
+import { WELCOME_PAGES } from "../drift/digest-file.ts";
+import { COPIED_MAX, type SiteSource, takeInventory } from "./index.ts";
 
 /** Files of the host rather than of the balancer. */
 const OF_THE_HOST = /^\/(?:etc\/(?:systemd|default|sysconfig)|run|var\/run|dev|proc|tmp)\//;

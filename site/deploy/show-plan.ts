@@ -1,0 +1,67 @@
+/** A plan in the form that `lbctl` shows. */
+import {
+  byPath,
+  type DeployedServer,
+  findWithdrawal,
+  type ShownPlan,
+} from "../../agent/core/deployment/index.ts";
+import { coversPath } from "../../base/index.ts";
+import { showChange } from "../files/read-changes.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
+import { toFileChange } from "../plan/content-changes.ts";
+import { NAMED_MAX } from "../plan/list-revisions.ts";
+import type { PairSurvey, SitePlan } from "../plan/plan-site.ts";
+import { sumUpByFolder } from "../plan/sum-up.ts";
+import type { Plan } from "./deploy-host.ts";
+
+/** Changes whose lines are shown. */
+const SHOWN_MAX = 40;
+
+export function showPlan(
+  { resource, revision, revisions, hosts, first, needsRestart, sparesLeader }: Plan,
+  { holders, handsOver }: DeployedServer,
+) {
+  const isMoving =
+    hosts.every(({ pid }) => pid !== 0) &&
+    holders.some((one) => one === first || (needsRestart && !sparesLeader));
+  const order = hosts[0].node === first ? hosts : hosts.toReversed();
+  return {
+    resource,
+    revision: revision.number,
+    restores: revision.restores,
+    withdrawnBy: revision.restores === 0 ? 0 : findWithdrawal(revisions, revision.restores),
+    nodes: order.map((one) => one.node),
+    needsRestart,
+    move: !isMoving ? "none" : handsOver ? "handover" : "stop",
+    isTried: order[0]?.pid !== 0,
+  } as const;
+}
+
+/** The changes with their lines: first those of the configuration. `isFull`: without a limit. */
+export function showChanges(
+  store: RevisionStore,
+  { pair, site }: { readonly pair: PairSurvey; readonly site: SitePlan },
+  isFull: boolean,
+): Pick<ShownPlan, "changes" | "changeCount" | "content"> {
+  const { patch, plan } = site.content;
+  // Their modes tell which files may be shown.
+  const folders = plan.common.filter(({ kind }) => kind === "folder");
+  const old = byPath([...folders, ...site.base, ...patch.flatMap(({ from }) => from ?? [])]);
+  const next = byPath([...folders, ...site.files, ...patch.flatMap(({ to }) => to ?? [])]);
+  const named = pair.included.flatMap((word) => (word.endsWith("/") ? word.slice(0, -1) : []));
+  const isPage = ({ path }: { readonly path: string }): boolean =>
+    !pair.texts.has(path) &&
+    !path.startsWith("/etc/") &&
+    named.some((one) => coversPath(one, path));
+  const pages = [...site.changes.filter(isPage), ...patch.map(toFileChange)];
+  const all = [
+    ...site.changes.filter((one) => !isPage(one)),
+    ...pages.map((one) => ({ ...one, isContent: true }) as const),
+  ];
+  const changes = (isFull ? all : all.slice(0, NAMED_MAX)).map((one, at) => ({
+    ...one,
+    lines: isFull || at < SHOWN_MAX ? showChange(store, one.path, old, next) : [],
+  }));
+  const tops = [...(pair.content?.layout.tops ?? []), ...named];
+  return { changes, changeCount: all.length, content: sumUpByFolder(pages, tops) };
+}

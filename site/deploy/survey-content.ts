@@ -1,0 +1,158 @@
+/** Reads the content of both hosts, and gets the files that a plan needs into the store. */
+
+import {
+  byPath,
+  type FileEntry,
+  listChanges,
+  type Revision,
+} from "../../agent/core/deployment/index.ts";
+import { isWithin } from "../../base/index.ts";
+import { openWriteTest } from "../../resource-agents/server-process/written-folders.ts";
+import { listContents } from "../files/revision-store.ts";
+import { Stopped } from "../files/stopped.ts";
+import type { SiteSource } from "../inventory/index.ts";
+import { type ContentChange, diffContent } from "../plan/content-changes.ts";
+import {
+  type ContentLayout,
+  type ContentScan,
+  type HostContent,
+  joinLayouts,
+} from "../plan/content-layout.ts";
+import type { ContentPlan, ScannedHost } from "../plan/plan-content.ts";
+import type { PublishedPages } from "../plan/plan-site.ts";
+import { ask, fetchObjects, fetchRevision, type Host } from "./deploy-host.ts";
+
+/** Pages that both hosts have changed, and that are looked into. */
+const RIVALS_MAX = 20;
+
+/** The layout, with the host that content is copied from and the other one. */
+export interface AgreedLayout {
+  readonly layout: ContentLayout;
+  readonly source: HostContent & { readonly node: string };
+  readonly target: HostContent & { readonly node: string };
+  readonly site: SiteSource;
+}
+
+/** Asks both hosts where their content lies. */
+export async function agreeOnLayout(
+  host: Host,
+  resource: string,
+  from: string,
+): Promise<AgreedLayout> {
+  const to = from === host.node ? host.peer : host.node;
+  const asked = { kind: "layout", resource, roots: [], included: [], adopted: [] } as const;
+  const source = { ...(await ask(host, from, asked)), node: from };
+  const { roots, site, places } = source;
+  const hints = {
+    roots,
+    adopted: site.contentRoots ?? [],
+    included: places.map(({ path }) => path),
+  };
+  const target = { ...(await ask(host, to, { ...asked, ...hints })), node: to };
+  return { layout: joinLayouts(source, target), source, target, site };
+}
+
+/** The layout by this host alone. */
+export async function readOwnLayout(host: Host, resource: string): Promise<ContentLayout> {
+  const own = await ask(host, host.node, {
+    kind: "layout",
+    resource,
+    roots: [],
+    included: [],
+    adopted: [],
+  });
+  return joinLayouts(own, own);
+}
+
+/** Has both hosts list their content, and say which of `paths` exist. */
+export async function scanHosts(
+  host: Host,
+  { resource, layout, source, target, site }: AgreedLayout & { readonly resource: string },
+  paths: readonly string[] = [],
+) {
+  const asked = [...paths, ...source.links.map(([, root]) => root)];
+  const scan = async (one: AgreedLayout["source"]): Promise<ScannedHost> => {
+    const answer = await ask(host, one.node, { kind: "content", resource, layout, paths: asked });
+    await fetchObjects(host, [answer.scan]);
+    return { ...one, scan: host.store.read<ContentScan>(answer.scan), existing: answer.existing };
+  };
+  const isWritable = openWriteTest(site.configs);
+  const writableRoots = source.served.filter(
+    (root) => site.contentRoots?.some((one) => isWithin(root, one)) && isWritable(root),
+  );
+  // One after the other: the peer's process ends when idle, and drops what it has stored.
+  return { layout, writableRoots, target: await scan(target), source: await scan(source) };
+}
+
+/** Stores the files of the changes and of their undo. Gives those that have changed meanwhile. */
+export async function secureContent(
+  host: Host,
+  { layout, source, target }: AgreedLayout,
+  planned: { readonly plan: ContentPlan; readonly rivals: readonly ContentChange[] },
+): Promise<ReadonlySet<string>> {
+  const moving = new Set<string>();
+  const secure = async (node: string, all: readonly FileEntry[]): Promise<void> => {
+    const entries = all.filter(({ kind, content }) => kind === "file" && !host.store.has(content));
+    if (entries.length === 0) return;
+    for (const path of await ask(host, node, { kind: "keep", layout, entries })) moving.add(path);
+    await fetchObjects(host, listContents(entries.filter(({ path }) => !moving.has(path))));
+  };
+  for (const [node, own] of Object.entries(planned.plan.changes)) {
+    const changes = [...own, ...(node === target.node ? planned.rivals.slice(0, RIVALS_MAX) : [])];
+    await secure(
+      node,
+      changes.flatMap(({ from }) => from ?? []),
+    );
+    await secure(
+      source.node,
+      changes.flatMap(({ to }) => to ?? []),
+    );
+  }
+  return moving;
+}
+
+/** The changes of the content by the deployments since a revision, oldest first. */
+export async function listPublished(
+  host: Host,
+  revisions: readonly Revision[],
+  back: { readonly to: number; readonly isContent: (path: string) => boolean },
+): Promise<readonly PublishedPages[]> {
+  const { store } = host;
+  const readStored = async (digest: string): Promise<readonly ContentChange[]> => {
+    await fetchObjects(host, [digest]);
+    const changes = store.read<readonly ContentChange[]>(digest);
+    await fetchObjects(host, listContents(changes.flatMap(({ from }) => from ?? [])));
+    return changes;
+  };
+  const read = async (revision: Revision): Promise<PublishedPages> => {
+    const { content, pages, files, replaces } = revision;
+    const before = revisions.find(({ number }) => number === replaces);
+    const isFirstCopy = before === undefined || (before.state === "found" && before.replaces === 0);
+    const named = revision.changes.map(({ path }) => path).filter(back.isContent);
+    const none = { changes: [], isAlone: false, lost: isFirstCopy || pages === "" ? [] : named };
+    if (content) return { changes: await readStored(content), isAlone: true, lost: [] };
+    if (pages) {
+      try {
+        return { changes: await readStored(pages), isAlone: false, lost: [] };
+      } catch (error) {
+        // A host that has run release 0.5.0 since has swept these objects.
+        if (error instanceof Stopped && error.stop.code === "failed") return none;
+        throw error;
+      }
+    }
+    // Up to release 0.4.0, each revision has the whole content.
+    if (content === "" || before === undefined || before.content !== undefined) return none;
+    for (const digest of [before.files, files]) await fetchRevision(host, digest);
+    const [from, to] = [store.readFiles(before.files), store.readFiles(files)];
+    const changed = new Set(listChanges(from, to).map(({ path }) => path));
+    const changes = diffContent(byPath(from), byPath(to)).filter(
+      ({ path }) => changed.has(path) && back.isContent(path),
+    );
+    return { changes, isAlone: [...changed].every(back.isContent), lost: [] };
+  };
+  const published: PublishedPages[] = [];
+  for (const one of revisions) {
+    if (one.number > back.to && one.state === "deployed") published.push(await read(one));
+  }
+  return published;
+}

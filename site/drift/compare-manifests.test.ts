@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import { setup, suite, teardown, test } from "mocha";
+import { type Files, SiteFolder } from "../../test/support/site/site-folder.ts";
+import { readCommonState, writeCommonState } from "./baseline.ts";
+import { compareManifests } from "./compare-manifests.ts";
+import { HostView } from "./host-view.ts";
+import { scanSite } from "./scan-site.ts";
+import { siteFolder } from "./site-store.ts";
+
+suite("the comparison of two manifests", () => {
+  let site: SiteFolder;
+  const scan = (files: Files): HostView => {
+    site.put({ www: null, "www/index": "one", "conf/main.conf": "# monday\ndeny a;", ...files });
+    const input = { source: site.source({ www: "root" }), mounts: [], hostNames: ["ip1", "ip2"] };
+    return new HostView(scanSite(input, []).manifest);
+  };
+  const readEqual = () => compareManifests({ here: scan({}), there: scan({}) }, new Map()).common;
+  const compare = (here: Files, there: Files, common = readEqual()) =>
+    compareManifests({ here: scan(here), there: scan(there) }, common).differences.map(
+      ({ path, changedOn, excuse }) => `${site.short(path)} ${excuse ?? changedOn}`,
+    );
+
+  setup(() => {
+    site = new SiteFolder();
+  });
+  teardown(() => site.remove());
+
+  test("an empty root is damage, and no change to pass on", () => {
+    assert.deepEqual(compare({}, { "www/index": null }), ["www/index here"]);
+  });
+
+  test("a replaced host has lost files, and not removed them", () => {
+    const state = site.at("state");
+    writeCommonState(siteFolder(state, "web"), { peerId: "old", files: [...readEqual()] }, []);
+    const other = { "www/index": null, "www/welcome": "hello" };
+    const verdicts = ["old", "new"].map(
+      (id) => compare({}, other, readCommonState(state, "web", id))[0],
+    );
+    assert.deepEqual(verdicts, ["www/index there", "www/index here"]);
+  });
+
+  test("the setgid bit, which cannot be copied, is no difference", () => {
+    assert.deepEqual(compare({ "www/d": 0o2775 }, { "www/d": 0o775 }), []);
+  });
+
+  test("comments do not count where both hosts have rewritten a file", () => {
+    const main = (text: string) => ({ "conf/main.conf": text });
+    const found = [main("# 2\ndeny a;"), main("# 2\ndeny b;"), {}].flatMap((there) =>
+      compare(main("# 1\ndeny a;"), there),
+    );
+    assert.deepEqual(
+      found,
+      ["comments", "both", "here"].map((one) => `conf/main.conf ${one}`),
+    );
+  });
+
+  test("the common state of release 0.5.0 opens", () => {
+    const state = "test/quick/released/kept/0.5.0/state/ip1/var/lib/lb-cluster";
+    const entries = [...readCommonState(state, "webserver").values()];
+    assert.ok(entries.some(({ kind, content }) => kind === "file" && content.length === 64));
+  });
+});

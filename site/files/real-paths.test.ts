@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { mkdirSync } from "node:fs";
+import { setup, suite, teardown, test } from "mocha";
+import { SiteFolder } from "../../test/support/site/site-folder.ts";
+import { findNewReader } from "../plan/new-readers.ts";
+import { lstatOf, openResolver } from "./real-paths.ts";
+import { walk } from "./walk.ts";
+
+suite("the way through links", () => {
+  let site: SiteFolder;
+  /** All in `app` and `home` belongs to one other user, except what is named `root`. */
+  const look = (path: string) => {
+    const stat = lstatOf(path);
+    const isTheirs = /^(?:app|home|tmp\/link)/.test(site.short(path)) && !path.endsWith("root");
+    return stat && Object.assign(stat, { uid: isTheirs ? 1_234_567 : 0 });
+  };
+
+  setup(() => {
+    site = new SiteFolder();
+    site.put({
+      "app/r1/root": "",
+      "home/shared/a": "",
+      "closed/key": "",
+      tmp: 0o1777,
+      "tmp/key": "",
+    });
+    site.put({ "closed/back": "-> ../home", "app/root": "-> ../closed", alias: "-> app" });
+  });
+  teardown(() => site.remove());
+
+  for (const [rule, link, target, real] of [
+    ["a release beside the link is followed", "app/link", "r1/root", "app/r1/root"],
+    ["also through root's link above it", "app/link", "../alias/r1", "app/r1"],
+    ["so is a folder that its owner owns", "app/link", "../home/shared", "home/shared"],
+    ["root's link leads anywhere", "link", "closed/key", "closed/key"],
+    ["another user's does not", "app/link", "../closed/key", null],
+    ["nor to what only the other host may have", "app/link", "../closed/absent", null],
+    ["nor through a link of root beside it", "app/link", "root/key", null],
+    ["nor on a detour over other links", "app/link", "../closed/back/../app/r1", null],
+    ["nor to its neighbour in a sticky folder", "tmp/link", "key", null],
+  ] as const) {
+    test(rule, () => {
+      site.put({ [link]: `-> ${target}` });
+      const found = openResolver(undefined, look)(site.at(link));
+      assert.deepEqual(
+        [site.short(found.real), found.isUnfollowed],
+        real ? [real, undefined] : [link, true],
+      );
+    });
+  }
+
+  test("a walk counts folders towards its limit", () => {
+    for (let at = 0; at < 30; at++) mkdirSync(site.at(`home/shared/${at}`));
+    const seen: string[] = [];
+    walk(site.at("home"), {
+      entriesMax: 20,
+      visit: (path) => (seen.push(site.short(path)) ? "enter" : "pass"),
+      onUnread: (_folder, why) => (seen.push(why) ? "pass" : "stop"),
+    });
+    assert.deepEqual(seen, ["home", "home/shared", "too-many"]);
+  });
+});
+
+suite("the readers of a copy", () => {
+  const members = new Map([
+    ["web", ["www"]],
+    ["staff", ["www", "anna"]],
+  ]);
+  const toAccess = (text: string) => ({
+    path: "",
+    mode: Number.parseInt(text, 8),
+    owner: text.slice(4),
+  });
+  for (const [file, source, target, who] of [
+    ["644 root:root", "750 root:web", "755 root:root", "all users"],
+    ["644 root:root", "750 root:web", "750 root:staff", "anna"],
+    ["644 root:root", "750 root:staff", "700 www:web", undefined],
+    ["640 root:web", "750 root:web", "755 root:root", undefined],
+    ["600 www:web", "700 root:root", "755 root:root", "www"],
+  ] as const) {
+    test(`${file} from a folder ${source} into ${target} adds ${who ?? "nobody"}`, () => {
+      const ways = { source: [toAccess(source)], target: [toAccess(target)] };
+      assert.equal(findNewReader(toAccess(file), ways, members)?.who, who);
+    });
+  }
+});

@@ -1,0 +1,67 @@
+/** Numbers a new revision, and keeps the edits that it replaces as revisions of their own. */
+import {
+  type DeployRequest,
+  joinRevisions,
+  type Revision,
+  type RevisionList,
+} from "../../agent/core/deployment/index.ts";
+import type { SitePlan } from "./plan-site.ts";
+
+/** Changes that a revision or a plan names. */
+export const NAMED_MAX = 200;
+
+interface Numbering
+  extends Required<Pick<Revision, "files" | "changes" | "configCount" | "undefinedNames">> {
+  readonly current: Revision | undefined;
+  readonly restored: Revision | undefined;
+  readonly lists: readonly RevisionList[];
+  readonly request: Pick<DeployRequest, "by">;
+  /** The hosts with edits, each with the digest of its files. */
+  readonly edited: readonly (SitePlan["edits"][number] & Pick<Revision, "files">)[];
+  /** The digest of the changes of the content, or "". Absent: the revision has the content. */
+  readonly patch: string | undefined;
+}
+
+/** The new revision, after one for the files of each host that no revision has. */
+export function listRevisions(
+  given: Numbering,
+  { node, id, atWallMs }: Pick<Revision, "node" | "id" | "atWallMs">,
+): { readonly revision: Revision; readonly revisions: readonly Revision[] } {
+  const { current, restored, lists, request, files, changes, edited, patch, configCount } = given;
+  const all = joinRevisions(lists);
+  const common = { id, atWallMs, replaces: 0, restores: 0 };
+  const format = patch === undefined ? {} : { content: "" };
+  let number = all.at(-1)?.number ?? 0;
+  const found = edited.flatMap(({ edits, ...one }): readonly Revision[] => {
+    if (edits.length === 0 || all.some((each) => each.files === one.files)) return [];
+    const listed = { changes: current ? edits.slice(0, NAMED_MAX) : [], changeCount: edits.length };
+    const made = { state: "found", files: one.files, node: one.node, by: "" } as const;
+    return [
+      {
+        ...common,
+        ...format,
+        ...made,
+        ...listed,
+        replaces: current?.number ?? 0,
+        number: ++number,
+      },
+    ];
+  });
+  // An edit that was made on both hosts has served before this deployment, and is no part of it.
+  const served = restored ? undefined : edited.find(({ wasOnBoth }) => wasOnBoth);
+  const before =
+    [...all, ...found].findLast((one) => one.files === served?.files) ??
+    current ??
+    [...all, ...found].findLast(({ state }) => state === "found");
+  const revision: Revision = {
+    ...common,
+    ...{ number: number + 1, state: "stopped", files, node, by: request.by },
+    ...{ replaces: before?.number ?? 0, restores: restored?.number ?? 0 },
+    ...{ changes: changes.slice(0, NAMED_MAX), changeCount: changes.length },
+    ...(patch !== undefined &&
+      (configCount === 0 ? { content: patch } : { content: "", pages: patch })),
+    ...(changes.length > NAMED_MAX && { configCount }),
+    ...(given.undefinedNames.length === 0 ? {} : { undefinedNames: given.undefinedNames }),
+  };
+  return { revision, revisions: joinRevisions(lists, [...found, revision]) };
+}

@@ -1,0 +1,298 @@
+/** Decides what a deployment or a rollback does with the content of each host. */
+
+import {
+  byPath,
+  type FileEntry,
+  isData,
+  isInTree,
+  type KeptContent,
+  type RevisionList,
+  type SkippedContent,
+} from "../../agent/core/deployment/index.ts";
+import { findInnermost, isWithin } from "../../base/index.ts";
+import { isChallenge, isGenerated } from "./by-products.ts";
+import {
+  applyChanges,
+  type ContentChange,
+  diffContent,
+  mergeContent,
+  revertContent,
+} from "./content-changes.ts";
+import {
+  type ContentLayout,
+  type ContentScan,
+  type HostContent,
+  listAbove,
+  listOutermost,
+  targetOfLink,
+} from "./content-layout.ts";
+import { isSameEntry, whoChanged } from "./three-way.ts";
+
+type Files = ReadonlyMap<string, FileEntry>;
+
+/** The content of one host. `existing`: those roots and targets of links that it has. */
+export interface ScannedHost extends HostContent {
+  readonly node: string;
+  readonly scan: ContentScan;
+  readonly existing: readonly string[];
+}
+
+/** The content of the host that it is copied from, and of the other one. */
+export interface ContentSurvey {
+  readonly layout: ContentLayout;
+  readonly source: ScannedHost;
+  readonly target: ScannedHost;
+  /** The target's revisions. One that has had none gets the source's content as a whole. */
+  readonly list: RevisionList;
+  /** True if neither host has had one. They may have served the site together all the same. */
+  readonly isUndeployed: boolean;
+  /** Roots that count as content although the server can write to them. */
+  readonly writableRoots: readonly string[];
+  /** Files that have changed again since they were listed. */
+  readonly moving: ReadonlySet<string>;
+}
+
+export interface ContentRequest {
+  readonly common: Files;
+  /** The files and links that the revision takes care of. */
+  readonly configured: ReadonlySet<string>;
+  /** Where the source wins: nowhere, where both hosts have changed a path, or everywhere. */
+  readonly overwrites: "nothing" | "conflicts" | "all";
+  /** True for two versions of a page that each host has for itself. */
+  readonly isOwnPage: (a: FileEntry, b: FileEntry) => boolean;
+  /** For a rollback, the changes that it takes back, oldest first. */
+  readonly undone?: readonly (readonly ContentChange[])[];
+}
+
+/** The part of a plan that concerns content. */
+export interface ContentPlan {
+  /** By node. */
+  readonly changes: Readonly<Record<string, readonly ContentChange[]>>;
+  readonly kept: readonly (KeptContent & { readonly node: string })[];
+  readonly skipped: readonly SkippedContent[];
+  /** The common state of the content afterwards, and the paths that neither host has any more. */
+  readonly common: readonly FileEntry[];
+  readonly removed: readonly string[];
+  /** The common state of the changed paths before. */
+  readonly former: readonly FileEntry[];
+  /** The source's entries that say who can reach the written files. */
+  readonly folders?: readonly FileEntry[];
+}
+
+export const NO_CONTENT: ContentPlan = {
+  changes: {},
+  kept: [],
+  skipped: [],
+  common: [],
+  removed: [],
+  former: [],
+};
+
+/** `unmet`: the paths that the command is about, and leaves. `rivals`: pages that both changed. */
+export function planContent(survey: ContentSurvey, request: ContentRequest) {
+  const { layout, moving } = survey;
+  const { undone, common } = request;
+  const scans = openScans(survey, request.configured);
+  const { source, target } = scans;
+  const parts =
+    undone === undefined
+      ? [planCopy(survey, request, scans)]
+      : [source, target].map((one) => planRevert(survey, undone, one));
+  const changes = Object.fromEntries(
+    parts.map((one) => [one.node, one.changes.filter(({ path }) => !moving.has(path))]),
+  );
+  const [ours, theirs] = [
+    applyChanges(source.files, changes[source.node] ?? []),
+    applyChanges(target.files, changes[target.node] ?? []),
+  ];
+  const tops = new Map(layout.tops.map((top) => [top, true]));
+  const unlisted = new Map([...source.unlisted, ...target.unlisted].map((path) => [path, true]));
+  const isListed = (path: string) => findInnermost(tops, path) && !findInnermost(unlisted, path);
+  const plan: ContentPlan = {
+    changes,
+    folders: [...source.files.values(), ...source.data.values()].filter(
+      ({ kind, mode, parents }) => kind === "folder" && (parents !== undefined || !(mode & 0o001)),
+    ),
+    former: Object.values(changes)
+      .flat()
+      .flatMap(({ path }) => common.get(path) ?? []),
+    kept: parts.flatMap(({ node, kept }) => kept.map((one) => ({ ...one, node }))),
+    skipped: [
+      ...listSkipped(survey, scans, changes[target.node] ?? []),
+      ...[...moving].map((path) => ({ path, why: "changing", differing: [] }) as const),
+    ],
+    common: [...new Set([...ours.keys(), ...theirs.keys()])].flatMap(
+      (path) => (isSameEntry(ours.get(path), theirs.get(path)) ? ours : common).get(path) ?? [],
+    ),
+    removed: [...common.keys()].filter(
+      (path) => isListed(path) && !ours.has(path) && !theirs.has(path),
+    ),
+  };
+  const unmet = [
+    ...parts.flatMap((one) => one.unmet),
+    ...[...moving].filter((path) => !isGenerated(path)),
+  ];
+  // A join reports the differences that are left by itself.
+  const isJoin = survey.list.inForce === 0 && request.overwrites === "all";
+  return {
+    plan,
+    unmet: isJoin ? [] : [...new Set(unmet)],
+    rivals: parts.flatMap((one) => one.rivals),
+  };
+}
+
+/** The content of both hosts, without the places that one of them could not read. */
+export function openScans(
+  { source, target }: Pick<ContentSurvey, "source" | "target">,
+  configured: ReadonlySet<string>,
+) {
+  const roots = source.links.map(([, root]) => root);
+  const unread = new Map(
+    [source, target]
+      .flatMap(({ scan }) => [...scan.large, ...scan.unsafe])
+      .map((path) => [path, true]),
+  );
+  const open = ({ node, scan, existing }: ScannedHost) => {
+    const isRead = ({ path }: FileEntry) => !configured.has(path) && !findInnermost(unread, path);
+    const files = byPath(scan.files.filter(isRead));
+    const others = [
+      ...scan.files.map(({ path }) => path),
+      ...existing.filter((path) => roots.includes(path)),
+    ];
+    const unlisted = [...scan.unlisted, ...others.filter((path) => !files.has(path))];
+    const data = byPath(scan.data.filter(({ path }) => !configured.has(path)));
+    return { ...scan, node, existing, files, unlisted, data };
+  };
+  return { target: open(target), source: open(source) };
+}
+
+type Scans = ReturnType<typeof openScans>;
+
+function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) {
+  const { list, layout } = survey;
+  const { common } = request;
+  const { source, target } = scans;
+  const { scope = { trees: [], shared: [], excluded: [] } } = list;
+  const wasDeployed = (path: string): boolean =>
+    scope.content?.some((top) => isWithin(path, top)) ||
+    (isInTree(scope, path) && !isData(scope, path));
+  // Who includes a folder and deploys it has said which host's files count.
+  const added = survey.source.places.flatMap(({ path, real }) =>
+    wasDeployed(path) ? [] : [path, real],
+  );
+  const isAdded = (path: string): boolean =>
+    source.files.has(path) && !common.has(path) && added.some((top) => isWithin(path, top));
+  const shared = survey.isUndeployed
+    ? [...common.values()].filter(({ kind }) => kind !== "folder")
+    : [];
+  const known = layout.tops.filter((top) => shared.some(({ path }) => isWithin(path, top)));
+  const isNew = (path: string): boolean =>
+    list.inForce === 0 && !known.some((top) => isWithin(path, top));
+  const seeded = byPath(listSeeds(survey, scans, added));
+  const isOfHost = ({ path, from, to }: ContentChange): boolean => {
+    if (isGenerated(path) || isChallenge(path)) return true;
+    if (from === null || to === null) return false;
+    // Hosts that were set up by hand may never have had the same owners and modes.
+    const isOfAccess = from.kind === to.kind && from.content === to.content;
+    return isOfAccess ? !common.has(path) : request.isOwnPage(from, to);
+  };
+  const merged = mergeContent({
+    source: new Map([...source.files, ...seeded]),
+    ...{ target: target.files, common, unlisted: target.unlisted, links: survey.source.links },
+    served: {
+      source: survey.source.served.filter((root) => !source.unlisted.includes(root)),
+      target: survey.target.served,
+    },
+    isOverwritten: (path) =>
+      isNew(path) || request.overwrites === "all" || seeded.has(path) || isAdded(path),
+    winsConflict: (change) => request.overwrites === "conflicts" && !isOfHost(change),
+  });
+  const toChange = ({ path }: Pick<FileEntry, "path">): ContentChange => ({
+    path,
+    from: target.files.get(path) ?? null,
+    to: source.files.get(path) ?? null,
+  });
+  const who = ({ path, from, to }: ContentChange) =>
+    whoChanged({ here: to, there: from, bases: [common.get(path)] }, isSameEntry);
+  const unmet = merged.kept.filter((kept) => {
+    const change = toChange(kept);
+    // A root that this host has lost is no publication, and a folder stays for the other's files.
+    if (kept.why === "no-target") return change.to?.kind === "link";
+    const isEmptied = change.to === null && change.from?.kind === "folder";
+    return kept.why === "both" && who(change) !== "there" && !isEmptied && !isOfHost(change);
+  });
+  const rivals = [...merged.changes, ...unmet.map(toChange)].filter(
+    (one) => one.from?.kind === "file" && one.to?.kind === "file" && who(one) === "both",
+  );
+  return { ...merged, node: target.node, unmet: unmet.map(({ path }) => path), rivals };
+}
+
+/**
+ * A new host gets the uploads once, and so does one that lacks a root which is newly included.
+ * Later only the folders of a new release are created.
+ */
+function listSeeds(survey: ContentSurvey, { source, target }: Scans, added: readonly string[]) {
+  const fresh = added.filter((top) => !target.files.has(top) && !target.unlisted.includes(top));
+  return [...source.data.values()].filter(({ path, kind }) => {
+    const isFirst = survey.list.inForce === 0 || fresh.some((top) => isWithin(path, top));
+    const isUnknown = target.large.some((top) => isWithin(path, top));
+    const isPlace = survey.layout.left.some((one) => one.path === path);
+    const isEmptyRoot =
+      survey.source.served.includes(path) && (!isFirst || source.large.includes(path));
+    const isInNew = kind === "folder" && isPlace && !target.files.has(listAbove(path).at(-1) ?? "");
+    return (isFirst || isInNew) && !isUnknown && !isEmptyRoot && !target.data.has(path);
+  });
+}
+
+function planRevert(
+  { layout, source, writableRoots }: ContentSurvey,
+  undone: readonly (readonly ContentChange[])[],
+  scan: Scans["source"],
+) {
+  const isListed = ({ path }: ContentChange): boolean =>
+    layout.tops.some((top) => isWithin(path, top)) &&
+    !scan.unlisted.some((one) => isWithin(path, one));
+  const patches = undone.map((patch) => patch.filter(isListed));
+  const created = new Set(patches.flat().flatMap(({ path, from }) => (from === null ? path : [])));
+  const restored = new Set(patches.flat().flatMap(({ path, from }) => (from === null ? [] : path)));
+  // A release that was copied as a whole stays beside its link, and so do possible uploads.
+  const permanent = [
+    ...[...layout.tops, ...source.served].filter((path) => created.has(path)),
+    ...writableRoots,
+  ];
+  const reverted = revertContent(patches, {
+    ...scan,
+    isPermanent: (path) => permanent.some((top) => isWithin(path, top)),
+    isDangling: (link) =>
+      source.links.some(([path]) => path === link.path) &&
+      (link.kind !== "link" ||
+        !(scan.existing.includes(targetOfLink(link)) || restored.has(targetOfLink(link)))),
+  });
+  const unmet = reverted.kept.flatMap(({ path, why }) => (why === "no-target" ? path : []));
+  return { ...reverted, node: scan.node, unmet, rivals: [] };
+}
+
+function listSkipped(
+  { layout, source: { served } }: ContentSurvey,
+  { source, target }: Scans,
+  changes: readonly ContentChange[],
+) {
+  const made = new Set(changes.map(({ path }) => path));
+  const large = [...source.large, ...target.large];
+  const differing = diffContent(target.data, source.data)
+    .map(({ path }) => path)
+    .filter((path) => !made.has(path) && !large.some((top) => isWithin(path, top)));
+  const reasons = new Map([
+    ...large.map((path) => [path, "too-large"] as const),
+    ...[...source.unsafe, ...target.unsafe].map((path) => [path, "unsafe"] as const),
+    ...layout.left.map(({ path, why }) => [path, why] as const),
+  ]);
+  return listOutermost([...reasons.keys()]).flatMap((path): readonly SkippedContent[] => {
+    const why = reasons.get(path) ?? "other";
+    if (why === "other") return [];
+    const inside = differing.filter((one) => isWithin(one, path));
+    const isUnread = why === "writable" && large.includes(path);
+    const isRoot = served.some((root) => isWithin(root, path));
+    return [{ path, why, differing: isUnread ? null : inside, ...(isRoot && { isRoot }) }];
+  });
+}

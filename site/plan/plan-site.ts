@@ -1,0 +1,266 @@
+/**
+ * The plan of a deployment or a rollback: from the surveys of both hosts, the common state and the
+ * request to the files of the new revision, the changes of the content, and what stands in the way.
+ */
+import {
+  byPath,
+  type DeployRequest,
+  type FileEntry,
+  type LeftAlone,
+  listChanges,
+  listEdits,
+  type Revision,
+} from "../../agent/core/deployment/index.ts";
+import { coversPath } from "../../base/index.ts";
+import { isByProduct } from "./by-products.ts";
+import type { ContentChange } from "./content-changes.ts";
+import {
+  type Bases,
+  differInComments,
+  isRewritten,
+  keepLaterEdits,
+  listLostEdits,
+  listTouched,
+} from "./other-edits.ts";
+import { type ContentSurvey, NO_CONTENT, planContent } from "./plan-content.ts";
+import { openNameRemover } from "./same-meaning.ts";
+import { isSameEntry } from "./three-way.ts";
+
+type Files = ReadonlyMap<string, FileEntry>;
+
+/** The configuration of one host. */
+export interface SurveyedHost {
+  readonly node: string;
+  readonly files: readonly FileEntry[];
+  /** True: it has the revision in force, so that all other differences are edits. */
+  readonly isCurrent: boolean;
+  /** Its server refuses these files, or a deployment has found its edit bad. */
+  readonly isBroken: boolean;
+  readonly isRefused: boolean;
+  /** Its server may not have read them yet. */
+  readonly isUnread: boolean;
+  /** Its names and addresses. */
+  readonly identity: readonly string[];
+}
+
+/** The changes of the content by one deployment. */
+export interface PublishedPages {
+  readonly changes: readonly ContentChange[];
+  /** True if it has changed nothing else. */
+  readonly isAlone: boolean;
+  /** Its pages whose former state is not stored. */
+  readonly lost: readonly string[];
+}
+
+/** All that is known of both hosts. The command was typed `here`. */
+export interface PairSurvey {
+  readonly here: SurveyedHost;
+  readonly there: SurveyedHost;
+  readonly revisions: readonly Revision[];
+  readonly current: Revision | undefined;
+  /** The revision that a rollback wants. */
+  readonly restored: Revision | undefined;
+  /** The files of the revision in force. */
+  readonly deployed: readonly FileEntry[];
+  /** This host's files or those of the restored revision, with the certificates that stay. */
+  readonly wanted: readonly FileEntry[];
+  /** The paths that the choice of certificates has settled. */
+  readonly renewed: ReadonlySet<string>;
+  /** Single files that the revision is to remove. */
+  readonly gone: readonly string[];
+  /** False for a path that stays as each host has it: excluded, written to, or of a package. */
+  readonly isDeployed: (path: string) => boolean;
+  /** The files that the server reads as text, and the words of `deploy_include`. */
+  readonly texts: ReadonlySet<string>;
+  readonly included: readonly string[];
+  /** The text of a file; "" if it is not at hand. */
+  readonly readText: (entry: FileEntry) => string;
+  /** Absent if there is none, or a host runs release 0.4.0 or older. */
+  readonly content?: ContentSurvey;
+  /** For a rollback, the deployments since the restored revision, oldest first. */
+  readonly published: readonly PublishedPages[];
+}
+
+export type SiteRequest = Pick<
+  DeployRequest,
+  "revision" | "overwrites" | "overwritesContent" | "withContent"
+> & { readonly protectsEdits: boolean };
+
+export type SitePlan = ReturnType<typeof planSite>;
+
+/** `conflicts` are edits that the request does not allow it to undo. */
+export function planSite(surveyed: PairSurvey, common: Files, request: SiteRequest) {
+  const own = (files: readonly FileEntry[]) =>
+    files.filter(({ path }) => surveyed.isDeployed(path));
+  const known = { revision: byPath(own(surveyed.deployed)), common, readText: surveyed.readText };
+  const survey = withoutCommentConflicts(
+    {
+      ...surveyed,
+      here: { ...surveyed.here, files: own(surveyed.here.files) },
+      there: { ...surveyed.there, files: own(surveyed.there.files) },
+    },
+    known,
+  );
+  const { here, there, restored } = survey;
+  const { files, later } = chooseFiles(survey, known, request);
+  const [next, inForce] = [own(files), own(survey.deployed)];
+  const staying = byPath(files);
+  const gone = survey.gone.filter((path) => !staying.has(path));
+  const sinceRevision = listChanges(inForce, next, gone).filter(({ path }) => !later.has(path));
+  const content = planPages(surveyed, common, {
+    ...request,
+    undoesConfiguration: sinceRevision.some(({ path }) => !survey.renewed.has(path)),
+  });
+  const onHost = [there, here]
+    .map(({ files }) => ({ files, changes: listChanges(files, next, gone) }))
+    .find(({ changes }) => changes.length > 0);
+  // An edit that both servers run already is no part of a publication.
+  const isPublication =
+    restored === undefined && content.patch.length > 0 && !here.isUnread && !there.isUnread;
+  const areBothEdited =
+    onHost === undefined &&
+    survey.current !== undefined &&
+    sinceRevision.length > 0 &&
+    !isPublication;
+  const isProtected = request.protectsEdits && request.overwrites !== true;
+  return {
+    ...{ files, gone, content, areBothEdited },
+    /** The changes of the configuration, and the files that they start from. */
+    changes: onHost?.changes ?? (areBothEdited ? sinceRevision : []),
+    base: onHost?.files ?? (areBothEdited ? inForce : next),
+    later: [...later].filter((path) => !isByProduct(path)),
+    edits: (areBothEdited ? [] : restored ? [here, there] : [there]).map((one) => ({
+      node: one.node,
+      ...findEdits(one.files, next, known),
+    })),
+    conflicts: isProtected ? listConflicts(survey, next, known) : [],
+  };
+}
+
+/** Where both hosts have rewritten a file and only comments differ, both count as having ours. */
+function withoutCommentConflicts(survey: PairSurvey, known: Bases): PairSurvey {
+  const hosts = { here: byPath(survey.here.files), there: byPath(survey.there.files) };
+  const files = survey.there.files.map((theirs) => {
+    const ours = hosts.here.get(theirs.path);
+    const isRival = survey.texts.has(theirs.path) && isRewritten(theirs.path, hosts, known);
+    return ours && isRival && differInComments(ours, theirs, known.readText) ? ours : theirs;
+  });
+  return { ...survey, there: { ...survey.there, files } };
+}
+
+/** The files of the revision. A rollback changes only what the undone deployments have changed. */
+function chooseFiles(survey: PairSurvey, known: Bases, request: SiteRequest) {
+  const { here, there, wanted, restored, current } = survey;
+  const isStepBack = restored !== undefined && restored.number !== current?.number;
+  const touched =
+    isStepBack && here.isCurrent && there.isCurrent && request.overwrites !== true
+      ? listTouched(survey.revisions, restored, request.revision !== 0)
+      : null;
+  if (touched === null) return { files: wanted, later: new Set<string>() };
+  const paths = [here, there]
+    .flatMap(({ files }) => listChanges(files, wanted, survey.gone))
+    .map(({ path }) => path)
+    .filter((path) => survey.isDeployed(path) && !touched.has(path) && !survey.renewed.has(path));
+  const hosts = { here: byPath(here.files), there: byPath(there.files) };
+  const files = keepLaterEdits(wanted, paths, hosts, known);
+  const [before, after] = [byPath(wanted), byPath(files)];
+  const later = paths.filter((path) => !isSameEntry(before.get(path), after.get(path)));
+  return { files: later.length === 0 ? wanted : files, later: new Set(later) };
+}
+
+/** A deployment protects the other host's edits; a rollback all that came after the revision. */
+function listConflicts(survey: PairSurvey, next: readonly FileEntry[], known: Bases) {
+  const { here, there, restored, current } = survey;
+  const named = survey.included.flatMap((word) => (word.endsWith("/") ? word.slice(0, -1) : []));
+  const states = { here: byPath(here.files), there: byPath(there.files) };
+  // Whoever asks for the revision in force, or has files that cannot serve, wants to be rid of
+  // them.
+  const isOwnKept =
+    restored !== undefined &&
+    restored.number !== current?.number &&
+    !here.isBroken &&
+    !here.isRefused;
+  const hosts = [there, ...(isOwnKept ? [here] : [])].filter(({ isCurrent }) => isCurrent);
+  // To a rollback, a change that both hosts have got since the revision is an edit too.
+  const bases = restored === undefined ? known : { ...known, common: new Map() };
+  const isHarmless = (path: string): boolean => {
+    if (restored === undefined) return false;
+    const [own, other] = [states.here.get(path), states.there.get(path)];
+    const isDated =
+      survey.texts.has(path) && differInComments(own, known.revision.get(path), known.readText);
+    return isSameEntry(own, other) && isDated;
+  };
+  return hosts.flatMap(({ node, files, isBroken }) => {
+    const present = byPath(files);
+    return (
+      listLostEdits(files, next, bases)
+        .filter((path) => !survey.renewed.has(path) && !named.some((one) => coversPath(one, path)))
+        // A file without which a server cannot start was lost, and not removed on purpose.
+        .filter((path) => (!isBroken || present.has(path)) && !isHarmless(path))
+        .map((path) => ({ node, path }))
+    );
+  });
+}
+
+/** A host's edits since the revision in force, and those that the new files replace. */
+function findEdits(present: readonly FileEntry[], next: readonly FileEntry[], known: Bases) {
+  const edits = listEdits([...known.revision.values()], present);
+  const differing = new Set(listChanges(present, next).map(({ path }) => path));
+  const entries = byPath(present);
+  // If the deployment changes the same file again, only the common state shows that both had it.
+  const isCommon = (path: string) =>
+    known.common.has(path) && isSameEntry(entries.get(path), known.common.get(path));
+  const wasOnBoth = edits.some(({ path }) => !differing.has(path) || isCommon(path));
+  return { edits, lost: edits.filter(({ path }) => differing.has(path)), wasOnBoth };
+}
+
+/** With `protect-edits`, a rollback of the configuration leaves the pages unless it is told. */
+function planPages(
+  survey: PairSurvey,
+  common: Files,
+  request: SiteRequest & { readonly undoesConfiguration: boolean },
+) {
+  const { content, restored, published, here, there } = survey;
+  const pages: NonNullable<LeftAlone["pages"]>[number][] = [];
+  if (content === undefined) return { plan: NO_CONTENT, unmet: [], rivals: [], patch: [], pages };
+  const withoutNames = openNameRemover([...here.identity, ...there.identity]);
+  const configured = new Set(
+    [...here.files, ...there.files, ...survey.wanted].flatMap(({ path, kind }) =>
+      kind === "folder" ? [] : path,
+    ),
+  );
+  const plan = (undone?: readonly PublishedPages[]) => {
+    const made = planContent(content, {
+      ...{ common, configured },
+      overwrites: request.overwritesContent
+        ? "all"
+        : request.protectsEdits
+          ? "nothing"
+          : "conflicts",
+      isOwnPage: (a, b) => {
+        const [one = "", other = ""] = [a, b].map(survey.readText);
+        return (
+          one !== "" && other !== "" && one !== other && withoutNames(one) === withoutNames(other)
+        );
+      },
+      ...(undone && { undone: undone.map(({ changes }) => changes) }),
+    });
+    const all = Object.values(made.plan.changes).flat();
+    return { ...made, patch: [...new Map(all.map((one) => [one.path, one])).values()] };
+  };
+  // A new host fetches the site with a rollback.
+  if (restored === undefined || content.list.inForce === 0) return { ...plan(), pages };
+  const takesAll = !request.protectsEdits || request.withContent === true;
+  const whole = plan(published);
+  const made = takesAll
+    ? whole
+    : plan(request.undoesConfiguration ? [] : published.filter(({ isAlone }) => isAlone));
+  const taken = new Set(made.patch.map(({ path }) => path));
+  const left = whole.patch.map(({ path }) => path).filter((path) => !taken.has(path));
+  const lost = [...new Set(published.flatMap((one) => one.lost))].filter(
+    (path) => !configured.has(path),
+  );
+  if (left.length > 0) pages.push({ paths: left, revision: restored.number, isLost: false });
+  if (lost.length > 0) pages.push({ paths: lost, revision: restored.number, isLost: true });
+  return { ...made, unmet: [...made.unmet, ...(takesAll ? lost : [])], pages };
+}
