@@ -23,7 +23,6 @@ const IS_ROOT = process.geteuid?.() === 0;
 const EDITOR = 65534;
 const SECRET = "outside of the site";
 const ROOT = "srv/www";
-const MEMORY = fs.existsSync("/dev/shm") ? "/dev/shm" : undefined;
 
 /** Adds one test for each way in which files are written. */
 export function testRandomTrees(seeds: number): void {
@@ -102,8 +101,8 @@ function undoJoin(trees: Trees): void {
 }
 
 class Trees {
-  readonly site = new SiteFolder(MEMORY);
-  readonly state = new SiteFolder(MEMORY);
+  readonly site = new SiteFolder();
+  readonly state = new SiteFolder();
   readonly root = this.site.at(ROOT);
   readonly kept = this.state.at("kept");
   readonly store: RevisionStore;
@@ -134,6 +133,7 @@ class Trees {
     this.#create("source");
     this.#readable = this.#listReadable();
     const files = work();
+    assert.equal(files[0]?.path, this.root);
     const source = this.site.source({ [ROOT]: "root" });
     const manifest = IS_ROOT && scanSite({ source, mounts: [], hostNames: ["ip1"] }, []).manifest;
     const digest = createHash("sha256").update(SECRET).digest("hex");

@@ -113,6 +113,8 @@ export async function giveSites(machine: Machine, balancer: Balancer, isEl: bool
   for (const [path, text] of Object.entries(all)) await write(machine, path, text);
   const lines = [
     "chmod 600 /etc/ssl/shop/*",
+    // Editors share a root in this way, and the agent's unit may not set that bit.
+    "chmod -R 2775 /srv/www",
     ...(balancer === "httpd" && !isEl ? ["a2enmod -q ssl proxy_http", "a2ensite -q sites"] : []),
     ...(isEl ? ["", "--permanent"].map((when) => `firewall-cmd ${when} --add-service=https`) : []),
     `systemctl enable ${unitOf(balancer, isEl)}`,
