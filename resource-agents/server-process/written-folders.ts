@@ -30,7 +30,11 @@ export function openWriteTest(configs: readonly string[]): (folder: string) => b
     if (stat.mode & 0o002 || (stat.mode & 0o200 && isOwn(stat))) return true;
     if ((stat.mode & 0o020) === 0) return false;
     // An ACL shows only as the group's right, and in the files that the server has created.
-    const isCreated = (name: string): boolean => isOwn(statOf(join(folder, name)));
+    // A folder of uploads in a root that editors share is no such sign.
+    const isCreated = (name: string): boolean => {
+      const inner = statOf(join(folder, name));
+      return isOwn(inner) && inner?.isFile() === true;
+    };
     return gids.includes(stat.gid) || listFolder(folder).slice(0, SAMPLED_MAX).some(isCreated);
   };
 }
