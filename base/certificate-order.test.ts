@@ -12,21 +12,18 @@ const [OLD, MIDDLE, NEW, NEXT] = [issued(20, 90), issued(50, 90), issued(80, 90)
 const BACK = { chosen: OLD.fingerprint, over: NEW, number: 1 };
 const FORWARD = { chosen: NEW.fingerprint, over: OLD, number: 2 };
 
-suite("the order of certificates on day 100", () => {
+suite("the order of certificates", () => {
   for (const [rule, winner, loser, choices] of [
     ["a renewal wins", NEW, OLD, []],
     ["a renewal wins although it expires sooner", issued(99, 6), issued(1, 365), []],
-    ["an expired certificate loses", OLD, issued(90, 6), []],
-    ["a certificate that is not valid yet loses", OLD, issued(101, 90), []],
     ["a chosen certificate wins against the withdrawn one", OLD, NEW, [BACK]],
     ["it also wins against one that an absent host has kept", OLD, MIDDLE, [BACK]],
     ["the next certificate ends the choice", NEXT, OLD, [BACK]],
     ["a later choice ends it too", NEW, OLD, [BACK, FORWARD]],
   ] as const) {
     test(rule, () => {
-      const known = { nowMs: 100 * DAY_MS, choices };
-      assert.ok(compareCertificates(winner, loser, known) > 0);
-      assert.ok(compareCertificates(loser, winner, known) < 0);
+      assert.ok(compareCertificates(winner, loser, choices) > 0);
+      assert.ok(compareCertificates(loser, winner, choices) < 0);
     });
   }
 });

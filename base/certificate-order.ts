@@ -25,17 +25,17 @@ export interface CertificateChoice {
 }
 
 /**
- * Positive if `a` wins, negative if `b` wins, and 0 if their dates are the same. A valid
- * certificate wins first, then an operator's latest choice, and then the one that was issued later.
- * The expiry comes last, because a renewal may have a shorter life than its predecessor has left.
+ * Positive if `a` wins, negative if `b` wins, and 0 if their dates are the same. An operator's
+ * latest choice wins first, and then the one that was issued later. The expiry comes last, because
+ * a renewal may have a shorter life than its predecessor has left. No clock has a say: with a slow
+ * one, the older certificate would win.
  */
 export function compareCertificates(
   a: DatedCertificate,
   b: DatedCertificate,
-  { nowMs, choices }: { readonly nowMs: number; readonly choices: readonly CertificateChoice[] },
+  choices: readonly CertificateChoice[],
 ): number {
   return (
-    Number(isValidAt(a, nowMs)) - Number(isValidAt(b, nowMs)) ||
     findChoice(choices, a, b) - findChoice(choices, b, a) ||
     a.validFromMs - b.validFromMs ||
     a.validToMs - b.validToMs

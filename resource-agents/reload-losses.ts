@@ -14,6 +14,8 @@ export interface ReloadLoss {
   readonly name: string;
   /** Completes "a reload ...", such as `would load the edited /etc/nginx/nginx.conf`. */
   readonly text: string;
+  /** True for a runtime change that `keepRuntime` restores. */
+  readonly isCopyable?: true;
 }
 
 /** All side effects, edits first. Empty if a reload loses nothing, or the server does not run. */
@@ -42,14 +44,38 @@ export async function listAllRuntime(
   return [...compared, ...((await runtime?.listUncompared?.(context)) ?? [])];
 }
 
+/**
+ * Runs a reload, and then repeats the runtime changes to these items. Returns the reload's result,
+ * and the names of the items that could not be restored.
+ */
+export async function keepRuntime<Result>(
+  { runtime }: ResourceAgent,
+  contextOf: () => ResourceAgentContext,
+  names: readonly string[],
+  reload: () => Promise<Result>,
+): Promise<{ readonly result: Result; readonly lost: readonly string[] }> {
+  const saved = [];
+  for (const name of names)
+    saved.push({ name, entries: await runtime?.readEntries?.(contextOf(), name) });
+  const result = await reload();
+  const lost: string[] = [];
+  for (const { name, entries } of saved) {
+    const isKept = entries && (await runtime?.writeEntries?.(contextOf(), name, entries)) === null;
+    if (!isKept) lost.push(name);
+  }
+  return { result, lost };
+}
+
 async function listConfigFiles(agent: ResourceAgent, context: ResourceAgentContext) {
   const needs = await (await agent.describeFiles?.(context))?.readNeeds();
   return needs?.files.flatMap(({ kind, path }) => (kind === "config" ? path : [])) ?? [];
 }
 
-function lossOf({ name, label, state, survivesReload }: RuntimeItem): readonly ReloadLoss[] {
+function lossOf(item: RuntimeItem): readonly ReloadLoss[] {
+  const { name, label, state, survivesReload, isCopyable } = item;
   if (state === "saved" || survivesReload) return [];
   if (state === "automatic") return [{ kind: "traffic", name, text: `would reset ${label}` }];
   if (state === "unknown") return [{ kind: "unknown", name, text: `might reset ${label}` }];
-  return [{ kind: "runtime", name, text: `would drop runtime changes to ${label}` }];
+  const text = `would drop runtime changes to ${label}`;
+  return [{ kind: "runtime", name, text, ...(isCopyable && { isCopyable }) }];
 }

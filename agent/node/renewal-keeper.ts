@@ -96,13 +96,13 @@ export class RenewalKeeper {
       )),
       ...(pause === "" ? [] : [{ text: pause, fix: "" }]),
     ];
-    const pending =
+    const pending: CertificateDuties["troubles"] =
       exchange === "" ? troubles : [{ text: exchange, fix: "lbctl certificate deploy" }];
     return [
       ...broken.slice(0, NOTES_MAX).map((one) => ({ ...one, kind: "renewal-broken" }) as const),
-      ...pending
-        .slice(0, NOTES_MAX)
-        .map((one) => ({ ...one, kind: "certificate-pending" }) as const),
+      ...pending.slice(0, NOTES_MAX).map(({ text, fix, isNotice }): ResourceNote => {
+        return { text, fix, kind: isNotice ? "certificate-notice" : "certificate-pending" };
+      }),
     ];
   }
 
@@ -186,8 +186,9 @@ export class RenewalKeeper {
       this.#stored = { stamp, duties: stamp === null ? NO_DUTIES : JSON.parse(readText(path)) };
       this.#failures.exchange = "";
     }
-    const { adopted, owed, isUnfinished } = this.#stored.duties;
-    return isAdopting() || isUnfinished || adopted.length + Object.keys(owed).length > 0;
+    const { adopted, owed, isUnfinished, troubles } = this.#stored.duties;
+    const count = adopted.length + troubles.length + Object.keys(owed).length;
+    return isAdopting() || isUnfinished || count > 0;
   }
 
   #listPaused(): readonly string[] {

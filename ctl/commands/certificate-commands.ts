@@ -17,7 +17,10 @@ import { type CommandSpec, FORMAT } from "./command-kit.ts";
 const FINGERPRINT_DIGITS = 8;
 const KEPT_SHOWN = 3;
 const PLAN = ["--plan", "show the difference, and change nothing"] as const;
-const FORCE = ["--force", "accept a certificate that lacks a name or is not valid now"] as const;
+const FORCE = [
+  "--force",
+  "accept a lost name, a broken chain, a weak key or invalid dates",
+] as const;
 
 export const CERTIFICATE_COMMAND: CommandSpec = {
   name: "certificate",
@@ -33,7 +36,7 @@ export const CERTIFICATE_COMMAND: CommandSpec = {
     },
     {
       name: "deploy",
-      summary: "check this host's new certificates, copy only them, and reload both hosts",
+      summary: "check this host's new certificates, copy only them, and load them on both hosts",
       options: [
         PLAN,
         ["--older", "replace later certificates on purpose; stands until the next is issued"],
@@ -71,7 +74,10 @@ export async function askCertificates(
   if (session.file !== undefined) throw refused("-f: certificates need the running cluster");
   if (!isRoot()) throw unreachable("only root may deploy and list certificates: they have keys");
   const servers = listCertificateServers(await session.withAgent((agent) => agent.getCib()));
-  if (servers.length === 0) throw refused("the cluster has no apache, nginx or haproxy resource");
+  if (servers.length === 0) {
+    const way = "replace a unit such as systemd:haproxy with one, so that its files are known";
+    throw refused(`the cluster has no apache, nginx or haproxy resource; ${way}`);
+  }
   const request: CertificateRequest = {
     ...wanted,
     kind: "certificates",

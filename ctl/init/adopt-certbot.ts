@@ -13,6 +13,7 @@ import {
   installCommand,
   isAdopting,
   type Lineage,
+  listHookScripts,
   listLineages,
   listMissingPlugins,
   listStarters,
@@ -20,7 +21,11 @@ import {
   pauseRenewals,
   renewalFileOf,
 } from "../../resource-agents/certbot/index.ts";
-import { describeCertificate, readCertificates } from "../../resource-agents/host-checks/index.ts";
+import {
+  describeCertificate,
+  readCertificates,
+  readText,
+} from "../../resource-agents/host-checks/index.ts";
 import { listSharedMounts } from "../../site/inventory/shared-mounts.ts";
 import { askCertificates } from "../commands/certificate-commands.ts";
 import type { Paths } from "../paths.ts";
@@ -31,6 +36,8 @@ import type { RenewalNeeds } from "./recipe.ts";
 
 const SHOWN_MAX = 3;
 const PAGE = "docs/operate/certificates.md";
+/** EPEL's timer takes further hooks from this file. */
+const TIMER_SETTINGS = "/etc/sysconfig/certbot";
 const ADOPT = "adopt certbot, so that the host with the address renews for both";
 
 interface RenewalPlan {
@@ -60,7 +67,7 @@ export async function planCertbot(
   const notes = left.length === 0 ? [] : [{ text: `${text}; see ${PAGE}`, command: "" }];
   if (adopted.length === 0) return { steps: [], notes };
   const needs = {
-    certificates: shorten(adopted.map(describeLineage)),
+    certificates: [...shorten(adopted.map(describeLineage)), ...describeHooks(adopted)],
     plugins: [...new Set(adopted.flatMap(({ plugins }) => plugins))],
     ownStarters: host.starters.flatMap(({ name, isPackaged }) => (isPackaged ? [] : name)),
   };
@@ -81,26 +88,26 @@ export async function planCertbot(
 export function planJoinedCertbot(
   needs: RenewalNeeds | undefined,
   first: string,
-): RenewalPlan & Record<"obstacles" | "files", readonly string[]> {
-  if (needs === undefined) return { steps: [], notes: [], obstacles: [], files: [] };
+): RenewalPlan & { readonly files: readonly string[] } {
+  if (needs === undefined) return { steps: [], notes: [], files: [] };
   const program = findCertbot();
   const plugins = program === null ? needs.plugins : listMissingPlugins(program, needs.plugins);
   const lacking = program === null ? "certbot" : `certbot's plugin ${plugins.join(", ")}`;
-  const obstacle = `this host lacks ${lacking}, with which ${first} renews certificates`;
+  const text = `this host lacks ${lacking}, so only ${first} can renew certificates`;
+  const missing = program === null || plugins.length > 0;
   const starters = listStarters();
   const timer = starters.length === 0 ? findIdleTimer() : undefined;
   const copying = { text: `${ADOPT}; copy account and hooks:`, run: [] };
   const uncopied = needs.ownStarters.filter((name) => starters.every((one) => one.name !== name));
   return {
     steps: [...(isAdopting() ? [] : [copying, ...showCertificates(needs)]), ...planTimer(timer)],
-    notes: [...new Set(uncopied)].map((name) => ({
-      text: `${name} starts certbot on ${first}, and is not copied; set it up here too`,
-      command: "",
-    })),
-    obstacles:
-      program === null || plugins.length > 0
-        ? [`${obstacle}; first: ${installCommand(plugins)}`]
-        : [],
+    notes: [
+      ...(missing ? [{ text, command: installCommand(plugins) }] : []),
+      ...[...new Set(uncopied)].map((name) => ({
+        text: `${name} starts certbot on ${first}, and is not copied; set it up here too`,
+        command: "",
+      })),
+    ],
     files: ["accounts", "archive", "live", "cli.ini"].map((name) => join(CERTBOT_FOLDER, name)),
   };
 }
@@ -164,6 +171,20 @@ function showCertificates({ certificates }: RenewalNeeds): readonly InitStep[] {
 function describeLineage({ name, live }: Lineage): string {
   const read = readCertificates(join(live, "fullchain.pem"));
   return read.kind === "read" ? describeCertificate(read.facts) : name;
+}
+
+/** A hook may read files that no setting names, so the plan says how far the copy goes. */
+function describeHooks(lineages: readonly Lineage[]): readonly string[] {
+  const scripts = lineages.flatMap(listHookScripts).filter((path) => path !== HOOK_FILE);
+  const paths = [...new Set(scripts.map((path) => realpathSync(path)))];
+  const hasTimerHooks = /^\w+=["']?[^\s"']/m.test(readText(TIMER_SETTINGS));
+  return [
+    ...paths.map((path) => `copied with the hooks: ${path}`),
+    ...(paths.length > 0
+      ? ["other files that hooks read are not followed; copy them by hand"]
+      : []),
+    ...(hasTimerHooks ? [`not copied: ${TIMER_SETTINGS}; set it up on both hosts`] : []),
+  ];
 }
 
 function shorten(lines: readonly string[]): readonly string[] {

@@ -126,7 +126,7 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
     ],
     sequel: recipe.servers.map(({ id }) => `on ${first}: lbctl resource deploy ${id}`),
   };
-  const unmet = [...listUnmet(needs, first), ...certbot.obstacles];
+  const unmet = listUnmet(needs, first);
   const obstacles = [...missing, ...(call.has("force") ? [] : unmet)];
   if (obstacles.length > 0) {
     showNotes(call, plan.notes);

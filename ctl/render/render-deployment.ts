@@ -52,6 +52,7 @@ const ANSWERS: Readonly<Record<string, string>> = {
 const LIMITS = `${REVISION_FILES_MAX} files or ${REVISION_BYTES_MAX / 1e6} MB`;
 /** Stops that `--force` overrules. */
 const DOUBTFUL: readonly StopCode[] = [
+  "badCertificate",
   "cannotLeave",
   "undefinedName",
   "memberDown",
@@ -63,6 +64,7 @@ const DOUBTFUL: readonly StopCode[] = [
 const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonly string[]>> = {
   notServer: ({ subject }) => [
     `${subject} is not one httpd, nginx or HAProxy with valid parameters.`,
+    "A unit such as systemd:haproxy has no known files; use the agent haproxy, nginx or apache.",
   ],
   noRevision: ({ subject }, id) => [
     `${id} has no ${subject === "" ? "earlier revision" : `revision ${subject}`}.`,
@@ -97,6 +99,7 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
     "If clients use that address, write * instead.",
     "Otherwise keep the line in a file that deploy_exclude names, or use a variable.",
   ],
+  badCertificate: ({ subject, detail }) => [`Certificate "${subject}": ${detail}.`],
   undefinedName: ({ subject }) => [`The files use ${subject}, and do not define it.`],
   noFile: ({ node, subject }) => [
     `${node} has no "${subject}", which the new files need.`,

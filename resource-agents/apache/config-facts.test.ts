@@ -19,6 +19,7 @@ const NO_FACTS: ConfigFacts = {
   loadedPairs: [],
   asksForPassPhrase: true,
   otherCertificates: [],
+  domainStores: [],
   ticketKeys: [],
   withoutCertificate: [],
   members: [],

@@ -26,6 +26,7 @@ import {
   showBackend,
 } from "../web-checks/index.ts";
 import type { Directive, Section } from "./directives.ts";
+import { findDomainStores } from "./managed-domains.ts";
 
 /** One Listen directive. `host` is null when it listens on all addresses. */
 export interface Listen {
@@ -61,6 +62,8 @@ export interface ConfigFacts {
   readonly asksForPassPhrase: boolean;
   /** Other certificate files: chains, authorities, and a proxy's client certificates. */
   readonly otherCertificates: readonly string[];
+  /** The folders in which mod_md may keep its certificates. */
+  readonly domainStores: readonly string[];
   readonly ticketKeys: readonly string[];
   /** `file:line` of each virtual host that has TLS but no certificate. */
   readonly withoutCertificate: readonly string[];
@@ -108,9 +111,10 @@ export function findConfigFacts(
       hosts
         .flatMap(({ pairs }) => pairs)
         .filter(({ certificateFile, keyFile }) => isFile(certificateFile) && isFile(keyFile ?? "/"))
-        .map(({ certificateFile, keyFile }) => ({
+        .map(({ certificateFile, keyFile, chainFile }) => ({
           certificateFile: absolute(certificateFile),
           keyFile: keyFile === null ? null : absolute(keyFile),
+          ...(chainFile !== undefined && { chainFile: absolute(chainFile) }),
         })),
     );
   const dialog = directives.findLast(({ name }) => name === "sslpassphrasedialog")?.args[0];
@@ -129,6 +133,7 @@ export function findConfigFacts(
         .filter(({ name, args }) => OTHER_CERTIFICATES.has(name) && isFile(args[0] ?? ""))
         .map(({ args }) => absolute(args[0] ?? "")),
     ),
+    domainStores: findDomainStores(directives, serverRoot),
     ticketKeys: directives.flatMap(({ name, args }) =>
       name === "sslsessionticketkeyfile" ? args.map(absolute) : [],
     ),
@@ -184,9 +189,11 @@ function tlsOf(all: readonly Directive[]) {
       return ofScope.length > 0 ? ofScope : own(name, main);
     };
     const keys = inherited("sslcertificatekeyfile");
+    const chainFile = inherited("sslcertificatechainfile").at(-1);
     const pairs = inherited("sslcertificatefile").map((certificateFile, at) => ({
       certificateFile,
       keyFile: keys[at] ?? null,
+      ...(chainFile !== undefined && { chainFile }),
     }));
     const engine = scope.filter(({ name }) => name === "sslengine").at(-1);
     const isOn = /^(?:on|optional)$/i.test(engine?.args[0] ?? "");

@@ -11,6 +11,7 @@ import {
   writtenPaths,
 } from "../server-process/site-path.ts";
 import { type Directive, splitDirective } from "./directives.ts";
+import { listManagedPairs } from "./managed-domains.ts";
 import { lastRunConfig, type RunConfig } from "./run-config.ts";
 import { describeServer } from "./server.ts";
 import { findServerUnit } from "./server-environment.ts";
@@ -60,6 +61,7 @@ export function listLoadedPaths(config: RunConfig | null, settings: ApacheSettin
   return [
     ...files,
     ...pairPaths(facts.certificatePairs),
+    ...pairPaths(listManagedPairs(facts.domainStores)),
     ...withRole("certificate", unpaired),
     ...withRole("ticket-key", facts.ticketKeys),
   ];

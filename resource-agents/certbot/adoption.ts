@@ -58,17 +58,11 @@ export function explainStop(lineage: Lineage, { servers, starters }: AdoptionHos
 /** All that a renewal reads besides the certificate: settings, account, hooks and credentials. */
 export function listSettingFiles(lineage: Lineage): readonly string[] {
   const { name, home, settings, webroots } = lineage;
-  const hookFiles = listHookFiles(lineage);
-  const commands = [
-    ...listHooks(lineage).map(([, line]) => line),
-    ...hookFiles.map((path) => withoutComments(readText(path))),
-  ];
   const files = [
     renewalFileOf(name, home),
     join(home, "cli.ini"),
     ...listAccountFiles(lineage),
-    ...hookFiles,
-    ...commands.flatMap(listScripts),
+    ...listHookScripts(lineage),
     ...[...settings].flatMap(([key, path]) => (key.endsWith("credentials") ? path : [])),
   ].filter((path) => path.startsWith("/") && statOf(path)?.isFile());
   // A webroot with content is part of the site, and so is left to deployments.
@@ -76,6 +70,16 @@ export function listSettingFiles(lineage: Lineage): readonly string[] {
     (path) => existsSync(path) && listFolder(path).every((one) => one === ".well-known"),
   );
   return [...files, ...folders].map((path) => resolve(path));
+}
+
+/** The operator's hooks, and the scripts that they name in full. Other files are not followed. */
+export function listHookScripts(lineage: Lineage): readonly string[] {
+  const hookFiles = listHookFiles(lineage);
+  const commands = [
+    ...listHooks(lineage).map(([, line]) => line),
+    ...hookFiles.map((path) => withoutComments(readText(path))),
+  ];
+  return [...hookFiles, ...commands.flatMap(listScripts)];
 }
 
 /** The files of the lineage's account, or of all accounts if it names none. */

@@ -6,10 +6,12 @@ import { setup, suite, teardown, test } from "mocha";
 import {
   checkRenewals,
   explainNotAdopted,
+  isRenewedByDns,
   listSettingFiles,
   listStarters,
   pauseRenewals,
   readLineage,
+  readSettingFile,
 } from "./index.ts";
 import { listScripts, stopsServer } from "./scripts.ts";
 
@@ -45,6 +47,25 @@ suite("certbot's files", () => {
     );
     await pauseRenewals([], home);
     assert.deepEqual(readAll(), texts);
+  });
+
+  test("certbot's own notes and formatting are no change of a renewal file", () => {
+    const compared = (text: string) => readSettingFile(write("renewal/a.conf", text));
+    const notes = "[acme_renewal_info]\nari_retry_after = 2027-01-02T08:00:00\n";
+    assert.equal(compared(SETTINGS + notes), SETTINGS);
+    const byHand = `${SETTINGS}post_hook="echo a"  # why\nx='y z'\n\n`;
+    assert.equal(
+      compared(byHand),
+      compared(`${SETTINGS}post_hook = echo a# why\nx = y z\n${notes}`),
+    );
+    assert.notEqual(compared(`${SETTINGS + notes}[more]\na = 1\n`), SETTINGS);
+  });
+
+  test("a renewal through DNS is known by its plugin or its challenge", () => {
+    const manual = "authenticator = manual\npref_challs =";
+    const settings = ["authenticator = dns-route53", `${manual} dns-01,`, `${manual} http-01,`, ""];
+    const found = settings.map((more) => isRenewedByDns(lineageWith(more)));
+    assert.deepEqual(found, [true, true, false, false]);
   });
 
   test("a renewal needs its account, scripts and credentials, but not what a hook writes", () => {

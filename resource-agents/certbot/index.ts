@@ -5,6 +5,7 @@ export {
   HOOK_FILE,
   HOOK_TEXT,
   isAdopting,
+  listHookScripts,
   listSettingFiles,
 } from "./adoption.ts";
 export {
@@ -17,6 +18,7 @@ export {
 } from "./installation.ts";
 export {
   CERTBOT_FOLDER,
+  isRenewedByDns,
   type Lineage,
   listLineages,
   listVersions,
@@ -25,5 +27,5 @@ export {
   readLineage,
   renewalFileOf,
 } from "./lineages.ts";
-export { pauseRenewals, withoutPause } from "./pause.ts";
+export { pauseRenewals, readSettingFile, withoutPause } from "./pause.ts";
 export { findIdleTimer, listStarters } from "./starters.ts";

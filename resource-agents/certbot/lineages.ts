@@ -61,6 +61,13 @@ export function readLineage(name: string, home = CERTBOT_FOLDER): Lineage {
   };
 }
 
+/** True if the authority checks a record in DNS, so that the host needs no address of the site. */
+export function isRenewedByDns({ settings }: Lineage): boolean {
+  const authenticator = settings.get("authenticator") ?? "";
+  if (authenticator !== "manual") return /(?:^|[:-])dns(?:-|$)/.test(authenticator);
+  return /^dns/.test(settings.get("pref_challs") ?? settings.get("preferred_challenges") ?? "");
+}
+
 /** The readable versions in a lineage's archive, the highest number first. */
 export function listVersions({ archive }: Lineage) {
   const versions = listFolder(archive).flatMap((name) => {

@@ -18,6 +18,26 @@ export function withoutPause(text: string): string {
   return text.replace(PAUSED, "").replace(SWITCHED_ON, "");
 }
 
+/**
+ * The text by which a file of certbot's settings is compared. From 5.0 on each run of the timer
+ * notes in a renewal file when to ask the authority again, and thereby formats an operator's lines.
+ */
+export function readSettingFile(path: string): string {
+  const text = withoutPause(readText(path));
+  if (!/\/renewal\/[^/]+\.conf$/.test(path)) return text;
+  return text
+    .replace(/^\[acme_renewal_info\].*\n?(?:[^[\n].*\n?|\n)*/m, "")
+    .replace(/^[ \t]*([\w.*-]+)[ \t]*=[ \t]*(.*)$/gm, (_, name: string, value: string) => {
+      const [, , quoted, rest = ""] = /^(["'])([^"',#]*)\1(.*)/.exec(value) ?? [];
+      const plain = quoted && quoted === quoted.trim() ? quoted + rest : value;
+      return `${name} = ${plain
+        .trimEnd()
+        .replace(/[ \t]+#/, "#")
+        .replace(/#[ \t]+/, "#")}`;
+    })
+    .replace(/(?<!\n)\n*$/, "\n");
+}
+
 /** True if the operator has switched automatic renewal off. */
 export function isSwitchedOff(text: string): boolean {
   return SETTING.test(withoutPause(text));

@@ -1,5 +1,6 @@
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { createSecureContext } from "node:tls";
 import {
   codeOf,
   type DatedCertificate,
@@ -8,20 +9,25 @@ import {
   shellWord,
 } from "../../base/index.ts";
 import { blocks, type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
-import { stampFile } from "./read-files.ts";
+import { readText, stampFile } from "./read-files.ts";
 
 const DAY_MS = 86_400_000;
 const CACHED_MAX = 20_000;
 const NAMES_SHOWN = 3;
+/** These patterns only find the blocks. OpenSSL decides whether a server can load a file. */
 const CERTIFICATES =
   /-----BEGIN (X509 |TRUSTED |)CERTIFICATE-----[^-]*-----END \1CERTIFICATE-----/g;
 const PRIVATE_KEY =
   /-----BEGIN ((?:[A-Z0-9]+ )?PRIVATE KEY)-----[\s\S]*?-----END (?:[A-Z0-9]+ )?PRIVATE KEY-----/;
 
+const JOINED_LINES = /-----END [A-Z0-9 ]+-----[ \t]*-----BEGIN/;
+
 /** A certificate with its key. `keyFile` null: the key is in the file of the certificate. */
 export interface CertificatePair {
   readonly certificateFile: string;
   readonly keyFile: string | null;
+  /** httpd takes the chain from this file, and then reads only one certificate of the other. */
+  readonly chainFile?: string;
 }
 
 /** Facts about a file of certificates: about its first one, and a digest of them all. */
@@ -53,6 +59,7 @@ type Cache<Facts> = Map<string, { readonly stamp: string | null; readonly read: 
 
 const certificates: Cache<CertificateFacts> = new Map();
 const keys: Cache<KeyFacts> = new Map();
+const loaded: Cache<null> = new Map();
 
 /** The names and dates of a certificate in one line. */
 export function describeCertificate({ names, validFromMs, validToMs }: CertificateFacts): string {
@@ -78,25 +85,58 @@ export function readKey(path: string): Read<KeyFacts> {
  * a warning.
  */
 export function checkCertificatePair(pair: CertificatePair, nowMs: number): Obstacle[] {
-  const { certificateFile } = pair;
+  const { certificateFile, chainFile } = pair;
   const keyFile = pair.keyFile ?? certificateFile;
   const certificate = readCertificates(certificateFile);
   const key = readKey(keyFile);
   const findings: Obstacle[] = [];
   if (certificate.kind === "unreadable") {
     findings.push(unreadable("certificate", certificateFile, certificate.reason));
-  }
+  } else findings.push(...checkChainFile(chainFile ?? certificateFile));
   if (key.kind === "unreadable") findings.push(unreadable("key", keyFile, key.reason));
   if (certificate.kind === "unreadable") return findings;
   const { publicKeyDigest } = certificate.facts;
   const ofKey = key.kind === "read" ? key.facts.publicKeyDigest : null;
   if (ofKey !== null && ofKey !== publicKeyDigest) {
-    const problem = `key "${keyFile}": does not belong to certificate "${certificateFile}"`;
+    const isLater = splitCertificates(readText(certificateFile)).map(digestKey).includes(ofKey);
+    const problem = isLater
+      ? `certificate "${certificateFile}": wrong order, expected the server's certificate first`
+      : `key "${keyFile}": does not belong to certificate "${certificateFile}"`;
     findings.push(
       blocks(problem, `openssl x509 -noout -pubkey -in ${shellWord(certificateFile)}`, ONLY_SHOWS),
     );
   }
   return [...findings, ...checkDates(certificateFile, certificate.facts, nowMs)];
+}
+
+/** Has OpenSSL read all certificates of a file, as a server does. */
+function checkChainFile(path: string): Obstacle[] {
+  const read = remember(loaded, path, (text): Read<null> => {
+    try {
+      // Which keys and signatures are too weak is the server's own policy.
+      createSecureContext({ cert: toBytes(text), ca: [], ciphers: "DEFAULT:@SECLEVEL=0" });
+    } catch (error) {
+      // A chain file may have no certificate: the server's is then signed by a root.
+      if (codeOf(error) !== "ERR_OSSL_PEM_NO_START_LINE") return refusedBy(error, text);
+    }
+    return { kind: "read", facts: null };
+  });
+  return read.kind === "read" ? [] : [unreadable("certificate", path, read.reason)];
+}
+
+/** Explains why OpenSSL has refused a text. */
+function refusedBy(error: unknown, text: string, what = "certificate"): Read<never> {
+  const at = text.search(JOINED_LINES);
+  const line = text.slice(0, at).split("\n").length;
+  const reason =
+    at < 0
+      ? `not a ${what} in PEM form, or cut short (${messageOf(error).replace(/.*:/, "")})`
+      : `two lines are joined in line ${line}, expected a line break before -----BEGIN`;
+  return { kind: "unreadable", reason };
+}
+
+function toBytes(text: string): Buffer {
+  return Buffer.from(text.replace(/^\uFEFF/, ""), "latin1");
 }
 
 /**
@@ -115,9 +155,24 @@ export function checkLoadedPairs(
   return pairs.flatMap((pair, at) => {
     const digest = digestOf(readCertificates(pair.certificateFile));
     const isUnmatched = digest !== null && ofKeys[at] !== null && !known.has(digest);
-    const found = checkCertificatePair(pair, Date.now());
-    return isRefused || isUnmatched ? found : found.filter(({ severity }) => severity === "warns");
+    if (isRefused || isUnmatched) return checkCertificatePair(pair, Date.now());
+    const read = readCertificates(pair.certificateFile);
+    return read.kind === "read" ? checkDates(pair.certificateFile, read.facts, Date.now()) : [];
   });
+}
+
+/**
+ * Why a server may have refused a pair; "": no reason is known. Ask only after a refusal, because
+ * a server may have the pass phrase of a key.
+ */
+export function explainRefusedPair(pair: CertificatePair): string {
+  const fault = checkCertificatePair(pair, Date.now()).find(
+    ({ severity }) => severity === "blocks",
+  );
+  const path = pair.keyFile ?? pair.certificateFile;
+  const key = readKey(path);
+  const isLocked = key.kind === "read" && key.facts.publicKeyDigest === null;
+  return fault?.problem ?? (isLocked ? `key "${path}": is locked with a pass phrase` : "");
 }
 
 /** Warns of a certificate that has expired, will soon, or is not valid yet. */
@@ -170,11 +225,11 @@ function remember<Facts>(
 
 /** Reads the certificates of a PEM text. */
 export function parseCertificates(text: string): Read<CertificateFacts> {
-  const blocks = text.match(CERTIFICATES) ?? [];
+  if (!text.includes("CERTIFICATE-----"))
+    return { kind: "unreadable", reason: "no certificate in it" };
   try {
-    const all = blocks.map((block) => new X509Certificate(block.replace(/TRUSTED |X509 /g, "")));
-    const [first] = all;
-    if (first === undefined) return { kind: "unreadable", reason: "no certificate in it" };
+    const first = new X509Certificate(toBytes(text));
+    const all = splitCertificates(text);
     const hash = createHash("sha256");
     for (const each of all) hash.update(each.raw);
     const facts = {
@@ -185,15 +240,30 @@ export function parseCertificates(text: string): Read<CertificateFacts> {
       subject: first.subject ?? "",
       issuer: first.issuer,
       site: siteOf(first),
-      publicKeyDigest: sha256(first.publicKey.export({ type: "spki", format: "der" })),
+      publicKeyDigest: digestKey(first),
       digest: hash.digest("hex"),
     };
     if (Number.isNaN(facts.validFromMs + facts.validToMs))
       return { kind: "unreadable", reason: "its dates cannot be read" };
     return { kind: "read", facts };
-  } catch {
-    return { kind: "unreadable", reason: "not a certificate in PEM form" };
+  } catch (error) {
+    return refusedBy(error, text);
   }
+}
+
+/** The certificates of a PEM text, without damaged ones. */
+export function splitCertificates(text: string): readonly X509Certificate[] {
+  return (text.match(CERTIFICATES) ?? []).flatMap((block) => {
+    try {
+      return new X509Certificate(block);
+    } catch {
+      return []; // `checkCertificatePair` reports the damage.
+    }
+  });
+}
+
+function digestKey({ publicKey }: X509Certificate): string {
+  return sha256(publicKey.export({ type: "spki", format: "der" }));
 }
 
 function namesOf({ subjectAltName = "", subject = "" }: X509Certificate): readonly string[] {
@@ -217,11 +287,11 @@ export function parseKey(text: string): Read<KeyFacts> {
     return { kind: "read", facts: { publicKeyDigest: null } };
   }
   try {
-    const publicKey = createPublicKey(createPrivateKey(block));
+    const publicKey = createPublicKey(createPrivateKey({ key: toBytes(text), passphrase: "" }));
     const digest = sha256(publicKey.export({ type: "spki", format: "der" }));
     return { kind: "read", facts: { publicKeyDigest: digest } };
-  } catch {
-    return { kind: "unreadable", reason: "not a private key in PEM form" };
+  } catch (error) {
+    return refusedBy(error, text, "private key");
   }
 }
 

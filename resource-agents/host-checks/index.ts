@@ -11,10 +11,12 @@ export {
   checkDates,
   checkLoadedPairs,
   describeCertificate,
+  explainRefusedPair,
   parseCertificates,
   parseKey,
   readCertificates,
   readKey,
+  splitCertificates,
 } from "./certificates.ts";
 export { describeReaders, listParents, openOwnerNames, readAccounts } from "./file-access.ts";
 export { findFixedMac, quietFixedMac } from "./fixed-mac.ts";

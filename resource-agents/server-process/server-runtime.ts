@@ -17,6 +17,14 @@ export interface ServerRuntime<Context> {
     name: string,
     entries: readonly RuntimeEntry[],
   ) => Promise<string | null>;
+  /**
+   * Loads the certificates that have these files without a reload, unless it has read them. Returns
+   * their number, or the reason why a reload is needed.
+   */
+  readonly commitCertificates?: (
+    context: Context,
+    paths: readonly string[],
+  ) => Promise<number | string>;
   /** The setting that cuts open connections some time after a reload; null: it is not set. */
   readonly findShutdownTimeout?: (context: Context) => Promise<ShutdownTimeout | null>;
 }

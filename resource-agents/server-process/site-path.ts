@@ -42,6 +42,8 @@ export interface SitePath {
   readonly role: PathRole;
   /** For a certificate whose key is in another file. */
   readonly keyFile?: string;
+  /** For a certificate whose chain is in another file. */
+  readonly chainFile?: string;
   /** For a root of which only a part is served: the start of the served paths. */
   readonly served?: string;
   /** The path is a glob pattern, and need not match anything. */
@@ -63,10 +65,10 @@ export function pathsOf(paths: readonly SitePath[], ...roles: readonly PathRole[
 }
 
 export function pairPaths(
-  pairs: readonly { readonly certificateFile: string; readonly keyFile: string | null }[],
+  pairs: readonly { certificateFile: string; keyFile: string | null; chainFile?: string }[],
 ): SitePath[] {
-  return pairs.flatMap(({ certificateFile, keyFile }): SitePath[] => [
-    { path: certificateFile, role: "certificate", ...(keyFile !== null && { keyFile }) },
+  return pairs.flatMap(({ certificateFile, keyFile, ...chain }): SitePath[] => [
+    { path: certificateFile, role: "certificate", ...(keyFile !== null && { keyFile }), ...chain },
     { path: keyFile ?? certificateFile, role: "key" },
   ]);
 }

@@ -93,6 +93,9 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "edit-refused": "a deployment rejected an edit, but the next reload would still load it",
   "renewal-broken": "an adopted certbot could not renew on a host",
   "certificate-pending": "a certificate or certbot's settings have not reached both servers",
+  "certificate-differs": "the servers present different certificates, and one is in no file",
+  "certificate-notice":
+    "a renewal has a doubtful chain or has ended a server, or a deleted certificate still renews",
   "edit-taken-back": "a deployment took an edit back, and it is kept as a draft",
   "backend-maintenance": "backends were put into maintenance or drained through HAProxy's socket",
   "set-aside": "a configuration from an earlier split awaits review",

@@ -3,10 +3,11 @@
 import type { CertificateRequest, ListedCertificate } from "../../agent/core/deployment/index.ts";
 import { quote } from "../../base/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
-import { covers, explainUnfit } from "../plan/certificate-exchange.ts";
+import { covers, explainUnfit } from "../plan/fit-certificate.ts";
 import { type Bundle, readBundle } from "./bundles.ts";
+import type { LocalSite } from "./local-certificates.ts";
 import { installParcel } from "./parcels.ts";
-import { type LocalSite, surveyCertificates } from "./survey-certificates.ts";
+import { listSites } from "./survey-certificates.ts";
 import { keepVersions, openVersions, packVersion } from "./versions.ts";
 
 /** For `lbctl certificate list`. */
@@ -46,7 +47,7 @@ export async function goBack(host: Host, site: LocalSite, request: CertificateRe
     const path = bundles[versions.indexOf(undefined)]?.id;
     return `${path}: this host has no ${wanted}; see: lbctl certificate list`;
   }
-  const { sites } = await surveyCertificates(host, site);
+  const sites = await listSites(site);
   const unfit = request.isForced ? "" : explainUnfit(target, present, { nowMs: Date.now(), sites });
   if (unfit !== "") return `the earlier certificate of ${name}: ${unfit}`;
   const only = bundles.map(({ id }) => id);

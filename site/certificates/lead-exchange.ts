@@ -1,12 +1,18 @@
 /**
- * Leads an exchange of certificates: survey both hosts, copy each winner, then settle and reload.
- * Every step can be repeated, and both hosts reach the same decisions, so there is nothing to undo.
+ * Leads an exchange of certificates: surveys both hosts, and then gives one host after the other
+ * its winners to load. Every step can be repeated, and both hosts reach the same decisions.
  */
+
 import type { CertificateReport } from "../../agent/core/deployment/index.ts";
+import { toStop } from "../files/stopped.ts";
 import { isNew } from "../plan/certificate-exchange.ts";
-import type { Digests, Settling, Steps } from "./certificate-steps.ts";
+import type { Digests } from "./bundles.ts";
+import type { Steps } from "./certificate-steps.ts";
+import type { Loaded } from "./load-certificates.ts";
+import type { Asked } from "./local-certificates.ts";
 import { type Exchange, type ExchangePlan, type Move, planExchange } from "./plan-exchange.ts";
-import type { Asked } from "./survey-certificates.ts";
+import type { Settling } from "./settle-exchange.ts";
+import type { CertificateSurvey } from "./survey-certificates.ts";
 
 export const NO_REPORT: CertificateReport = {
   kind: "certificates",
@@ -28,6 +34,8 @@ export interface Parties {
   ) => Promise<Steps[Step][1]>;
 }
 
+type Paths = CertificateSurvey["paths"];
+
 /** Throws if a step fails. After a refusal nothing has changed. */
 export async function leadExchange(
   parties: Parties,
@@ -35,45 +43,99 @@ export async function leadExchange(
 ): Promise<CertificateReport> {
   const { node, peer, run } = parties;
   const other = parties.hasPeer ? await run(peer, "survey", {}) : null;
-  const own = await run(node, "survey", { paths: other?.paths ?? {} });
+  const theirs = other && { theirs: digestsOf(other.bundles) };
+  const own = await run(node, "survey", { paths: other?.paths ?? {}, ...theirs });
   const plan = planExchange(request, own, other);
   const report = describePlan(parties, plan);
   if (report.refusals.length > 0) return { ...report, lines: [] };
   if (request.shows === "plan") return report;
   const { paths } = own;
-  const copy = async (kind: "send" | "fetch", all: readonly string[]): Promise<void> => {
-    const moves = plan.moves.filter((one) => one.kind === kind);
-    const settings = plan.copiesSettings ? all : [];
-    if (other === null || moves.length + settings.length === 0) return;
-    const here = { node, digests: digestsOf(moves.map((one) => one.here)) };
-    const there = { node: peer, digests: digestsOf(moves.flatMap((one) => one.there ?? [])) };
-    const [from, to] = kind === "send" ? [here, there] : [there, here];
-    const parcel = await run(from.node, "pack", { digests: from.digests, settings, paths });
-    await run(to.node, "install", { digests: to.digests, parcel, lineages: plan.adopted, paths });
-  };
-  await copy("send", plan.settings.sent);
-  await copy("fetch", plan.settings.fetched);
+  const sides = listSides(parties, plan, own, other);
+  await rememberFormer(parties, plan, paths);
+  // Settling may change a lineage, so all is packed before.
+  const parcels = [];
+  for (const side of sides) parcels.push(await packFor(parties, side, plan, paths));
   const outcome = describeOutcome(parties, request, plan);
-  const settle = (at: string, bundles: typeof own.bundles, gets: Move["kind"]) => {
-    const got = plan.moves.filter(({ kind }) => kind === gets);
-    const digests = digestsOf([
-      ...bundles,
-      ...got.flatMap((one) => (at === peer ? one.here : (one.there ?? []))),
-    ]);
-    return run(at, "settle", {
+  const ends: Loaded[] = [];
+  for (const [at, { node: to, had, got, bundles, isLeader }] of sides.entries()) {
+    const parcel = parcels[at];
+    try {
+      const input = { digests: digestsOf(had), lineages: plan.adopted, paths };
+      if (parcel) await run(to, "install", { ...input, parcel });
+    } catch (error) {
+      const { code, subject } = toStop(error, to);
+      // Only an operator can try other files. A renewal still reaches the server that takes it.
+      const isAsked = request.cause === "command" && !got.some((one) => one.isAutomatic);
+      if (code !== "testFailed" || at > 0 || !isAsked) throw error;
+      const refusal = `${got.map(({ id }) => id).join(", ")}: the server on ${to} refuses it`;
+      return { ...NO_REPORT, refusals: [`${refusal}: ${subject}`] };
+    }
+    const end = await run(to, "settle", {
       ...outcome,
-      digests,
+      digests: digestsOf([...bundles, ...got]),
       paths,
-      troubles: listTroubles(plan, at === node),
+      troubles: listTroubles(plan, isLeader),
+      deletions: isLeader ? plan.deletions.here : plan.deletions.there,
+      doubts: isLeader && !request.isForced ? listDoubts(plan) : {},
     });
-  };
-  const ends = [
-    ...(other === null ? [] : [await settle(peer, other.bundles, "send")]),
-    await settle(node, own.bundles, "fetch"),
-  ];
+    ends.push(end);
+    if (end.isDown) break;
+  }
+  const isCut = ends.some(({ isDown }) => isDown);
   const all = (part: "lines" | "warnings" | "failures") =>
-    [report, ...ends].flatMap((one) => one[part]);
+    [...(isCut && part === "lines" ? [] : [report]), ...ends].flatMap((one) => one[part]);
   return { ...report, lines: all("lines"), warnings: all("warnings"), failures: all("failures") };
+}
+
+type Side = ReturnType<typeof listSides>[number];
+
+/** The hosts in the order of loading. Each gets the bundles `got` in the place of `had`. */
+function listSides(
+  { node, peer }: Parties,
+  { moves, settings, copiesSettings }: ExchangePlan,
+  own: CertificateSurvey,
+  other: CertificateSurvey | null,
+) {
+  const describe = (isLeader: boolean, { bundles }: CertificateSurvey) => {
+    const gets = moves.filter(({ kind }) => kind === (isLeader ? "fetch" : "send"));
+    const [here, there] = [gets.map((one) => one.here), gets.flatMap((one) => one.there ?? [])];
+    const { sent, fetched } = copiesSettings ? settings : { sent: [], fetched: [] };
+    return isLeader
+      ? { isLeader, bundles, node, from: peer, had: here, got: there, settings: fetched }
+      : { isLeader, bundles, node: peer, from: node, had: there, got: here, settings: sent };
+  };
+  const sides = [describe(true, own), ...(other ? [describe(false, other)] : [])];
+  return own.first === node ? sides : sides.toReversed();
+}
+
+/** Copies certbot's settings at once, because no server reads them. Null: it gets no bundle. */
+async function packFor({ run }: Parties, side: Side, plan: ExchangePlan, paths: Paths) {
+  const { node, from, got, settings } = side;
+  if (settings.length > 0) {
+    const parcel = await run(from, "pack", { digests: {}, settings, paths });
+    await run(node, "install", { digests: {}, parcel, lineages: plan.adopted, paths });
+  }
+  if (got.length === 0) return null;
+  return run(from, "pack", { digests: digestsOf(got), settings: [], paths });
+}
+
+/** The operator has overwritten the former files here, and only exchanges keep copies. */
+async function rememberFormer({ node, peer, run }: Parties, { moves }: ExchangePlan, paths: Paths) {
+  const former = moves.flatMap(({ kind, here, there }) =>
+    kind === "send" && here.before === null && there?.problem === "" ? there : [],
+  );
+  if (former.length === 0) return;
+  const parcel = await run(peer, "pack", { digests: digestsOf(former), settings: [], paths });
+  await run(node, "remember", { parcel, paths });
+}
+
+function listDoubts({ moves }: ExchangePlan): Readonly<Record<string, string>> {
+  // A file that a hook has built repeats the doubt about its lineage.
+  const doubted = moves.flatMap((one) => ("doubt" in one && one.doubt ? { ...one } : []));
+  const single = new Map(doubted.map((one) => [one.here.certificate?.fingerprint, one]));
+  return Object.fromEntries(
+    [...single.values()].map(({ here: { id }, doubt }) => [id, `${id}: ${doubt}`]),
+  );
 }
 
 function digestsOf(bundles: readonly Move["here"][]): Digests {
@@ -90,13 +152,21 @@ function describeOutcome(
     ({ kind, here }) =>
       kind === "fetch" || (["same", "send"].includes(kind) && here.problem === ""),
   );
+  // One host may have settled before the exchange was interrupted.
+  const sidesOf = ({ here, there }: Move) => (there === null ? [here] : [here, there]);
   const loaded = deployed.filter(
-    ({ kind, here }) => cause === "command" || kind !== "same" || (here.isPublished && isNew(here)),
+    (one) =>
+      cause === "command" ||
+      one.kind !== "same" ||
+      sidesOf(one).some((side) => side.isPublished && isNew(side)),
   );
+  const changed = loaded.filter((one) => one.kind !== "same" || sidesOf(one).some(isNew));
   const hasSameSettings = copiesSettings || settings.sent.length + settings.fetched.length === 0;
   return {
     deployed: deployed.map(({ here }) => here.id),
     loaded: loaded.map(({ here }) => here.id),
+    changed: changed.map(({ here }) => here.id),
+    isCommand: cause === "command",
     choices,
     shared: hasPeer ? { adopted, hasSameSettings } : null,
     isInHook: cause === "renewal",
@@ -112,10 +182,8 @@ function listTroubles({ settings, copiesSettings }: ExchangePlan, isLeader: bool
   return [{ text, fix: "lbctl certificate deploy" }];
 }
 
-function describePlan(
-  { node, peer }: Parties,
-  { moves, settings }: ExchangePlan,
-): CertificateReport {
+function describePlan({ node, peer }: Parties, plan: ExchangePlan): CertificateReport {
+  const { moves, settings } = plan;
   const reasons = (kind: "refuse" | "warn") =>
     moves.flatMap((one) => {
       if (one.kind !== kind) return [];
@@ -138,7 +206,7 @@ function describePlan(
   return {
     ...NO_REPORT,
     lines: [...lines, ...files],
-    warnings: reasons("warn"),
+    warnings: [...reasons("warn"), ...Object.values(listDoubts(plan))],
     refusals: reasons("refuse"),
   };
 }

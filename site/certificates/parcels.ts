@@ -8,9 +8,10 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
 import { RENEWAL_FOLDER, withoutPause } from "../../resource-agents/certbot/index.ts";
-import { readText, statOf } from "../../resource-agents/host-checks/index.ts";
+import { statOf } from "../../resource-agents/host-checks/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import { checkPutting, putFiles } from "../files/put-files.ts";
+import { readBytes } from "../files/read-entry.ts";
 import { openResolver, realOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { scanFiles } from "../files/scan-files.ts";
@@ -42,6 +43,15 @@ export function packFiles(store: RevisionStore, packing: Packing): Parcel {
   const isFolder = (path: string) => realOf(path) === path && statOf(path)?.isDirectory();
   const tops = [...trees.map(dirname), ...names.map((one) => (isFolder(one) ? one : dirname(one)))];
   return storeParcel(store, { trees, shared: [...new Set(tops)], excluded: [] }, names);
+}
+
+/** The parcel that removes these files and folders. */
+export function packRemoval(store: RevisionStore, packing: Packing): Parcel {
+  const { scope, files } = packFiles(store, packing);
+  const gone = store
+    .readFiles(files)
+    .filter(({ kind, isSingle }) => kind !== "folder" || !isSingle);
+  return { scope, files: store.write([]), gone: gone.map(({ path }) => path) };
 }
 
 /** The parcel that undoes another one. Call it before that is installed. */
@@ -92,7 +102,7 @@ function storeParcel(store: RevisionStore, scope: FileScope, names: readonly str
     const { kind, path, content } = entry;
     if (kind !== "file") return entry;
     if (dirname(path) === renewals)
-      return { ...entry, content: store.addBytes(withoutPause(readText(path))) };
+      return { ...entry, content: store.addBytes(withoutPause(String(readBytes(path)))) };
     store.addFile(path, content);
     return entry;
   });

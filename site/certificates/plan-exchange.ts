@@ -4,6 +4,7 @@ import type { CertificateRequest } from "../../agent/core/deployment/index.ts";
 import type { CertificateChoice } from "../../base/index.ts";
 import { HOOK_FILE, renewalFileOf } from "../../resource-agents/certbot/index.ts";
 import { type BundleDecision, decideBundle, decideSettings } from "../plan/certificate-exchange.ts";
+import { decideDeletions } from "../plan/deleted-lineages.ts";
 import type { CertificateSurvey, SurveyedBundle } from "./survey-certificates.ts";
 
 /** A request. With `only`, the command concerns no other bundles. */
@@ -26,9 +27,14 @@ export function planExchange(
   const nowMs = Date.now();
   const known = joinChoices([...own.choices, ...(other?.choices ?? [])], nowMs);
   const facts = { ...request, nowMs, choices: known, sites: own.sites };
+  // A deleted lineage comes back only by an operator's command.
+  const deleted = [own, other].flatMap(listDeleted);
+  const isLeft = (one: SurveyedBundle | null): boolean =>
+    request.cause !== "command" && one?.isLineage === true && deleted.includes(one.lineage);
   const theirs = new Map((other ? withLineages(other, own) : []).map((one) => [one.id, one]));
   const moves = (other ? withLineages(own, other) : own.bundles).map((here): Move => {
     const there = theirs.get(here.id) ?? null;
+    if (isLeft(here) || isLeft(there)) return { here, there: null, kind: "leave" };
     if (request.only?.includes(here.id) === false)
       return {
         here,
@@ -64,7 +70,23 @@ export function planExchange(
     adopted: names,
     settings,
     copiesSettings,
+    deletions: { here: planDeletions(own, other, names), there: planDeletions(other, own, names) },
   };
+}
+
+function listDeleted(host: CertificateSurvey | null): readonly string[] {
+  return Object.entries(host?.lineages ?? {}).flatMap(([name, one]) => (one.isDeleted ? name : []));
+}
+
+/** A deletion waits for a peer that is away or of release 0.5.0. An adopted lineage is restored. */
+function planDeletions(
+  host: CertificateSurvey | null,
+  peer: CertificateSurvey | null,
+  adopted: readonly string[],
+) {
+  if (host?.lineages === undefined || peer?.lineages === undefined) return {};
+  const fates = Object.entries(decideDeletions(host.lineages, peer.lineages));
+  return Object.fromEntries(fates.filter(([name]) => !adopted.includes(name)));
 }
 
 /** A host that has only the file that a hook has built gets the lineage too. */
@@ -80,7 +102,7 @@ function withLineages(
   );
   return [
     ...host.bundles,
-    ...missing.map((one) => ({ ...one, ...absent, problem: "it is missing" })),
+    ...missing.map(({ trial: _, ...one }) => ({ ...one, ...absent, problem: "it is missing" })),
   ];
 }
 

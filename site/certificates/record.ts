@@ -8,7 +8,7 @@ import {
 import type { CertificateChoice } from "../../base/index.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
-import type { NamedCertificate } from "../plan/certificate-exchange.ts";
+import type { NamedCertificate } from "../plan/fit-certificate.ts";
 
 const RECORD = "certificates.json";
 
@@ -22,11 +22,18 @@ export interface CertificateRecord {
   readonly paths: Readonly<Record<string, readonly SitePath[]>>;
   /** The bundles that were deployed here, and that a server has yet to load. */
   readonly unloaded: readonly string[];
+  /** The last certificate of each lineage that both hosts have had. Absent in release 0.5.0. */
+  readonly lineages: Readonly<Record<string, string>>;
+  /** The lineages that this host has renewed itself since their adoption. */
+  readonly issued: readonly string[];
+  /** Texts for the status, each with the digest of the bundle that it is about. */
+  readonly notices: Readonly<Record<string, { readonly text: string; readonly digest: string }>>;
 }
 
 export function readRecord(store: RevisionStore): CertificateRecord {
   const empty = { choices: [], deployed: {}, settings: {}, paths: {}, unloaded: [] };
-  return store.readNamed<CertificateRecord>(RECORD) ?? empty;
+  const newer = { lineages: {}, issued: [], notices: {} };
+  return { ...empty, ...newer, ...store.readNamed<CertificateRecord>(RECORD) };
 }
 
 export function changeRecord(store: RevisionStore, change: Partial<CertificateRecord>): void {

@@ -8,12 +8,13 @@ import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { dirname, parse, resolve } from "node:path";
 import type { FileScope } from "../../agent/core/deployment/index.ts";
 import { byPath, type FileEntry, sortEntries } from "../../agent/core/deployment/index.ts";
-import { type CertificateChoice, compareCertificates } from "../../base/index.ts";
+import type { CertificateChoice, DatedCertificate } from "../../base/index.ts";
 import { parseCertificates } from "../../resource-agents/host-checks/index.ts";
 import { type Files, readText } from "../files/read-changes.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { ACME_STATE } from "../inventory/index.ts";
+import { chooseCertificate } from "../plan/certificate-exchange.ts";
 import { diffContent } from "../plan/content-changes.ts";
 import { listAbove } from "../plan/content-layout.ts";
 import { isSameEntry } from "../plan/three-way.ts";
@@ -21,14 +22,19 @@ import { readChoices } from "./record.ts";
 
 const LINKS_MAX = 8;
 
+type Choice = ReturnType<typeof chooseCertificate>;
+
 /** A path at which a host has another certificate than the files that are to replace its own. */
 export interface Rivalry {
   readonly path: string;
   /** The files that the path leads to. */
   readonly wanted: FileEntry;
   readonly present: FileEntry;
-  /** Positive if the present certificate wins by its dates, 0 if they are the same. */
-  readonly order: number;
+  /**
+   * Chooses between them, given the certificate that each side had before. `order` is positive if
+   * the present one wins.
+   */
+  readonly choose: (before?: Record<"present" | "wanted", FileEntry | undefined>) => Choice;
   /** True if it is for the same site, and no self-signed one in place of an authority's. */
   readonly isSuccessor: boolean;
   readonly hasAllNames: boolean;
@@ -45,8 +51,8 @@ export interface Renewing {
 }
 
 /** A renewal: a certificate for the same site that is not older. */
-export function isRenewal({ order, isSuccessor }: Rivalry): boolean {
-  return isSuccessor && order >= 0;
+export function isRenewal({ choose, isSuccessor }: Rivalry): boolean {
+  return isSuccessor && choose().order >= 0;
 }
 
 /** The wanted files with the certificates that stay, and the decisions. */
@@ -148,10 +154,25 @@ class PemReader {
       (name) => a.facts.names.includes(name) || own.checkHost(name),
     );
     const isSameSite = shared.length > 0 || own.subject === other.subject;
+    const known = new Map([
+      [present.content, a.facts],
+      [wanted.content, b.facts],
+    ]);
+    const rivalOf = (certificate: DatedCertificate, before: FileEntry | undefined) => {
+      return { certificate, before: known.get(before?.content ?? "") ?? null };
+    };
+    // Clients refuse an expired certificate, so it succeeds none that they accept.
+    const isExpired = a.facts.validToMs <= Date.now() && b.facts.validToMs > Date.now();
+    const isDemoted = own.issuer === own.subject && other.issuer !== other.subject;
     return {
       ...{ path, wanted, present },
-      order: compareCertificates(a.facts, b.facts, { nowMs: Date.now(), choices }),
-      isSuccessor: isSameSite && (own.issuer !== own.subject || other.issuer === other.subject),
+      choose: (before) =>
+        chooseCertificate(
+          rivalOf(a.facts, before?.present),
+          rivalOf(b.facts, before?.wanted),
+          choices,
+        ),
+      isSuccessor: isSameSite && !isDemoted && !isExpired,
       isSelfSigned: own.issuer === own.subject,
       hasAllNames: shared.length === b.facts.names.length,
     };

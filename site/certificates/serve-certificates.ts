@@ -6,15 +6,15 @@ import type {
   DeployStop,
 } from "../../agent/core/deployment/index.ts";
 import { withinMs } from "../../agent/shell/clock.ts";
-import type { Host } from "../deploy/deploy-host.ts";
+import { fetchRevision, type Host } from "../deploy/deploy-host.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
 import { runStep, type StepCall, type Steps } from "./certificate-steps.ts";
 import { goBack, listCertificates } from "./go-back.ts";
 import { leadExchange, NO_REPORT, type Parties } from "./lead-exchange.ts";
+import { readSite } from "./local-certificates.ts";
 import { finishInstalling } from "./parcels.ts";
 import type { Exchange } from "./plan-exchange.ts";
 import { changeDuties, readDuties } from "./record.ts";
-import { readSite } from "./survey-certificates.ts";
 
 const RETRY_MS = 500;
 /** Tries while a deployment or the other host's certbot is in the way. */
@@ -150,6 +150,8 @@ export class CertificateService {
       const answer = await withinMs(asked, PEER_STEP_MAX_MS);
       if (answer === null) throw new Stopped("failed", "no answer", { node: peer });
       if ("stop" in answer) throw new Stopped(answer.stop.code, "", answer.stop);
+      // The peer's process drops a parcel when it has been idle for a few seconds.
+      if (step === "pack") await fetchRevision(this.#host, Object(answer.value).files);
       return answer.value;
     };
     return { node, peer, hasPeer, run };

@@ -1,30 +1,16 @@
-/** Reads the certificates of this host's servers, and certbot's settings for them. */
-
-import { isExcluded } from "../../agent/core/deployment/index.ts";
-import { type CertificateChoice, findServer } from "../../base/index.ts";
-import {
-  explainNotAdopted,
-  isAdopting,
-  type Lineage,
-  listSettingFiles,
-  listStarters,
-  renewalFileOf,
-  withoutPause,
-} from "../../resource-agents/certbot/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
-import { type Host, serverOf } from "../deploy/deploy-host.ts";
-import { realOf } from "../files/real-paths.ts";
-import { Stopped } from "../files/stopped.ts";
-import type { BundleState, SettingsState } from "../plan/certificate-exchange.ts";
-import { type Bundle, isLineage, listBundles, parseNamed, readBundle, sha256 } from "./bundles.ts";
+/** The state of this host's certificates, from which an exchange is planned. */
+import type { CertificateChoice } from "../../base/index.ts";
+import { renewalFileOf } from "../../resource-agents/certbot/index.ts";
+import { explainRefusedPair, readText } from "../../resource-agents/host-checks/index.ts";
+import type { Host } from "../deploy/deploy-host.ts";
+import { type BundleState, isNew, type SettingsState } from "../plan/certificate-exchange.ts";
+import type { SharedLineages } from "../plan/deleted-lineages.ts";
+import { type Bundle, type Digests, isLineage, nameTexts, readBundle } from "./bundles.ts";
+import { tryBundle } from "./handshake.ts";
+import { digestSettings, type LocalSite, listPaths } from "./local-certificates.ts";
 import { type CertificateRecord, readDuties, readRecord } from "./record.ts";
+import { listShared } from "./shared-lineages.ts";
 import { openRevisions } from "./versions.ts";
-
-/** The servers to look at. `paths` are the peer's, for a server that refuses its files here. */
-export interface Asked {
-  readonly resources: readonly string[];
-  readonly paths?: CertificateRecord["paths"];
-}
 
 /** `lineage`: the adoptable lineage that it is or comes from; "": none. */
 export type SurveyedBundle = BundleState & {
@@ -40,69 +26,47 @@ export interface CertificateSurvey {
   readonly choices: readonly CertificateChoice[];
   readonly paths: CertificateRecord["paths"];
   readonly sites: readonly string[];
+  /** Release 0.5.0 sends neither of these. `first`: the host whose server loads new files first. */
+  readonly lineages?: SharedLineages;
+  readonly first?: string;
 }
 
-export type LocalSite = Awaited<ReturnType<typeof readSite>>;
-
-/** The servers and their bundles, without those that the operator has declared as one host's. */
-export async function readSite(host: Host, asked: Asked) {
-  const known = { ...readRecord(host.store).paths, ...asked.paths };
-  const open = async (resource: string) => {
-    const [server, cluster] = [await serverOf(host, resource), await host.link.describe(resource)];
-    const all = (await server.listPaths()) ?? known[resource];
-    if (all === undefined) throw new Stopped("testFailed", await server.test());
-    const scope = await server.readScope();
-    const paths = all
-      .filter(({ role }) => role === "certificate" || role === "key")
-      .filter(
-        ({ path, keyFile = path }) =>
-          ![path, realOf(path), keyFile].some((one) => isExcluded(scope, one)),
-      );
-    return { resource, server, cluster, paths };
-  };
-  const servers = await Promise.all(asked.resources.map(open));
-  const bundles = listBundles(servers.flatMap(({ paths }) => paths));
-  const { adopted } = readDuties(host.store);
-  const isOn = isAdopting() || adopted.length > 0;
-  const adoption = {
-    servers: servers.flatMap(({ cluster }) => findServer(cluster.order.agent.type)?.name ?? []),
-    starters: isOn ? listStarters() : [],
-  };
-  // Both hosts have the settings of an adopted lineage, so they must go on taking turns.
-  const explain = (lineage: Lineage): string => {
-    if (!isOn) return 'run "lbctl init"';
-    return adopted.includes(lineage.name) ? "" : explainNotAdopted(lineage, adoption);
-  };
-  const lineages = bundles.filter(isLineage).map(({ lineage }) => lineage);
-  /** Why a lineage is not adopted, by its name; "": it is, or can be. */
-  const reasons = new Map(lineages.map((one) => [one.name, explain(one)]));
-  const adoptable = lineages.filter(({ name }) => reasons.get(name) === "");
-  return { servers, bundles, reasons, adoptable };
-}
-
-/** The state of this host for an exchange. */
+/** `theirs` are the peer's bundles, if they are known. */
 export async function surveyCertificates(
-  { store }: Host,
+  host: Host,
   site: LocalSite,
+  { theirs, isCaller }: { readonly theirs?: Digests; readonly isCaller: boolean },
 ): Promise<CertificateSurvey> {
-  const needs = await Promise.all(site.servers.map(({ server }) => server.readNeeds()));
+  const { store } = host;
   const [record, { owed, adopted }] = [readRecord(store), readDuties(store)];
   const readInForce = openRevisions(store, "inForce");
-  const findBefore = ({ id, pair: { certificateFile } }: Bundle) =>
-    record.deployed[id] ?? parseNamed(readInForce([certificateFile])[0]?.[certificateFile] ?? "");
-  const bundles = site.bundles.map((bundle): SurveyedBundle => {
-    const state = readBundle(bundle);
+  const findBefore = (bundle: Bundle) =>
+    record.deployed[bundle.id] ?? nameTexts(bundle, readInForce(bundle.chain)[0] ?? {});
+  let testing: Promise<readonly string[]> | undefined;
+  const test = () => (testing ??= Promise.all(site.servers.map(({ server }) => server.test())));
+  const bundles: SurveyedBundle[] = [];
+  for (const bundle of site.bundles) {
+    const state = { ...readBundle(bundle), before: findBefore(bundle) };
+    const { id, digest, certificate, before } = state;
     const { name = "" } = bundle.lineage ?? {};
     const lineage = site.reasons.get(name) === "" ? name : "";
-    const isPublished = lineage !== "" || owed[bundle.id] === state.digest;
-    return {
+    const isChanged =
+      before === null
+        ? isCaller && theirs === undefined
+        : isNew(state) || ![undefined, certificate?.authority].includes(before.authority);
+    const isTried = state.problem === "" && (isChanged || (theirs?.[id] ?? digest) !== digest);
+    bundles.push({
       ...state,
-      before: findBefore(bundle),
-      isPublished,
+      isPublished: lineage !== "" || owed[id] === digest,
+      isAutomatic: bundle.isAutomatic,
       lineage,
       isLineage: isLineage(bundle),
-    };
-  });
+      ...(isTried && {
+        trial: await tryBundle(bundle, readText),
+        problem: await explainLocked(bundle, test),
+      }),
+    });
+  }
   const hasRenewals = site.adoptable.some(({ name }) => readText(renewalFileOf(name)) !== "");
   return {
     bundles,
@@ -110,15 +74,34 @@ export async function surveyCertificates(
     adopted,
     choices: record.choices,
     paths: listPaths(site),
-    sites: needs.flatMap((one) => one?.sites ?? []),
+    sites: await listSites(site),
+    lineages: listShared(store, site),
+    first: chooseFirst(host, site),
   };
 }
 
-export function listPaths({ servers }: LocalSite): CertificateRecord["paths"] {
-  return Object.fromEntries(servers.map(({ resource, paths }) => [resource, paths]));
+/** The names of the servers' virtual hosts. */
+export async function listSites({ servers }: LocalSite): Promise<readonly string[]> {
+  const needs = await Promise.all(servers.map(({ server }) => server.readNeeds()));
+  return needs.flatMap((one) => one?.sites ?? []);
 }
 
-export function digestSettings({ adoptable }: LocalSite): SettingsState["now"] {
-  const paths = [...new Set(adoptable.flatMap(listSettingFiles))];
-  return Object.fromEntries(paths.map((path) => [path, sha256(withoutPause(readText(path)))]));
+/** Only the server's own test knows whether it has the pass phrase of a key. */
+async function explainLocked({ pair }: Bundle, test: () => Promise<readonly string[]>) {
+  const cause = explainRefusedPair(pair);
+  if (cause === "" || (await test()).every((problem) => problem === "")) return "";
+  return `${cause}, and the server's test fails; expected a key without one`;
+}
+
+/**
+ * A running standby goes first. Otherwise the server with the clients does, and the other host
+ * keeps the former files until then, so that it can take over.
+ */
+function chooseFirst({ node, peer }: Host, { servers }: LocalSite): string {
+  const rank = (one: string): number => {
+    const running = servers.filter(({ cluster }) => cluster.runsOn.includes(one));
+    if (running.length === 0) return 2;
+    return running.some(({ cluster }) => cluster.holders.includes(one)) ? 1 : 0;
+  };
+  return rank(node) < rank(peer) ? node : peer;
 }

@@ -25,6 +25,7 @@ import { type Command, renderProblem } from "../../agent/core/model/index.ts";
 import { codeOf } from "../../base/index.ts";
 import { stampFiles } from "../../resource-agents/host-checks/index.ts";
 import { withRenewals } from "../certificates/renewals.ts";
+import { listLoneCertificates } from "../certificates/review-deployment.ts";
 import { checkFiles, checkPutting, checkSpace, putFiles } from "../files/put-files.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
@@ -196,7 +197,8 @@ function replaceFiles(
 /** Reloads or restarts through the cluster, which so expects what happens to the server. */
 async function renew(context: StepContext, pid: number): Promise<void> {
   const { host, plan, note, deployment } = context;
-  await command(context, plan.needsRestart ? "restartResource" : "reloadResource");
+  if (plan.needsRestart) await command(context, "restartResource");
+  else if (!(await commitCertificates(context))) await command(context, "reloadResource");
   if (plan.needsRestart) {
     const { findPid } = await serverOf(host, plan.resource);
     await until(context, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
@@ -204,6 +206,22 @@ async function renew(context: StepContext, pid: number): Promise<void> {
     if ([0, pid].includes(await findPid())) throw new Stopped("loadFailed");
   }
   if (deployment.stop === null) note(plan.needsRestart ? "restarted" : "loaded");
+}
+
+/** True if only certificates change, and the server has taken them without a reload. */
+async function commitCertificates(context: StepContext): Promise<boolean> {
+  const { host, plan } = context;
+  const { files, fallback, unread } = ownPart(context);
+  const server = await serverOf(host, plan.resource);
+  const lists = [files, fallback, plan.inForce].filter((one) => one !== "" && host.store.has(one));
+  const lone = listLoneCertificates({
+    paths: (await server.listPaths()) ?? [],
+    next: host.store.readFiles(plan.revision.files),
+    bases: lists.map((one) => host.store.readFiles(one)),
+    unread: unread?.paths ?? [],
+  });
+  const taken = lone.length > 0 && (await server.commitCertificates(lone));
+  return typeof taken === "number" && taken > 0;
 }
 
 async function command(

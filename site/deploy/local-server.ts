@@ -26,6 +26,7 @@ import {
 } from "../../base/index.ts";
 import type { ServedGroup, ServedListener, ServedParts } from "../../resource-agents/contract.ts";
 import {
+  explainRefusedPair,
   isInTheWay,
   isTouched,
   readHostsLines,
@@ -37,8 +38,8 @@ import {
   ipCommandTable,
   runCommand,
 } from "../../resource-agents/index.ts";
-import { findReloadLosses } from "../../resource-agents/reload-losses.ts";
-import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
+import { findReloadLosses, keepRuntime } from "../../resource-agents/reload-losses.ts";
+import { pathsOf, type SitePath } from "../../resource-agents/server-process/site-path.ts";
 import { Stopped } from "../files/stopped.ts";
 import { describeSite, findTree, listAdoptedRoots, type SiteSource } from "../inventory/index.ts";
 import type { ContentLayout } from "../plan/content-layout.ts";
@@ -111,7 +112,10 @@ export async function openServer(
     /** What would keep it from starting with the files as they are; "": nothing. */
     test: async (): Promise<string> => {
       const found = (await agent.checkReadiness?.(contextOf())) ?? [];
-      const { problem = "" } = found.find(({ severity }) => severity === "blocks") ?? {};
+      const { problem: first = "" } = found.find(({ severity }) => severity === "blocks") ?? {};
+      // A server only repeats OpenSSL's code for a certificate.
+      const cause = first === "" ? "" : explainCertificates((await described.listPaths()) ?? []);
+      const problem = cause === "" || cause === first ? first : `${cause}; ${first}`;
       return reasonLine(withoutSecrets(problem, secretValues(order.parameters, [])));
     },
     /** Where the files name no sites, as HAProxy's, those of the certificates stand for them. */
@@ -132,6 +136,10 @@ export async function openServer(
       return { listeners: named, groups, logs };
     },
     findReloadLosses: () => findReloadLosses(agent, contextOf()),
+    keepRuntime: <Result>(names: readonly string[], reload: () => Promise<Result>) =>
+      keepRuntime(agent, contextOf, names, reload),
+    commitCertificates: async (paths: readonly string[]): Promise<number | string> =>
+      (await agent.runtime?.commitCertificates?.(contextOf(), paths)) ?? "it needs a reload",
     /** The verdicts of its own checks of backends. */
     readChecks: async () => (await agent.backends?.read(contextOf()))?.checks ?? {},
     /** 0: it does not run. */
@@ -140,6 +148,18 @@ export async function openServer(
       return watch?.kind === "process" ? watch.pid : 0;
     },
   };
+}
+
+/** The first fault of a certificate with its key; "": there is none. */
+function explainCertificates(paths: readonly SitePath[]): string {
+  const keys = new Set(pathsOf(paths, "key"));
+  for (const { path, role, keyFile = null, chainFile, isPattern } of paths) {
+    if (role !== "certificate" || isPattern || !keys.has(keyFile ?? path)) continue;
+    const pair = { certificateFile: path, keyFile, ...(chainFile && { chainFile }) };
+    const cause = explainRefusedPair(pair);
+    if (cause !== "") return cause;
+  }
+  return "";
 }
 
 /** Throws for a path that is relative, or belongs to the system or to the cluster. */

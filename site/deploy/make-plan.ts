@@ -18,6 +18,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
+import { reviewCertificates } from "../certificates/review-deployment.ts";
 import { checkFiles } from "../files/put-files.ts";
 import { isRestartDue, readText } from "../files/read-changes.ts";
 import { openClosedTest, realOf } from "../files/real-paths.ts";
@@ -332,6 +333,7 @@ async function check(host: Host, plan: Plan, given: Found & Pick<ShownPlan, "unr
     }),
     ...lone,
     ...nameWays(hosts[0], leftOut),
+    ...(await listBadCertificates(host, given)),
   ];
   const mayInclude = request.mayInclude === true && !request.isForced;
   const newRoots = mayInclude ? findNewRoots(await given.server.readSource(), hosts[0], read) : [];
@@ -343,6 +345,16 @@ async function check(host: Host, plan: Plan, given: Found & Pick<ShownPlan, "unr
   // The test may miss the new roots. It is repeated once they are included.
   if (failed !== undefined && newRoots.length === 0) throw failed;
   return { objections: [...stops, ...down], unseen, newRoots };
+}
+
+/** A rollback brings files that have served, and so does a first copy of loaded ones. */
+async function listBadCertificates(host: Host, found: Found): Promise<readonly DeployStop[]> {
+  const { server, here, there, read, restored, lists } = found;
+  const unread = here.unread?.paths ?? [];
+  if (restored !== undefined || (lists[0].inForce === 0 && unread.length === 0)) return [];
+  const paths = (await server.readSource()).paths ?? [];
+  const bases = [there.files, here.files, found.inForce].filter(Boolean).map((one) => read(one));
+  return reviewCertificates(host, { paths, next: read(found.files), bases, unread });
 }
 
 /** True for a first copy whose files both servers have loaded: it only has to be recorded. */

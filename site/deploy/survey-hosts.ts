@@ -215,10 +215,12 @@ function chooseFiles(
   const common = new Map([...deployed, ...given.common]);
   const isAs = (base: Files, path: string, { content }: FileEntry) =>
     targetOf(base, path)?.content === content;
-  const isTheirs = ({ path, wanted, present, order }: Rivalry): boolean => {
+  const isTheirs = ({ path, wanted, choose }: Rivalry): boolean => {
+    const present = targetOf(common, path);
     // A host that was restored from a backup is behind, and has not chosen an older certificate.
-    const isChosen = isAs(common, path, present) && !isAs(deployed, path, wanted);
-    return !isChosen && (order > 0 || (order === 0 && isAs(common, path, wanted)));
+    const before = { present, wanted: isAs(deployed, path, wanted) ? wanted : present };
+    const { order, isPutBack } = choose(before);
+    return order > 0 && !isPutBack;
   };
   const merged = keepRenewals(store, {
     wanted: here,

@@ -1,12 +1,14 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { listPaused, NO_DUTIES } from "../../agent/core/deployment/index.ts";
 import {
   type BundleState,
   decideBundle,
   decideSettings,
   type ExchangeFacts,
-  explainUnfit,
 } from "./certificate-exchange.ts";
+import { decideDeletions } from "./deleted-lineages.ts";
+import { explainUnfit } from "./fit-certificate.ts";
 
 const DAY_MS = 86_400_000;
 const issued = (day: number, names = ["a.example"]) => ({
@@ -33,6 +35,7 @@ suite("an exchange of certificates in the background", () => {
     ["a certificate that nobody has deployed stays", has(90, 50), has(50), "leave"],
     ["a missed deployment spares a later certificate", renewed(80), has(90, 50), "leave"],
     ["an older one that was just put in place stays", renewed(90), renewed(50, 90), "leave"],
+    ["a clock that is behind copies neither", renewed(101, 50), renewed(50), "leave"],
     ["a missed rollback is copied", renewed(50), renewed(90), "send", back],
     [
       "a whole lineage completes a part",
@@ -61,6 +64,33 @@ suite("a deployment of certificates", () => {
     ["spares the peer's undeployed one", has(50), has(90, 50), "warn"],
   ] as const) {
     test(rule, () => assert.equal(decideBundle(here, there, FACTS).kind, expected));
+  }
+
+  test("never fetches a later one that has expired", () => {
+    const brief = { ...issued(90), validToMs: 96 * DAY_MS };
+    const there = { ...renewed(90), certificate: brief, before: brief };
+    assert.equal(decideBundle(renewed(50), there, FACTS).kind, "warn");
+    assert.equal(decideBundle(has(50, 20), there, FACTS).kind, "send");
+  });
+
+  test("refuses bad files that another tool has brought to both hosts", () => {
+    const bad = has(90, 50, { problem: "joined" });
+    assert.equal(decideBundle(bad, bad, FACTS).kind, "refuse");
+  });
+
+  const trial = { failure: "", isTrusted: false, defect: "", issuers: ["CN=first"] };
+  const whole = has(50, 50, { certificate: { ...issued(50), authority: "CN=root" } });
+  for (const [rule, more, facts, expected] of [
+    ["is refused", {}, {}, "refuse"],
+    ["is refused for the same certificate too", { certificate: issued(50) }, {}, "refuse"],
+    ["passes with a warning if forced", {}, { isForced: true }, "doubt"],
+    ["passes with a warning from an ACME client", { isAutomatic: true }, {}, "doubt"],
+    ["passes if clients trust it", { trial: { ...trial, isTrusted: true } }, {}, "send"],
+  ] as const) {
+    test(`a chain that no longer reaches its authority ${rule}`, () => {
+      const decision = decideBundle(has(90, 50, { trial, ...more }), whole, { ...FACTS, ...facts });
+      assert.equal("doubt" in decision ? "doubt" : decision.kind, expected);
+    });
   }
 
   test("records an older one that is intended as a choice", () => {
@@ -101,5 +131,40 @@ suite("certbot's settings", () => {
       sent: [],
       fetched: Object.keys(before),
     });
+  });
+});
+
+suite("a lineage that was deleted on one host", () => {
+  const had = { fingerprint: "1", isDeleted: false, isUsed: false, isCopy: false };
+  for (const [rule, deleting, other, expected] of [
+    ["goes on the other host too", {}, {}, [undefined, "removed"]],
+    ["stays while the other server uses it", {}, { isUsed: true }, [undefined, "waiting"]],
+    ["is missed while its own server uses it", { isUsed: true }, {}, ["missed", "waiting"]],
+    ["stays where it was renewed for another use", {}, { fingerprint: "2" }, [undefined, "kept"]],
+    [
+      "takes an outdated copy along",
+      {},
+      { fingerprint: "0", isCopy: true },
+      [undefined, "removed"],
+    ],
+    ["is forgotten once both lack it", {}, { isDeleted: true }, ["forgotten", "forgotten"]],
+  ] as const) {
+    test(rule, () => {
+      const [a, b] = [{ x: { ...had, isDeleted: true, ...deleting } }, { x: { ...had, ...other } }];
+      assert.deepEqual([decideDeletions(a, b)["x"], decideDeletions(b, a)["x"]], expected);
+    });
+  }
+});
+
+suite("the pause of renewals on the standby", () => {
+  const duties = { ...NO_DUTIES, adopted: ["web", "dns"], unused: ["old"], renewedByDns: ["dns"] };
+  const server = { addresses: ["192.0.2.1"], holders: ["a"], runsOn: ["a", "b"] };
+
+  test("spares a renewal through DNS that has worked there", () => {
+    assert.deepEqual(listPaused(duties, "b", [server]), ["web", "old"]);
+  });
+
+  test("ends while the other host cannot renew", () => {
+    assert.deepEqual(listPaused(duties, "b", [{ ...server, peerCannotRenew: true }]), ["old"]);
   });
 });

@@ -8,12 +8,14 @@ import {
   type DatedCertificate,
   isValidAt,
 } from "../../base/index.ts";
-
-/** A certificate. `about` has its names and dates for people. */
-export interface NamedCertificate extends DatedCertificate {
-  readonly names: readonly string[];
-  readonly about: string;
-}
+import {
+  explainUnfit,
+  explainUnverified,
+  IF_INTENDED,
+  type NamedCertificate,
+  type Trial,
+} from "./fit-certificate.ts";
+import { whoChanged } from "./three-way.ts";
 
 /** A certificate with its key, chain and links, as one host has it. These files move together. */
 export interface BundleState {
@@ -29,12 +31,16 @@ export interface BundleState {
   readonly fileCount: number;
   /** True if it may be copied unasked: an adopted renewal, or a deployment that the peer missed. */
   readonly isPublished: boolean;
+  /** True if an ACME client renews it. Release 0.5.0 sends none of the members from here on. */
+  readonly isAutomatic?: boolean;
+  /** Only files that are about to be copied or loaded are tried. */
+  readonly trial?: Trial;
 }
 
-/** The outcome for one bundle. With `send`, an absent peer gets it later. */
+/** The outcome for one bundle. With `send`, an absent peer gets it later. `doubt` is a warning. */
 export type BundleDecision =
-  | { readonly kind: "same" | "leave" | "fetch" }
-  | { readonly kind: "send"; readonly over?: NamedCertificate }
+  | { readonly kind: "same" | "leave" | "fetch"; readonly doubt?: string }
+  | { readonly kind: "send"; readonly over?: NamedCertificate; readonly doubt?: string }
   | { readonly kind: "refuse" | "warn"; readonly reason: string };
 
 /** The inputs that all bundles share. `sites` are the names of the virtual hosts. */
@@ -45,23 +51,69 @@ export interface ExchangeFacts
   readonly sites: readonly string[];
 }
 
+/** One of two rival certificates, and the one that its host had when the hosts last agreed. */
+export interface Rival {
+  readonly certificate: DatedCertificate;
+  readonly before: Pick<DatedCertificate, "fingerprint"> | null;
+}
+
+/**
+ * The one rule between two certificates, for exchanges and for deployments. `order` is positive if
+ * `a` wins. `isPutBack`: the loser was put in the winner's place, which an operator may intend.
+ */
+export function chooseCertificate(a: Rival, b: Rival, choices: readonly CertificateChoice[]) {
+  const order =
+    compareCertificates(a.certificate, b.certificate, choices) ||
+    Number(isNew(a)) - Number(isNew(b));
+  const [winner, loser] = order > 0 ? [a, b] : [b, a];
+  const isPutBack = isNew(loser) && loser.before?.fingerprint === winner.certificate.fingerprint;
+  return { order, isPutBack };
+}
+
 /** Decides on the host that leads the exchange. `there` is null while the peer is away. */
 export function decideBundle(
   here: BundleState,
   there: BundleState | null,
   facts: ExchangeFacts,
 ): BundleDecision {
-  if (there?.digest === here.digest) return { kind: "same" };
+  const decision = decideWay(here, there, facts);
+  if (decision.kind !== "send" && decision.kind !== "same" && decision.kind !== "fetch")
+    return decision;
+  const [source, target] = decision.kind === "fetch" && there ? [there, here] : [here, there];
+  const doubt = explainUnverified(source.trial, findFormer(source, target));
+  if (doubt === "") return decision;
+  // A renewal that is held back expires, and a single server would have loaded it.
+  const isChecked = facts.cause === "command" && decision.kind !== "fetch" && !source.isAutomatic;
+  const isRefused = isChecked && !facts.isForced;
+  return isRefused ? { kind: "refuse", reason: doubt + IF_INTENDED } : { ...decision, doubt };
+}
+
+/** The certificate that clients have got so far in the place of that of `source`. */
+export function findFormer(source: BundleState, target: BundleState | null) {
+  const isOther = target?.problem === "" && target.digest !== source.digest;
+  return (isOther ? target.certificate : null) ?? source.before;
+}
+
+function decideWay(
+  here: BundleState,
+  there: BundleState | null,
+  facts: ExchangeFacts,
+): BundleDecision {
+  if (there?.digest === here.digest) {
+    if (facts.cause !== "command" || here.problem === "") return { kind: "same" };
+    // Another tool has brought bad files to both hosts. Those that never worked may be unused.
+    return { kind: here.before === null ? "warn" : "refuse", reason: here.problem };
+  }
   if (facts.cause === "command") return decideCommanded(here, there, facts);
   const isFit = (one: BundleState): boolean =>
     one.isPublished && one.problem === "" && !isSetBack(one, facts);
   if (there === null) return { kind: !isFit(here) ? "leave" : isNew(here) ? "send" : "same" };
+  const { order, isPutBack } = compareBundles(here, there, facts);
   // Both hosts may lead at once, so a tie must not depend on the side.
-  const wins = (compareBundles(here, there, facts) || compareText(here.digest, there.digest)) > 0;
+  const wins = (order || compareText(here.digest, there.digest)) > 0;
   const [winner, loser] = wins ? [here, there] : [there, here];
   // An operator may be about to deploy the older one. Only a further renewal overrules that.
-  const isHeld =
-    isSetBack(loser, facts) && loser.before?.fingerprint === winner.certificate?.fingerprint;
+  const isHeld = isPutBack || isRefusedByClock(winner, loser, facts);
   return { kind: !isFit(winner) || isHeld ? "leave" : wins ? "send" : "fetch" };
 }
 
@@ -71,71 +123,65 @@ function decideCommanded(
   facts: ExchangeFacts,
 ): BundleDecision {
   const { certificate, problem } = here;
-  const isBehind = there !== null && compareBundles(here, there, facts) < 0 && !facts.allowsOlder;
+  const isBehind =
+    there !== null && compareBundles(here, there, facts).order < 0 && !facts.allowsOlder;
   if (
     isBehind &&
     there.isPublished &&
     !isSetBack(here, facts) &&
+    !isRefusedByClock(there, here, facts) &&
     (here.isPublished || !isNew(here))
   )
     return { kind: "fetch" };
   if (certificate === null || problem !== "") return { kind: "refuse", reason: problem };
   if (isBehind && !isNew(here))
     return { kind: "warn", reason: "the other host has a later one; deploy it from there" };
-  const former = (there?.problem === "" ? there.certificate : null) ?? here.before;
+  const former = findFormer(here, there);
   if (former?.fingerprint === certificate.fingerprint) return { kind: "send" };
   const reason = facts.isForced ? "" : explainUnfit(certificate, former, facts);
   if (reason !== "") return { kind: "refuse", reason };
-  const order = former === null ? 1 : compareCertificates(certificate, former, facts);
+  const order = former === null ? 1 : compareCertificates(certificate, former, facts.choices);
   if (former === null || order > 0) return { kind: "send" };
-  if (order === 0 || facts.allowsOlder) return { kind: "send", over: former };
+  // Replacing one that clients refuse needs no option.
+  if (order === 0 || facts.allowsOlder || !isValidAt(former, facts.nowMs))
+    return { kind: "send", over: former };
   return {
     kind: "refuse",
     reason: `it would replace a later or chosen one (${former.about}); if intended, add --older`,
   };
 }
 
-/** Why clients would refuse a certificate in the place of the former one; "": they would not. */
-export function explainUnfit(
-  next: NamedCertificate,
-  former: NamedCertificate | null,
-  { nowMs, sites }: Pick<ExchangeFacts, "nowMs" | "sites">,
-): string {
-  if (!isValidAt(next, nowMs)) return `it is not valid now (${next.about})`;
-  const served = sites.filter((site) => covers(former?.names ?? [], site));
-  // HAProxy and default servers name no sites, so each former name may be in use.
-  const needed = served.length > 0 ? served : (former?.names ?? []);
-  const lost = needed.find((name) => !covers(next.names, name));
-  return lost === undefined
-    ? ""
-    : `it is not for ${lost} (${next.about}); if intended, add --force`;
-}
-
-/** A wildcard stands for exactly one label (RFC 9525, section 6.3). */
-export function covers(names: readonly string[], site: string): boolean {
-  const name = site.toLowerCase();
-  return names.includes(name) || names.includes(name.replace(/^[^.]+/, "*"));
-}
-
-function compareBundles(a: BundleState, b: BundleState, facts: ExchangeFacts): number {
+function compareBundles(a: BundleState, b: BundleState, { choices }: ExchangeFacts) {
   const sound = Number(a.problem === "") - Number(b.problem === "");
-  if (sound !== 0 || a.certificate === null || b.certificate === null) return sound;
+  if (sound !== 0 || a.certificate === null || b.certificate === null)
+    return { order: sound, isPutBack: false };
   // A deployment copies only those files of a lineage that the server reads.
-  if (a.certificate.fingerprint === b.certificate.fingerprint)
-    return a.fileCount - b.fileCount || Number(a.isPublished) - Number(b.isPublished);
-  return (
-    compareCertificates(a.certificate, b.certificate, facts) || Number(isNew(a)) - Number(isNew(b))
+  if (a.certificate.fingerprint === b.certificate.fingerprint) {
+    const order = a.fileCount - b.fileCount || Number(a.isPublished) - Number(b.isPublished);
+    return { order, isPutBack: false };
+  }
+  return chooseCertificate(
+    { certificate: a.certificate, before: a.before },
+    { certificate: b.certificate, before: b.before },
+    choices,
   );
 }
 
-/** True if the certificate was replaced since its last deployment. */
-export function isNew({ certificate, before }: BundleState): boolean {
-  return certificate !== null && certificate.fingerprint !== before?.fingerprint;
+/** Then neither is copied. This host's clock may be wrong, so the other decides for itself. */
+function isRefusedByClock(winner: BundleState, loser: BundleState, { nowMs }: ExchangeFacts) {
+  const isValid = ({ certificate, problem }: BundleState): boolean =>
+    certificate !== null && problem === "" && isValidAt(certificate, nowMs);
+  return !isValid(winner) && isValid(loser);
 }
 
-function isSetBack({ certificate, before }: BundleState, facts: ExchangeFacts): boolean {
+/** True if the certificate was replaced since its last deployment. */
+export function isNew(one: Pick<Rival, "before"> & { certificate: DatedCertificate | null }) {
+  return one.certificate !== null && one.certificate.fingerprint !== one.before?.fingerprint;
+}
+
+function isSetBack({ certificate, before }: BundleState, { choices }: ExchangeFacts): boolean {
   return (
-    certificate !== null && before !== null && compareCertificates(certificate, before, facts) < 0
+    certificate !== null && before !== null && compareCertificates(certificate, before, choices) < 0
   );
 }
 
@@ -158,7 +204,12 @@ export function decideSettings(here: SettingsState, there: SettingsState) {
     const having = able.filter(({ now }) => now[path] !== undefined);
     const isLost = having.length < 2 && !path.includes("/renewal-hooks/");
     if (able.length < 2 || isLost) return having[0];
-    return able.find(({ now, before }) => now[path] !== before[path]);
+    // Each host has its own record, which may be older than the other's.
+    const unchanged = able.filter(({ now, before }) => now[path] === before[path]);
+    if (unchanged.length === 2) return undefined;
+    const bases = unchanged.map(({ now }) => now[path]);
+    const states = { here: here.now[path], there: there.now[path], bases };
+    return whoChanged(states, Object.is) === "there" ? there : here;
   };
   const differing = Object.keys({ ...here.now, ...there.now }).filter(
     (path) => here.now[path] !== there.now[path],

@@ -7,6 +7,7 @@ import {
   type ResourceId,
   renderResourceAgentName,
 } from "../model/index.ts";
+import type { DeployedServer } from "./deploy-protocol.ts";
 
 /** The file in the folder of revisions that has the `CertificateDuties`. */
 export const CERTIFICATE_DUTIES = "certificate-duties.json";
@@ -62,14 +63,20 @@ export interface CertificateDuties {
   /** Lineages that came from the peer. They are paused here if no server uses them. */
   readonly brought: readonly string[];
   readonly unused: readonly string[];
+  /** Lineages that need no address, and that this host has renewed. Absent in release 0.5.0. */
+  readonly renewedByDns?: readonly string[];
   /** The stamps of the files whose change calls for an exchange. */
   readonly watched: Readonly<Record<string, string | null>>;
   /** The bundles that the peer has missed, with the digests that were deployed. */
   readonly owed: Readonly<Record<string, string>>;
   /** True: a reload was held back or a step was interrupted, so the exchange has to be repeated. */
   readonly isUnfinished: boolean;
-  /** For the status. */
-  readonly troubles: readonly { readonly text: string; readonly fix: string }[];
+  /** For the status. `isNotice`: nothing is left to deploy, but an operator should know of it. */
+  readonly troubles: readonly {
+    readonly text: string;
+    readonly fix: string;
+    readonly isNotice?: true;
+  }[];
 }
 
 /** The duties of a host that has never exchanged certificates. */
@@ -91,14 +98,20 @@ export function listCertificateServers(cib: Cib) {
   });
 }
 
-/** The lineages that a host must not renew now. Without addresses, a running server decides. */
+/**
+ * The lineages that a host must not renew now: those that the other host serves and can renew.
+ * Without addresses, a running server decides who serves.
+ */
 export function listPaused(
-  { adopted, unused }: CertificateDuties,
+  { adopted, unused, renewedByDns = [] }: CertificateDuties,
   node: NodeName,
-  servers: readonly Readonly<Record<"addresses" | "holders" | "runsOn", readonly string[]>>[],
+  servers: readonly Pick<DeployedServer, "addresses" | "holders" | "runsOn" | "peerCannotRenew">[],
 ): readonly string[] {
-  const serves = servers.some(({ addresses, holders, runsOn }) =>
-    (addresses.length > 0 ? holders : runsOn).includes(node),
+  const renews = servers.some(
+    ({ addresses, holders, runsOn, peerCannotRenew }) =>
+      peerCannotRenew || (addresses.length > 0 ? holders : runsOn).includes(node),
   );
-  return serves || servers.length === 0 ? unused : [...adopted, ...unused];
+  if (renews || servers.length === 0) return unused;
+  const free = new Set(renewedByDns);
+  return [...adopted.filter((name) => !free.has(name)), ...unused];
 }

@@ -40,6 +40,8 @@ export interface DeployedServer {
   readonly ignored: readonly string[];
   /** True: an edit of the other host stops a deployment; see the meta attribute `protect-edits`. */
   readonly protectsEdits?: boolean;
+  /** True if the peer has last reported that its certbot cannot renew. */
+  readonly peerCannotRenew?: boolean;
   /** The folders at which the cluster mounts file systems. */
   readonly clusterMounts?: readonly string[];
 }

@@ -28,6 +28,7 @@ export type StopCode =
   | "diskFull"
   | "failed"
   | "testFailed"
+  | "badCertificate"
   | "loadFailed"
   | "cannotLeave"
   | "noName"

@@ -348,6 +348,7 @@ export {
   type Inspection,
   type Malfunction,
   type NicFacts,
+  type PresentedCertificates,
   type ResourceInspection,
   type ResourceNote,
   renderBytes,

@@ -93,14 +93,15 @@ export async function inspectResource(
 
 async function findOld(
   agent: ResourceAgent,
-  { context, unread }: Look,
+  { context, unread, pass }: Look,
   facts: readonly ComparedFact[],
   listedAtWallMs: number,
 ) {
   const loaded = (await agent.describeLoaded?.(context)) ?? null;
   if (loaded === null) return { findings: [] };
   const listListeners = async () => (await agent.describeServed?.(context))?.listeners ?? [];
-  return unread.find({ resource: context.resource, loaded, facts, listedAtWallMs, listListeners });
+  const running = { resource: context.resource, loaded, facts, listedAtWallMs, listListeners };
+  return unread.find({ ...running, isAsked: pass === 0 });
 }
 
 /** Somebody may have started it by hand, or added its address: a failover would collide with it. */

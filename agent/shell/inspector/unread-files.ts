@@ -5,13 +5,12 @@ import { isIP } from "node:net";
 import type { Obstacle, Validity } from "../../../base/index.ts";
 import type { LoadedServer, ServedListener } from "../../../resource-agents/contract.ts";
 import { checkDates, readCertificates } from "../../../resource-agents/host-checks/index.ts";
-import { readServedCertificate } from "../../../resource-agents/web-checks/index.ts";
 import type { ComparedFact, ResourceInspection } from "../../core/model/index.ts";
 import { renderLocalTime } from "../clock.ts";
+import { askListener, PresentedNames } from "./presented-certificates.ts";
 
 /** The kernel counts the age of a process in coarse steps. */
 const AGE_ERROR_MS = 50;
-const HANDSHAKE_MS = 2000;
 /** Most certificates and listeners that are asked in one inspection. */
 const ASKED_MAX = 4;
 const READ_KINDS: readonly ComparedFact["kind"][] = ["file", "certificate", "key"];
@@ -26,9 +25,11 @@ export interface Running {
   /** When the listing of the facts began. */
   readonly listedAtWallMs: number;
   readonly listListeners: () => Promise<readonly ServedListener[]>;
+  /** True if somebody has asked for this inspection. */
+  readonly isAsked?: boolean;
 }
 
-type Found = Pick<ResourceInspection, "findings" | "servedUntil">;
+type Found = Pick<ResourceInspection, "findings" | "servedUntil" | "presented">;
 
 /** The digests of what a server has read, by kind and name. */
 interface Read {
@@ -39,6 +40,7 @@ interface Read {
 /** Remembers what each server has read, so that a file that was only touched does not count. */
 export class UnreadFiles {
   readonly #read = new Map<string, Read>();
+  readonly #presented = new PresentedNames();
 
   async find(running: Running): Promise<Found> {
     const { resource, loaded } = running;
@@ -60,7 +62,15 @@ export class UnreadFiles {
       findings.push({ severity: "warns", code: "program-replaced", problem, remedy });
     }
     const servedUntil = served.map(({ file, validToMs }) => ({ file, untilMs: validToMs }));
-    return served.length === 0 ? { findings } : { findings, servedUntil };
+    if (served.length > 0) return { findings, servedUntil };
+    // Unread files explain whatever it presents.
+    const presented = unread.length === 0 ? await this.#askPresented(running) : {};
+    return Object.keys(presented).length === 0 ? { findings } : { findings, presented };
+  }
+
+  async #askPresented({ resource, loaded, facts, listListeners, isAsked = false }: Running) {
+    const [{ generation }, listeners] = [loaded, await listListeners()];
+    return this.#presented.find({ resource, generation, facts, listeners, isAsked });
   }
 
   async #listUnread(running: Running): Promise<readonly string[]> {
@@ -137,12 +147,9 @@ async function askServed({ facts, listListeners }: Running, unread: readonly str
 }
 
 /** The validity of the certificate that this host's listener has for a site, if it has one. */
-async function shakeHands({ host, port }: ServedListener, site: string): Promise<Validity[]> {
-  const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
+async function shakeHands(listener: ServedListener, site: string): Promise<Validity[]> {
   const name = isIP(site) === 0 ? site : "";
-  // From the listener's own address: on the standby a virtual one would lead to the other host.
-  const place = { host: ip, port, localAddress: ip };
-  const served = await readServedCertificate(place, name, HANDSHAKE_MS);
+  const served = await askListener(listener, site);
   const isOther = served === undefined || (name !== "" && served.checkHost(name) === undefined);
   return isOther
     ? []

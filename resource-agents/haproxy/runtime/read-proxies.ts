@@ -81,8 +81,11 @@ function isRestored({ config, configured }: RunningHaproxy, name: string): boole
 /** Finds servers that were added, deleted, enabled or given another address. */
 export function compareServers(server: RunningHaproxy, all: readonly ServerRow[]): Reading {
   const { config, configured, loaded } = server;
-  // The names of the server's internal proxies are in angle brackets.
-  const rows = all.filter(({ backend }) => !backend.startsWith("<"));
+  // The server's internal proxies have angle brackets. Up to 2.4 it also lists its master's.
+  const rows = all.filter(
+    ({ backend, name }) =>
+      !backend.startsWith("<") && (backend !== "MASTER" || configured.servers.has(name)),
+  );
   const running = new Set(rows.flatMap(({ name, backend }) => [name, backend]));
   // A disabled backend is not listed at all.
   const deleted = [...configured.servers.keys()].filter(

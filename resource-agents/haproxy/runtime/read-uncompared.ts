@@ -1,9 +1,6 @@
-/** State that a reload of HAProxy drops, and that is not compared: stick tables, certificates. */
-import { X509Certificate } from "node:crypto";
+/** The stick tables that a reload of HAProxy empties. They are not compared between the hosts. */
 import type { RuntimeItem } from "../../../base/index.ts";
-import { isTouched, readText } from "../../host-checks/index.ts";
 import { askEach } from "../ask-haproxy.ts";
-import { escapeWord } from "./pattern-lists.ts";
 import type { RunningHaproxy } from "./read-patterns.ts";
 
 /** The stick tables without peers that have entries, or may have some. */
@@ -19,32 +16,4 @@ export async function listFilledTables(server: RunningHaproxy): Promise<readonly
     state: lines ? "automatic" : "unknown",
     digest: "",
   }));
-}
-
-/** The certificates that `commit ssl cert` has replaced while their files stayed as they were. */
-export async function listReplacedCertificates(
-  server: RunningHaproxy,
-): Promise<readonly RuntimeItem[]> {
-  if (server.config.certificates.length === 0) return [];
-  const [listed] = await askEach(server, ["show ssl cert"]);
-  const paths = (listed ?? []).filter(
-    (line) => line.startsWith("/") && !isTouched(server.loaded, line),
-  );
-  const answers = await askEach(
-    server,
-    paths.map((path) => `show ssl cert ${escapeWord(path)}`),
-  );
-  return paths.flatMap((name, at) => {
-    const [, digest] = /^SHA1 FingerPrint: (\w+)/m.exec(answers[at]?.join("\n") ?? "") ?? [];
-    if (digest === undefined || digest === readFingerprint(name)) return [];
-    return { name, label: `certificate ${name}`, state: "changed", digest };
-  });
-}
-
-function readFingerprint(path: string): string {
-  try {
-    return new X509Certificate(readText(path)).fingerprint.replaceAll(":", "");
-  } catch {
-    return ""; // `new ssl cert` needs no file.
-  }
 }

@@ -16,7 +16,12 @@ import {
   compareWeights,
   parseServerRows,
 } from "./read-proxies.ts";
-import { listFilledTables, listReplacedCertificates } from "./read-uncompared.ts";
+import { listFilledTables } from "./read-uncompared.ts";
+import {
+  commitCertificates,
+  listCommittedFiles,
+  listReplacedCertificates,
+} from "./running-certificates.ts";
 import { digestEntries, judgeReadings } from "./runtime-history.ts";
 
 /** The same agent with `runtime`, and with a `describeLoaded` that knows of saved changes. */
@@ -49,6 +54,7 @@ export function withRuntime(agent: ResourceAgent): ResourceAgent {
       ),
       readEntries: ifRunning(readEntries, null),
       writeEntries: ifRunning(writeEntries, "haproxy is not running"),
+      commitCertificates: ifRunning(commitCertificates, "haproxy is not running"),
       findShutdownTimeout: ifRunning(async ({ config }) => {
         const directive = "hard-stop-after";
         const ms = parseServerTimeMs(config.global(directive) ?? "", "ms");
@@ -91,13 +97,13 @@ function listUnreadable(server: RunningHaproxy): readonly RuntimeItem[] {
   return [{ name: "all", label, state: "unknown", digest: "" }];
 }
 
-/** An edited map needs no reload if the same change was made through the socket. */
+/** An edited map or certificate needs no reload if the same change was made through the socket. */
 async function withFilesInForce(server: RunningHaproxy): Promise<LoadedServer | null> {
   const { loaded, config } = server;
   const touched = config.namedFiles.filter((path) => isTouched(loaded, path));
-  if (touched.length === 0) return loaded;
-  const lists = (await readLists(server, (path) => touched.includes(path))) ?? [];
-  const inForce: string[] = [];
+  const inForce = [...(await listCommittedFiles(server))];
+  const isWanted = (path: string): boolean => touched.includes(path);
+  const lists = (touched.length > 0 && (await readLists(server, isWanted))) || [];
   let items: readonly RuntimeItem[] | undefined;
   for (const { kind, path, entries } of lists) {
     if (entries === null) continue;

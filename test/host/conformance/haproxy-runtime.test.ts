@@ -5,7 +5,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { HAPROXY_AGENT } from "../../../resource-agents/haproxy/index.ts";
-import { findReloadLosses } from "../../../resource-agents/reload-losses.ts";
+import { findReloadLosses, keepRuntime } from "../../../resource-agents/reload-losses.ts";
 import { askSocket } from "../../../resource-agents/web-checks/index.ts";
 import { untilTrue } from "../../lab/pair/pair.ts";
 import { exampleQueryContext } from "../../support/query-context.ts";
@@ -120,6 +120,25 @@ suite("the runtime state of a real haproxy", function () {
     await tell(`set ssl cert FOLDER/site.pem <<\n${newPem()}`);
     await tell("commit ssl cert FOLDER/site.pem");
     assert.deepEqual(await losses(), ["runtime site.pem"]);
+  });
+
+  test("a new certificate is loaded through the socket, and costs no runtime change", async () => {
+    await tell("add acl FOLDER/banned.acl worse");
+    await edit("site.pem", () => `a comment\r\n\r\n${newPem().replaceAll("\n", "\r\n")}`);
+    assert.deepEqual(await losses(), ["edit site.pem", "runtime banned.acl"]);
+    assert.equal(await runtime?.commitCertificates?.(context(), [at("site.pem")]), 1);
+    assert.deepEqual(await losses(), ["runtime banned.acl"]);
+  });
+
+  test("a reload for a certificate keeps the runtime changes that can be copied", async () => {
+    await tell("add acl FOLDER/banned.acl worse; set weight app/a 0");
+    const { lost } = await keepRuntime(
+      HAPROXY_AGENT,
+      context,
+      [at("banned.acl"), "weights"],
+      reload,
+    );
+    assert.deepEqual([lost, await losses()], [[], ["runtime banned.acl", "runtime weights"]]);
   });
 
   test("maintenance and weights in the state file are restored, and are no loss", async () => {

@@ -405,6 +405,23 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
       { isStray: true },
     ),
   ],
+  "a certificate that only one server has, and a deleted one that still renews": [
+    inspected("here", {}, { presented: { "shop.test": "", "blog.test": "" } }),
+    inspected(
+      "there",
+      {},
+      {
+        presented: { "shop.test": "1f2e3d4c shop.test, valid until 2027-04-01", "new.test": "0" },
+        notes: [
+          {
+            kind: "certificate-notice",
+            text: "mail.test was deleted on ip1, and still renews here: /etc/exim.conf uses it",
+            fix: "",
+          },
+        ],
+      },
+    ),
+  ],
   "edits that deployments have stopped": [
     inspected("there", {}, { notes: noteDrafts("webserver", DRAFTS, true) }),
   ],

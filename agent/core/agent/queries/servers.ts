@@ -74,6 +74,9 @@ export function describeDeployed(
       "protect-edits",
       readProperty(properties, "protect-edits"),
     ),
+    peerCannotRenew: (state.inspections.there?.inspection.resources ?? []).some(({ notes }) =>
+      notes?.some(({ kind }) => kind === "renewal-broken"),
+    ),
     clusterMounts: listClusterMounts(listPrimitivesFor(view)),
     ignored: splitDriftEntries(readProperty(properties, "drift-ignore")),
   };

@@ -1,6 +1,6 @@
 /** Findings about the configuration. */
 
-import { HIDDEN, shownCommands } from "../../../../base/index.ts";
+import { HIDDEN, shownCommands, sortedText } from "../../../../base/index.ts";
 import { findMonitoring, type Monitoring } from "../../configuration/index.ts";
 import { copyCommand } from "../../inspection/index.ts";
 import {
@@ -223,6 +223,27 @@ function tell(id: ResourceId, monitoring: Monitoring): readonly Finding[] {
   ];
 }
 
+/** A name for which the servers present different certificates, although their files may not. */
+export function explainPresented(state: AgentState): readonly Finding[] {
+  const { here, there } = state.inspections;
+  const { local, peer } = state.identity;
+  const others = hasPeer(state) ? (there?.inspection.resources ?? []) : [];
+  return (here?.inspection.resources ?? []).flatMap(({ resource, presented: own = {} }) => {
+    const theirs = others.find((one) => one.resource === resource)?.presented ?? {};
+    const [site, ...more] = sortedText(Object.keys(own)).filter(
+      (name) => Object.hasOwn(theirs, name) && theirs[name] !== own[name],
+    );
+    if (site === undefined) return [];
+    const names = more.length > 0 ? `${site} and ${more.length} more` : site;
+    const summary = `${resource} presents different certificates for ${names}`;
+    const [first, second] = [own[site], theirs[site]].map((one) => one || "that of its file");
+    const sides = `${local.name} has ${first}, and ${peer.name} has ${second}`;
+    const advice = 'Write the right one to its file, and run "lbctl certificate deploy" there';
+    const text = `${summary}: ${sides}. ${advice}`;
+    return [findingOf("certificate-differs", { resource, summary, text })];
+  });
+}
+
 /** Findings for what people have left on servers: stopped edits, and backends in maintenance. */
 export function explainNotes(state: AgentState): readonly Finding[] {
   const { inspections, identity, cib } = state;
@@ -250,6 +271,12 @@ export function explainNotes(state: AgentState): readonly Finding[] {
               text: `${summary}: ${text}`,
               fix: fix && `on ${node}: ${fix}`,
             };
+            return [findingOf(code, { node, resource, ...details })];
+          }
+          if (code === "certificate-notice") {
+            const summary = `a certificate on ${node} needs attention`;
+            const advice = 'The next "lbctl certificate deploy" ends this warning';
+            const details = { summary, text: `${summary}: ${text}. ${advice}` };
             return [findingOf(code, { node, resource, ...details })];
           }
           if (code === "backend-refused") {

@@ -36,6 +36,7 @@ import { explainUnconfirmed } from "../queries/unconfirmed.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import {
   explainNotes,
+  explainPresented,
   explainRefused,
   explainSetAside,
   isPeerRefused,
@@ -344,6 +345,7 @@ function explainFiles(state: AgentState): readonly Finding[] {
     ...explainUnconfirmed(state),
     ...explainSetAside(state),
     ...explainNotes(state),
+    ...explainPresented(state),
     ...explainRuntime(state),
     ...explainSelinux(state),
   ];

@@ -66,6 +66,8 @@ const STAKES = {
   "edit-refused": "failover",
   "renewal-broken": "failover",
   "certificate-pending": "failover",
+  "certificate-notice": "failover",
+  "certificate-differs": "failover",
   "link-down": "failover",
   "runtime-differs": "failover",
   "service-degraded": "nothing",

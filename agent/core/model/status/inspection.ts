@@ -43,6 +43,12 @@ export interface ServedCertificate {
   readonly untilMs: number;
 }
 
+/**
+ * For each host name that was asked for, the certificate that the server has presented: its
+ * fingerprint and dates, or "" for one of the server's files.
+ */
+export type PresentedCertificates = Readonly<Record<string, string>>;
+
 /** Something that a person has left on a server, and that does not keep it from starting. */
 export interface ResourceNote {
   readonly kind:
@@ -51,7 +57,8 @@ export interface ResourceNote {
     | "backend-maintenance"
     | "backend-refused"
     | "renewal-broken"
-    | "certificate-pending";
+    | "certificate-pending"
+    | "certificate-notice";
   readonly text: string;
   readonly fix: string;
 }
@@ -67,6 +74,7 @@ export interface ResourceInspection {
   readonly hasSite?: boolean;
   /** Certificate files in whose place the server still serves one that expires sooner. */
   readonly servedUntil?: readonly ServedCertificate[];
+  readonly presented?: PresentedCertificates;
   /** Empty: the server does not run there. Absent: it has no such state, or an older release. */
   readonly runtime?: readonly RuntimeItem[];
   readonly notes?: readonly ResourceNote[];

@@ -94,8 +94,8 @@ async function withCertbot(hosts: Hosts, balancer: Balancer, work: (run: Run) =>
       ${lines}\n${makeDue(NAME)}`,
     );
     const init = await must(hosts, ip1, INIT);
-    const hidden = "mv /usr/bin/certbot /root; lbctl join -; mv /root/certbot /usr/bin";
-    assert.match((await type(hosts, ip2, hidden, secretOf(init))).said, /Error: .*lacks certbot/);
+    const hidden = "mv /usr/bin/certbot /root; lbctl join - --plan; mv /root/certbot /usr/bin";
+    assert.match((await type(hosts, ip2, hidden, secretOf(init))).said, /lacks certbot, so only/);
     const join = await must(hosts, ip2, "lbctl join -", secretOf(init));
     for (const { said } of [init, join]) assert.match(said, /adopt certbot.*shop\.example/s);
     assert.ok(join.said.includes(READY), "the verdict");

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createSecureContext, createServer } from "node:tls";
+import { suite, test } from "mocha";
+import { issueCertificate } from "../../../test/support/site/issue-certificate.ts";
+import { SiteFolder } from "../../../test/support/site/site-folder.ts";
+import { PresentedNames } from "./presented-certificates.ts";
+
+suite("the certificates that a server presents", () => {
+  test("names take turns and then rest, and one that is in no file is described", async () => {
+    const [filed, other] = [issueCertificate("filed.test"), issueCertificate("other.test")];
+    const folder = new SiteFolder();
+    folder.put({ "filed.pem": filed.pem });
+    let count = 0;
+    const server = createServer({
+      SNICallback: (name, done) => {
+        const { pem: cert, key } = name === "0.test" ? other : filed;
+        count += 1;
+        done(null, createSecureContext({ cert, key }));
+      },
+    }).listen(0, "127.0.0.1");
+    try {
+      await once(server, "listening");
+      const pages = [0, 1, 2, 3, 4, 5].map((at) => ({ site: `${at}.test`, path: "/" }));
+      const { port } = Object(server.address());
+      const names = new PresentedNames();
+      const find = () =>
+        names.find({
+          ...{ resource: "web", generation: "1", isAsked: false },
+          facts: [{ kind: "certificate", name: folder.at("filed.pem"), value: "1" }],
+          listeners: [{ host: "*", port, speaks: "https", pages }],
+        });
+      assert.equal(Object.keys(await find()).length, 4);
+      await find();
+      const { "0.test": unfiled = "", ...rest } = await find();
+      assert.deepEqual([count, Object.values(rest)], [6, ["", "", "", "", ""]]);
+      assert.match(unfiled, /^[0-9a-f]{8} other\.test, valid from/);
+    } finally {
+      server.close();
+      folder.remove();
+    }
+  });
+});
