@@ -76,6 +76,8 @@ suite("a deployment of certificates", () => {
   test("refuses bad files that another tool has brought to both hosts", () => {
     const bad = has(90, 50, { problem: "joined" });
     assert.equal(decideBundle(bad, bad, FACTS).kind, "refuse");
+    const unused = has(50, 50, { problem: "key" });
+    assert.equal(decideBundle(unused, unused, FACTS).kind, "warn");
   });
 
   const trial = { failure: "", isTrusted: false, defect: "", issuers: ["CN=first"] };

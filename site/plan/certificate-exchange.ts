@@ -101,8 +101,9 @@ function decideWay(
 ): BundleDecision {
   if (there?.digest === here.digest) {
     if (facts.cause !== "command" || here.problem === "") return { kind: "same" };
-    // Another tool has brought bad files to both hosts. Those that never worked may be unused.
-    return { kind: here.before === null ? "warn" : "refuse", reason: here.problem };
+    // Another tool has brought bad files to both hosts. Old ones may be unused, and stop nothing.
+    const isReplaced = here.before !== null && (here.certificate === null || isNew(here));
+    return { kind: isReplaced ? "refuse" : "warn", reason: here.problem };
   }
   if (facts.cause === "command") return decideCommanded(here, there, facts);
   const isFit = (one: BundleState): boolean =>
