@@ -1,4 +1,5 @@
 /** Says beforehand which runtime changes a stop or a reload of a server will drop. */
+import type { ShownPlan } from "../../agent/core/deployment/index.ts";
 import { compareRuntime } from "../../agent/core/inspection/index.ts";
 import { type ClusterStatus, RUNTIME_FILE, withoutNumber } from "../../agent/core/model/index.ts";
 import { findServer, groupBy, type RuntimeItem, visibleLine } from "../../base/index.ts";
@@ -40,11 +41,14 @@ export async function warnOfStop(agent: AgentClient, nodes: readonly string[]) {
 /** The warnings before a server is reloaded or restarted on both nodes. */
 export async function warnOfReload(
   agent: AgentClient,
-  { resource, needsRestart }: { readonly resource: string; readonly needsRestart: boolean },
+  plan: Pick<ShownPlan, "resource" | "needsRestart" | "isOfCertificates">,
 ) {
+  const { resource, needsRestart, isOfCertificates } = plan;
   const all = await readRuntime(agent, await agent.getStatus());
   const own = all.filter((one) => one.resource === withoutNumber(resource));
-  return describeReloadLosses(own, needsRestart);
+  const lines = describeReloadLosses(own, needsRestart);
+  if (lines.length === 0 || needsRestart || !isOfCertificates) return lines;
+  return ["HAProxy takes the certificate without a reload. Only if its socket refuses:", ...lines];
 }
 
 /** One line for each server with changes that no remaining node has. */

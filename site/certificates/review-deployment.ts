@@ -54,9 +54,9 @@ export async function reviewCertificates(
 }
 
 function findChanged({ paths: all, next, bases, unread }: Reviewed) {
-  const changes = bases.flatMap((base) => listChanges(base, next).map(({ path }) => path));
-  const changed = new Set([...changes, ...unread]);
   const paths = all.filter(({ role }) => role === "certificate" || role === "key");
+  const changes = paths.length === 0 ? [] : bases.flatMap((base) => listChanges(base, next));
+  const changed = new Set([...changes.map(({ path }) => path), ...unread]);
   const isChanged = (path: string): boolean => namesOf(path).some((one) => changed.has(one));
   const certificates = [...new Set(paths.map(({ path }) => path).filter(isChanged))];
   return { paths, changed, certificates, isChanged };

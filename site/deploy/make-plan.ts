@@ -18,7 +18,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
-import { reviewCertificates } from "../certificates/review-deployment.ts";
+import { listLoneCertificates, reviewCertificates } from "../certificates/review-deployment.ts";
 import { checkFiles } from "../files/put-files.ts";
 import { isRestartDue, readText } from "../files/read-changes.ts";
 import { openClosedTest, realOf } from "../files/real-paths.ts";
@@ -104,6 +104,7 @@ export async function makePlan(host: Host, request: DeployRequest) {
     ...showPlan(plan, cluster),
     ...showChanges(store, found, request.isFull === true),
     ...(newRoots.length > 0 && { newRoots }),
+    ...(listLoneCertificates(await toReviewed(found)).length > 0 && { isOfCertificates: true }),
     replaced: current ? replaced.slice(0, NAMED_MAX) : [],
     owned: owned.slice(0, NAMED_MAX),
     unread: isEqual ? unread.slice(0, NAMED_MAX) : [],
@@ -349,12 +350,18 @@ async function check(host: Host, plan: Plan, given: Found & Pick<ShownPlan, "unr
 
 /** A rollback brings files that have served, and so does a first copy of loaded ones. */
 async function listBadCertificates(host: Host, found: Found): Promise<readonly DeployStop[]> {
-  const { server, here, there, read, restored, lists } = found;
-  const unread = here.unread?.paths ?? [];
-  if (restored !== undefined || (lists[0].inForce === 0 && unread.length === 0)) return [];
-  const paths = (await server.readSource()).paths ?? [];
-  const bases = [there.files, here.files, found.inForce].filter(Boolean).map((one) => read(one));
-  return reviewCertificates(host, { paths, next: read(found.files), bases, unread });
+  const isLoadedCopy = found.lists[0].inForce === 0 && !found.here.unread?.paths.length;
+  if (found.restored !== undefined || isLoadedCopy) return [];
+  return reviewCertificates(host, await toReviewed(found));
+}
+
+async function toReviewed({ server, here, there, read, files, inForce }: Found) {
+  return {
+    paths: (await server.readSource()).paths ?? [],
+    next: read(files),
+    bases: [there.files, here.files, inForce].filter(Boolean).map((one) => read(one)),
+    unread: here.unread?.paths ?? [],
+  };
 }
 
 /** True for a first copy whose files both servers have loaded: it only has to be recorded. */

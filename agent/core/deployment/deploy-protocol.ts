@@ -158,6 +158,8 @@ export interface ShownPlan {
   /** The rollback that has withdrawn the files which this one brings; 0: none. */
   readonly withdrawnBy: number;
   readonly needsRestart: boolean;
+  /** True: only certificates change, which HAProxy takes without a reload where it can. */
+  readonly isOfCertificates?: boolean;
   /** How an address leaves its host on the way; `stop`: it has no `allow-migrate`. */
   readonly move: "none" | "handover" | "stop";
   /** False: the first host runs no server on which the revision could be tried. */

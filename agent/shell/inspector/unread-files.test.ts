@@ -40,6 +40,21 @@ suite("a server that is older than", () => {
     return (await unread.find(running)).findings.map(({ code }) => code);
   }
 
+  test("a certificate that it has got through its socket: no finding", async () => {
+    const find = async (value: string, readAtOnce: readonly string[]) => {
+      const times = { atWallMs: Date.now() + 1000, startedAtWallMs: 1 };
+      const { findings } = await unread.find({
+        resource: "web",
+        loaded: { pid: 0, generation: "1", readAtOnce, readAtStart: [], ...times },
+        facts: [{ kind: "certificate", name, value }],
+        listedAtWallMs: Date.now() + 1000,
+        listListeners: async () => [],
+      });
+      return findings;
+    };
+    assert.deepEqual([await find("a", []), await find("b", [name])], [[], []]);
+  });
+
   test("a file is named, unless the server reads it for each request", async () => {
     assert.deepEqual(await codes("a"), ["files-unread"]);
     assert.deepEqual(await codes("a", { readAtOnce: [name] }), []);

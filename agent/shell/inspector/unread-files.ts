@@ -78,8 +78,9 @@ export class UnreadFiles {
     const values = keepValues(this.#read.get(resource), loaded);
     this.#read.set(resource, { loaded, values });
     const unread = new Set<string>();
-    // A map joins these files when the socket has brought the server up to date.
-    for (const name of loaded.readAtOnce) values.delete(`file ${name}`);
+    // A map or a certificate joins these files when the socket has brought the server up to date.
+    for (const name of loaded.readAtOnce)
+      for (const kind of READ_KINDS) values.delete(`${kind} ${name}`);
     const gone = new Set<string>(values.keys());
     for (const { kind, name, value } of facts) {
       if (!READ_KINDS.includes(kind) || loaded.readAtOnce.includes(name)) continue;
