@@ -93,6 +93,17 @@ export function findAgentPath(agent: string): PathName | null {
   return PATH_AGENTS.get(typeOf(agent)) ?? null;
 }
 
+/** Agents that support a service on its host, and that no client asks for. */
+const SUPPORT_AGENTS: readonly RegExp[] = [
+  /^(?:ping|MailTo|SysInfo|Health.*|track|notify|ethmonitor|ClusterMon)$/i,
+  /^(?:route|IPsrcaddr|SendArp|Filesystem|LVM.*|drbd|symlink)$/i,
+];
+
+/** True for an agent whose resources are no service of their own, such as a mount or a route. */
+export function isSupportAgent(agent: string): boolean {
+  return SUPPORT_AGENTS.some((form) => form.test(typeOf(agent))) || findAgentPath(agent) !== null;
+}
+
 /** The path that the parameters of an address name; null: they name none that is known. */
 export function findNamedPath(parameters: Readonly<Record<string, string>>): PathName | null {
   const named = parameters["network"] || (parameters["assign_command"] && "api");

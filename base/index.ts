@@ -7,6 +7,7 @@ export {
   findServer,
   findServerVariant,
   isAddressName,
+  isSupportAgent,
   JOIN_HOLD,
   MAY_DECLINE_META,
   NETWORK_WAIT_PERCENT,

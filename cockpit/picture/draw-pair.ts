@@ -1,6 +1,11 @@
 /** The picture of the pair as SVG; its label says the same for screen readers. */
 import { h, type JSX } from "preact";
-import type { ClusterStatus, NodeStatus, ResourceStatus } from "../../agent/core/model/index.ts";
+import {
+  type ClusterStatus,
+  lacksServer,
+  type NodeStatus,
+  type ResourceStatus,
+} from "../../agent/core/model/index.ts";
 import { isAddressName } from "../../base/index.ts";
 
 /** A sign beside each colour, for people who cannot tell colours apart. */
@@ -293,7 +298,7 @@ export interface HostView {
   /** Its role: serving, or able to take over. */
   readonly duty: string;
   readonly dutyTone: Tone;
-  /** Clients reach it by an address of the cluster. */
+  /** It has an address of the cluster, and runs the server that clients ask for there. */
   readonly isServing: boolean;
   readonly items: readonly ItemView[];
 }
@@ -349,7 +354,7 @@ function viewHost(node: NodeStatus, { status, shown, addresses }: SenderPorts): 
     state,
     tone: isWell ? "good" : isOnline || isUnheard(node) ? "warning" : "bad",
     ...viewDuty(node, status),
-    isServing: here.some(isAddress),
+    isServing: here.some(isAddress) && !lacksServer(status, name),
     items: here.map((one) => viewItem(one, name, addresses)),
   };
 }

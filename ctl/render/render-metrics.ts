@@ -88,7 +88,7 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
   },
   gauge(
     "clients_unserved",
-    "1: the service watch sees that the host with the address does not serve its clients.",
+    "1: the host with the address lacks its server, or the service watch sees clients fail.",
     ({ findings }) => [
       [{}, Number(findings.some((one) => isAboutClients(one) && one.severity === "blocks"))],
     ],

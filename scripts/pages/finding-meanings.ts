@@ -21,6 +21,9 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "own-link-down": "this node's own network link is down",
   "both-standby": "both nodes are in standby, or one is and the other one is offline",
   "clients-shut-out": "a server's port is closed to clients on the active host",
+  "address-unserved":
+    "the host with an address does not run its server, or the address or the server is disabled",
+  "address-alone": "a further address without constraints is on a host that runs no server",
   "clients-not-served":
     "the active host answers with errors, or cannot reach its gateway or its backends",
   draining: "after a planned move, open connections finish on the old host",

@@ -15,6 +15,7 @@ import { Availability } from "./judge/availability.ts";
 import { Checks } from "./judge/checks.ts";
 import { Doubles } from "./judge/doubles.ts";
 import { Handovers } from "./judge/handovers.ts";
+import { Headline } from "./judge/headline.ts";
 import { Meetings } from "./judge/meetings.ts";
 import { Owners } from "./judge/owners.ts";
 import { ServiceJudge } from "./judge/service.ts";
@@ -82,6 +83,7 @@ export class Simulation {
   readonly handovers = new Handovers(this);
   readonly unattended = new Unattended(this);
   readonly availability = new Availability(this);
+  readonly headline = new Headline(this);
   readonly meetings = new Meetings(this);
   readonly owners: Owners;
   readonly service = new ServiceJudge(this);
@@ -142,6 +144,7 @@ export class Simulation {
       this.handovers.afterEvent();
       this.owners.afterEvent();
       this.availability.afterEvent();
+      this.headline.afterEvent();
       return isOver();
     });
   }

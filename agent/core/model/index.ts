@@ -374,6 +374,7 @@ export {
   isPortClosed,
   lookAtServiceCause,
 } from "./status/service-words.ts";
+export { lacksServer, listServingNodes, listStartedNodes } from "./status/serving-nodes.ts";
 export {
   type ClientStatus,
   type ClusterStatus,

@@ -38,6 +38,7 @@ import type { UnreadFiles } from "./unread-files.ts";
 const VALIDATED_EACH = 10;
 /** Limits for what one resource may say; an agent that says more is broken. */
 const FINDINGS_MAX = 50;
+const LISTENERS_MAX = 300;
 const REMEDY_MAX_CHARACTERS = 200;
 /** Exit statuses of a monitor for a resource that runs. */
 const RUNNING: ReadonlySet<number> = new Set([
@@ -85,10 +86,17 @@ export async function inspectResource(
     })),
     facts,
     ...((await agent.describeFiles?.(look.context)) && { hasSite: true }),
+    ...(await findListeners(agent, look)),
     ...served,
     ...runtime,
     ...(isStray ? { isStray } : {}),
   };
+}
+
+async function findListeners(agent: ResourceAgent, { context }: Look) {
+  const { listeners: all = [] } = (await agent.describeServed?.(context)) ?? {};
+  const listeners = all.map(({ host, port }) => ({ host, port }));
+  return listeners.length === 0 || listeners.length > LISTENERS_MAX ? {} : { listeners };
 }
 
 async function findOld(

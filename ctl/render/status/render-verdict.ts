@@ -7,6 +7,8 @@ import {
   type Finding,
   type Interruption,
   isAboutClients,
+  listServingNodes,
+  listStartedNodes,
   type ReadinessStatus,
   type ResourceStatus,
 } from "../../../agent/core/model/index.ts";
@@ -67,7 +69,7 @@ export function renderVerdict(status: ClusterStatus): readonly ShownLine[] {
 export function judgeStatus(status: ClusterStatus): Verdict {
   const wanted = status.resources
     .filter((one) => !one.isDisabled && !one.isOrphan && !one.agent.startsWith("stonith:"))
-    .map(withoutStarting);
+    .map((one) => ({ ...one, nodes: listStartedNodes(one) }));
   const findings = findingsOf(status);
   const { lastInterruption: last = null } = status;
   const isOver = last !== null && last.untilWallMs !== 0;
@@ -148,7 +150,7 @@ function describeMissed(seen: Seen): Clause | null {
   return { state, detail };
 }
 
-/** The verdict of the service watch. */
+/** The verdict of the service watch, or an address without its server. */
 function describeUnserved({ findings }: Seen): Clause | null {
   const found = findings.find(isAboutClients);
   if (found === undefined) return null;
@@ -157,7 +159,7 @@ function describeUnserved({ findings }: Seen): Clause | null {
 }
 
 function describeExpired(seen: Seen): Clause | null {
-  const serving = listServing(seen);
+  const serving = listRunning(seen);
   const found = seen.status.readiness.find(
     ({ node, findings }) =>
       serving.includes(node) && findings.some(({ code }) => code === "certificate-expired"),
@@ -175,18 +177,11 @@ function describeLost(seen: Seen): Clause | null {
     );
   const lost = seen.status.nodes.find(
     ({ name, state }) =>
-      listServing(seen).includes(name) && (state === "UNCLEAN" || isSilent(name)),
+      listRunning(seen).includes(name) && (state === "UNCLEAN" || isSilent(name)),
   );
   if (lost === undefined) return null;
   const detail = lost.state === "UNCLEAN" ? ": it has to be fenced first" : "";
   return { state: `${nameOf(seen, lost.name)} was serving and is LOST`, detail };
-}
-
-/** A start may take a minute and then fail: until it completes, clients are not served. */
-function withoutStarting(resource: ResourceStatus): ResourceStatus {
-  const starting = resource.places.filter(({ role }) => role === "Starting");
-  const nodes = resource.nodes.filter((node) => starting.every((place) => place.node !== node));
-  return { ...resource, nodes };
 }
 
 function describeStopped(seen: Seen): Clause | null {
@@ -296,8 +291,14 @@ function listSingles({ wanted }: Seen): readonly ResourceStatus[] {
   return singles.length > 0 ? singles : wanted;
 }
 
-function listServing(seen: Seen): readonly string[] {
+function listRunning(seen: Seen): readonly string[] {
   return [...new Set(listSingles(seen).flatMap(({ nodes }) => nodes))].sort();
+}
+
+/** In a cluster without an address, the nodes that run the resources. */
+function listServing(seen: Seen): readonly string[] {
+  const serving = listServingNodes({ resources: seen.wanted, findings: seen.findings });
+  return serving.length > 0 ? serving : listRunning(seen);
 }
 
 function nameServing(seen: Seen): string {

@@ -245,6 +245,9 @@ const IMPORT_TABLE: readonly Row[] = [
     mayImport: ["agent/shell/drains/", AGENTS],
   },
   { files: "test/host/conformance/", mayImport: [AGENTS, "test/lab/", ...OUTSIDE] },
+  // It judges what operators read.
+  { files: "test/sim/judge/headline.ts", mayImport: [CORE, "ctl/render/", "test/sim/"] },
+  { files: "test/sim/headline.test.ts", mayImport: [CORE, "ctl/render/"] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];
 

@@ -119,6 +119,29 @@ export const STOPPED: Edit = within("localHistory", { resources: [] });
 export const PASSIVE: Edit = (state) =>
   STOPPED(within("peerHistory", { resources: state.localHistory.resources })(state));
 
+/** One resource runs on ip2, where the configuration leaves it. */
+export function onPeer(id: string): Edit {
+  return (state) => {
+    const all = state.localHistory.resources;
+    return [
+      within("localHistory", { resources: all.filter(({ resource }) => resource !== id) }),
+      within("peerHistory", { resources: all.filter(({ resource }) => resource === id) }),
+      configured({ resourceDefaults: { "resource-stickiness": "100" } }),
+    ].reduce((next, edit) => edit(next), state);
+  };
+}
+
+/** ip1 also has the address `second_ip`. */
+export const SECOND_ADDRESS: Edit = (state) => {
+  const second = { ...VIP, id: "second_ip", parameters: { ip: "192.0.2.11", nic: "eth0" } };
+  const cib = { ...state.cib, resources: [...state.cib.resources, second] };
+  const digest = planOperation(cib, second.id, "start")?.digest ?? "";
+  const { resources } = state.localHistory;
+  const records = (resources[0]?.records ?? []).map((one) => ({ ...one, digest }));
+  const entry = { resource: second.id, records, repairs: 0 };
+  return within("localHistory", { resources: [...resources, entry] })({ ...state, cib });
+};
+
 /** The last operation of the web server on ip1. */
 export function ended(result: Partial<OperationRecord>): Edit {
   const change = (one: NodeHistory["resources"][number]) => {

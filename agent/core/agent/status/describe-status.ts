@@ -23,7 +23,9 @@ import {
   type ClusterStatus,
   type FailcountStatus,
   type FailureStatus,
+  type Finding,
   INFINITY_SCORE,
+  isAboutClients,
   type LinkStatus,
   listPrimitives,
   type NodeHistory,
@@ -77,6 +79,7 @@ import {
   listSlow,
   listWatched,
 } from "./describe-service.ts";
+import { explainUnserved } from "./describe-serving.ts";
 import { findTroubles } from "./describe-warnings.ts";
 import { explainStop } from "./find-forbidden.ts";
 
@@ -95,6 +98,8 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
   const nodes = config.nodes.map((node) => describeNode(state, node.name, now));
   const isFenced = isStonithEnabled(state.cib) && !usesWatchdog(state);
   const pending = describePending(state, plan, now);
+  const unserved = explainUnserved(state, resources, pending.length > 0);
+  const clients = describeClients(state, now);
   const facts: StatusFacts = {
     clusterName: config.clusterName,
     localNode: local.name,
@@ -138,13 +143,9 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
       ({ servedUntil = [] }) => servedUntil,
     ),
     watched: listWatched(state),
-    clients: describeClients(state, now),
+    clients: clients && unserved.some(isAboutClients) ? { ...clients, level: "failing" } : clients,
   };
-  const troubles = [
-    ...findTroubles(state, now),
-    ...explainSlow(state, now),
-    ...explainSlowStarts(state, now),
-  ];
+  const troubles = listTroubles(state, unserved, now);
   const switchedOff = [...listSwitchedOff(facts), ...explainUnmonitored(state.cib, resources)];
   const told = [...troubles, ...findHostTroubles(state), ...switchedOff];
   return {
@@ -152,6 +153,18 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     warnings: [...told.map(renderFinding), ...explainStopped(state, resources)],
     findings: listFindings(facts, told),
   };
+}
+
+function listTroubles(state: AgentState, unserved: readonly Finding[], now: Instant) {
+  // The watch may see the closed port too, but cannot know the cause.
+  const isExplained = (one: Finding): boolean =>
+    isAboutClients(one) && unserved.some((own) => isAboutClients(own) && own.node === one.node);
+  return [
+    ...unserved,
+    ...findTroubles(state, now).filter((one) => !isExplained(one)),
+    ...explainSlow(state, now),
+    ...explainSlowStarts(state, now),
+  ];
 }
 
 /** The readiness of a node, for planned work. A bug in the status refuses that work only. */

@@ -21,6 +21,7 @@ const STAKES = {
   "own-link-down": "service",
   "clients-shut-out": "service",
   "clients-not-served": "service",
+  "address-unserved": "service",
   "both-standby": "service",
   "path-down": "service",
   "path-unknown": "failover",
@@ -70,6 +71,7 @@ const STAKES = {
   "certificate-differs": "failover",
   "link-down": "failover",
   "runtime-differs": "failover",
+  "address-alone": "nothing",
   "service-degraded": "nothing",
   "service-moved": "nothing",
   "move-did-not-help": "nothing",
@@ -178,9 +180,9 @@ export function sortFindings<One extends Pick<Finding, "affects">>(all: readonly
   return stakes.flatMap((stake) => all.filter(({ affects }) => affects === stake));
 }
 
-/** True for a finding of the service watch that says that clients are not served. */
+/** True for a finding that says that clients are not served. */
 export function isAboutClients({ code }: Pick<Finding, "code">): boolean {
-  return code === "clients-shut-out" || code === "clients-not-served";
+  return ["clients-shut-out", "clients-not-served", "address-unserved"].includes(code);
 }
 
 /** The text of a finding from its sentences; empty ones are left out. */

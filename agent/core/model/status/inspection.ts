@@ -72,6 +72,8 @@ export interface ResourceInspection {
   readonly cutCount?: number;
   /** True for a server whose files this node compares by their inventory. */
   readonly hasSite?: boolean;
+  /** Where a server's configuration listens; `host` as in `ServedListener`. Absent: not known. */
+  readonly listeners?: readonly { readonly host: string; readonly port: number }[];
   /** Certificate files in whose place the server still serves one that expires sooner. */
   readonly servedUntil?: readonly ServedCertificate[];
   readonly presented?: PresentedCertificates;

@@ -1,0 +1,229 @@
+/**
+ * The one definition of "serving": the node that has an address runs the server that clients ask
+ * for there. The headline, `mon -s`, JSON, metrics and Cockpit all follow from these findings.
+ * Source: docs/decisions/0065.
+ */
+
+import { findServerVariant, isSameAddress, isSupportAgent } from "../../../../base/index.ts";
+import { resourcesNamedIn } from "../../configuration/index.ts";
+import {
+  type Cib,
+  type Constraint,
+  type Finding,
+  findingOf,
+  INFINITY_SCORE,
+  inSentences,
+  listStartedNodes,
+  type ResourceInspection,
+  type ResourceStatus,
+  withoutNumber,
+} from "../../model/index.ts";
+import { hasPeer } from "../queries/ring-members.ts";
+import type { AgentState } from "../state/agent-state.ts";
+
+const WEB_PORTS: readonly number[] = [80, 443];
+/** A listener's host that is one IP address. A name may stand for any address. */
+const ONE_ADDRESS = /^(?!0\.0\.0\.0$|::$)(?:[\d.]+|.*:.*)$/;
+
+/** A server. `listeners` is absent while its configuration has not been read. */
+interface Server extends ResourceStatus, Pick<ResourceInspection, "listeners"> {}
+
+interface Layout {
+  readonly cib: Cib;
+  readonly resources: readonly ResourceStatus[];
+  readonly addresses: readonly ResourceStatus[];
+  readonly servers: readonly Server[];
+  /** The resources that a group, a colocation or an order connects with this one. */
+  readonly tiedTo: (one: ResourceStatus) => readonly ResourceStatus[];
+}
+
+/** The servers of an address; one of them is enough. `isCertain` false: it may have other uses. */
+interface Asked {
+  readonly servers: readonly Server[];
+  readonly isCertain: boolean;
+}
+
+/** One finding for each server that is missing where its address is. */
+export function explainUnserved(
+  state: AgentState,
+  all: readonly ResourceStatus[],
+  isBusy: boolean,
+): readonly Finding[] {
+  const resources = all.filter(({ isOrphan }) => !isOrphan);
+  const addresses = resources.filter(({ address, clone }) => address && clone === "");
+  const servers = resources.filter(({ agent }) => findServerVariant(agent) !== null);
+  if (addresses.length === 0 || servers.length === 0) return [];
+  const disabled = explainDisabled(addresses, servers);
+  if (disabled.length > 0) return disabled;
+  // Nothing is known about the servers of a peer that is away.
+  const isKnown = (node: string): boolean => hasPeer(state) || node === state.identity.local.name;
+  const suspects = addresses.filter(
+    (one) => one.nodes.some(isKnown) && !servers.every((server) => runsBeside(server, one)),
+  );
+  if (suspects.length === 0) return [];
+  const layout: Layout = {
+    ...{ cib: state.cib, resources, addresses },
+    servers: servers.map((one) => withListeners(state, one)),
+    tiedTo: openTies(state.cib, resources),
+  };
+  const found = suspects.flatMap((address) => explainAddress(layout, address, isBusy));
+  return [
+    ...new Map(found.toReversed().map((one) => [`${one.node} ${one.resource}`, one])).values(),
+  ];
+}
+
+/** A server that runs without any address has no clients. */
+function explainDisabled(
+  addresses: readonly ResourceStatus[],
+  servers: readonly ResourceStatus[],
+): readonly Finding[] {
+  const [first] = addresses;
+  const isOff = addresses.every(({ isDisabled, nodes }) => isDisabled && nodes.length === 0);
+  if (first === undefined || !isOff || servers.every(({ isDisabled }) => isDisabled)) return [];
+  const summary = `${first.id} is disabled`;
+  const text = `Clients are not served: ${summary}`;
+  const fix = `lbctl resource enable ${first.id}`;
+  return [findingOf("address-unserved", { resource: first.id, summary, text, fix })];
+}
+
+function explainAddress(layout: Layout, address: ResourceStatus, isBusy: boolean): Finding[] {
+  const { servers, isCertain } = findAsked(layout, address);
+  const server = servers.find(({ isDisabled }) => !isDisabled) ?? servers[0];
+  if (server === undefined || servers.some((one) => runsBeside(one, address))) return [];
+  const elsewhere = listStartedNodes(server);
+  // A server that should run and runs nowhere has a finding of its own.
+  if (elsewhere.length === 0 && !(server.isDisabled && isCertain)) return [];
+  const [node = ""] = address.nodes;
+  const id = withoutNumber(server.id);
+  const summary = server.isDisabled
+    ? `${id} is disabled`
+    : `${address.id} is on ${node}, ${id} on ${elsewhere.join(" and ")}`;
+  const remedy = isBusy ? { lookAt: `lbctl explain ${id}` } : advise(layout, address, server);
+  const about = { node, resource: id, summary, ...remedy };
+  if (isCertain)
+    return [
+      findingOf("address-unserved", { ...about, text: `Clients are not served: ${summary}` }),
+    ];
+  const text = inSentences(
+    `No server of the cluster answers at ${address.address}: ${summary}`,
+    `If that is intended, give ${address.id} a location constraint`,
+  );
+  return [findingOf("address-alone", { ...about, text })];
+}
+
+/** The evidence counts in this order: the server's own listeners, constraints, and what is left. */
+function findAsked(layout: Layout, address: ResourceStatus): Asked {
+  const { servers, addresses, tiedTo } = layout;
+  const ip = address.address ?? "";
+  const named = servers.filter(({ listeners }) =>
+    listeners?.some(({ host }) => isSameAddress(host, ip)),
+  );
+  if (named.length > 0) return { servers: preferWeb(named), isCertain: true };
+  const open = servers.filter(
+    ({ listeners }) => listeners?.some(({ host }) => !ONE_ADDRESS.test(host)) ?? true,
+  );
+  const tied = tiedTo(address);
+  const own = open.filter(({ id }) => tied.some((one) => one.id === id));
+  if (own.length > 0) return { servers: own, isCertain: true };
+  const hasOtherUse = tied.some((one) => !one.address && !isSupportAgent(one.agent));
+  if (hasOtherUse) return { servers: [], isCertain: false };
+  const free = preferWeb(open.filter((one) => !tiedTo(one).some((other) => other.address)));
+  const isIdle = (server: Server): boolean => !addresses.some((one) => runsBeside(server, one));
+  if (free.some(isIdle)) return { servers: free, isCertain: true };
+  return { servers: isPlacedApart(layout.cib, address) ? [] : open, isCertain: false };
+}
+
+/** Of a balancer and the server behind it, clients ask for the one with the usual ports. */
+function preferWeb(servers: readonly Server[]): readonly Server[] {
+  const web = servers.filter(
+    ({ listeners }) => listeners?.some(({ port }) => WEB_PORTS.includes(port)) ?? true,
+  );
+  return web.length > 0 ? web : servers;
+}
+
+/** True when the operator has given the address a place of its own, other than by a move. */
+function isPlacedApart({ constraints }: Cib, address: ResourceStatus): boolean {
+  return constraints.some(
+    (one) => !one.id.startsWith("cli-") && !isTie(one) && isNamedIn(one, address),
+  );
+}
+
+function advise({ cib, tiedTo }: Layout, address: ResourceStatus, server: Server) {
+  const id = withoutNumber(server.id);
+  if (server.isDisabled) return { fix: `lbctl resource enable ${id}` };
+  const direct = cib.constraints.filter(
+    (one) => one.kind === "colocation" && isNamedIn(one, address) && isNamedIn(one, server),
+  );
+  const isBound =
+    direct.some((one) => one.kind === "colocation" && one.score >= INFINITY_SCORE) ||
+    (server.group !== "" && server.group === address.group);
+  const hasSets = cib.constraints.some(
+    (one) => one.kind === "colocationSets" && isNamedIn(one, address) && isNamedIn(one, server),
+  );
+  // A constraint that follows from others would only hide why they do not hold.
+  const isIndirect =
+    tiedTo(address).some((one) => one.id === server.id) &&
+    !cib.constraints.some((one) => isNamedIn(one, address) && isNamedIn(one, server));
+  if (isBound || hasSets || isIndirect || !server.isManaged || !address.isManaged)
+    return { lookAt: `lbctl explain ${id}` };
+  const [dependent, primary] = server.clone === "" ? [server, address] : [address, server];
+  const commands = [
+    ...direct.map((one) => `lbctl constraint delete ${one.id}`),
+    `lbctl constraint colocation add ${topOf(dependent)} with ${topOf(primary)} INFINITY`,
+  ];
+  return { fix: commands.join(" && ") };
+}
+
+function runsBeside(server: ResourceStatus, address: ResourceStatus): boolean {
+  return listStartedNodes(server).some((node) => address.nodes.includes(node));
+}
+
+/** The listeners of both nodes, because either may get the address. */
+function withListeners({ inspections }: AgentState, server: ResourceStatus): Server {
+  const listeners = [inspections.here, inspections.there]
+    .flatMap((known) => known?.inspection.resources ?? [])
+    .flatMap((one) => (one.resource === withoutNumber(server.id) ? (one.listeners ?? []) : []));
+  return listeners.length === 0 ? server : { ...server, listeners };
+}
+
+/** A clone ends a chain of ties: two separate services may both depend on the same one. */
+function openTies(cib: Cib, resources: readonly ResourceStatus[]): Layout["tiedTo"] {
+  const membersOf = (constraint: Constraint) =>
+    resources.filter((one) => isNamedIn(constraint, one));
+  const groups = [...new Set(resources.flatMap(({ group }) => group || []))];
+  const ties = [
+    ...groups.map((id) => resources.filter(({ group }) => group === id)),
+    ...cib.constraints.filter(isTie).map(membersOf),
+  ];
+  const known = new Map<string, readonly ResourceStatus[]>();
+  return (start) => {
+    const remembered = known.get(start.id);
+    if (remembered !== undefined) return remembered;
+    const found = new Map<string, ResourceStatus>([[start.id, start]]);
+    for (const { id, clone } of found.values()) {
+      if (clone !== "" && id !== start.id) continue;
+      const own = ties.filter((tie) => tie.some((one) => one.id === id));
+      for (const one of own.flat()) found.set(one.id, one);
+    }
+    const tied = [...found.values()];
+    const sharing = start.clone === "" ? tied.filter(({ clone }) => clone === "") : [start];
+    for (const { id } of sharing) known.set(id, tied);
+    return tied;
+  };
+}
+
+function isTie(constraint: Constraint): boolean {
+  const { kind } = constraint;
+  if (kind === "colocation" || kind === "colocationSets") return constraint.score > 0;
+  return kind === "order" || kind === "orderSets";
+}
+
+function isNamedIn(constraint: Constraint, { id, group, clone }: ResourceStatus): boolean {
+  return resourcesNamedIn(constraint).some((one) =>
+    [withoutNumber(id), group, clone].includes(one),
+  );
+}
+
+function topOf({ id, group, clone }: ResourceStatus): string {
+  return clone || group || id;
+}
