@@ -8,6 +8,8 @@ export interface ServedPage {
   readonly path: string;
   /** The group that gets its requests. Absent: none, or unknown. */
   readonly group?: string;
+  /** Whether it is proxied; local FastCGI and the like are not. Absent: if it has a group. */
+  readonly isPassed?: boolean;
   /** The least time between two requests that its rate limit allows. Absent: it has no limit. */
   readonly spacingMs?: number;
   /** The file of the `ServedLog` that records its requests. Absent: no usable one does. */
@@ -61,6 +63,8 @@ export interface ServedParts {
   readonly logs?: readonly ServedLog[];
   readonly folders?: readonly ServedFolder[];
   readonly counters?: ServedCounters;
+  /** Applications on this host: sockets, loopback ports, and modules that run code. */
+  readonly applications?: readonly string[];
 }
 
 /** Words in a path whose request does something: many frameworks run GET's handler for HEAD. */

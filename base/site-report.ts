@@ -26,6 +26,9 @@ export type UncomparedReason =
   | "one-host"
   | "foreign-link"
   | "refused"
+  | "unresolved"
+  | "htaccess"
+  | "application"
   | "older-peer"
   | "unknown"
   | "failed";

@@ -48,6 +48,8 @@ interface RelayPorts extends Pick<OpenRequests, "handle"> {
   readonly state: () => AgentState | undefined;
   readonly backends: (use: (keeper: Pick<BackendKeeper, "share" | "merge">) => void) => void;
   readonly send: (packet: MessagePacket) => void;
+  /** True while `lb-deploy` requests pages from the servers of this host. */
+  readonly onProbing: (isProbing: boolean) => void;
 }
 
 export class DeploymentRelay {
@@ -184,6 +186,7 @@ export class DeploymentRelay {
   #noteEnd(child: ChildProcess): void {
     if (this.#worker?.child !== child) return;
     this.#worker = null;
+    this.#ports.onProbing(false);
     this.#onWhole();
     this.#sendText(RESET);
     setTimeout(() => this.#resume(), RESTART_MS).unref();
@@ -193,6 +196,7 @@ export class DeploymentRelay {
     const { handle, state, log } = this.#ports;
     if (said.kind === "text") this.#sendText(said.text);
     else if (said.kind === "log") log.write({ level: "info", ...said });
+    else if (said.kind === "probing") this.#ports.onProbing(said.count > 0);
     else if (said.kind === "filesWhole") this.#onWhole();
     else if (said.kind === "idle") {
       // It is not idle if a message is still on its way to it.

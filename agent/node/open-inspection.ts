@@ -5,6 +5,7 @@ import {
   isStoppedHere,
   isWorkUnderWay,
   listDifferingFiles,
+  mayRunApplication,
   runsEverywhere,
 } from "../core/agent/index.ts";
 import {
@@ -25,6 +26,7 @@ import { type ClusterFiles, readClusterFiles } from "../shell/read-cluster-files
 import { checkStartFiles, START_FILES } from "../shell/start-files.ts";
 import type { NodeSettings } from "./node-parts.ts";
 import { openSelfTest } from "./open-self-test.ts";
+import { PageKeeper } from "./page-keeper.ts";
 import { openRuntimeNews } from "./runtime-queries.ts";
 
 /** No dead node stays a member for this many token timeouts. */
@@ -64,8 +66,11 @@ export function openInspection(parts: InspectionParts): Inspector {
   const selfTest = openSelfTest(settings, driver.state, () => {
     selfTestNews += 1;
   });
+  const pages = new PageKeeper(settings, driver.state);
   return openInspector({
     ...ports,
+    listPages: (resource) => pages.listPages(resource),
+    needsSockets: () => !mayRunApplication(driver.state()),
     testSelf: selfTest.refresh,
     resources: () => inspectedResources(driver.state(), Date.now()),
     isBusy: () => isWorkUnderWay(driver.state()),

@@ -106,7 +106,9 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
   const backends = (use: (keeper: BackendKeeper) => void): void => {
     settings.boundary.run("backends", () => parts.backends && use(parts.backends));
   };
-  parts.deployments = new DeploymentRelay({ ...settings, ...requests, state, send, backends });
+  const onProbing = (isOn: boolean) => parts.probes?.use((one) => one.noteOwnRequests(isOn));
+  const relayed = { state, send, backends, onProbing };
+  parts.deployments = new DeploymentRelay({ ...settings, ...requests, ...relayed });
   await parts.deployments.open();
   parts.renewals = new RenewalKeeper({ ...settings, state });
   writeFileSync(join(runFolder, "agent.pid"), `${process.pid}\n`);

@@ -4,13 +4,14 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import {
+  compareRequest,
   DEPLOY_SOCKET,
   type DeployNews,
   type DeployRequest,
   type SiteComparison,
 } from "../../agent/core/deployment/index.ts";
-import type { DriftStatus, Finding } from "../../agent/core/model/index.ts";
-import { codeOf, groupBy, isWithin, visibleLine } from "../../base/index.ts";
+import type { ClusterStatus, DriftStatus, Finding } from "../../agent/core/model/index.ts";
+import { codeOf, findServer, groupBy, isWithin, visibleLine } from "../../base/index.ts";
 import type { Paths } from "../paths.ts";
 import { renderAnswer, renderCause } from "../render/render-deployment.ts";
 import { doctorFinding } from "./doctor-finding.ts";
@@ -44,13 +45,13 @@ export async function checkSites(
   const findings: Finding[] = [];
   const untried: string[] = [];
   for (const { id } of servers) {
-    const result = await askDeployer(paths, { kind: "list", resource: id, compares, ...UNUSED });
+    const result = await askDeployer(paths, compareRequest(id, compares));
     const start = `The pages of ${id} were not compared.`;
     if (typeof result === "string") untried.push(`${start} ${result}`);
     else {
       const { withheld = [] } = result;
       if (withheld.length > 0) untried.push(renderWithheld(result));
-      else if (result.pageCount === 0) untried.push(`${start} It listens only on one side.`);
+      else if (result.pageCount === 0) untried.push(`${start} ${explainUnasked(result)}`);
       findings.push(
         ...listDifferences(
           id,
@@ -73,6 +74,37 @@ export function wakeDeployer(paths: Paths, servers: readonly { readonly id: stri
 export function renderSites({ findings, untried }: CheckedSites): readonly string[] {
   const warnings = findings.flatMap(({ text, fix }) => [`Warning: ${text}`, `  Fix: ${fix}`]);
   return [...warnings, ...untried];
+}
+
+/**
+ * Has the pages that the hosts produce themselves compared; the status then has the result.
+ * Returns one line for each server for which that has failed.
+ */
+export async function compareOwnPages(paths: Paths, { resources }: ClusterStatus) {
+  // HAProxy produces no pages.
+  const servers = resources.filter(
+    ({ agent, nodes }) =>
+      nodes.length > 1 && agent.startsWith("ocf:") && findServer(agent)?.hasBackendOrders === false,
+  );
+  const lines: string[] = [];
+  for (const { id } of servers) {
+    const result = await askDeployer(paths, compareRequest(id, "ownPages"));
+    if (typeof result === "string") lines.push(`The pages of ${id} were not compared. ${result}`);
+  }
+  return lines;
+}
+
+function explainUnasked({ unasked }: SiteComparison): string {
+  const { why, side } = unasked ?? { why: "unanswered", side: "" };
+  return {
+    notRunning: `It does not run on ${side}.`,
+    notListening: `It has no listener for all addresses, so it cannot be asked at ${side}.`,
+    closed:
+      "Each has a login or a rate limit, or may start an action. " +
+      "To name a safe path: lbctl property set service-watch-paths=PATH",
+    proxied: "It proxies all of them.",
+    unanswered: "None could be requested on both sides; it may listen only on a virtual IP.",
+  }[why];
 }
 
 function renderWithheld({ withheld = [], failing = [], sides }: SiteComparison): string {

@@ -27,6 +27,7 @@ import {
 import { type InventoryItem, SEED_MAX, takeInventory } from "../../site/inventory/index.ts";
 import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
+import { describeApplications, noteUncovered } from "./application-needs.ts";
 import { type FoundServer, type NamedServer, readServer } from "./look-at-servers.ts";
 import { findOwnLines } from "./own-lines.ts";
 import { command, type InitStep, type Note } from "./plan-steps.ts";
@@ -65,13 +66,16 @@ export async function readHostNeeds(
     .flatMap(({ ip, names }) =>
       names.flatMap((name) => (backends.has(name) && name !== "localhost" ? [[name, ip]] : [])),
     );
+  const applications = describeApplications(all.flatMap((one) => one.applications));
   const needs: HostNeeds = {
     folders,
     names: Object.fromEntries(names),
     owners: [...new Set(copied.flatMap((path) => statOf(path) ?? []).map(nameOf))],
     variables: Object.fromEntries(all.flatMap(listVariables)),
     ...(Object.keys(selinux).length > 0 && { selinux }),
+    ...(Object.keys(applications).length > 0 && { applications }),
     notes: [
+      ...all.flatMap((one) => noteUncovered(one, copied)),
       ...all.flatMap((one) => [...findOwnLines(one, ips).notes, ...noteLeftOut(one, peer)]),
       ...(await noteUnsavedLabels(labelled)),
     ],

@@ -17,6 +17,7 @@ import {
   unitOfProcess,
 } from "../../resource-agents/host-checks/index.ts";
 import { findBuiltInResourceAgent } from "../../resource-agents/index.ts";
+import { listApplications } from "../../resource-agents/server-process/local-applications.ts";
 import { hasSelinux } from "../../resource-agents/server-process/selinux-state.ts";
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { chooseIncluded } from "../../site/inventory/choose-files.ts";
@@ -205,7 +206,8 @@ export async function readServer(server: NamedServer, paths: Paths) {
   const named = pathsOf(source.paths ?? [], ...LOADED_ROLES).filter(existsSync);
   const described = await agent.describeFiles?.(context);
   const needs = (await described?.readNeeds()) ?? null;
-  const { listeners = [], groups = [] } = (await agent.describeServed?.(context)) ?? {};
+  const served = (await agent.describeServed?.(context)) ?? { listeners: [], groups: [] };
+  const { listeners, groups } = served;
   const folder = folderOf(server);
   const isOwn = (path: string): boolean => path.startsWith(`${folder}/`);
   return {
@@ -215,6 +217,7 @@ export async function readServer(server: NamedServer, paths: Paths) {
     needs,
     backends: [...groups.flatMap(({ members }) => members), ...(needs?.plainBackends ?? [])],
     listeners,
+    applications: listApplications(served),
     named,
     configs: named.filter(isOwn),
     source,
@@ -261,7 +264,8 @@ export function packageOf(name: string): string {
   return name === "httpd" && isDebian() ? "apache2" : name;
 }
 
-function installing(packages: readonly string[]): string {
+/** The command that installs packages on this host. */
+export function installing(packages: readonly string[]): string {
   return commandLine([isDebian() ? "apt-get" : "dnf", "install", ...new Set(packages)]);
 }
 

@@ -61,6 +61,8 @@ export const HOST_NEEDS = object({
   variables: VALUES,
   /** The SELinux settings of the site, by their names in `lbctl drift`. Absent: it has none. */
   selinux: optional(VALUES),
+  /** The sockets and ports of applications, each with its package or "". Absent: none. */
+  applications: optional(VALUES),
   /** What is left out, and what has to be fixed on the first host. */
   notes: list(object({ text: TEXT, command: TEXT })),
 });

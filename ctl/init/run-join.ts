@@ -23,6 +23,7 @@ import {
 import { judgeStatus } from "../render/status/render-verdict.ts";
 import { openSession, type Session } from "../session.ts";
 import { planJoinedCertbot } from "./adopt-certbot.ts";
+import { listMissingApplications } from "./application-needs.ts";
 import { listHolds, readAttributes, tellPeer } from "./await-join.ts";
 import {
   carryOut,
@@ -54,7 +55,7 @@ import {
 } from "./plan-steps.ts";
 import { type Pair, pairOf, readPair } from "./read-pair.ts";
 import { ownName, WITNESS_CA } from "./read-request.ts";
-import { folderOf, listIncluded, parseJoinLine, type Recipe } from "./recipe.ts";
+import { folderOf, type HostNeeds, listIncluded, parseJoinLine, type Recipe } from "./recipe.ts";
 import { planSelinux } from "./selinux-needs.ts";
 
 /** Longest waits: for the agents to meet, for the first host to begin, and for the verdict. */
@@ -119,6 +120,7 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
     steps: [...opening, ...preparing, ...joining, ...starting, ...atBoot, ...bringing],
     notes: [
       ...needs.notes.map((one) => ({ ...one, text: `from init on ${first}: ${one.text}` })),
+      ...listMissingApplications(needs, first),
       ...notes,
       ...ofNics,
       ...certbot.notes,
@@ -147,7 +149,7 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   const files = [...new Set([...folders, ...certificates, ...certbot.files].map(topOf))];
   const reload = states.flatMap(({ unit }) => reloadIfRunning(unit));
   // Each change of a unit has systemd reload for a second, in which the first host can work.
-  await takeFiles(call, status, { files, reload }, () => carryOut(call, atBoot));
+  await takeFiles(call, status, { files, reload, needs }, () => carryOut(call, atBoot));
   // The server of this host may have failed with the files that it had.
   const { failures, localNode } = await call.getStatus();
   if (!isWhole && failures.some(({ node }) => node === localNode)) {
@@ -231,7 +233,7 @@ export async function awaitMember(
 async function takeFiles(
   call: Call,
   status: ClusterStatus,
-  undo: Pick<InitStep, "files" | "reload">,
+  { needs, ...undo }: Pick<InitStep, "files" | "reload"> & { readonly needs: HostNeeds },
   meanwhile: () => Promise<void>,
 ) {
   const { paths, terminal } = call;
@@ -266,8 +268,14 @@ async function takeFiles(
   const changed = noteEnded(paths, BROUGHT);
   if (await isHeld()) {
     if (answer === "" || answer === "working") throw failed(notWaiting(first));
+    const again = '(then run "lbctl join -" here again)';
+    // The deployment knows only that a page fails.
+    const [missing] = listMissingApplications(needs, first);
+    const cause = missing && [missing.text, missing.command].filter(Boolean).join(": ");
     throw failed(
-      `could not copy the files; on ${first}: ${answer} (then run "lbctl join -" here again)`,
+      cause === undefined
+        ? `could not copy the files; on ${first}: ${answer} ${again}`
+        : `the site does not work here: ${cause} ${again}`,
     );
   }
   if (changed.length === 0) return;

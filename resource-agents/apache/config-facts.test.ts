@@ -23,6 +23,7 @@ const NO_FACTS: ConfigFacts = {
   ticketKeys: [],
   withoutCertificate: [],
   members: [],
+  applications: [],
   backendGroups: [],
   includedFolders: [],
   usesDefaultMethod: false,

@@ -1,4 +1,5 @@
 /** The facts that decide whether a server could start and where it shows its status. */
+
 import { dirname, isAbsolute, join } from "node:path";
 import {
   groupBy,
@@ -10,6 +11,7 @@ import {
   type ServedPage,
 } from "../../base/index.ts";
 import type { CertificatePair, WantedPort } from "../host-checks/index.ts";
+import { findLocalTarget } from "../server-process/local-applications.ts";
 import {
   joinListeners,
   joinLogs,
@@ -67,6 +69,8 @@ export interface ConfigFacts {
   readonly ticketKeys: readonly string[];
   /** `file:line` of each virtual host that has TLS but no certificate. */
   readonly withoutCertificate: readonly string[];
+  /** See `ServedParts`. */
+  readonly applications: readonly string[];
   /** Hosts that are proxied to. */
   readonly members: readonly string[];
   /** The backends of each balancer, and places that are proxied to without one. */
@@ -94,6 +98,8 @@ const BACKEND_DIRECTIVES: ReadonlySet<string> = new Set([
 ]);
 const BACKEND_URL = /^(?:https?|wss?|h2c?|ajp|s?cgi|fcgi|uwsgi):\/\/(\[[^\]]+\]|[^/:[\]$%]+)/i;
 
+/** Modules that run an application inside of the server. */
+const CODE_MODULE = /^(php|wsgi|perl|passenger|fcgid)\d*_module$/;
 const BALANCER = /^balancer:\/\/([^/]+)/i;
 
 export function findConfigFacts(
@@ -142,6 +148,7 @@ export function findConfigFacts(
       ? []
       : certificates.flatMap(({ place }) => (place === null ? [] : [place])),
     members: unique(directives.flatMap(backendOf)),
+    applications: findApplications(directives, modules),
     backendGroups: findBackendGroups(directives),
     includedFolders: unique(
       directives
@@ -150,6 +157,17 @@ export function findConfigFacts(
     ),
     usesDefaultMethod: usesDefaultMethod(directives),
   };
+}
+
+function findApplications(directives: readonly Directive[], modules: ReadonlySet<string>) {
+  const passing = directives.filter(
+    ({ name }) => BACKEND_DIRECTIVES.has(name) || name === "sethandler",
+  );
+  const running = [...modules].flatMap((name) => CODE_MODULE.exec(name)?.[1] ?? []);
+  return [
+    ...passing.flatMap(({ args }) => args.flatMap(findLocalTarget)),
+    ...running.map((name) => `mod_${name}`),
+  ];
 }
 
 /** Parses the words after `Listen`: `80`, `10.0.0.1:80`, `[::1]:80`, with a protocol or not. */
@@ -374,7 +392,8 @@ function listPages(
       const backend = firstBackend([target]);
       const balancer = /^balancer:\/\/([^/]+)/i.exec(target)?.[1]?.toLowerCase();
       const group = balancer ?? (backend && showBackend(backend));
-      return ASKED_TARGET.test(target) ? toPages(name, path, { ...facts, group }) : [];
+      const isPassed = !/^(?:fcgi|scgi|uwsgi):/i.test(target) || !findLocalTarget(target)[0];
+      return ASKED_TARGET.test(target) ? toPages(name, path, { ...facts, group, isPassed }) : [];
     });
   });
   const [first] = sites;

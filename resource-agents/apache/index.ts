@@ -88,6 +88,7 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
       groups: backendGroups,
       logs: accessLogs,
       folders: server.config.facts.servedFolders,
+      applications: server.config.facts.applications,
       ...counters,
     };
   },

@@ -255,17 +255,28 @@ function findNamedFiles(lines: readonly ConfigLine[], caBase: string): string[] 
   const found = lines.flatMap(({ words, folder }) => {
     const [first = "", second = "", third = ""] = words;
     const own = first === "errorfile" ? [third] : first.startsWith("lua-load") ? [second] : [];
-    const rest = words.join(" ");
-    const maps = [...rest.matchAll(/\bmap(?:_\w+)?\(([^,)]+)/g)].map(([, path = ""]) => path);
-    const isFileFlag = first === "acl" || words.includes("if") || words.includes("unless");
-    const lists = valuesOf(words, isFileFlag ? ["-f"] : ["crt-list"]);
+    // A virtual list has no file, and an optional one need not have any.
+    const patterns = listPatternFiles(words).flatMap(({ file }) => {
+      const path = resolve(folder, file.replace(/^(?:opt|file)@/, ""));
+      return file.startsWith("virt@") || (file.startsWith("opt@") && !existsSync(path)) ? [] : path;
+    });
     const authorities = valuesOf(words, ["ca-file", "crl-file", "ca-verify-file"]);
     return [
-      ...[...own, ...maps, ...lists].map((path) => resolve(folder, path)),
+      ...[...own, ...patterns, ...valuesOf(words, ["crt-list"])].map((one) => resolve(folder, one)),
       ...authorities.map((path) => resolve(folder, caBase, path)),
     ];
   });
   return [...new Set(found)];
+}
+
+/** The maps and ACL files that a line uses, as it spells them. */
+export function listPatternFiles(words: readonly string[]) {
+  const maps = [...words.join(" ").matchAll(/\bmap(?:_\w+)?\(([^,)]+)/g)];
+  const isCondition = words[0] === "acl" || words.includes("if") || words.includes("unless");
+  return [
+    ...maps.map(([, file = ""]) => ({ kind: "map", file }) as const),
+    ...valuesOf(words, isCondition ? ["-f"] : []).map((file) => ({ kind: "acl", file }) as const),
+  ];
 }
 
 function valuesOf(words: readonly string[], names: readonly string[]): string[] {

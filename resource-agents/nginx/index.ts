@@ -72,6 +72,7 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
       groups: backendGroups,
       logs: accessLogs,
       folders: config.servedFolders,
+      applications: config.applications,
     };
     return counters === null ? parts : { ...parts, counters };
   },

@@ -17,6 +17,7 @@ import {
   withoutBrackets,
 } from "../host-checks/index.ts";
 import { expandGlob } from "../server-process/expand-glob.ts";
+import { findLocalTarget } from "../server-process/local-applications.ts";
 import {
   joinListeners,
   joinLogs,
@@ -86,6 +87,8 @@ export interface NginxConfig {
   readonly listens: readonly Listen[];
   /** The same places, with the pages that are passed on there. */
   readonly served: readonly ServedListener[];
+  /** See `ServedParts`. */
+  readonly applications: readonly string[];
   readonly accessLogs: readonly ServedLog[];
   readonly servedFolders: readonly ServedFolder[];
   readonly statusPage: StatusPage | null;
@@ -217,6 +220,9 @@ function summarize(
     listens: findListens(directives),
     ...findServed(directives, { parseListen, ofPrefix, accessLog: build.accessLog }),
     servedFolders: findFolders(blocksNamed(directives, "http").flat(), build, ofPrefix),
+    applications: all.flatMap(({ name, args: [target = ""], block }) =>
+      PASSES.test(name) || (name === "server" && block === null) ? findLocalTarget(target) : [],
+    ),
     statusPage: findStatusPage(directives),
     certificates: findCertificates(directives, ofFolder),
     namedFiles: [...new Set(named.filter((path) => !path.includes("$")).map(ofFolder))],
@@ -403,6 +409,7 @@ export function findServed(
       const isNamed = typeof target === "object" && target !== null && isIP(target.host) === 0;
       return toPages(site, path, {
         group: group ?? null,
+        isPassed: pass !== undefined && !isLocalGateway(pass, backends),
         log,
         canEject: hasPool || isNamed,
         ...limits,
@@ -427,6 +434,13 @@ export function findServed(
   });
   const backendGroups = gatherGroups(members);
   return { served: joinListeners(all), accessLogs: joinLogs(logs), backendGroups };
+}
+
+/** True for FastCGI and its relatives, if the application runs on this host. */
+function isLocalGateway(pass: Directive, backends: Block): boolean {
+  const isLocal = ({ args: [target = ""] }: Directive) => findLocalTarget(target).length > 0;
+  const targets = backends.length > 0 ? backends : [pass];
+  return /^(?:fastcgi|uwsgi|scgi)_pass$/.test(pass.name) && targets.every(isLocal);
 }
 
 function named(block: Block, wanted: string): Block {

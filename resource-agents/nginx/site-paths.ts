@@ -11,6 +11,7 @@ import {
   writtenPaths,
 } from "../server-process/site-path.ts";
 import { readBuild } from "./build.ts";
+import { openFixedVariables } from "./fixed-variables.ts";
 import { type Directive, type NginxConfig, readNginxConfig, readNginxTree } from "./read-config.ts";
 import type { NginxSettings } from "./settings.ts";
 
@@ -57,14 +58,23 @@ export function listLoadedPaths(config: NginxConfig, settings: NginxSettings): S
 
 /** The other paths in the directives. */
 export function findNginxPaths(tree: NginxTree): readonly SitePath[] {
-  const visit = (block: readonly Directive[], parent?: Directive): readonly SitePath[] =>
+  const visit = (
+    block: readonly Directive[],
+    expand: (word: string) => string,
+    parent?: Directive,
+  ): readonly SitePath[] =>
     block.flatMap((one) => {
       // The keys of a map are not directives.
       if (parent?.name === "map") return guessPaths("", one.args, tree.folder);
-      return [...pathsIn(one, tree, parent), ...visit(one.block ?? [], one)];
+      const inner = one.name === "server" && one.block ? openFixedVariables(one.block) : expand;
+      const own = pathsIn({ ...one, args: one.args.map(expand) }, tree, parent);
+      return [...own, ...visit(one.block ?? [], inner, one)];
     });
   const implied = usesDefaultRoot(tree.directives) ? [resolve(tree.prefix, "html")] : [];
-  return uniquePaths([...visit(tree.directives), ...withRole("root", implied.filter(existsSync))]);
+  return uniquePaths([
+    ...visit(tree.directives, (word) => word),
+    ...withRole("root", implied.filter(existsSync)),
+  ]);
 }
 
 function pathsIn(
@@ -87,6 +97,9 @@ function pathsIn(
     const ofPair = name.endsWith("_key") ? "key" : "certificate";
     return [{ path: pattern, role: DATA.test(name) ? "data" : ofPair, isPattern: true }];
   }
+  // Nothing of its place is known: see `listUnresolved`.
+  if (first.startsWith("$") && (DATA.test(name) || CERTIFICATE.test(name)))
+    return withRole("guessed", [first]);
   if (CERTIFICATE.test(name)) return [];
   if (isVariable) return guessPaths(name, args, folder);
   if (name === "load_module") return [{ path, role: "module" }];

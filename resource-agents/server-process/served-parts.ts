@@ -18,6 +18,7 @@ interface Joined extends Omit<ServedListener, "pages"> {
 /** What a site knows of a page; a member that is null is left out. */
 interface PageFacts {
   readonly group?: string | null;
+  readonly isPassed?: boolean;
   readonly spacingMs?: number | null;
   readonly log?: ServedLog | null;
   readonly canEject?: boolean;
@@ -28,12 +29,13 @@ interface PageFacts {
 export function toPages(site: string, path: string, facts: PageFacts = {}): readonly ServedPage[] {
   if (!/^\/[\w\-./~%:@,=+]*$/.test(path)) return [];
   const name = site.replace(/^\w+:\/\//, "").replace(/:\d+$/, "");
-  const { group, spacingMs, log, canEject, connectionsMax } = facts;
+  const { group, spacingMs, log, canEject, connectionsMax, isPassed = Boolean(group) } = facts;
   return [
     {
       site: /^[a-z0-9][\w.-]*$/i.test(name) ? name.toLowerCase() : "",
       path,
       ...(group ? { group } : {}),
+      ...(isPassed === Boolean(group) ? {} : { isPassed }),
       ...(spacingMs ? { spacingMs } : {}),
       ...(canEject ? { canEject } : {}),
       ...(connectionsMax ? { connectionsMax } : {}),

@@ -64,6 +64,11 @@ export function pathsOf(paths: readonly SitePath[], ...roles: readonly PathRole[
   return [...new Set(paths.filter(({ role }) => roles.includes(role)).map(({ path }) => path))];
 }
 
+/** The words that begin with a variable, so that not even their folder is known. */
+export function listUnresolved(paths: readonly SitePath[]): string[] {
+  return pathsOf(paths, "variable-root", "guessed").filter((path) => !path.startsWith("/"));
+}
+
 export function pairPaths(
   pairs: readonly { certificateFile: string; keyFile: string | null; chainFile?: string }[],
 ): SitePath[] {

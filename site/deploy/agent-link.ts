@@ -36,6 +36,7 @@ export class AgentLink<Call> {
   #nextId = Date.now() * 1000;
   #hasPeer = false;
   #pieces = "";
+  #probing = 0;
 
   constructor(peer: string) {
     this.#peer = peer;
@@ -62,6 +63,16 @@ export class AgentLink<Call> {
   tell(message: FromDeployer): void {
     // A send fails only when the agent has gone, which ends this process too.
     process.send?.(JSON.stringify(message), undefined, {}, () => {});
+  }
+
+  /** Tells the agent that requests are its own, so that the service watch counts no clients. */
+  async whileProbing<Result>(probe: () => Promise<Result>): Promise<Result> {
+    this.tell({ kind: "probing", count: ++this.#probing });
+    try {
+      return await probe();
+    } finally {
+      this.tell({ kind: "probing", count: --this.#probing });
+    }
   }
 
   async request(request: ApiRequest): Promise<ApiReply> {

@@ -9,6 +9,7 @@ import {
   findPageDifference,
   isData,
   isExcluded,
+  isProxied,
   joinPages,
   listChanges,
   listUnseen,
@@ -16,17 +17,19 @@ import {
   type PageDifference,
   type PageRequest,
   type ProbedPage,
+  type RecordedPages,
   renderPage,
   type SiteComparison,
 } from "../../agent/core/deployment/index.ts";
-import { addressFamily, isWithin, looksLikeAction } from "../../base/index.ts";
+import { addressFamily, groupBy, isWithin, looksLikeAction } from "../../base/index.ts";
 import { listFolder, readText as readFile } from "../../resource-agents/host-checks/index.ts";
 import { readText } from "../files/read-changes.ts";
 import { realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { diffContent, toFileChange } from "../plan/content-changes.ts";
 import { openScans } from "../plan/plan-content.ts";
-import { ask, fetchObjects, type Host, type Survey } from "./deploy-host.ts";
+import { ask, fetchObjects, type Host, type Outline, type Survey } from "./deploy-host.ts";
+import { readPages, writePages } from "./differing-pages.ts";
 import {
   canEject,
   EJECTED_MS,
@@ -46,32 +49,111 @@ const REPEATS = 8;
 /** After this time, pages that still need a confirmation count as not compared. */
 const CONFIRMING_MAX_MS = 30_000;
 
-/** A host, and the address at which it is asked; absent: that of each listener. */
-type Side = Survey & { readonly node: string; readonly ip?: string };
-type Sides = readonly [Side, Side];
-type Requester = (side: Side, pages: readonly ProbedPage[]) => Promise<readonly PageAnswer[]>;
+/** A clock on a page has moved on after this time, so the page shows as dynamic. */
+const CLOCK_STEP_MS = 1100;
+const RECORDED_MAX = 20;
+const DIGEST_CHARACTERS = 12;
 
-/** Changes nothing but the store. */
-export async function compareSites(host: Host, order: DeployRequest): Promise<SiteComparison> {
-  const { paths, addresses, holders } = await host.link.describe(order.resource);
-  const { sides, agreed } = await surveySides(host, order);
+/** A host, and the address at which it is asked; absent: that of each listener. */
+type Place = { readonly node: string; readonly ip?: string };
+type Side = Outline & Place;
+type Sides<One = Side> = readonly [One, One];
+type Requester = (side: Place, pages: readonly ProbedPage[]) => Promise<readonly PageAnswer[]>;
+type Compared = Awaited<ReturnType<typeof comparePages>>;
+
+/**
+ * Changes nothing but the store. A comparison of both hosts also renews the record of differing
+ * pages, and then calls `onRecorded` if that has changed.
+ */
+export async function compareSites(
+  host: Host,
+  order: DeployRequest,
+  onRecorded: () => Promise<void>,
+): Promise<SiteComparison> {
+  const { resource, compares } = order;
+  if (compares === "differingPages") return compareAgain(host, resource, onRecorded);
+  const { paths, addresses, holders, isCloned } = await host.link.describe(resource);
+  const surveyed = compares === "ownPages" ? null : await surveySides(host, order);
+  const sides = surveyed?.sides ?? (await outlineSides(host, resource));
   const [first, second] = sides;
   const masked = [...addresses, ...sides.flatMap((one) => one.identity ?? [one.node])];
   const changes = [
-    ...(agreed ? await listContentChanges(host, order.resource, agreed) : []),
-    ...(await listFileChanges(host, sides, masked)),
+    ...(surveyed?.agreed ? await listContentChanges(host, resource, surveyed.agreed) : []),
+    ...(surveyed ? await listFileChanges(host, surveyed.sides, masked) : []),
   ];
-  const { pages, gapMs } = choosePages(sides, paths);
-  const request: Requester = ({ node, ip }, some) => {
-    const placed = some.map((page) => ({ ...page, host: ip ?? page.host }));
-    return ask(host, node, { kind: "pages", pages: placed, times: 1, gapMs, masked });
-  };
-  const configs = sides.map(({ served }) => served);
-  const evidence = { configs, requests: toRequests(paths), used: first.used ?? [] };
-  const allowed = pages.filter((page) => mayRequest(evidence, page, "none"));
-  const compared = await comparePages(request, sides, allowed);
+  const chosen = choosePages(sides, paths);
+  // A server without virtual hosts, such as HAProxy, produces no pages.
+  const isOwn = (page: ProbedPage): boolean =>
+    sides.every(({ served, needs }) => needs?.sites !== undefined && !isProxied(served, page));
+  const pages = surveyed ? chosen.pages : chosen.pages.filter(isOwn);
+  const how = { gapMs: chosen.gapMs, masked };
   const hasStandby = second.node !== first.node && !holders.includes(second.node);
-  const doubtful = hasStandby ? pages.filter((one) => !allowed.includes(one)) : [];
+  const { compared, allowed, failing } = await compareSafely(openRequester(host, how), sides, {
+    ...{ pages, paths },
+    triesOnStandby: hasStandby && surveyed !== null,
+  });
+  const at = first.node === host.node ? 0 : 1;
+  const found = compared.flatMap(({ page, difference, bodies, namesHost }) => {
+    if (difference === null) return [];
+    const source = findStartPage({ ...sides[at], body: bodies[at] }, masked);
+    const scope = surveyed?.sides[0].scope;
+    const isDeclared = source ? scope && isExcluded(scope, source) : first.needs?.hasCache;
+    if (difference.what === "body" && isDeclared) return [];
+    return { page, difference, source, counts: isOwn(page) && !namesHost };
+  });
+  // While a copy of the server is stopped, nothing new is known about its pages.
+  if (first.ip === undefined && !(isCloned && chosen.why?.why === "notRunning")) {
+    const counted = found.filter((one) => one.counts && one.difference.what !== "certificate");
+    if (await record(host, resource, { ...how, pages: toRecorded(counted, at) }))
+      await onRecorded();
+  }
+  const used = (first.needs?.files ?? []).filter(({ kind }) => /^(?:content|data)$/.test(kind));
+  const places = used.flatMap(({ path }) => [path, realOf(path)]);
+  const why = pages.length === 0 ? "proxied" : "unanswered";
+  return {
+    sides: [nameOf(first), nameOf(second)],
+    pageCount: compared.length,
+    ...(compared.length === 0 && { unasked: chosen.why ?? { why, side: "" } }),
+    withheld: listUnseen(listWithheld(pages, allowed)).map(({ subject }) => subject),
+    failing: failing.map(renderPage),
+    pages: found.map(({ page, difference, source }) => {
+      const cause = first.ip ? blameLine(first, page) : blameFile(difference, source, changes);
+      return { ...difference, url: renderPage(page), cause };
+    }),
+    files: changes.filter(({ path }) => places.some((place) => isWithin(path, place))),
+  };
+}
+
+function nameOf({ ip, node }: Place): string {
+  return ip ?? node;
+}
+
+function openRequester(host: Host, how: Pick<RecordedPages, "gapMs" | "masked">): Requester {
+  const { gapMs, masked } = how;
+  return async ({ node, ip }, some) => {
+    const pages = some.map((page) => ({ ...page, host: ip ?? page.host }));
+    return some.length === 0
+      ? []
+      : ask(host, node, { kind: "pages", pages, times: 1, gapMs, masked });
+  };
+}
+
+/** Compares the pages that no balancer can take amiss, and those that work on the standby. */
+async function compareSafely(
+  request: Requester,
+  sides: Sides,
+  given: {
+    readonly pages: readonly ProbedPage[];
+    readonly paths: readonly string[];
+    readonly triesOnStandby: boolean;
+  },
+) {
+  const [first, second] = sides;
+  const configs = sides.map(({ served }) => served);
+  const evidence = { configs, requests: toRequests(given.paths), used: first.used ?? [] };
+  const allowed = given.pages.filter((page) => mayRequest(evidence, page, "none"));
+  const compared = await comparePages(request, sides, allowed);
+  const doubtful = given.triesOnStandby ? given.pages.filter((one) => !allowed.includes(one)) : [];
   const failing: ProbedPage[] = [];
   for await (const batch of tryOnStandby(doubtful, (some) => request(second, some))) {
     const working = [...batch.keys()].filter((page) =>
@@ -81,30 +163,61 @@ export async function compareSites(host: Host, order: DeployRequest): Promise<Si
     allowed.push(...working);
     compared.push(...(await comparePages(request, sides, working)));
   }
-  const found = compared.flatMap(({ page, difference, bodies }) => {
-    if (difference === null) return [];
-    const at = first.node === host.node ? 0 : 1;
-    const source = findStartPage({ ...sides[at], body: bodies[at] }, masked);
-    const isDeclared =
-      source === undefined ? first.needs?.hasCache : isExcluded(first.scope, source);
-    if (difference.what === "body" && isDeclared) return [];
-    const cause =
-      first.ip === undefined ? blameFile(difference, source, changes) : blameLine(first, page);
-    return { ...difference, url: renderPage(page), cause };
-  });
-  const used = (first.needs?.files ?? []).filter(
-    ({ kind }) => kind === "content" || kind === "data",
-  );
-  const places = used.flatMap(({ path }) => [path, realOf(path)]);
-  const files = changes.filter(({ path }) => places.some((place) => isWithin(path, place)));
+  return { compared, allowed, failing };
+}
+
+/** Requests the recorded pages again. One that a host cannot be asked for stays. */
+async function compareAgain(host: Host, resource: string, onRecorded: () => Promise<void>) {
+  const before = readPages(host.store, resource) ?? { pages: [], gapMs: 0, masked: [] };
+  const outlined = await outlineSides(host, resource);
+  const sides: Sides = outlined[0].node === host.node ? outlined : [outlined[1], outlined[0]];
+  const pages = sides.some(({ pid }) => pid === 0) ? [] : before.pages.map(({ page }) => page);
+  const given = { pages, paths: [], triesOnStandby: false };
+  const { compared } = await compareSafely(openRequester(host, before), sides, given);
+  const isGone = ({ page }: RecordedPages["pages"][number]): boolean =>
+    compared.some((one) => one.page === page && one.difference === null);
+  const left = { ...before, pages: before.pages.filter((one) => !isGone(one)) };
+  if (writePages(host.store, resource, left)) await onRecorded();
   return {
-    sides: [first.ip ?? first.node, second.ip ?? second.node],
+    sides: [host.node, host.peer] as const,
     pageCount: compared.length,
-    withheld: listUnseen(listWithheld(pages, allowed)).map(({ subject }) => subject),
-    failing: failing.map(renderPage),
-    pages: found,
-    files,
+    pages: [],
+    files: [],
   };
+}
+
+/** Replaces the record, whichever host has it. True if that has changed anything. */
+async function record(host: Host, resource: string, next: RecordedPages): Promise<boolean> {
+  const isChanged = writePages(host.store, resource, next);
+  const forgotten = ask(host, host.peer, { kind: "forgetPages", resource });
+  // An older release does not know the call, and has no record.
+  return (await forgotten.catch(unlessStopped)) === true || isChanged;
+}
+
+function unlessStopped(error: unknown): null {
+  if (error instanceof Stopped) return null;
+  throw error;
+}
+
+/** One entry for the same answers under several names. `at`: the side that is this host. */
+function toRecorded(
+  all: readonly (Pick<Compared[number], "page"> & {
+    readonly difference: PageDifference;
+    readonly source: string | undefined;
+  })[],
+  at: 0 | 1,
+): RecordedPages["pages"] {
+  const named = all.toSorted((a, b) => Number(a.page.site === "") - Number(b.page.site === ""));
+  const groups = groupBy(named, ({ page, difference }) => `${page.path} ${difference.values}`);
+  const firsts = [...groups.values()].flatMap((group) => group.slice(0, 1));
+  return firsts
+    .slice(0, RECORDED_MAX)
+    .map(({ page, difference: { what, values }, source = "" }) => {
+      const show = (value: string): string =>
+        what === "body" ? `a page with the digest ${value.slice(0, DIGEST_CHARACTERS)}` : value;
+      const [own, other] = [show(values[at]), show(values[at === 0 ? 1 : 0])];
+      return { page, found: { url: renderPage(page), own, other, source } };
+    });
 }
 
 /** The pages that both sides have answered, each with its confirmed difference. */
@@ -119,21 +232,41 @@ async function comparePages(
   const [before, after] = await probe(pages);
   const mayBeEjected = (page: ProbedPage, at: number): boolean =>
     canEject([second.served], page) && isServed(before[at]) && looksEjected(after[at]);
+  const differs = (at: number) => findPageDifference([before[at] ?? null], [after[at] ?? null]);
   // The trial of another path may have ejected the standby's backends.
   if (pages.some(mayBeEjected)) await sleep(EJECTED_MS);
+  else if (pages.some((_page, at) => differs(at)?.what === "body")) await sleep(CLOCK_STEP_MS);
   const endsAtMs = performance.now() + CONFIRMING_MAX_MS;
   const compared = [];
   for (const [at, page] of pages.entries()) {
     const [one, other] = [before[at], after[at]];
     if (!one || !other) continue;
-    const isSuspect = findPageDifference([one], [other]) !== null;
+    const isSuspect = differs(at) !== null;
     const isHarmful = canEject([first.served], page) && !isServed(one);
     if (isSuspect && (isHarmful || performance.now() > endsAtMs)) continue;
     const [ones, others] = isSuspect ? await probe(Array(REPEATS).fill(page)) : [[], []];
     const difference = findPageDifference([one, ...ones], [other, ...others]);
-    compared.push({ page, difference, bodies: [one.body, other.body] as const });
+    const namesHost = one.namesHost === true && other.namesHost === true;
+    compared.push({ page, difference, bodies: [one.body, other.body] as const, namesHost });
   }
   return compared;
+}
+
+async function outlineSides(host: Host, resource: string): Promise<Sides> {
+  const { node, peer } = host;
+  const { peerIs, holders } = await host.link.describe(resource);
+  if (peerIs === "away") throw new Stopped("peerAway", "", { node: peer });
+  const asked = { kind: "outline", resource } as const;
+  const [own, other] = await Promise.all([
+    ask(host, node, asked),
+    peerIs === "member" ? ask(host, peer, asked).catch(unlessStopped) : null,
+  ]);
+  if (other === null) throw new Stopped("peerOlder", "", { node: peer });
+  const sides: Sides = [
+    { ...own, node },
+    { ...other, node: peer },
+  ];
+  return holders[0] === peer ? [sides[1], sides[0]] : sides;
 }
 
 function isServed(answer: PageAnswer | undefined): boolean {
@@ -149,7 +282,7 @@ async function surveySides(host: Host, { resource, compares }: DeployRequest) {
   const asked = { kind: "survey", resource, names: [], skipsTest: true } as const;
   if (typeof compares === "object") {
     const own = await ask(host, node, { ...asked, layout: await readOwnLayout(host, resource) });
-    const sides: Sides = [
+    const sides: Sides<Survey & Place> = [
       { ...own, node, ip: compares[0] },
       { ...own, node, ip: compares[1] },
     ];
@@ -164,7 +297,7 @@ async function surveySides(host: Host, { resource, compares }: DeployRequest) {
   const own = { ...(await ask(host, node, both)), node };
   const other = { ...(await ask(host, peer, { ...both, names: own.names })), node: peer };
   await fetchObjects(host, [other.files]);
-  const sides: Sides = holders[0] === peer ? [other, own] : [own, other];
+  const sides: Sides<Survey & Place> = holders[0] === peer ? [other, own] : [own, other];
   return { sides, agreed };
 }
 
@@ -189,16 +322,22 @@ function choosePages(sides: Sides, paths: readonly string[]) {
   const { ip } = first;
   const isReached = (listener: string): boolean =>
     ip === undefined || ["*", addressFamily(ip) === 6 ? "::" : "0.0.0.0"].includes(listener);
-  const chosen = joinPages([], [...pages, ...starts]).filter(
-    ({ host, path }) => isReached(host) && !isSpared(path),
-  );
-  return { pages: sides.some(({ pid }) => pid === 0) ? [] : chosen.slice(0, PAGES_MAX), gapMs };
+  const reached = joinPages([], [...pages, ...starts]).filter(({ host }) => isReached(host));
+  const chosen = reached.filter(({ path }) => !isSpared(path)).slice(0, PAGES_MAX);
+  const stopped = sides.find(({ pid }) => pid === 0);
+  const none = (why: NonNullable<SiteComparison["unasked"]>["why"], side: string) => {
+    return { pages: [], gapMs, why: { why, side } };
+  };
+  if (stopped !== undefined) return none("notRunning", stopped.node);
+  if (!first.served.listeners.some(({ host }) => isReached(host)))
+    return none("notListening", nameOf(sides[1]));
+  return chosen.length === 0 ? none("closed", "") : { pages: chosen, gapMs, why: undefined };
 }
 
 /** The files that differ, apart from data and from pages that only name their host. */
 async function listFileChanges(
   host: Host,
-  sides: Sides,
+  sides: Sides<Survey & Place>,
   masked: readonly string[],
 ): Promise<readonly FileChange[]> {
   const { store } = host;

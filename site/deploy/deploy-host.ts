@@ -33,6 +33,7 @@ import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import type { ContentLayout, HostContent } from "../plan/content-layout.ts";
 import type { AgentLink } from "./agent-link.ts";
+import { writePages } from "./differing-pages.ts";
 import { listUsedPages } from "./ejecting-pages.ts";
 import {
   type Backend,
@@ -86,6 +87,9 @@ export interface Survey {
   /** Files that were touched since the running server read them. */
   readonly unread?: { readonly paths: readonly string[]; readonly needsRestart: boolean };
 }
+
+/** A server without its files. */
+export type Outline = Pick<Survey, "served" | "pid" | "needs" | "identity" | "used">;
 
 /** A host before the deployment. `fallback`: the files that an undo leaves there. */
 export type PlannedHost = Survey & { readonly node: string; readonly fallback: string };
@@ -165,6 +169,10 @@ interface Requests {
   readonly packages: [{ readonly paths: readonly string[] }, Record<string, string>];
   readonly served: [{ readonly resource: string }, ServedParts];
   readonly needs: [{ readonly resource: string }, ServerNeeds | null];
+  /** The part of a survey that is needed to request pages. Release 0.5.0 lacks these two calls. */
+  readonly outline: [{ readonly resource: string }, Outline];
+  /** Removes the record of differing pages, because the peer has a newer one. True: it had one. */
+  readonly forgetPages: [{ readonly resource: string }, boolean];
   /** `times` is for release 0.2.0, which repeats each page so often. */
   readonly pages: [
     {
@@ -247,7 +255,17 @@ const ANSWERS: {
   packages: async (_host, { paths }) => findPackages(paths),
   served: async (host, { resource }) => (await serverOf(host, resource)).readServed(),
   needs: async (host, { resource }) => (await serverOf(host, resource)).readNeeds(),
-  pages: (_host, { pages, gapMs = 0, masked }) => probePages(pages, gapMs, masked),
+  outline: async (host, { resource }) => {
+    const described = await host.link.describe(resource);
+    const server = await openServer(described, host);
+    const served = await server.readServed();
+    const [pid, needs] = [await server.findPid(), await server.readNeeds()];
+    const identity = listIdentity(host.node, described.addresses);
+    return { served, pid, needs, identity, used: listUsedPages(served) };
+  },
+  forgetPages: async ({ store }, { resource }) => writePages(store, resource, null),
+  pages: ({ link }, { pages, gapMs = 0, masked }) =>
+    link.whileProbing(() => probePages(pages, gapMs, masked)),
   checks: async (host, { resource }) => (await serverOf(host, resource)).readChecks(),
   names: (_host, { names }) => resolveNames(names),
   members: (_host, { members }) => probeBackends(members),

@@ -23,6 +23,7 @@ import {
   type Trial,
   type Unseen,
   type Worse,
+  withOwnAnswers,
 } from "../../agent/core/deployment/index.ts";
 import { type ApiReply, isAsideSettled } from "../../agent/core/model/index.ts";
 import { type HeldAside, holdAside } from "../../proto/hold-aside.ts";
@@ -63,6 +64,8 @@ export class Leader {
   #withheld: ReturnType<typeof listWithheld> = [];
   /** The pages that the first host did not serve before, where it may lack their files. */
   #lacking: ReadonlySet<string> = new Set();
+  /** The answers of the first host with its own former files, by the keys of the pages. */
+  readonly #ownFormer = new Map<string, Trial["before"]>();
   readonly #seen = new Set<string>();
   #uneven: readonly (Trial & Pick<Unseen, "why">)[] = [];
   readonly #accepted = new Set<string>();
@@ -78,20 +81,24 @@ export class Leader {
     await this.#keepClientsAway(context, node);
     if (node !== plan.first || deployment.stop !== null) return;
     await this.#screen(plan);
-    if (!plan.sparesLeader) await this.#findLacking(plan);
+    if (!plan.sparesLeader) await this.#askOwnFormer(plan);
   }
 
-  /** Content that is not copied makes pages fail on one host, which is no fault of the change. */
-  async #findLacking(plan: Plan): Promise<void> {
+  /** Asks the first host while it still runs its former files. */
+  async #askOwnFormer(plan: Plan): Promise<void> {
     const { content, hosts, first, wishes } = plan;
-    if (!content?.mayDiffer) return;
     const probing = planProbes([hosts[1]], hosts[0], wishes);
     const configs = hosts.map(({ served }) => served);
+    const pages = probing.pages.filter((page) => !canEject(configs, page));
+    const answers = await probe(this.#host, ifRuns(plan, first), { ...probing, pages, times: 1 });
+    for (const [at, page] of pages.entries()) this.#ownFormer.set(keyOf(page), answers[at] ?? []);
+    if (!content?.mayDiffer) return;
+    // Content that is not copied makes pages fail on one host, which is no fault of the change.
     // The other paths are proxied.
     const paths = new Set(["/", ...wishes.map(({ path }) => path)]);
-    const pages = probing.pages.filter((page) => paths.has(page.path) && !canEject(configs, page));
-    const answers = await probe(this.#host, ifRuns(plan, first), { ...probing, pages, times: 1 });
-    const lacking = pages.filter((_page, at) => NO_FILE.includes(answers[at]?.[0]?.status ?? 0));
+    const lacking = pages.filter(
+      ({ path }, at) => paths.has(path) && NO_FILE.includes(answers[at]?.[0]?.status ?? 0),
+    );
     this.#lacking = new Set(lacking.map(renderPage));
   }
 
@@ -106,7 +113,10 @@ export class Leader {
     const request = (some: readonly ProbedPage[]) =>
       ask(this.#host, first, { kind: "pages", pages: some, times: 1, gapMs });
     for await (const batch of tryOnStandby(ejecting, request)) {
-      for (const [page, answer] of batch) this.#noteStandby(page, answer ? [answer] : []);
+      for (const [page, answer] of batch) {
+        this.#noteStandby(page, answer ? [answer] : []);
+        this.#ownFormer.set(keyOf(page), answer ? [answer] : []);
+      }
     }
   }
 
@@ -208,7 +218,8 @@ export class Leader {
     const findDownBackend = async () =>
       (await findDown(host, own, chooseBackends(olds, next, "old"))).length > 0;
     const sides = { node, fresh, twin, isTwinFresh: node !== plan.first, findDownBackend };
-    const { worse, blamed, unseen, trials } = await runTrials(host, former, probing, sides);
+    const start = node === plan.first ? this.#withOwnFormer(former) : former;
+    const { worse, blamed, unseen, trials } = await runTrials(host, start, probing, sides);
     for (const { page, after } of trials) this.#noteStandby(page, after);
     // A new host has no former answers. Of its pages, only start pages come from the content.
     const starts = plan.content?.mayDiffer ? blamed.filter(({ path }) => path === "/") : [];
@@ -240,6 +251,12 @@ export class Leader {
     ];
     if (former.length > unseen.length) note("compared", former.length - unseen.length, node);
     if (unseen.length > 0 && fresh !== null) note("unasked", unseen.length, node);
+  }
+
+  #withOwnFormer(former: readonly Trial[]): readonly Trial[] {
+    return former.map((trial) =>
+      withOwnAnswers(trial, this.#ownFormer.get(keyOf(trial.page)) ?? []),
+    );
   }
 
   /** Throws for the first fault that neither `--force` nor the operator accepts. */
@@ -405,6 +422,7 @@ export async function runTrials(
     }
   };
   const pages = [...trials.keys()];
+  const isOfTwin = (page: ProbedPage): boolean => trials.get(page)?.isOwnBefore !== true;
   await add("after", fresh, { ...probing, pages });
   // A listener at an address of the service can be probed only on the host that has it.
   const away = pages.filter((page) => sides.isTwinFresh && trials.get(page)?.after.length === 0);
@@ -424,7 +442,7 @@ export async function runTrials(
     };
     await Promise.all([
       add("after", fresh, round(false)),
-      add("before", twin, round(false)),
+      add("before", twin, { ...round(false), pages: round(false).pages.filter(isOfTwin) }),
       add("after", twin, round(true)),
     ]);
   }

@@ -1,5 +1,6 @@
 /** Digests of what a page delivers, which are the same on two hosts that serve the same site. */
 
+import { hostname } from "node:os";
 import type { PageAnswer, ProbedPage } from "../../agent/core/deployment/index.ts";
 import { digestText } from "../../base/index.ts";
 import { showHostPort } from "../../resource-agents/host-checks/local-addresses.ts";
@@ -27,7 +28,13 @@ export async function digestPage(
     ...(certificate && { certificate: certificate.fingerprint256 }),
     // The server's own error pages have its version, which differs on patch day.
     ...(status < 300 && { body: digestBody(body, masked) }),
+    ...(status < 300 && namesThisHost(body) && { namesHost: true }),
   };
+}
+
+function namesThisHost(body: string): boolean {
+  const [name = ""] = hostname().split(".");
+  return new RegExp(`(?<![\\w-])${name.replace(/\W/g, "\\$&")}(?![\\w-])`, "i").test(body);
 }
 
 /** `masked` has the names and addresses of the hosts: a page may say which one served it. */

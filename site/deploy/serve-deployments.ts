@@ -134,7 +134,9 @@ class DeploymentDriver {
       const { resource } = (await host.link.describe(request.resource)).order;
       if (request.compares !== undefined) {
         refuseSecond();
-        tell({ kind: "compared", ...(await compareSites(host, { ...request, resource })) });
+        const onRecorded = () => this.#inspectAgain(true);
+        const compared = await compareSites(host, { ...request, resource }, onRecorded);
+        tell({ kind: "compared", ...compared });
       } else if (request.kind === "list")
         tell({ kind: "list", resource, list: host.store.readList(resource) });
       else if (request.kind !== "deploy") {

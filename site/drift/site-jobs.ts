@@ -7,6 +7,7 @@ import { listAdoptedRoots } from "../inventory/adopted-roots.ts";
 import { readCommonState, writeCommonState } from "./baseline.ts";
 import { compareManifests } from "./compare-manifests.ts";
 import { HostView } from "./host-view.ts";
+import { remarkOnHtaccess } from "./htaccess-files.ts";
 import type { Manifest } from "./manifest.ts";
 import { reportSite } from "./report-site.ts";
 import { type DigestCache, type ScanInput, scanSite } from "./scan-site.ts";
@@ -96,7 +97,11 @@ export function runCompare(job: CompareJob, nowWallMs: number): SiteReport {
   const report = reportSite(hosts, comparison, { before, nowWallMs });
   writeStored(lastFile, report.differences);
   const refusal = { name: `the files of ${resource}`, reason: "refused", count: 1 } as const;
-  const uncompared = [...(own.isRefused || other.isRefused ? [refusal] : []), ...report.uncompared];
+  const uncompared = [
+    ...(own.isRefused || other.isRefused ? [refusal] : []),
+    ...report.uncompared,
+    ...remarkOnHtaccess([...here.entries.keys()]),
+  ];
   return { ...report, uncompared, resource, folder };
 }
 

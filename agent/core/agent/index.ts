@@ -38,6 +38,7 @@ export { runsEverywhere } from "./queries/effective-values.ts";
 export { isPartOff } from "./queries/failed-parts.ts";
 export { findLeftRing, isPeerFenced, isUnblocked, needsPing } from "./queries/fencing-due.ts";
 export {
+  compareNodes,
   inspectedResources,
   isMoveUnderWay,
   isStoppedHere,
@@ -45,6 +46,7 @@ export {
   listComparedServers,
   listDifferingFiles,
   listResourceProbes,
+  mayRunApplication,
   restingResources,
 } from "./queries/inspected.ts";
 export { findGeneration, findImpliedPath } from "./queries/network-paths.ts";

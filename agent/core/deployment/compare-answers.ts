@@ -45,6 +45,8 @@ export type PageAnswer = {
   /** Digests, where the content was asked for. */
   readonly certificate?: string;
   readonly body?: string;
+  /** True if the body has the name of the host that has served it. */
+  readonly namesHost?: boolean;
 } | null;
 
 /** The pages of a server: its root, its proxied paths, and the operator's. */
@@ -121,6 +123,18 @@ export interface Trial {
   readonly page: ProbedPage;
   readonly before: readonly Answer[];
   readonly after: readonly Answer[];
+  /** True: `before` has the answers of the tried host itself, and no other host adds to them. */
+  readonly isOwnBefore?: boolean;
+}
+
+/**
+ * Judges a host by its own earlier answers where the other one fails already. That one may have
+ * been reloaded by hand with the very files that are on trial.
+ */
+export function withOwnAnswers(trial: Trial, own: readonly Answer[]): Trial {
+  const works = (one: Answer): boolean => isAnswer(one) && (one.status ?? 0) < 400;
+  const isBetter = own.length > 0 && own.every(works) && !trial.before.some(works);
+  return isBetter && trial.before.length > 0 ? { ...trial, before: own, isOwnBefore: true } : trial;
 }
 
 /** The circumstances of a comparison. */

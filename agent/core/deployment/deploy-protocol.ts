@@ -68,8 +68,24 @@ export interface DeployRequest {
   /** True: the plan is carried out without a question. */
   readonly isAgreed?: boolean;
   readonly by: string;
-  /** With `list`: compare the sites instead, on both hosts or at two addresses of this one. */
-  readonly compares?: "hosts" | readonly [former: string, next: string];
+  /**
+   * With `list`: compare the sites instead, on both hosts or at two addresses of this one.
+   * `ownPages` leaves out files and proxied pages; `differingPages` repeats only what differed.
+   */
+  readonly compares?:
+    | "hosts"
+    | "ownPages"
+    | "differingPages"
+    | readonly [former: string, next: string];
+}
+
+/** The request for a comparison. An older release takes each word for `hosts`. */
+export function compareRequest(
+  resource: ResourceId,
+  compares: NonNullable<DeployRequest["compares"]>,
+): DeployRequest {
+  const unused = { revision: null, checks: [], drainMs: 0, isForced: false, by: "" };
+  return { kind: "list", resource, compares, ...unused };
 }
 
 /** Content that is not copied. `changing`: it was being written. */
@@ -234,6 +250,8 @@ export type FromDeployer =
       readonly event: "deploymentBegun" | "deploymentEnded";
       readonly fields: Readonly<Record<string, string | number>>;
     }
+  /** The number of batches of requests that are under way to this host's servers. */
+  | { readonly kind: "probing"; readonly count: number }
   | { readonly kind: "filesWhole" }
   | { readonly kind: "idle"; readonly seen: number };
 

@@ -33,8 +33,10 @@ export {
   type Trial,
   type Unseen,
   type Worse,
+  withOwnAnswers,
 } from "./compare-answers.ts";
 export {
+  compareRequest,
   DEPLOY_SOCKET,
   type DeployedServer,
   type DeployNews,
@@ -91,8 +93,12 @@ export {
   withoutEdits,
 } from "./revision.ts";
 export {
+  DIFFERING_PAGES,
   findPageDifference,
+  isProxied,
   type PageDifference,
+  type PageRecords,
+  type RecordedPages,
   type SiteComparison,
 } from "./site-differences.ts";
 export {

@@ -1,5 +1,7 @@
 /** Decides whether two hosts, or two addresses of one host, serve the same site. */
-import type { PageAnswer } from "./compare-answers.ts";
+import type { ServedParts } from "../../../base/index.ts";
+import type { DifferingPage } from "../model/index.ts";
+import type { PageAnswer, ProbedPage } from "./compare-answers.ts";
 import type { FileChange } from "./revision.ts";
 
 const TOO_MANY_REQUESTS = 429;
@@ -10,12 +12,33 @@ export interface PageDifference {
   readonly values: readonly [string, string];
 }
 
+/** The file in the folder of revisions that has the `PageRecords`. */
+export const DIFFERING_PAGES = "differing-pages.json";
+
+/** The pages of one server that differ, with all that is needed to request them again. */
+export interface RecordedPages {
+  readonly pages: readonly { readonly page: ProbedPage; readonly found: DifferingPage }[];
+  readonly gapMs: number;
+  readonly masked: readonly string[];
+}
+
+/** The differing pages of all servers, by resource. */
+export interface PageRecords {
+  readonly format: 1;
+  readonly servers: Readonly<Record<string, RecordedPages>>;
+}
+
 /** The result for one server. */
 export interface SiteComparison {
   /** Node names or addresses: the side that clients have used, and the other one. */
   readonly sides: readonly [string, string];
   /** The pages that both sides were asked for. */
   readonly pageCount: number;
+  /** Why there are none. `side` is the one that it is about. Absent: an older release. */
+  readonly unasked?: {
+    readonly why: "notRunning" | "notListening" | "closed" | "proxied" | "unanswered";
+    readonly side: string;
+  };
   /** URLs that were left out because a failed request could eject backends. */
   readonly withheld?: readonly string[];
   /** Those of them that fail on the standby. */
@@ -46,4 +69,16 @@ export function findPageDifference(
       return { what, values: [one, other] };
   }
   return null;
+}
+
+/** True for a page that the server gets from a backend, and does not produce itself. */
+export function isProxied({ listeners }: ServedParts, page: ProbedPage): boolean {
+  const all = listeners.flatMap(({ port, pages }) => (port === page.port ? pages : []));
+  const named = all.filter(({ site }) => site === page.site);
+  // A request without a name may reach any of the sites.
+  const reached = named.length > 0 || page.site !== "" ? named : all;
+  const passing = reached.filter(
+    ({ path, group, isPassed = group !== undefined }) => isPassed && page.path.startsWith(path),
+  );
+  return page.speaks === "tcp" || passing.length > 0;
 }

@@ -131,8 +131,12 @@ export function listUnusedEntries(
   };
   const facts = inspections
     .flatMap(({ resources }) => resources)
-    .flatMap(({ facts, runtime = [] }) => [
+    .flatMap(({ facts, runtime = [], pages = [], applications = [], unresolved = [] }) => [
       ...facts,
+      ...pages.map(({ url }) => ({ kind: "page", name: url }) as const),
+      ...[...applications.map(({ name }) => name), ...unresolved].map(
+        (name) => ({ kind: "application", name }) as const,
+      ),
       ...runtime.map(({ name }) => ({ kind: "runtime", name }) as const),
     ]);
   return splitDriftEntries(declared).filter(

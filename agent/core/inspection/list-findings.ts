@@ -2,8 +2,10 @@
  * All problems of a status as one list. `status`, `mon`, `verify` and readiness each show their
  * part of it, so they agree.
  */
+import { groupBy, shellWord } from "../../../base/index.ts";
 import {
   type ClusterStatus,
+  type DifferenceStatus,
   type DiskFacts,
   type DiskUse,
   type Finding,
@@ -349,18 +351,52 @@ function tellDrift({ drift }: StatusFacts): readonly Finding[] {
   const ofFiles = (drift.remedies ?? []).map(({ node, resource, count, text, fix }) =>
     findingOf("drift", { node, resource, summary: summarize(count), text, fix, lookAt }),
   );
-  // Runtime changes have a finding of their own.
+  const ofServers = [...ofFiles, ...tellServed(drift.differences)];
+  // These kinds have findings of their own.
   const others = drift.differences.filter(
-    ({ kind, changedOn = [] }) => kind !== "runtime" && changedOn.length === 0,
+    ({ kind, changedOn = [] }) =>
+      !["runtime", "page", "application"].includes(kind) && changedOn.length === 0,
   );
   const unlisted = ofFiles.length > 0 ? 0 : drift.differenceCount - drift.differences.length;
   const count = others.length + unlisted;
-  if (count === 0) return ofFiles;
+  if (count === 0) return ofServers;
   const summary = summarize(count);
   const named = others.slice(0, DIFFERENCES_NAMED).map(({ kind, name }) => `${kind} ${name}`);
   const more = count > named.length ? ` and ${count - named.length} more` : "";
   const text = `${summary}: ${named.join(", ")}${more}`;
-  return [...ofFiles, findingOf("drift", { summary, text, lookAt })];
+  return [...ofServers, findingOf("drift", { summary, text, lookAt })];
+}
+
+/** One finding for each missing socket, and one for all pages of a server that differ. */
+function tellServed(differences: readonly DifferenceStatus[]): readonly Finding[] {
+  const ofKind = (wanted: string) => differences.filter(({ kind }) => kind === wanted);
+  const sockets = ofKind("application").map(({ name, resources: [resource = ""], sides }) => {
+    const node = sides.find(({ value }) => value === "")?.node ?? "";
+    const summary = `${node} lacks the socket ${name}`;
+    const advice = `Install and start the application that ${resource} passes requests to`;
+    const other = sides.find((one) => one.node !== node)?.node;
+    const lookAt = `on ${other}: ss -xlp src ${shellWord(name)}`;
+    return findingOf("drift", {
+      node,
+      resource,
+      summary,
+      text: inSentences(summary, advice),
+      lookAt,
+    });
+  });
+  const groups = groupBy(ofKind("page"), ({ resources: [resource = ""] }) => resource);
+  const pages = [...groups].flatMap(([resource, [first, ...more]]) => {
+    if (first === undefined) return [];
+    const what = `${first.name}${more.length === 0 ? "" : ` (and ${more.length} more)`}`;
+    const summary = `${what} differs between ${first.sides.map(({ node }) => node).join(" and ")}`;
+    const text = inSentences(
+      `${summary}, but no compared file explains it`,
+      "Add the application's folder to deploy_include, and deploy from the host that is right",
+      `If it is intended, add page:${first.name} to drift-ignore`,
+    );
+    return findingOf("drift", { resource, summary, text, lookAt: "lbctl drift --now" });
+  });
+  return [...sockets, ...pages];
 }
 
 // Finds what a host is about to run out of, before a start there fails because of it.

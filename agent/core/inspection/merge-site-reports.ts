@@ -12,6 +12,7 @@ import {
 } from "../../../base/index.ts";
 import { type Difference, type Inspection, splitDriftEntries } from "../model/index.ts";
 import { type Comparison, compareInspections, pathOfFact } from "./compare-inspections.ts";
+import { withServed } from "./compare-served.ts";
 
 const DIGEST = /^(?:sha256:)?[0-9a-f]{32,}$/;
 
@@ -25,6 +26,10 @@ export interface ComparedHosts {
 
 /** Adds the site reports to the comparison of the inspections. Each path is counted once. */
 export function compareHosts(hosts: ComparedHosts): Comparison {
+  return withServed(compareFiles(hosts), hosts);
+}
+
+function compareFiles(hosts: ComparedHosts): Comparison {
   const comparison = compareInspections(hosts.here, hosts.there, hosts.declared);
   const entries = splitDriftEntries(hosts.declared);
   const sites = hosts.sites.filter(({ resource }) => hasSite(hosts.here, resource));

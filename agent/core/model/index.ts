@@ -339,6 +339,7 @@ export {
   type DeepFinding,
   type DeepQuery,
   type Difference,
+  type DifferingPage,
   type DiskFacts,
   type DiskUse,
   explainDriftEntry,

@@ -15,7 +15,10 @@ import {
   describeReaders,
   openOwnerNames,
   readCertificates,
+  statOf,
 } from "../../../resource-agents/host-checks/index.ts";
+import { listApplications } from "../../../resource-agents/server-process/local-applications.ts";
+import { listUnresolved } from "../../../resource-agents/server-process/site-path.ts";
 import {
   type ComparedFact,
   DOCTOR_FILE,
@@ -38,7 +41,7 @@ import type { UnreadFiles } from "./unread-files.ts";
 const VALIDATED_EACH = 10;
 /** Limits for what one resource may say; an agent that says more is broken. */
 const FINDINGS_MAX = 50;
-const LISTENERS_MAX = 300;
+const LISTED_MAX = 300;
 const REMEDY_MAX_CHARACTERS = 200;
 /** Exit statuses of a monitor for a resource that runs. */
 const RUNNING: ReadonlySet<number> = new Set([
@@ -55,6 +58,8 @@ export interface Look {
   readonly before: ResourceInspection | undefined;
   readonly digests: FileDigests;
   readonly unread: UnreadFiles;
+  /** True when the applications behind a server have to run on both hosts. */
+  readonly needsSockets?: boolean;
   /** Number of inspections before this one. */
   readonly pass: number;
   /**
@@ -86,17 +91,30 @@ export async function inspectResource(
     })),
     facts,
     ...((await agent.describeFiles?.(look.context)) && { hasSite: true }),
-    ...(await findListeners(agent, look)),
+    ...(await describeServer(agent, look)),
     ...served,
     ...runtime,
     ...(isStray ? { isStray } : {}),
   };
 }
 
-async function findListeners(agent: ResourceAgent, { context }: Look) {
-  const { listeners: all = [] } = (await agent.describeServed?.(context)) ?? {};
-  const listeners = all.map(({ host, port }) => ({ host, port }));
-  return listeners.length === 0 || listeners.length > LISTENERS_MAX ? {} : { listeners };
+/** What a server's configuration says beyond its files. Empty lists are left out. */
+async function describeServer(agent: ResourceAgent, { context, needsSockets }: Look) {
+  const served = await agent.describeServed?.(context);
+  if (!served) return {};
+  const listeners = served.listeners.map(({ host, port }) => ({ host, port }));
+  const applications = listApplications(served).map((name) =>
+    needsSockets && name.startsWith("/")
+      ? { name, hasSocket: statOf(name)?.isSocket() === true }
+      : { name },
+  );
+  const paths = await (await agent.describeFiles?.(context))?.listPaths();
+  const unresolved = listUnresolved(paths ?? []);
+  return {
+    ...(listeners.length > 0 && listeners.length <= LISTED_MAX && { listeners }),
+    ...(applications.length > 0 && { applications: applications.slice(0, LISTED_MAX) }),
+    ...(unresolved.length > 0 && { unresolved: unresolved.slice(0, LISTED_MAX) }),
+  };
 }
 
 async function findOld(

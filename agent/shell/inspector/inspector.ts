@@ -65,6 +65,9 @@ export interface InspectorPorts extends ActionPorts {
   /** See `ResourceAgentContext`. */
   readonly isPeerAlive?: () => Promise<boolean>;
   readonly listNotes?: (resource: ResourceId) => Promise<ResourceInspection["notes"]>;
+  readonly listPages?: (resource: ResourceId) => ResourceInspection["pages"];
+  /** See `Look`. */
+  readonly needsSockets?: () => boolean;
   /** Repeats the self-test if that is due. */
   readonly testSelf?: (isAsked: boolean) => Promise<void>;
   /** Compares the servers' files with the peer's, for an operator who waits. */
@@ -347,11 +350,17 @@ export class Inspector {
         digests: this.#digests,
         unread: this.#unread,
         pass: this.#pass,
+        needsSockets: this.#ports.needsSockets?.() ?? false,
         isStoppedHere,
       };
       const inspected = await inspectResource(agent, parts);
       const notes = (await this.#ports.listNotes?.(resource)) ?? [];
-      const found = notes.length === 0 ? inspected : { ...inspected, notes };
+      const pages = (inspected.hasSite && this.#ports.listPages?.(resource)) || [];
+      const found = {
+        ...inspected,
+        ...(notes.length > 0 && { notes }),
+        ...(pages.length > 0 && { pages }),
+      };
       this.#last.set(key, found);
       return found;
     } finally {

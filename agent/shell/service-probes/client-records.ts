@@ -134,13 +134,18 @@ export class ClientRecords {
 
   /**
    * The answers since the last reading; null: none are recorded. `segments`: the kernel's count of
-   * those received. `isOwn`: true for an address of either host.
+   * those received. `isOwn`: true for an address of either host. `hadOwn`: true if this host has
+   * sent requests that were not noted. Counters include them, so that interval does not count.
    */
-  async read(segments: number, isOwn: (ip: string) => boolean): Promise<Sample | null> {
+  async read(
+    segments: number,
+    isOwn: (ip: string) => boolean,
+    hadOwn = () => false,
+  ): Promise<Sample | null> {
     const { counters } = this.#server;
     const isBlind = this.#logs.length === 0 && counters?.kind === "page";
     if (this.#logs.length === 0 && counters === undefined) return null;
-    if (segments - this.#segments <= (isBlind ? PAGE_SEGMENTS : 0)) {
+    if (segments - this.#segments <= (isBlind ? PAGE_SEGMENTS : 0) && !hadOwn()) {
       return this.#toSample(new Tally(), isBlind);
     }
     this.#segments = segments;
@@ -152,7 +157,8 @@ export class ClientRecords {
     if (this.#logs.length === 0 && counters?.kind === "socket") await this.#readSocket(counters);
     // A server whose workers are all busy cannot tell that it works.
     if (isBlind && !(await this.#readPage(counters))) return null;
-    const sample = this.#toSample(this.#tally, isBlind);
+    const isMixed = this.#logs.length === 0 && hadOwn();
+    const sample = this.#toSample(isMixed ? new Tally() : this.#tally, isBlind);
     this.#tally = new Tally();
     return sample;
   }

@@ -99,6 +99,8 @@ export class RunningProbes implements ServiceProbes {
   /** The last counts, with the connections of this host's probes since. */
   #kernel: KernelCounts | null = null;
   #ownConnections = 0;
+  /** Requests of `lb-deploy`: whether some are under way, and whether this interval had any. */
+  #own = { isOn: false, wasOn: false };
   #news: News | null = null;
   #timer: NodeJS.Timeout | undefined;
   #paceMs = Number.POSITIVE_INFINITY;
@@ -132,6 +134,11 @@ export class RunningProbes implements ServiceProbes {
     void probeOfferedPages(this.#prober.context, places)
       .catch((error) => this.#report(error))
       .then(this.#ports.onOffered);
+  }
+
+  /** Deployments and comparisons request pages too, which counters cannot tell from clients. */
+  noteOwnRequests(isOn: boolean): void {
+    this.#own = { isOn, wasOn: this.#own.wasOn || this.#own.isOn || isOn };
   }
 
   /** Resolves once the kernel has stopped counting. */
@@ -223,7 +230,9 @@ export class RunningProbes implements ServiceProbes {
     const counts = readKernelCounts(this.#places.addresses.some(isIPv6));
     const before = this.#kernel ?? counts;
     const grown = (name: keyof KernelCounts): number => Math.max(0, counts[name] - before[name]);
-    const opened = Math.max(0, grown("opened") - this.#ownConnections);
+    const hadOwn = this.#own.wasOn;
+    this.#own.wasOn = this.#own.isOn;
+    const opened = hadOwn ? 0 : Math.max(0, grown("opened") - this.#ownConnections);
     const kernel = {
       opened,
       dropped: grown("dropped"),
@@ -235,7 +244,7 @@ export class RunningProbes implements ServiceProbes {
     const readings = this.#known.map((server) => {
       const records = this.#records.get(server.resource) ?? new ClientRecords(server);
       this.#records.set(server.resource, records);
-      return records.read(counts.received, isOwn);
+      return records.read(counts.received, isOwn, () => hadOwn || this.#own.wasOn);
     });
     const servers = (await Promise.all(readings)).filter((one) => one !== null);
     this.#step({ kind: "sampled", sample: { kernel, servers } });

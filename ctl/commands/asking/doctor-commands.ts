@@ -21,7 +21,7 @@ import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { type Call, isRoot } from "../call.ts";
 import { type CommandSpec, FORMAT } from "../command-kit.ts";
-import { inspectNodes } from "../resources/agent-commands.ts";
+import { inspectNodes, inspectWithPages } from "../resources/agent-commands.ts";
 
 // `lbctl doctor`: examines both hosts, even before there is a cluster.
 
@@ -218,7 +218,7 @@ export const DRIFT_COMMAND: CommandSpec = {
 function showDrift(call: Call): Promise<void> {
   return call.withAgent(async (agent) => {
     const isNow = call.has("now");
-    const isInspected = !isNow || (await inspectNodes(agent, call.terminal));
+    const isInspected = !isNow || (await inspectWithPages(call, agent));
     const status = await agent.getStatus();
     const isShort = call.isJson() || call.has("namesOnly");
     const comparisons = isShort ? new Map() : await compareFiles(agent, status);

@@ -5,7 +5,7 @@ import {
   type ReadinessStatus,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import { compareText, oneLine } from "../../../base/index.ts";
+import { compareText, oneLine, visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, EXIT, orError, refused } from "../../ctl-error.ts";
 import type { KnownResourceAgents, ResourceAgentSummary } from "../../local-agents/index.ts";
@@ -228,11 +228,30 @@ export async function inspectNodes(agent: AgentClient, terminal: Terminal): Prom
   return problems.length === 0;
 }
 
+/** The same, and both servers are asked for the pages that they produce themselves. */
+export async function inspectWithPages(call: Call, agent: AgentClient): Promise<boolean> {
+  const { compareOwnPages } = await import("../../doctor/check-sites.ts");
+  const [isInspected, untried] = await Promise.all([
+    inspectNodes(agent, call.terminal),
+    compareOwnPages(call.paths, await agent.getStatus()),
+  ]);
+  for (const line of untried) call.terminal.err(line);
+  return isInspected;
+}
+
+/** One line for each page that the hosts answer differently although their files are the same. */
+export function listPageWarnings({ drift }: ClusterStatus): readonly string[] {
+  return drift.differences
+    .filter(({ kind }) => kind === "page")
+    .map(({ name }) => visibleLine(`Warning: ${name} differs between the hosts; see lbctl status`));
+}
+
 function check(call: Call, ids: readonly string[]): Promise<void> {
   return call.withAgent(async (agent) => {
     const wanted = namedResources(await agent.getStatus(), ids);
-    const isInspected = await inspectNodes(agent, call.terminal);
+    const isInspected = await inspectWithPages(call, agent);
     const status = await agent.getStatus();
+    for (const line of listPageWarnings(status)) call.terminal.err(line);
     const found =
       wanted === null ? status.readiness : status.readiness.map((one) => narrow(one, wanted));
     const render = () => pageOf(renderCheck(inLines({ ...status, readiness: found })));

@@ -33,6 +33,7 @@ import { type Call, isRoot } from "../call.ts";
 import { type CommandSpec, FORMAT, PLAN_FORMAT } from "../command-kit.ts";
 import { warnOfReload } from "../runtime-notices.ts";
 import { DRAIN, parseDrain } from "../step-aside.ts";
+import { listPageWarnings } from "./agent-commands.ts";
 
 /** Pages that are named in one question. */
 const PAGES_SHOWN = 10;
@@ -179,7 +180,7 @@ async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
       if (news.kind === "doubt") ending.forget?.();
       const answer = await take(call, news, dialogue);
       if (answer === true) ending.forget = onSignals(["SIGINT", "SIGTERM"], cancel);
-      if (answer === "end") return;
+      if (answer === "end") return await warnOfPages(call, news);
       if (answer !== null) socket.write(`${answer}\n`);
     }
   } catch (error) {
@@ -290,6 +291,14 @@ function isCovered(plan: ShownPlan, agreed: ShownPlan): boolean {
     JSON.stringify([changes.filter(isOld), replaced, needsRestart, move, left.unmet]),
   );
   return one === other;
+}
+
+/** The same files may still give other pages, if an application has code outside of them. */
+async function warnOfPages(call: Call, { kind }: DeployNews): Promise<void> {
+  if ((kind !== "done" && kind !== "same") || call.isPlanned()) return;
+  const { compareOwnPages } = await import("../../doctor/check-sites.ts");
+  await compareOwnPages(call.paths, await call.getStatus());
+  for (const line of listPageWarnings(await call.getStatus())) call.terminal.err(line);
 }
 
 function showSame(call: Call, news: DeployNews & { kind: "same" }, id: string): void {

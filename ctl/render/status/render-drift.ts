@@ -36,6 +36,11 @@ const REASONS: Readonly<Record<ListedReason | UncomparedReason, string>> = {
   "foreign-link": "another user's link leads out of its folder",
   "one-host": "only one host's configuration uses it",
   refused: "the server refuses its configuration, so some of its paths are not known",
+  unresolved: "depends on the request; add the folders that it stands for to deploy_include",
+  htaccess: "named by a .htaccess file; if the site needs it, add it to deploy_include",
+  application:
+    "an application on the host; its packages and settings are not compared, " +
+    "and its code only in a document root or in deploy_include",
   "older-peer": "the other host runs an older release, or cannot inspect this server",
   unknown: "one host could not find it out",
   failed: "the comparison has failed",

@@ -2,7 +2,12 @@
 import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { readText, withoutBrackets } from "../../host-checks/index.ts";
-import { type ConfigLine, type HaproxyConfig, readHaproxyLines } from "../read-config.ts";
+import {
+  type ConfigLine,
+  type HaproxyConfig,
+  listPatternFiles,
+  readHaproxyLines,
+} from "../read-config.ts";
 import type { HaproxyServer } from "../server.ts";
 
 const WRITING_ACTION = /^(?:set-map|del-map|add-acl|del-acl)\((.+)\)$/;
@@ -17,6 +22,8 @@ export interface ConfiguredServer {
 export interface ConfiguredRuntime {
   /** By `BACKEND/SERVER`. */
   readonly servers: ReadonlyMap<string, ConfiguredServer>;
+  /** The maps and ACL files that rules read, by their spelling. */
+  readonly lists: ReadonlyMap<string, "map" | "acl">;
   /** Maps and ACLs that rules write, as the rules spell them. */
   readonly written: readonly string[];
   /** The text of the Lua scripts that write maps or ACLs. */
@@ -45,6 +52,9 @@ function summarize(lines: readonly ConfigLine[]): ConfiguredRuntime {
   );
   return {
     servers: new Map(lines.flatMap(listServers)),
+    lists: new Map(
+      lines.flatMap(({ words }) => listPatternFiles(words)).map(({ file, kind }) => [file, kind]),
+    ),
     written: lines.flatMap(({ words }) => WRITING_ACTION.exec(words[1] ?? "")?.[1] ?? []),
     writingLua: scripts.filter((text) => WRITING_LUA.test(text)).join("\n"),
     tablesWithoutPeers: lines.flatMap(({ words, section }) =>

@@ -5,8 +5,9 @@ import type { LoadedServer } from "../../contract.ts";
 import { isTouched, readText, statOf } from "../../host-checks/index.ts";
 import { askEach } from "../ask-haproxy.ts";
 import type { HaproxyServer } from "../server.ts";
-import type { ConfiguredRuntime } from "./configured-runtime.ts";
+import { type ConfiguredRuntime, readConfiguredRuntime } from "./configured-runtime.ts";
 import {
+  escapeWord,
   matchesLine,
   type PatternList,
   parseListings,
@@ -40,7 +41,7 @@ export async function readLists(
 ): Promise<readonly ReadList[] | null> {
   const [maps, acls] = await askEach(server, ["show map", "show acl"]);
   if (!maps?.[0]?.startsWith("# id") || !acls?.[0]?.startsWith("# id")) return null;
-  const lists = parseListings(maps, acls)
+  const lists = withUnlisted(parseListings(maps, acls), await readConfiguredRuntime(server))
     .map((list) => ({ ...list, path: findPath(server, list.file) }))
     .filter(({ path }) => isWanted(path))
     .map((list) => ({ ...list, size: estimateSize(list) }))
@@ -62,6 +63,22 @@ export async function readLists(
       isTooLarge: at >= fitting.length,
     };
   });
+}
+
+/**
+ * HAProxy describes each use of a list in its line of the listing, and leaves out a line that is
+ * longer than its buffer. The entries of such a list can still be read by its name.
+ */
+function withUnlisted(listed: readonly PatternList[], { lists }: ConfiguredRuntime) {
+  const bare = (file: string): string => file.replace(/^(?:opt|file|virt)@/, "");
+  const known = new Set(listed.map(({ file }) => bare(file)));
+  const unlisted = [...lists].filter(([file]) => !known.has(bare(file)));
+  return [
+    ...listed,
+    ...unlisted.map(([file, kind]): PatternList => {
+      return { kind, file, reference: escapeWord(file), inline: null, entryCount: null };
+    }),
+  ];
 }
 
 function estimateSize({ entryCount, inline, path }: PatternList & { readonly path: string }) {

@@ -1,6 +1,6 @@
 /** What is to be inspected, and what the inspections of both nodes show. */
 
-import { rememberRecent } from "../../../../base/index.ts";
+import { findServer, isSupportAgent, rememberRecent } from "../../../../base/index.ts";
 import { listDevices } from "../../fencing/index.ts";
 import {
   type ComparedHosts,
@@ -84,6 +84,16 @@ export function restingResources(
 /** A probe of each resource, also while this node is busy. */
 export function listResourceProbes(state: AgentState, wallMs: number): readonly OperationRequest[] {
   return listProbes(viewAt(state, wallMs), listPrimitives(state.cib));
+}
+
+/**
+ * True when the cluster itself runs a service on one node only, which may be the application behind
+ * a server. Its socket is then missing on the other node on purpose.
+ */
+export function mayRunApplication({ cib }: AgentState): boolean {
+  return listPrimitives({ ...cib, resources: cib.resources.filter(({ kind }) => kind !== "clone") })
+    .filter(({ agent }) => agent.standard !== "stonith" && !isAddressAgent(agent))
+    .some(({ agent }) => findServer(agent.type) === null && !isSupportAgent(agent.type));
 }
 
 /** The servers whose files the peer can compare with this node's. */

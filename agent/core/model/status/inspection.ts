@@ -21,6 +21,8 @@ const COMPARED_KINDS = [
   "hosts",
   "runtime",
   "folder",
+  "page",
+  "application",
 ] as const;
 
 /**
@@ -63,6 +65,16 @@ export interface ResourceNote {
   readonly fix: string;
 }
 
+/** A page that both hosts produce themselves, and answer differently. */
+export interface DifferingPage {
+  readonly url: string;
+  /** The answers of the node that reports it, and of its peer, in a few words. */
+  readonly own: string;
+  readonly other: string;
+  /** The file that has the page as it is served; "": none was found, so a program makes it. */
+  readonly source: string;
+}
+
 /** A node's findings about everything that one resource needs there. */
 export interface ResourceInspection {
   readonly resource: ResourceId;
@@ -72,6 +84,11 @@ export interface ResourceInspection {
   readonly cutCount?: number;
   /** True for a server whose files this node compares by their inventory. */
   readonly hasSite?: boolean;
+  /** See `ServedParts`. `hasSocket` is absent unless it has a socket that each host needs. */
+  readonly applications?: readonly { readonly name: string; readonly hasSocket?: boolean }[];
+  /** Paths of the configuration that begin with a variable. */
+  readonly unresolved?: readonly string[];
+  readonly pages?: readonly DifferingPage[];
   /** Where a server's configuration listens; `host` as in `ServedListener`. Absent: not known. */
   readonly listeners?: readonly { readonly host: string; readonly port: number }[];
   /** Certificate files in whose place the server still serves one that expires sooner. */
@@ -242,7 +259,8 @@ export function explainDriftEntry(entry: string): string | null {
   }
   const name = kind === undefined ? entry : rest;
   if (name === "") return `names nothing: ${FORM}`;
-  if (name.endsWith("/")) return `is a folder: expected the names of files, such as ${name}*`;
+  if (name.endsWith("/") && kind !== "page")
+    return `is a folder: expected the names of files, such as ${name}*`;
   const isPath = kind === undefined ? name.includes("/") : KINDS_OF_PATHS.has(kind);
   if (isPath && !/^[/*]/.test(name) && !/\.so$/.test(name)) {
     return `"${name}" is not a full path: expected it to begin with / or *`;

@@ -1,0 +1,90 @@
+/** What `init` and `join` say about applications on the host, and about paths nobody can resolve. */
+import { existsSync, realpathSync } from "node:fs";
+import { basename, dirname } from "node:path";
+import { NOT_OF_A_SERVER } from "../../base/index.ts";
+import { findPackages } from "../../resource-agents/find-packages.ts";
+import {
+  findSocketOwners,
+  readLink,
+  readListening,
+  readText,
+} from "../../resource-agents/host-checks/index.ts";
+import { listUnresolved, pathsOf } from "../../resource-agents/server-process/site-path.ts";
+import { listNamedByHtaccess } from "../../site/drift/htaccess-files.ts";
+import { type FoundServer, installing } from "./look-at-servers.ts";
+import type { Note } from "./plan-steps.ts";
+import type { HostNeeds } from "./recipe.ts";
+
+/** Frameworks put their document root into a folder of this name, beside their code. */
+const BESIDE_CODE = /^(?:public|pub|web|webroot|docroot)$/;
+/** The flag of a listening socket in /proc/net/unix. */
+const LISTENING = "00010000";
+
+/** The places at which an application listens on this host, each with its package or "". */
+export function describeApplications(places: readonly string[]): Record<string, string> {
+  return Object.fromEntries(
+    places.flatMap((place) => {
+      const inode = findListener(place);
+      if (inode === null) return [];
+      const [owner] = findSocketOwners(inode);
+      // systemd holds the socket of a unit that it starts on demand.
+      const program = owner && owner.pid !== 1 ? readLink(`/proc/${owner.pid}/exe`) : null;
+      return [[place, (program && findPackages([program])[program]) || ""]];
+    }),
+  );
+}
+
+/** One line for each application of the first host that is not running here. */
+export function listMissingApplications({ applications = {} }: HostNeeds, first: string) {
+  return Object.entries(applications)
+    .filter(([place]) => findListener(place) === null)
+    .map(([place, name]): Note => {
+      const text = `nothing listens on ${place}, where ${first} has an application of the site`;
+      return name === ""
+        ? { text: `${text}; start it here too`, command: "" }
+        : { text: `${text}; first install and start it`, command: installing([name]) };
+    });
+}
+
+/** The parts of a site that are neither copied nor compared. `copied`: the paths that are. */
+export function noteUncovered(found: FoundServer, copied: readonly string[]): readonly Note[] {
+  const paths = found.source.paths ?? [];
+  const note = (names: readonly string[], what: string): readonly Note[] =>
+    names.length === 0 ? [] : [{ text: `${names.join(", ")}: ${what}`, command: "" }];
+  const folders = pathsOf(paths, "root")
+    .filter((root) => BESIDE_CODE.test(basename(root)))
+    .map((root) => dirname(root))
+    .filter((one) => existsSync(one) && !NOT_OF_A_SERVER.test(one) && !copied.includes(one));
+  return [
+    ...note(
+      found.applications,
+      "an application on this host. Its packages, settings, and code outside of the document " +
+        "root are neither copied nor compared. To cover its code, give init the option " +
+        `--include ${folders[0] ?? "FOLDER"}, or later add that to deploy_include`,
+    ),
+    ...note(
+      listUnresolved(paths),
+      "depends on the request, so it is neither copied nor compared; add the folders that it " +
+        "stands for to deploy_include",
+    ),
+    ...note(
+      listNamedByHtaccess(copied),
+      "named by a .htaccess file, and not copied; if the site needs it, add it to deploy_include",
+    ),
+  ];
+}
+
+/** The inode of the socket that listens at a path or a port; null: there is none. */
+function findListener(place: string): string | null {
+  if (!place.startsWith("/")) {
+    const port = Number(/:(\d+)$/.exec(place)?.[1]);
+    return readListening().find((one) => one.port === port)?.inode ?? null;
+  }
+  if (!existsSync(place)) return null;
+  const real = realpathSync(place);
+  for (const line of readText("/proc/net/unix").split("\n")) {
+    const [, , , flags, , , inode = "", path = ""] = line.split(/ +/);
+    if (flags === LISTENING && existsSync(path) && realpathSync(path) === real) return inode;
+  }
+  return null;
+}

@@ -1,0 +1,53 @@
+/**
+ * Finds the files that `.htaccess` files name outside of the site. Users can write `.htaccess`, so
+ * what it names is only reported: it is never opened, compared or copied.
+ */
+import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
+import { normalize } from "node:path";
+import { codeOf, type Remark } from "../../base/index.ts";
+
+const READ_MAX_BYTES = 64 * 1024;
+const FILES_MAX = 2000;
+const NAMED_MAX = 50;
+const PATH_MAX_CHARACTERS = 300;
+const NAMING = /^(?:Auth(?:DBM)?(?:User|Group)File|php_value\s+auto_(?:pre|ap)pend_file)\s+(\S.*)/i;
+
+/** `paths` are all paths of the site that are covered; the result has the others that are named. */
+export function listNamedByHtaccess(paths: readonly string[]): readonly string[] {
+  const files = paths.filter((path) => path.endsWith("/.htaccess")).slice(0, FILES_MAX);
+  const named = new Set(files.flatMap((path) => parseHtaccess(readStart(path))));
+  for (const path of named.size === 0 ? [] : paths) named.delete(path);
+  return [...named].slice(0, NAMED_MAX);
+}
+
+/** The same as remarks of a comparison. */
+export function remarkOnHtaccess(paths: readonly string[]): readonly Remark<"htaccess">[] {
+  return listNamedByHtaccess(paths).map((name) => ({ name, reason: "htaccess", count: 1 }));
+}
+
+/** The files that a text names. A relative one lies below the server's root. */
+export function parseHtaccess(text: string): readonly string[] {
+  return text.split("\n").flatMap((line) => {
+    const word = NAMING.exec(line.trim())?.[1] ?? "";
+    const [, quoted, plain] = /^(?:["']([^"']*)|(\S+))/.exec(word) ?? [];
+    const path = quoted ?? plain ?? "";
+    const isFile = !["", "none", "/dev/null"].includes(path) && path.length <= PATH_MAX_CHARACTERS;
+    return isFile ? normalize(path) : [];
+  });
+}
+
+/** "" for anything but a plain file, such as a link or a pipe that a user has put there. */
+function readStart(path: string): string {
+  let file: number | undefined;
+  try {
+    file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    if (!fstatSync(file).isFile()) return "";
+    const bytes = Buffer.allocUnsafe(READ_MAX_BYTES);
+    return bytes.toString("utf8", 0, readSync(file, bytes, 0, READ_MAX_BYTES, 0));
+  } catch (error) {
+    if (codeOf(error) === "") throw error;
+    return ""; // The scan reports a file that cannot be read.
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
