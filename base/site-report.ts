@@ -10,6 +10,7 @@ export type ListedReason =
   | "unused"
   | "host-name"
   | "comments"
+  | "placeholder"
   | "access"
   | "same-files"
   | "traffic";

@@ -1,4 +1,5 @@
 /** The whole page. */
+import { mergeCauses } from "../../agent/core/inspection/index.ts";
 import { h, type JSX } from "preact";
 import { commandOf, type Finding, listAddresses } from "../../agent/core/model/index.ts";
 import { groupBy } from "../../base/index.ts";
@@ -108,7 +109,8 @@ function renderVerdict({ verdictParts }: PairStatus): JSX.Element {
   ]);
 }
 
-function renderFindings({ findings }: PairStatus): JSX.Element | null {
+function renderFindings(status: PairStatus): JSX.Element | null {
+  const findings = mergeCauses(status, status.findings);
   if (findings.length === 0) return null;
   return h("section", { class: "card", "aria-labelledby": "findings" }, [
     h("h2", { id: "findings" }, "What is wrong"),

@@ -270,7 +270,7 @@ function recognizeFile(text: string): OldFile {
 
 function recognizeXml(text: string): OldFile {
   // A CIB has a reader and limits of its own.
-  if (firstElement(text) === "cib") return { kind: "cib", text };
+  if (["cib", "configuration"].includes(firstElement(text) ?? "")) return { kind: "cib", text };
   if (text.length > LENGTH_MAX) {
     return refuse("file", `${text.length} characters`, `cluster.conf has at most ${LENGTH_MAX}`);
   }

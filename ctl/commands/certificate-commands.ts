@@ -1,4 +1,5 @@
 /** `lbctl certificate`: deploys certificates alone, lists them, and goes back to an earlier one. */
+import { adviseAgent, listUnitServers } from "./resources/unit-advice.ts";
 import { join } from "node:path";
 import {
   type CertificateReport,
@@ -75,8 +76,9 @@ export async function askCertificates(
   if (!isRoot()) throw unreachable("only root may deploy and list certificates: they have keys");
   const servers = listCertificateServers(await session.withAgent((agent) => agent.getCib()));
   if (servers.length === 0) {
-    const way = "replace a unit such as systemd:haproxy with one, so that its files are known";
-    throw refused(`the cluster has no apache, nginx or haproxy resource; ${way}`);
+    const [unit] = listUnitServers(await session.withAgent((agent) => agent.getStatus()));
+    if (unit !== undefined) throw refused(adviseAgent(unit, "certificates").join("\n"));
+    throw refused("the cluster has no apache, nginx or haproxy resource");
   }
   const request: CertificateRequest = {
     ...wanted,

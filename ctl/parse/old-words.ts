@@ -8,11 +8,13 @@ import { badUsage, refused } from "../ctl-error.ts";
 type Form = (rest: readonly string[]) => readonly string[];
 
 const FORMS: Readonly<Record<string, Form>> = {
-  "cluster cib": (rest) => {
+  "cluster cib": (given) => {
+    const rest = given.map(configOption);
     refuseSection(rest, (section) => `lbctl as cibadmin --query --scope=${section}`);
     return ["cib", "export", ...rest.map((word) => (word.startsWith("-") ? word : `--to=${word}`))];
   },
-  "cluster cib-push": (rest) => {
+  "cluster cib-push": (given) => {
+    const rest = given.map(configOption);
     refuseSection(rest, (section) => `lbctl as cibadmin --replace --scope=${section} -x FILE`);
     const words = rest.map((word) => word.replace(/^diff-against=/, "--against="));
     return ["cib", "import", ...words.filter((word) => word !== "--config")];
@@ -81,6 +83,11 @@ export function firstWords(args: readonly string[], count: number): readonly str
   const named = begin < 0 ? [] : args.slice(begin, begin + count);
   const end = named.findIndex((word) => word.startsWith("-"));
   return end < 0 ? named : named.slice(0, end);
+}
+
+/** `--config` is short for this scope. */
+function configOption(word: string): string {
+  return word === "scope=configuration" ? "--config" : word;
 }
 
 /** With `scope=` pcs reads and writes one section, and `lbctl cib` only the whole document. */

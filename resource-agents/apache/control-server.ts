@@ -1,5 +1,6 @@
 /** Starts, stops and reloads httpd, and tells beforehand whether it could start. */
 
+import { describeAfterFirstStart } from "./first-start.ts";
 import { rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { dirname, isAbsolute } from "node:path";
@@ -67,7 +68,7 @@ import {
 } from "../server-process/processes/find-processes.ts";
 import { runCheck } from "../server-process/run-check.ts";
 import { explainEnd, startUntilServing } from "../server-process/server-agent.ts";
-import { checkLogs, explainAbsence } from "../server-process/server-checks.ts";
+import { checkLogs, checkPresent, explainAbsence } from "../server-process/server-checks.ts";
 import { askToReload, launchServer, prepareUnitStop } from "../server-process/server-unit.ts";
 import { readServerVersion } from "../server-process/server-version.ts";
 import { readEnvironmentFile } from "../server-process/unit-environment.ts";
@@ -384,9 +385,9 @@ export async function checkServerReadiness(
   context: ResourceAgentContext,
   settings: ApacheSettings,
 ): Promise<readonly Obstacle[]> {
-  const absence = explainAbsence(neededFiles(settings));
-  if (absence !== null) return [blocks(absence), ...checkUnits()];
-  const server = await describeServer(context, settings, true);
+  const absence = checkPresent(neededFiles(settings));
+  if (absence !== null) return [absence, ...checkUnits()];
+  const server = await describeAfterFirstStart(context, settings, true);
   if (server.config === null) {
     const words = [settings.binary, "-f", settings.configFile, ...server.options, "-t"];
     const remedy = verifyWith(words.map(shellWord));

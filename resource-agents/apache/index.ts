@@ -1,5 +1,6 @@
 /** ocf:heartbeat:apache, see README.md of this folder. */
 
+import { describeAfterFirstStart } from "./first-start.ts";
 import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, SUCCEEDED } from "../contract.ts";
@@ -114,7 +115,7 @@ async function describeInstalled(
 ): Promise<Server | ResourceAgentResult> {
   const absent = checkInstalled(neededFiles(settings));
   if (absent !== null) return absent;
-  const server = await describeServer(context, settings);
+  const server = await describeAfterFirstStart(context, settings);
   if (server.isEnvironmentRead) return server;
   const status = server.isLate ? OCF_STATUS.error : OCF_STATUS.notInstalled;
   return failed(status, server.problem ?? "no environment");

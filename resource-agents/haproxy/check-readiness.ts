@@ -20,7 +20,7 @@ import {
 import { compareHost, compareTlsFiles, listTextFiles } from "../server-process/compared-items.ts";
 import { verifyWith, withFile } from "../server-process/complaints.ts";
 import { testUnlessPassed } from "../server-process/passed-tests.ts";
-import { checkPlaces, explainAbsence } from "../server-process/server-checks.ts";
+import { checkPlaces, checkPresent } from "../server-process/server-checks.ts";
 import {
   GAP_MAX_MS,
   type PlainBackend,
@@ -55,8 +55,8 @@ export async function checkHaproxyReadiness(
   context: ResourceAgentContext,
   settings: HaproxySettings,
 ): Promise<readonly Obstacle[]> {
-  const absence = explainAbsence(neededFiles(settings));
-  if (absence !== null) return [blocks(absence)];
+  const absence = checkPresent(neededFiles(settings));
+  if (absence !== null) return [absence];
   const server = await describeHaproxy(context, settings);
   const { config } = server;
   const unit = checkUnitDisabled(HAPROXY_UNIT);

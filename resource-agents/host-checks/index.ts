@@ -79,3 +79,4 @@ export {
   unitOfProcess,
   unlessStopping,
 } from "./systemd-units.ts";
+export { isPlaceholder } from "./placeholder-certificates.ts";

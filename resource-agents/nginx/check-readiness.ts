@@ -19,7 +19,7 @@ import {
 import { verifyWith } from "../server-process/complaints.ts";
 import { testUnlessPassed } from "../server-process/passed-tests.ts";
 import type { ServerProcess } from "../server-process/processes/find-processes.ts";
-import { checkLogs, checkPlaces, explainAbsence } from "../server-process/server-checks.ts";
+import { checkLogs, checkPlaces, checkPresent } from "../server-process/server-checks.ts";
 import {
   GAP_MAX_MS,
   type PlainBackend,
@@ -48,8 +48,8 @@ export async function checkNginxReadiness(
   context: ResourceAgentContext,
   settings: NginxSettings,
 ): Promise<readonly Obstacle[]> {
-  const absence = explainAbsence(neededFiles(settings));
-  if (absence !== null) return [blocks(absence)];
+  const absence = checkPresent(neededFiles(settings));
+  if (absence !== null) return [absence];
   const server = await describeNginx(context, settings);
   const { config } = server;
   const unit = checkUnitDisabled(NGINX_UNIT);

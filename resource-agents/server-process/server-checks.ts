@@ -1,4 +1,7 @@
 /** Checks of a host that all servers share: their logs, their places and their programs. */
+import { SERVERS } from "../../base/index.ts";
+import { blocks } from "../contract.ts";
+import { isDebian } from "../host-checks/index.ts";
 import {
   closeSync,
   existsSync,
@@ -168,6 +171,22 @@ export function explainAbsence({
   }
   const [name, path] = binary;
   return isScript(path) ? `${name} "${path}": is a script, expected the server binary` : null;
+}
+
+/** The same as an obstacle. For a program of the distribution, it has the command to install it. */
+export function checkPresent(needed: NeededFiles): Obstacle | null {
+  const absence = explainAbsence(needed);
+  if (absence === null) return null;
+  const [, path] = needed.binary;
+  const server = SERVERS.find(({ programs }) => programs.includes(path));
+  if (server === undefined || statOf(path) !== null) return blocks(absence);
+  const names = Object.keys(server.units);
+  const name = isDebian() ? names.at(-1) : names[0];
+  // Debian starts and enables what it installs.
+  const install = isDebian()
+    ? `apt-get install -y ${name} && systemctl disable --now ${name}`
+    : `dnf install -y ${name}`;
+  return blocks(absence, install);
 }
 
 /** The same as the result of an action; null when everything is installed. */

@@ -72,8 +72,11 @@ export function compareInspections(
   const unknown = [...sides.values()].filter(
     (one) => [one.here, one.there].includes(NOT_KNOWN) && !one.name.endsWith(RETIRED),
   );
-  const sorted = [...sides.values()]
-    .filter((one) => isDifferent(one) && !isCutOff(one))
+  const [own, other] = [listPlaceholders(here, true), listPlaceholders(there, true)];
+  const isStock = ({ name }: Difference): boolean => own.includes(name) && other.includes(name);
+  const differing = [...sides.values()].filter((one) => isDifferent(one) && !isCutOff(one));
+  const sorted = differing
+    .filter((one) => !isStock(one))
     .map((one) => ({ ...one, here: describe(one.here), there: describe(one.there) }))
     .sort((a, b) => compareText(`${a.kind} ${a.name}`, `${b.kind} ${b.name}`))
     .map((one) => ({ one, entry: entries.find((entry) => fitsDriftEntry(entry, one)) }));
@@ -83,7 +86,7 @@ export function compareInspections(
       entry === undefined ? [] : [{ kind, name, entry }],
     ),
     moreCount: 0,
-    listed: [],
+    listed: differing.filter(isStock).map(({ name }) => ({ name, reason: "placeholder", count: 1 })),
     uncompared: [
       ...unknown.map(
         ({ kind, name }) => ({ name: `${kind} ${name}`, reason: "unknown", count: 1 }) as const,
@@ -91,6 +94,12 @@ export function compareInspections(
       ...countCutOff(here, there),
     ],
   };
+}
+
+/** The stock certificates and keys of a node that are still placeholders, or that no longer are. */
+export function listPlaceholders({ resources }: Inspection, isWanted: boolean): readonly string[] {
+  const facts = resources.flatMap((one) => one.facts);
+  return facts.flatMap(({ name, isPlaceholder }) => (isPlaceholder === isWanted ? name : []));
 }
 
 /** The file that a fact is about; for a setting, its name. */
@@ -225,6 +234,14 @@ export function findNewCopy({ drift, readiness }: Facts, found: Problem): string
   const loose = copies.filter(({ kind, name }) => isOfPair(kind) && !name.startsWith("/etc/"));
   const copy = copyCommand(node, other.node, [...new Set(loose.map(({ name }) => name))]);
   return `${copy && `${copy}; then `}on ${node}: lbctl resource deploy ${resource}`;
+}
+
+/** True if a problem names a file that differs, unless only the other node has changed it. */
+export function isEditedOn({ drift }: Facts, found: Problem): boolean {
+  return listCopies(drift, found.node, found).some(
+    ({ kind, changedOn = [] }) =>
+      kind === "file" && (changedOn.length === 0 || changedOn.includes(found.node)),
+  );
 }
 
 /** The differing files that a problem names. A certificate and its key go together. */

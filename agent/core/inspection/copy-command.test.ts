@@ -60,7 +60,7 @@ suite("files to copy from the node where nothing is wrong", () => {
     });
     assert.equal(
       findings.find(({ code }) => code === "standby-not-ready")?.fix,
-      `${keeping("/web.conf")}on ip2: scp -p /web.conf ip1:/web.conf; then ${cleanup}`,
+      `on ip1: lbctl resource deploy web; then ${cleanup}`,
     );
   });
 

@@ -8,6 +8,7 @@ export {
   type Comparison,
   compareInspections,
   copyCommand,
+  listPlaceholders,
   listUnusedEntries,
 } from "./compare-inspections.ts";
 export { compareRuntime, labelOfRuntime, type RuntimeDifference } from "./compare-runtime.ts";
@@ -23,3 +24,4 @@ export {
   type StatusFacts,
 } from "./list-findings.ts";
 export { type ComparedHosts, compareHosts } from "./merge-site-reports.ts";
+export { mergeCauses } from "./merge-causes.ts";

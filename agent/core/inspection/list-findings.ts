@@ -24,7 +24,7 @@ import {
   sortFindings,
   withoutNumber,
 } from "../model/index.ts";
-import { findGoodCopy, findNewCopy } from "./compare-inspections.ts";
+import { findGoodCopy, findNewCopy, isEditedOn } from "./compare-inspections.ts";
 
 /** With more differences only their number is given: "lbctl drift" lists all. */
 const DIFFERENCES_NAMED = 3;
@@ -278,7 +278,8 @@ function tellReadiness(
   return [findingOf("not-checked", { node, summary, text, lookAt }), ...problems];
 }
 
-function tellProblem(
+/** A finding of readiness as one of the cluster; none where another node reports the same. */
+export function tellProblem(
   finding: Finding,
   { node, state }: ReadinessStatus,
   status: StatusFacts,
@@ -290,8 +291,11 @@ function tellProblem(
   const isUnit = status.resources.some(
     (one) => withoutNumber(one.id) === resource && !one.agent.startsWith("ocf:"),
   );
-  const copy =
-    isNewer && isUnit
+  // A copy from the other node would replace the edit that has the mistake.
+  const isEdit = !isNewer && !isUnit && severity === "blocks" && isEditedOn(status, { node, resource, problem });
+  const copy = isEdit
+    ? `on ${node}: lbctl resource deploy ${resource}`
+    : isNewer && isUnit
       ? ""
       : (isNewer ? findNewCopy : findGoodCopy)(status, { node, resource, problem });
   // A failure keeps the resource off the node, also once its cause has gone.
@@ -333,7 +337,7 @@ function tellProblem(
     findingOf(isRunning ? "cannot-restart" : "standby-not-ready", {
       ...{ node, resource, severity },
       summary: isRunning ? `could not start again: ${node} (${found})` : notReady(node, found),
-      text: `${node} cannot ${cannot}: ${problem}`,
+      text: inSentences(`${node} cannot ${cannot}: ${problem}`, isEdit ? "Correct the file first" : ""),
       fix,
       lookAt: fix + lookAt === "" ? `lbctl resource check ${resource}` : lookAt,
     }),

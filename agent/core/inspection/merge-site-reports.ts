@@ -63,7 +63,7 @@ function compareFiles(hosts: ComparedHosts): Comparison {
     ignored: comparison.ignored,
     differences: [...explained, ...added.values()],
     moreCount: warned.reduce((sum, { moreCount }) => sum + moreCount, 0),
-    listed: [...listed, ...sites.flatMap((one) => one.listed)].filter(
+    listed: [...comparison.listed, ...listed, ...sites.flatMap((one) => one.listed)].filter(
       ({ name }) => !differing.has(name),
     ),
     uncompared: [...comparison.uncompared, ...listUncomparedSites(hosts)],

@@ -81,7 +81,8 @@ export async function checkArrivals(
       order: { ...order, holdsPorts: isRestarted },
     });
     // A node of an older release does not check, and counts as ready.
-    const [problem] = reply.kind === "done" ? reply.notes : [];
+    const [found] = reply.kind === "done" ? reply.notes : [];
+    const problem = found ?? (isRestarted ? undefined : await findPlaceholder(node, order, handle));
     // An older release does not know `holdsPorts`.
     if (problem === undefined || (isRestarted && isReleasedWord("port-taken", problem))) return;
     const path = `resource "${order.resource}"`;
@@ -90,6 +91,15 @@ export async function checkArrivals(
   });
   await withinMs(Promise.all(answers), READINESS_MAX_MS + ANSWER_MAX_MS);
   return [...problems];
+}
+
+/** Only a comparison of both nodes tells that a certificate which loads is the wrong one. */
+async function findPlaceholder(node: string, { resource }: OperationRequest, handle: MonitorCheckPorts["handle"]) {
+  const reply = await handle({ kind: "getStatus" });
+  const readiness = reply.kind === "status" ? reply.status.readiness : [];
+  return readiness
+    .find((one) => one.node === node)
+    ?.findings.find((one) => one.code === "placeholder-certificate" && one.resource === resource)?.text;
 }
 
 // Asks agents whether they can run as the clone that a change makes of their resource, before the

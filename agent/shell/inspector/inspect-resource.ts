@@ -13,6 +13,7 @@ import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agen
 import {
   describeCertificate,
   describeReaders,
+  isPlaceholder,
   openOwnerNames,
   readCertificates,
   statOf,
@@ -171,7 +172,9 @@ async function listFacts(
     const readers = kind === "key" ? describeReaders(name, nameOf) : null;
     const read = kind === "certificate" ? readCertificates(name) : null;
     const about = read?.kind === "read" && { about: describeCertificate(read.facts) };
-    facts.push({ kind, name, value: reasonLine(value), ...(readers && { readers }), ...about });
+    const isStock = kind === "certificate" || kind === "key" ? isPlaceholder(name) : null;
+    const more = { ...(readers && { readers }), ...(isStock !== null && { isPlaceholder: isStock }) };
+    facts.push({ kind, name, value: reasonLine(value), ...more, ...about });
   }
   const key = ({ kind, name }: ComparedFact): string => `${kind} ${name}`;
   return facts.sort((a, b) => compareText(key(a), key(b)));

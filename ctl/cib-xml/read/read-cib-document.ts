@@ -1,5 +1,6 @@
 /** Reads a whole CIB document of Pacemaker into the scheduler's input. */
 
+import type { XmlElement } from "../../../xml/index.ts";
 import type { Problem, SchedulerInput } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
 import { parseXml } from "../xml-document.ts";
@@ -49,7 +50,7 @@ export function readCibDocument(text: string, options: CibReadOptions = {}): Cib
   const parsed = parseXml(text, options.elementsMax);
   if (parsed.kind === "refused") return parsed;
   const { comments } = parsed;
-  const root = beginReading(parsed.root);
+  const root = beginReading(asCib(parsed.root));
   if (root.name !== "cib") return refuse(`element ${root.name}`, "the document must be a cib");
   if (root.child("configuration") === null) return refuse("cib", "has no configuration");
   const nowMs = readNow(root, options);
@@ -111,4 +112,11 @@ function noteSections(root: CibElement): void {
 
 function refuse(path: string, expected: string): CibDocument {
   return { kind: "refused", problems: [{ code: "not-a-cib", path, found: "", expected }] };
+}
+
+/** `pcs cluster cib --config` writes the configuration alone, which names no schema. */
+function asCib(root: XmlElement): XmlElement {
+  if (root.name !== "configuration") return root;
+  const attributes = { "validate-with": "pacemaker-3.9" };
+  return { name: "cib", attributes, children: [root], line: root.line, text: "" };
 }

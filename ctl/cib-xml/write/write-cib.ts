@@ -43,8 +43,11 @@ const PROPERTY_SET = "cib-bootstrap-options";
 /** The sections that every CIB has, even when they are empty. */
 export const REQUIRED_SECTIONS = ["crm_config", "nodes", "resources", "constraints"];
 
-/** The whole document; refused when XML or Pacemaker's schema cannot express a part of it. */
-export function writeCib(cib: Cib): XmlText {
+/**
+ * The whole document or, with `isBare`, its element `configuration`. Refused when XML or
+ * Pacemaker's schema cannot express a part of it.
+ */
+export function writeCib(cib: Cib, isBare = false): XmlText {
   const problems = checkWritable(cib.constraints);
   if (problems.length > 0) return { kind: "refused", problems };
   const { adminEpoch, epoch, numUpdates } = cib.version;
@@ -59,6 +62,7 @@ export function writeCib(cib: Cib): XmlText {
     "update-user": by === "" ? null : by,
   };
   const configuration = xml("configuration", {}, Object.values(writeSections(cib)));
+  if (isBare) return renderXml(configuration);
   return renderXml(xml("cib", attributes, [configuration, xml("status", {})]));
 }
 

@@ -62,6 +62,7 @@ export const CIB_COMMAND: CommandSpec = {
           "read the configuration from this CIB or JSON file instead of the cluster",
         ],
         ["--to <file>", "write it into this file, which only its owner can read"],
+        ["--config", "with xml: only the element configuration, as pcs cluster cib --config"],
         ["--show-secrets", "accepted; passwords are always exported for root, and only for root"],
       ],
       run: exportCib,
@@ -129,13 +130,15 @@ function report(call: Call, { lines, problems }: ImportPlan): void {
 
 async function exportCib(call: Call): Promise<void> {
   const format = parseChoice("format", call.text("format") ?? "xml", FORMATS);
+  if (call.has("config") && format !== "xml")
+    throw refused(`--config: is a part of a CIB file, expected no --format ${format}`);
   call.isShowingSecrets(); // Refuses the option for users other than root.
   const from = call.text("from");
   const cib =
     from === undefined
       ? await exported(call, await call.getCib())
       : await readConfiguration(call, from);
-  const text = (await render(sortProperties(cib), format)).trimEnd();
+  const text = (await render(sortProperties(cib), format, call.has("config"))).trimEnd();
   const to = call.text("to");
   if (to === undefined) call.terminal.data(text);
   else replaceFile(to, `${text}\n`, SECRET_MODE);
@@ -160,10 +163,10 @@ async function exported({ terminal }: Session, cib: Cib): Promise<Cib> {
   return shown;
 }
 
-async function render(cib: Cib, format: (typeof FORMATS)[number]): Promise<string> {
+async function render(cib: Cib, format: (typeof FORMATS)[number], isBare: boolean): Promise<string> {
   if (format === "json") return renderJson(cib);
   const { renderPcsScript, writeCib } = await import("../../cib-xml/index.ts");
-  const written = format === "xml" ? writeCib(cib) : renderPcsScript(cib);
+  const written = format === "xml" ? writeCib(cib, isBare) : renderPcsScript(cib);
   if (written.kind === "refused") throw refusedBy(written.problems);
   return written.text;
 }

@@ -1,5 +1,6 @@
 /** `lbctl resource deploy`, `rollback` and `revisions`: the client of `lb-deploy`. */
 
+import { adviseAgent, listUnitServers } from "./unit-advice.ts";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -158,7 +159,9 @@ async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
   };
   if (call.file !== undefined) throw refused("-f: deployments need the running cluster");
   if (!isRoot()) throw unreachable("only root may deploy and list revisions: they include keys");
-  expectResources(await call.getStatus(), [request.resource]);
+  const resources = expectResources(await call.getStatus(), [request.resource]);
+  const [unit] = resources.length === 1 ? listUnitServers({ resources }) : [];
+  if (unit !== undefined) throw refused(adviseAgent(unit, "deployments").join("\n"));
   const socket = connect(join(call.paths.run, DEPLOY_SOCKET));
   const ending: { signal?: NodeJS.Signals; forget?: () => void } = {};
   // The first signal waits for the hosts to go back, so that it can say where the edit is.

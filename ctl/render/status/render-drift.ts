@@ -23,6 +23,7 @@ const REASONS: Readonly<Record<ListedReason | UncomparedReason, string>> = {
   unused: "the configuration does not use it",
   "host-name": "a page that shows its host's name, or a welcome page",
   comments: "both hosts have rewritten it, and only its comments differ",
+  placeholder: "the distribution has made it for each host, and no client trusts either",
   access: "only owners or modes differ, and they have never been the same",
   "same-files": "the link differs, but leads to the same files",
   traffic: "written by traffic or health checks",
@@ -50,6 +51,7 @@ const INVISIBLE: readonly ListedReason[] = [
   "unused",
   "host-name",
   "comments",
+  "placeholder",
   "access",
   "same-files",
 ];

@@ -7,6 +7,7 @@ import { amissSection } from "./render-readiness.ts";
 import {
   clusterSummary,
   failedActions,
+  causesOf,
   findingsOf,
   migrationSummary,
   nodeAttributes,
@@ -65,7 +66,7 @@ export function chosenParts(status: ClusterStatus, options: MonOptions) {
  * One line for monitoring systems: `CLUSTER OK: 2 nodes online, 2 resource instances configured`.
  */
 export function renderMonLine(status: ClusterStatus): { line: string; isOk: boolean } {
-  const findings = findingsOf(status).filter(({ affects }) => affects !== "nothing");
+  const findings = causesOf(status).filter(({ affects }) => affects !== "nothing");
   // Clients come first, and with the time since when they are not served.
   const troubles = [
     ...findings.filter(isAboutClients).map(({ text }) => text),

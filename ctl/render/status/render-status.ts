@@ -20,6 +20,7 @@ import { renderVerdict } from "./render-verdict.ts";
 import {
   clusterSummary,
   failedActions,
+  causesOf,
   findingsOf,
   migrationSummary,
   nodeAttributes,
@@ -110,14 +111,13 @@ export function renderStatusNodes(status: ClusterStatus): string {
 }
 
 /**
- * The warnings: one for each finding, and before them any that no finding covers, as an agent of an
+ * The warnings: one for each cause, and before them any that no finding covers, as an agent of an
  * older release may send. They are printed last, where people look first.
  */
 export function listWarnings(status: ClusterStatus, program = "lbctl"): readonly ShownLine[] {
-  const findings = findingsOf(status);
   return [
-    ...listOtherWarnings(status, findings).map((text) => ({ text })),
-    ...findings.map((finding): ShownLine => {
+    ...listOtherWarnings(status, findingsOf(status)).map((text) => ({ text })),
+    ...causesOf(status).map((finding): ShownLine => {
       const [{ text }, tone, found] = [finding, TONES[finding.affects], commandOf(finding)];
       // Only the first word of the command is ours for certain: the others may be a user's.
       const command = found?.command.replace(/^lbctl(?= )/, program);

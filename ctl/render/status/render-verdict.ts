@@ -17,7 +17,7 @@ import { listWords } from "../../list-words.ts";
 import { renderDay, renderLasted, renderTime } from "../history/render-timeline.ts";
 import { counted } from "../render-agents.ts";
 import { fitText, type ShownLine, type Tone } from "../shown-line.ts";
-import { findingsOf, startedAtMs } from "./status-sections.ts";
+import { causesOf, startedAtMs } from "./status-sections.ts";
 
 /** One less than a screen has: `lbctl mon` keeps a column for its marks. */
 const COLUMNS_MAX = 79;
@@ -70,7 +70,7 @@ export function judgeStatus(status: ClusterStatus): Verdict {
   const wanted = status.resources
     .filter((one) => !one.isDisabled && !one.isOrphan && !one.agent.startsWith("stonith:"))
     .map((one) => ({ ...one, nodes: listStartedNodes(one) }));
-  const findings = findingsOf(status);
+  const findings = causesOf(status);
   const { lastInterruption: last = null } = status;
   const isOver = last !== null && last.untilWallMs !== 0;
   const isUnserved = findings.some(isAboutClients);

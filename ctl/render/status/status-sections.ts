@@ -1,6 +1,6 @@
 /** The sections that `status` and `mon` share. Each is a list of lines, title first. */
 import { isProbe } from "../../../agent/core/history/index.ts";
-import { listFindings } from "../../../agent/core/inspection/index.ts";
+import { listFindings, mergeCauses } from "../../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
   type Coverage,
@@ -289,6 +289,11 @@ export function startedAtMs(
  */
 export function findingsOf(status: ClusterStatus): readonly Finding[] {
   return status.findings.length > 0 ? status.findings : listFindings(status);
+}
+
+/** The same for people: one for each cause. */
+export function causesOf(status: ClusterStatus): readonly Finding[] {
+  return mergeCauses(status, findingsOf(status));
 }
 
 // The kinds of failure, how the current settings cope with each, and the timing behind that.

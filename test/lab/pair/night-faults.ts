@@ -167,8 +167,9 @@ export const ALONE: readonly Fault[] = [
   },
   {
     name: "a configuration of httpd that is cut off",
-    plant: ({ standby }) => must(standby, cut(CONF)),
-    says: /cannot start webserver: .*httpd\.conf/,
+    plant: ({ standby }) => must(standby, `cp ${CONF} /tmp/whole.conf && ${cut(CONF)}`),
+    says: /cannot start webserver: .*httpd\.conf.*Correct the file first/,
+    end: ({ standby }) => must(standby, `cat /tmp/whole.conf >${CONF}`),
   },
   {
     name: "a failure that excludes the node, though its cause has gone",

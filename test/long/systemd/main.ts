@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 import { collectEvidence, FLUSH_RECORDING, keepEvidence } from "../../lab/evidence.ts";
 import { killAllStarted } from "../../lab/run-command.ts";
 import { CASES, type Case } from "./cases/all-cases.ts";
+import { GUIDE_STEPS } from "./el/first-guide.ts";
 import { EL_STEPS } from "./el/index.ts";
 import { stepsFromReleased, stepsWith } from "./installed.ts";
 import { LINK } from "./machine.ts";
@@ -122,7 +123,9 @@ async function awaitBoot({ machines }: Pair): Promise<void> {
 async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
   const { packages, isOnlyOlder, isVerbose } = options;
   const ofDebian = () => (isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options));
-  const steps = choose(options.isEl ? EL_STEPS : ofDebian(), options.names);
+  // The guide begins on new hosts too, so it runs in place of the other steps.
+  const ofEl = GUIDE_STEPS.some(({ name }) => options.names.includes(name)) ? GUIDE_STEPS : EL_STEPS;
+  const steps = choose(options.isEl ? ofEl : ofDebian(), options.names);
   if (steps.length === 0) throw new Error("--only-older: expected --older FILE too");
   const lines: string[] = [];
   let failed = 0;

@@ -223,6 +223,7 @@ const IMPORT_TABLE: readonly Row[] = [
   {
     files: "cockpit/",
     mayImport: [
+      "agent/core/inspection/",
       "agent/core/journal/",
       MODEL,
       "ctl/drill/render-drill.ts",

@@ -6,6 +6,7 @@ import {
   describeAbsence,
   findShortages,
   isUnmanagedByOperator,
+  listPlaceholders,
 } from "../../inspection/index.ts";
 import {
   type ClusterStatus,
@@ -355,7 +356,8 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
   const obstacles = known === null ? [] : listObstacles(state, name, known);
   // The watch has judged the names, by comparing the nodes.
   const others = obstacles.filter(({ code }) => code !== "unknown-names" || served.length === 0);
-  const findings = [...kept, ...served, ...slow, ...others];
+  const stock = isActive ? [] : findPlaceholder(state, name, isHere);
+  const findings = [...kept, ...served, ...slow, ...others, ...stock];
   const reason = whyNever ?? whyUnknown(known, now + state.wallAheadMs);
   const isBlocked = findings.some(({ severity }) => severity === "blocks");
   const found = isActive ? "active" : isBlocked || whyNever !== null ? "notReady" : "ready";
@@ -368,6 +370,23 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
     checkedAtWallMs: known?.atWallMs ?? 0,
     findings,
   };
+}
+
+/** A server starts with its distribution's certificate, but clients expect the other node's. */
+function findPlaceholder({ inspections }: AgentState, node: string, isHere: boolean) {
+  const { here, there } = inspections;
+  const [own, other] = isHere ? [here, there] : [there, here];
+  if (own === null || other === null) return [];
+  const replaced = listPlaceholders(other.inspection, false);
+  return own.inspection.resources.flatMap(({ resource, facts }) =>
+    facts
+      .filter((one) => one.kind === "certificate" && one.isPlaceholder && replaced.includes(one.name))
+      .map(({ name }) => {
+        const problem = `certificate "${name}": is the distribution's placeholder, expected the site's`;
+        const obstacle = { severity: "blocks", code: "placeholder-certificate", remedy: "" } as const;
+        return findingOfObstacle(node, resource, { ...obstacle, problem });
+      }),
+  );
 }
 
 /** A copy on the standby that does not answer could not serve clients. */

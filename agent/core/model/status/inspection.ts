@@ -35,6 +35,8 @@ export interface ComparedFact {
   readonly value: string;
   /** For a certificate: its names and dates. Release 0.4.0 sends none. */
   readonly about?: string;
+  /** For the stock certificate and key of a distribution: whether they still name only the host. */
+  readonly isPlaceholder?: boolean;
   /** For a key: who can read it, and the modes that keep others out. Absent: not known. */
   readonly readers?: { readonly who: string; readonly why: string };
 }

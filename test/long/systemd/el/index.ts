@@ -10,6 +10,7 @@ import { tryTyposOnEl } from "../typos.ts";
 import { UNDER_LOAD } from "../under-load.ts";
 import { askDoctor, meetBehindFirewalls, runFixes, tryZones } from "./doctor-steps.ts";
 import { tryDrains } from "./drains.ts";
+import { NEW_HOST } from "./new-host.ts";
 import { ON_ACTIVE, ON_BOTH, reactivate, tryQueries } from "./network-steps.ts";
 import { removeAndReturn, upgrade } from "./package-steps.ts";
 import { useHabits } from "./server-steps.ts";
@@ -17,14 +18,6 @@ import { useHabits } from "./server-steps.ts";
 const PAGE = "docs/start/install.md";
 /** A container has no SELinux. */
 const WITHOUT_SELINUX = STAND_INS.filter(({ printed }) => printed.startsWith("setsebool"));
-/** The lab's files for httpd go: dnf brings its own. */
-const NEW_HOST = `rm -r /etc/httpd /etc/nginx /etc/haproxy
-  echo '127.0.0.1 localhost' >/etc/hosts
-  cp /packages/lb-cluster-[0-9]*.rpm /root/
-  nmcli connection add type ethernet con-name eth0 ifname eth0 ipv6.method link-local \\
-    ipv4.method manual ipv4.addresses "$(cat /etc/lab-address)" ipv4.gateway 192.168.33.1
-  nmcli connection up eth0`;
-
 const REBOOT = fromCases("reboot");
 
 /** Each step builds on the earlier ones. */

@@ -11,7 +11,7 @@ export const BALANCERS = ["httpd", "nginx", "haproxy"] as const;
 
 export type Balancer = (typeof BALANCERS)[number];
 
-const BACKEND = "192.168.33.1:8080";
+export const BACKEND = "192.168.33.1:8080";
 const [CERTIFICATE, KEY] = ["/etc/ssl/shop/site.pem", "/etc/ssl/shop/site.key"];
 const ASK_EVERY_MS = 20;
 /** More open requests would only slow a busy machine further. */
