@@ -47,6 +47,7 @@ export interface Obstacle {
     | "nft-missing"
     | "owner-hidden"
     | "port-taken"
+    | "placeholder-certificate"
     | "program-replaced"
     | "second-server"
     | "server-starts-itself"

@@ -1,6 +1,7 @@
 /** The whole page. */
-import { mergeCauses } from "../../agent/core/inspection/index.ts";
+
 import { h, type JSX } from "preact";
+import { mergeCauses } from "../../agent/core/inspection/index.ts";
 import { commandOf, type Finding, listAddresses } from "../../agent/core/model/index.ts";
 import { groupBy } from "../../base/index.ts";
 import type { TimelineLine } from "../../ctl/render/history/render-timeline.ts";

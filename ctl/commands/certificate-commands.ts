@@ -1,5 +1,5 @@
 /** `lbctl certificate`: deploys certificates alone, lists them, and goes back to an earlier one. */
-import { adviseAgent, listUnitServers } from "./resources/unit-advice.ts";
+
 import { join } from "node:path";
 import {
   type CertificateReport,
@@ -14,6 +14,7 @@ import { badUsage, failed, refused, unreachable } from "../ctl-error.ts";
 import type { Session } from "../session.ts";
 import { type Call, isRoot } from "./call.ts";
 import { type CommandSpec, FORMAT } from "./command-kit.ts";
+import { adviseAgent, listUnitServers } from "./resources/unit-advice.ts";
 
 const FINGERPRINT_DIGITS = 8;
 const KEPT_SHOWN = 3;

@@ -1,4 +1,4 @@
-/** What `init` and `join` say about applications on the host, and about paths nobody can resolve. */
+/** What `init` and `join` say about applications on the host, and about unresolved paths. */
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { NOT_OF_A_SERVER } from "../../base/index.ts";

@@ -1,6 +1,5 @@
 /** Starts, stops and reloads httpd, and tells beforehand whether it could start. */
 
-import { describeAfterFirstStart } from "./first-start.ts";
 import { rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { dirname, isAbsolute } from "node:path";
@@ -81,6 +80,7 @@ import {
   STATUS_PAGE_ADVICE,
 } from "./check-server.ts";
 import { type Listen, toWantedPort } from "./config-facts.ts";
+import { describeAfterFirstStart } from "./first-start.ts";
 import { findServerProcesses, readServerProcess } from "./processes.ts";
 import { explainRefusal, lastRunConfig, listTouchedByTest, type RunConfig } from "./run-config.ts";
 import { describeServer, findParentOrLeft, type Server } from "./server.ts";

@@ -22,15 +22,14 @@ export async function describeAfterFirstStart(
   isRefusalKept = false,
 ): Promise<Server> {
   const server = await describeServer(context, settings, isRefusalKept);
-  const { problem } = server;
-  if (problem === null || !FILES.some((path) => problem.includes(path))) return server;
+  if (server.config !== null || server.isLate) return server;
   const hasUnit = existsSync(RUNTIME_UNITS) && /^(?:en|dis)abled$/.test(readUnitState(UNIT));
   if (!hasUnit || lastRunConfig(settings) !== null) return server;
   // The unit may have written one of the two so far. A second start waits for the first.
-  if (FILES.some(existsSync) && !isUnitActive(UNIT)) return describeServer(context, settings);
+  if (FILES.some(existsSync) && !isUnitActive(UNIT)) return describeServer(context, settings, true);
   context.log(`starting ${UNIT}, which makes the certificate of mod_ssl's stock configuration`);
   await context.run("systemctl", ["--no-ask-password", "start", "--", UNIT]);
   const after = await describeServer(context, settings);
   if (after.problem === null || FILES.every(existsSync)) return after;
-  return { ...after, problem: `${after.problem}; "systemctl start ${UNIT}" should make it` };
+  return { ...after, problem: `${after.problem}; ${UNIT} has not made ${FILES[0]}` };
 }

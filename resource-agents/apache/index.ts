@@ -1,6 +1,5 @@
 /** ocf:heartbeat:apache, see README.md of this folder. */
 
-import { describeAfterFirstStart } from "./first-start.ts";
 import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, SUCCEEDED } from "../contract.ts";
@@ -29,6 +28,7 @@ import {
   stopServer,
   testConfig,
 } from "./control-server.ts";
+import { describeAfterFirstStart } from "./first-start.ts";
 import { findServerProcesses } from "./processes.ts";
 import { APACHE_RUNTIME } from "./runtime.ts";
 import { describeKnownServer, describeServer, findParent, type Server } from "./server.ts";

@@ -48,6 +48,7 @@ export {
 } from "./local-addresses.ts";
 export { inheritedNodeFlags } from "./own-node.ts";
 export { parseArping } from "./parse-arping.ts";
+export { isPlaceholder } from "./placeholder-certificates.ts";
 export {
   areUnchanged,
   type FileStamps,
@@ -79,4 +80,3 @@ export {
   unitOfProcess,
   unlessStopping,
 } from "./systemd-units.ts";
-export { isPlaceholder } from "./placeholder-certificates.ts";

@@ -1,7 +1,5 @@
 /** Checks of a host that all servers share: their logs, their places and their programs. */
-import { SERVERS } from "../../base/index.ts";
-import { blocks } from "../contract.ts";
-import { isDebian } from "../host-checks/index.ts";
+
 import {
   closeSync,
   existsSync,
@@ -11,8 +9,9 @@ import {
   readlinkSync,
   readSync,
 } from "node:fs";
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS, SERVERS } from "../../base/index.ts";
 import {
+  blocks,
   failed,
   type Obstacle,
   type ResourceAgentContext,
@@ -23,6 +22,7 @@ import {
   checkListenAddress,
   checkPorts,
   explainAbsentAddress,
+  isDebian,
   statOf,
   type WantedPort,
 } from "../host-checks/index.ts";

@@ -8,6 +8,7 @@ import {
   sparePages,
   type Trial,
   type Worse,
+  withOwnAnswers,
 } from "./compare-answers.ts";
 
 type Answer = Trial["after"][number];
@@ -153,4 +154,12 @@ suite("the answers of a new revision", () => {
       assert.equal(decideAfterCompare(codes.map(worse), isForced).kind, kind);
     });
   }
+});
+
+test("an edit that was reloaded by hand is judged by the standby's own answers", () => {
+  const trial = { page: PAGE, before: [DOWN], after: Array<Answer>(CONVICTING + 8).fill(DOWN) };
+  const facts = { node: "ip2", named: [PAGE], hasDownBackend: false, isLast: false };
+  const blamed = (own: readonly Answer[]) =>
+    judgeTrials([withOwnAnswers(trial, own)], facts).blamed;
+  assert.deepEqual([blamed([OK]), blamed([DOWN]), blamed([])], [[PAGE], [], []]);
 });

@@ -86,7 +86,9 @@ export function compareInspections(
       entry === undefined ? [] : [{ kind, name, entry }],
     ),
     moreCount: 0,
-    listed: differing.filter(isStock).map(({ name }) => ({ name, reason: "placeholder", count: 1 })),
+    listed: differing
+      .filter(isStock)
+      .map(({ name }) => ({ name, reason: "placeholder", count: 1 })),
     uncompared: [
       ...unknown.map(
         ({ kind, name }) => ({ name: `${kind} ${name}`, reason: "unknown", count: 1 }) as const,

@@ -23,5 +23,5 @@ export {
   listSwitchedOff,
   type StatusFacts,
 } from "./list-findings.ts";
-export { type ComparedHosts, compareHosts } from "./merge-site-reports.ts";
 export { mergeCauses } from "./merge-causes.ts";
+export { type ComparedHosts, compareHosts } from "./merge-site-reports.ts";

@@ -292,7 +292,8 @@ export function tellProblem(
     (one) => withoutNumber(one.id) === resource && !one.agent.startsWith("ocf:"),
   );
   // A copy from the other node would replace the edit that has the mistake.
-  const isEdit = !isNewer && !isUnit && severity === "blocks" && isEditedOn(status, { node, resource, problem });
+  const isEdit =
+    !isNewer && !isUnit && severity === "blocks" && isEditedOn(status, { node, resource, problem });
   const copy = isEdit
     ? `on ${node}: lbctl resource deploy ${resource}`
     : isNewer && isUnit
@@ -337,7 +338,10 @@ export function tellProblem(
     findingOf(isRunning ? "cannot-restart" : "standby-not-ready", {
       ...{ node, resource, severity },
       summary: isRunning ? `could not start again: ${node} (${found})` : notReady(node, found),
-      text: inSentences(`${node} cannot ${cannot}: ${problem}`, isEdit ? "Correct the file first" : ""),
+      text: inSentences(
+        `${node} cannot ${cannot}: ${problem}`,
+        isEdit ? "Correct the file first" : "",
+      ),
       fix,
       lookAt: fix + lookAt === "" ? `lbctl resource check ${resource}` : lookAt,
     }),

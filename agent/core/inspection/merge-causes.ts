@@ -37,7 +37,8 @@ export function mergeCauses(status: StatusFacts, findings: readonly Finding[]): 
     for (const find of [findApart, findBroken, findUndeployed]) {
       const cause = find(status, resource, left);
       if (cause === null) continue;
-      for (const [at, one] of cause.findings.entries()) shown.set(one, at === 0 ? cause.shown : null);
+      for (const [at, one] of cause.findings.entries())
+        shown.set(one, at === 0 ? cause.shown : null);
       left = left.filter(({ original }) => !shown.has(original));
     }
   }
@@ -66,7 +67,9 @@ function findApart(_status: StatusFacts, resource: string, all: readonly Traced[
 /** A server that cannot start: a typo, a missing file, a missing package. */
 function findBroken(status: StatusFacts, resource: string, all: readonly Traced[]): Cause | null {
   const own = all.filter((one) => one.resource === resource);
-  const broken = own.find(({ check, severity }) => check === "start-check" && severity === "blocks");
+  const broken = own.find(
+    ({ check, severity }) => check === "start-check" && severity === "blocks",
+  );
   if (broken === undefined) return null;
   const { node } = broken;
   const hasFailed = status.failures.some((one) => one.node === node && one.resource === resource);

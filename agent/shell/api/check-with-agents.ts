@@ -94,12 +94,17 @@ export async function checkArrivals(
 }
 
 /** Only a comparison of both nodes tells that a certificate which loads is the wrong one. */
-async function findPlaceholder(node: string, { resource }: OperationRequest, handle: MonitorCheckPorts["handle"]) {
+async function findPlaceholder(
+  node: string,
+  { resource }: OperationRequest,
+  handle: MonitorCheckPorts["handle"],
+) {
   const reply = await handle({ kind: "getStatus" });
   const readiness = reply.kind === "status" ? reply.status.readiness : [];
   return readiness
     .find((one) => one.node === node)
-    ?.findings.find((one) => one.code === "placeholder-certificate" && one.resource === resource)?.text;
+    ?.findings.find((one) => one.code === "placeholder-certificate" && one.resource === resource)
+    ?.text;
 }
 
 // Asks agents whether they can run as the clone that a change makes of their resource, before the

@@ -173,7 +173,10 @@ async function listFacts(
     const read = kind === "certificate" ? readCertificates(name) : null;
     const about = read?.kind === "read" && { about: describeCertificate(read.facts) };
     const isStock = kind === "certificate" || kind === "key" ? isPlaceholder(name) : null;
-    const more = { ...(readers && { readers }), ...(isStock !== null && { isPlaceholder: isStock }) };
+    const more = {
+      ...(readers && { readers }),
+      ...(isStock !== null && { isPlaceholder: isStock }),
+    };
     facts.push({ kind, name, value: reasonLine(value), ...more, ...about });
   }
   const key = ({ kind, name }: ComparedFact): string => `${kind} ${name}`;

@@ -219,6 +219,16 @@ suite("the records of clients", () => {
       assert.deepEqual(await totals(), [11, 4]);
     });
 
+    test("the requests of a deployment are not counted, neither at once nor later", async () => {
+      rows = { ...rows, web: "OPEN,http,,1,9,0,0,20,0", app: "UP,http,0,1,9,0,0,20," };
+      const sample = await records.read(
+        0,
+        () => false,
+        () => true,
+      );
+      assert.deepEqual([sample?.bad, await totals()], [0, [0, 0]]);
+    });
+
     test("the mock outlives a reader that leaves before the answer", async () => {
       const reader = connect(join(folder, "socket"));
       reader.write("show stat\n", () => reader.destroy());

@@ -1,8 +1,8 @@
 /** Reads a whole CIB document of Pacemaker into the scheduler's input. */
 
-import type { XmlElement } from "../../../xml/index.ts";
 import type { Problem, SchedulerInput } from "../../../agent/core/model/index.ts";
 import { parseBoolean } from "../../../base/index.ts";
+import type { XmlElement } from "../../../xml/index.ts";
 import { parseXml } from "../xml-document.ts";
 import { readConfiguration } from "./read-configuration.ts";
 import { readPresenceRules, readStatus } from "./read-status.ts";

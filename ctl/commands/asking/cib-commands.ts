@@ -163,7 +163,11 @@ async function exported({ terminal }: Session, cib: Cib): Promise<Cib> {
   return shown;
 }
 
-async function render(cib: Cib, format: (typeof FORMATS)[number], isBare: boolean): Promise<string> {
+async function render(
+  cib: Cib,
+  format: (typeof FORMATS)[number],
+  isBare: boolean,
+): Promise<string> {
   if (format === "json") return renderJson(cib);
   const { renderPcsScript, writeCib } = await import("../../cib-xml/index.ts");
   const written = format === "xml" ? writeCib(cib, isBare) : renderPcsScript(cib);

@@ -1,6 +1,5 @@
 /** `lbctl resource deploy`, `rollback` and `revisions`: the client of `lb-deploy`. */
 
-import { adviseAgent, listUnitServers } from "./unit-advice.ts";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
@@ -35,6 +34,7 @@ import { type CommandSpec, FORMAT, PLAN_FORMAT } from "../command-kit.ts";
 import { warnOfReload } from "../runtime-notices.ts";
 import { DRAIN, parseDrain } from "../step-aside.ts";
 import { listPageWarnings } from "./agent-commands.ts";
+import { adviseAgent, listUnitServers } from "./unit-advice.ts";
 
 /** Pages that are named in one question. */
 const PAGES_SHOWN = 10;

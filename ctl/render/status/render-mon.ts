@@ -5,9 +5,9 @@ import { counted, joinSections, titled } from "../render-agents.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
 import { amissSection } from "./render-readiness.ts";
 import {
+  causesOf,
   clusterSummary,
   failedActions,
-  causesOf,
   findingsOf,
   migrationSummary,
   nodeAttributes,

@@ -18,9 +18,9 @@ import { readinessSection } from "./render-readiness.ts";
 import { siteSection } from "./render-site.ts";
 import { renderVerdict } from "./render-verdict.ts";
 import {
+  causesOf,
   clusterSummary,
   failedActions,
-  causesOf,
   findingsOf,
   migrationSummary,
   nodeAttributes,

@@ -112,7 +112,10 @@ suite("pair: what lbctl status prints for a fault ends it", function () {
     if (end === undefined) {
       await obey(line);
     } else {
-      assert.match(line, /; look at: \S|on \S+: .*, then verify: \S|(?:behind .*|first); to fix: \S/);
+      assert.match(
+        line,
+        /; look at: \S|on \S+: .*, then verify: \S|(?:behind .*|first); to fix: \S/,
+      );
       await end(night);
     }
     await untilTrue(`${says} is over`, async () => (await warnings(active, says)).length === 0);

@@ -124,7 +124,9 @@ async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
   const { packages, isOnlyOlder, isVerbose } = options;
   const ofDebian = () => (isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options));
   // The guide begins on new hosts too, so it runs in place of the other steps.
-  const ofEl = GUIDE_STEPS.some(({ name }) => options.names.includes(name)) ? GUIDE_STEPS : EL_STEPS;
+  const ofEl = GUIDE_STEPS.some(({ name }) => options.names.includes(name))
+    ? GUIDE_STEPS
+    : EL_STEPS;
   const steps = choose(options.isEl ? ofEl : ofDebian(), options.names);
   if (steps.length === 0) throw new Error("--only-older: expected --older FILE too");
   const lines: string[] = [];

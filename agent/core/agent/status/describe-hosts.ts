@@ -380,10 +380,16 @@ function findPlaceholder({ inspections }: AgentState, node: string, isHere: bool
   const replaced = listPlaceholders(other.inspection, false);
   return own.inspection.resources.flatMap(({ resource, facts }) =>
     facts
-      .filter((one) => one.kind === "certificate" && one.isPlaceholder && replaced.includes(one.name))
+      .filter(
+        (one) => one.kind === "certificate" && one.isPlaceholder && replaced.includes(one.name),
+      )
       .map(({ name }) => {
-        const problem = `certificate "${name}": is the distribution's placeholder, expected the site's`;
-        const obstacle = { severity: "blocks", code: "placeholder-certificate", remedy: "" } as const;
+        const problem = `certificate "${name}": is a placeholder, expected that of the site`;
+        const obstacle = {
+          severity: "blocks",
+          code: "placeholder-certificate",
+          remedy: "",
+        } as const;
         return findingOfObstacle(node, resource, { ...obstacle, problem });
       }),
   );

@@ -1,4 +1,4 @@
-/** The guide for a cman pair from top to bottom, with mod_ssl, on hosts where httpd has never run. */
+/** The guide for a cman pair from top to bottom, with mod_ssl, where httpd has never run. */
 import { monotonicMs } from "../../../lab/clock.ts";
 import { CCS_LINES, GUIDE_COMMANDS, VIRTUAL_IP } from "../../../lab/guide-commands.ts";
 import { endChild, mustRun } from "../../../lab/run-command.ts";
@@ -14,7 +14,7 @@ const TENANT = "/etc/httpd/conf.d/loadbalancer_tenant1.conf";
 const CERTIFICATE = "/etc/pki/tls/certs/localhost.crt";
 /** In place of the guide's `yum` line, and for a firewall that the guide does not mention. */
 const INSTALL = `dnf module enable -qy nodejs:22
-dnf install -qy httpd mod_ssl /packages/lb-cluster-[0-9]*.rpm /packages/lb-cluster-pacemaker-tools-*.rpm
+dnf install -qy httpd mod_ssl /packages/lb-cluster-[0-9]*.rpm /packages/*-pacemaker-tools-*.rpm
 firewall-cmd --permanent --add-service=lb-cluster --add-service=http --add-service=https
 firewall-cmd --reload
 mkdir -p /var/www/html && uname -n >/var/www/html/index.html`;

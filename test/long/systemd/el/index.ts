@@ -10,8 +10,8 @@ import { tryTyposOnEl } from "../typos.ts";
 import { UNDER_LOAD } from "../under-load.ts";
 import { askDoctor, meetBehindFirewalls, runFixes, tryZones } from "./doctor-steps.ts";
 import { tryDrains } from "./drains.ts";
-import { NEW_HOST } from "./new-host.ts";
 import { ON_ACTIVE, ON_BOTH, reactivate, tryQueries } from "./network-steps.ts";
+import { NEW_HOST } from "./new-host.ts";
 import { removeAndReturn, upgrade } from "./package-steps.ts";
 import { useHabits } from "./server-steps.ts";
 

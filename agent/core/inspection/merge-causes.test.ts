@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import type { Obstacle } from "../../../base/index.ts";
+import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
+import { type DriftRemedy, findingOfObstacle } from "../model/index.ts";
+import { listFindings } from "./list-findings.ts";
+import { mergeCauses } from "./merge-causes.ts";
+
+const FILE = "/etc/nginx/sites-enabled/www";
+const DEPLOY = "on ip1: lbctl resource deploy webserver";
+const REMEDY = { resource: "webserver", count: 1, choices: [] };
+const BEHIND = { ...REMEDY, node: "ip2", text: `ip2 is behind ip1: it lacks ${FILE}`, fix: DEPLOY };
+const STUCK = { ...REMEDY, node: "", text: `${FILE} changed on ip1, with a problem`, fix: "" };
+const UNREAD = {
+  severity: "warns",
+  code: "files-unread",
+  problem: `has not read ${FILE}`,
+  remedy: "",
+} as const;
+const blocks = (problem: string): Obstacle => ({ severity: "blocks", problem, remedy: "" });
+
+/** All findings and the shown ones, after ip1 has changed a file. */
+function after(ip1: readonly Obstacle[], ip2: readonly Obstacle[], remedy: DriftRemedy) {
+  const readiness = Object.entries({ ip1, ip2 }).map(([node, obstacles]) => ({
+    ...({
+      node,
+      state: node === "ip1" ? "active" : "ready",
+      reason: "",
+      checkedAtWallMs: 1,
+    } as const),
+    findings: obstacles.map((one) => findingOfObstacle(node, "webserver", one)),
+  }));
+  const sides = ["ip1", "ip2"].map((node) => ({ node, value: node }));
+  const about = { resources: ["webserver"], sinceWallMs: 1, changedOn: ["ip1"] };
+  const differences = [{ kind: "file", name: FILE, sides, ...about } as const];
+  const drift = { ...EXAMPLE_STATUS.drift, differences, differenceCount: 1, remedies: [remedy] };
+  const status = { ...EXAMPLE_STATUS, readiness, drift };
+  const all = listFindings(status);
+  return { all, shown: mergeCauses(status, all).map(({ code, fix }) => [code, fix]) };
+}
+
+suite("one message for one cause", () => {
+  test("a typo: its line, and a command that keeps the edit", () => {
+    const { all, shown } = after([blocks(`${FILE}:5: not terminated`), UNREAD], [], STUCK);
+    assert.deepEqual(shown, [["cannot-restart", DEPLOY]]);
+    assert.equal(all.length, 3, "programs still get each code");
+  });
+
+  test("an edit that is neither loaded nor deployed: the more urgent finding stays", () => {
+    assert.deepEqual(after([UNREAD], [], BEHIND).shown, [["readiness-warning", DEPLOY]]);
+  });
+
+  test("a standby that cannot start because it is behind", () => {
+    assert.deepEqual(after([], [blocks(`${FILE}:2: no such upstream`)], BEHIND).shown, [
+      ["standby-not-ready", DEPLOY],
+    ]);
+  });
+
+  test("two causes stay two messages", () => {
+    const { shown } = after([], [blocks("port 80: taken by python3")], BEHIND);
+    assert.deepEqual(
+      shown.map(([code]) => code),
+      ["standby-not-ready", "drift"],
+    );
+  });
+});
