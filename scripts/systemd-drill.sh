@@ -263,7 +263,7 @@ if [ "$only_build" = yes ]; then exit; fi
 
 layer=$work/layer
 if [ "$release" = el ]; then
-  bash test/long/systemd/el/make-layer.sh "$tree" "$work"
+  bash test/long/systemd/el/make-layer.sh "$tree" "$work" ${arguments[@]+"${arguments[@]}"}
   arguments+=(--el --packages "$work/packages")
   run_hosts
 fi

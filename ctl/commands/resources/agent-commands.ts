@@ -235,7 +235,7 @@ export async function inspectWithPages(call: Call, agent: AgentClient): Promise<
     inspectNodes(agent, call.terminal),
     compareOwnPages(call.paths, await agent.getStatus()),
   ]);
-  for (const line of untried) call.terminal.err(line);
+  for (const line of call.isJson() ? [] : untried) call.terminal.err(line);
   return isInspected;
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes the layer that turns a Debian tree into a stand-in for Enterprise Linux 9, and our packages,
 # signed by a key that is thrown away. Part of scripts/systemd-drill.sh --release el.
-# Usage: make-layer.sh TREE WORK; makes WORK/layer and WORK/packages.
+# Usage: make-layer.sh TREE WORK [STEP]...; makes WORK/layer and WORK/packages.
 set -euo pipefail
 umask 022
 tree=$1 work=$2 layer=$2/layer here=$PWD/test/long/systemd/el
@@ -11,12 +11,17 @@ put() { mkdir -p "$layer${1%/*}" && cat >"$layer$1"; }
 hide() { mkdir -p "$layer${1%/*}" && mknod "$layer$1" c 0 0; }
 
 bash scripts/setup.sh sign
-export GNUPGHOME=$work/gnupg
-mkdir -m 700 "$GNUPGHOME"
-trap 'gpgconf --kill gpg-agent' EXIT
-gpg --quiet --batch --passphrase '' --quick-generate-key lab@localhost rsa2048 sign never
-SOURCE_DATE_EPOCH=$(date +%s) bash scripts/package.sh --output "$work/packages" --without-node \
-  --sign lab@localhost
+if [[ " ${*:3} " == *" first-guide "* ]]; then
+  # The guide's steps need neither the .deb nor a repository.
+  SOURCE_DATE_EPOCH=$(date +%s) bash scripts/package.sh --output "$work/packages" --without-node rpm
+else
+  export GNUPGHOME=$work/gnupg
+  mkdir -m 700 "$GNUPGHOME"
+  trap 'gpgconf --kill gpg-agent' EXIT
+  gpg --quiet --batch --passphrase '' --quick-generate-key lab@localhost rsa2048 sign never
+  SOURCE_DATE_EPOCH=$(date +%s) bash scripts/package.sh --output "$work/packages" --without-node \
+    --sign lab@localhost
+fi
 
 rpmbuild -bb --define "_topdir $work/rpm" --define "_sourcedir $here" --define "tree $tree" \
   "$here/stand-ins.spec" >"$work/log" 2>&1 || { tail -n 20 "$work/log" >&2; exit 2; }
