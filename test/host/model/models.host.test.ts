@@ -9,10 +9,26 @@ import { promisify } from "node:util";
 import { suite, test } from "mocha";
 
 const TWO_OWNERS = /assertion violated \(\(holds\[0\]\+holds\[1\]\)<2\)/;
+const SECOND_OWNER = /assertion violated .*hasTaken/;
 const NOT_ISOLATED = /assertion violated \(isolated==3\)/;
 
 /** Each variant with the assertion that it breaks; null: the model itself. */
 const CASES = [
+  ["gate", "", null],
+  ["gate", "NO_GATE", SECOND_OWNER],
+  ["gate", "FORGETS_KERNEL", SECOND_OWNER],
+  ["gate", "ECHO_DESPITE_CLAIM", SECOND_OWNER],
+  ["gate", "PROMISE_UNSTORED", SECOND_OWNER],
+  ["gate", "GOODBYE_UNSTORED", SECOND_OWNER],
+  ["gate", "MARK_UNSTORED", SECOND_OWNER],
+  ["gate", "CLEANUP_OVERRULES", SECOND_OWNER],
+  ["gate", "FENCING_UNSTORED", SECOND_OWNER],
+  ["gate", "GOODBYE_OUTLASTS_MEETING", SECOND_OWNER],
+  ["gate", "MAINTENANCE_ALONE", SECOND_OWNER],
+  ["gate", "RESTART_GAINS_TIME", SECOND_OWNER],
+  ["gate", "RESTART_EXTENDS_LIFETIME", SECOND_OWNER],
+  ["gate", "IGNORES_SOLE", SECOND_OWNER],
+  ["gate", "SOLE_SHOWS_NO_LIFE", SECOND_OWNER],
   ["one-owner", "", null],
   ["one-owner", "NAMES_CONTESTED", /assertion violated \(holds\[0\]\|\|holds\[1\]\)/],
   ["one-owner", "NEVER_UNHEARD", /assertion violated \(audible<30\)/],
