@@ -120,9 +120,12 @@ function startOf(files: ClusterFiles, disk: ClusterDisk): AgentStart {
     config.nodes.map((node) => node.name),
   );
   const rings = disk.readRingSeq();
+  const peerMark = disk.readPeerMark();
   return {
     promises: disk.readPromises(),
     ...("leftRing" in rings && { leftRing: rings.leftRing }),
+    // A damaged file may have had a goodbye from any ring.
+    ...(rings.kind === "damaged" && { leftRing: Number.MAX_SAFE_INTEGER }),
     config,
     localNode,
     release: RELEASE,
@@ -130,7 +133,7 @@ function startOf(files: ClusterFiles, disk: ClusterDisk): AgentStart {
     cib,
     setAside: disk.listSetAside(),
     cibNotes: disk.readNotes(),
-    leftOnPeer: disk.readLeftOnPeer(),
+    ...(peerMark && { peerMark }),
     unshared: disk.readUnshared(),
     diskProblem: problem,
     isSupervised: isSupervised(process.env),

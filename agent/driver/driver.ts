@@ -74,7 +74,7 @@ const PERFORM: { readonly [Kind in EffectKind]: Perform<Kind> } = {
   peerSilent: tellHeartbeat,
   prepareTakeover: (effect, { takeovers }) => takeovers.prepare(effect),
   keepAddresses: tellHeartbeat,
-  boundLeases: tellHeartbeat,
+  grantRight: tellHeartbeat,
   keepOnTerms: tellHeartbeat,
   viewOwners: tellHeartbeat,
   watchdog: tellHeartbeat,
@@ -84,7 +84,10 @@ const PERFORM: { readonly [Kind in EffectKind]: Perform<Kind> } = {
     disk.writeCib(effect, (problem) =>
       post({ kind: "cibWritten", writeId: effect.writeId, problem }),
     ),
-  writeLeftOnPeer: ({ ids }, { disk, log }) => disk.writeLeftOnPeer(ids, logFailure(log)),
+  writePeerMark: ({ mark }, { disk }, post) =>
+    disk.writePeerMark(mark, (problem) => post({ kind: "peerMarkWritten", problem })),
+  writeLeftRing: ({ ring }, { disk }, post) =>
+    disk.writeLeftRing(ring, (problem) => post({ kind: "leftRingWritten", ring, problem })),
   writeUnshared: ({ changes }, { disk, log }) => disk.writeUnshared(changes, logFailure(log)),
   setAsideCib: (effect, { disk, log }) => disk.setAside(effect, effect.label, logFailure(log)),
   dropSetAside: ({ name }, { disk, log }) => disk.dropSetAside(name, logFailure(log)),

@@ -35,6 +35,7 @@ import {
   stepMembership,
   tokenOverdueAt,
   viewCustody,
+  viewEcho,
   yieldsAddresses,
 } from "../core/membership/index.ts";
 import type {
@@ -42,7 +43,6 @@ import type {
   HeartbeatCommand,
   HeartbeatMeasures,
   HeartbeatReport,
-  KernelTask,
   LeaseRequest,
   OwnershipRecord,
   ProbeAnswer,
@@ -103,6 +103,7 @@ function changesRecord(before: Guard, after: Guard): boolean {
   return (
     before.holdings !== after.holdings ||
     before.custody !== after.custody ||
+    before.gate.granted !== after.gate.granted ||
     before.kept !== after.kept ||
     before.owning !== after.owning
   );
@@ -229,9 +230,13 @@ export class HeartbeatDriver {
       case "keepOnTerms":
         this.#tellGuard({ kind: "termsTold", terms: command.terms });
         break;
-      case "boundLeases":
-        this.#tellGuard({ ...command, kind: "leasesBound" });
+      case "grantRight": {
+        const { grant, writtenAtMs } = command;
+        const at =
+          writtenAtMs === undefined ? this.#ports.now() : this.#ports.instantOf(writtenAtMs);
+        this.#tellGuard({ kind: "granted", grant, at });
         break;
+      }
       case "viewOwners": {
         const spell = (ips: readonly string[] = []) =>
           ips.map((ip) => this.#ports.placeOf(ip, "").address);
@@ -249,7 +254,7 @@ export class HeartbeatDriver {
         this.#ports.relay(command.link, command.sealed);
         break;
       case "leave":
-        this.#tellGuard({ kind: "toldToLeave" });
+        this.#tellGuard({ kind: "toldToLeave", isUnbound: command.isUnbound === true });
         break;
       case "leaveHolding":
         this.#tellGuard({ kind: "restartFollows", holdForSec: command.holdForSec });
@@ -320,6 +325,9 @@ export class HeartbeatDriver {
     const { state, effects } = stepMembership(this.#membership, event, this.#ports.now());
     this.#membership = state;
     for (const effect of effects) this.#performMembership(effect);
+    const { settings, gate } = this.#guard;
+    const echo = settings.hasWitness ? viewEcho(state, gate.echo) : null;
+    if (echo !== null && echo !== gate.echo) this.#stepGuard({ kind: "echoed", echo });
     const { ring } = state;
     const hasGivenWay = yieldsAddresses(state, this.#ports.now());
     if (ring !== this.#guard.ring || hasGivenWay !== this.#guard.hasGivenWay) {
@@ -390,7 +398,7 @@ export class HeartbeatDriver {
   #performGuard(effect: GuardEffect): void {
     switch (effect.kind) {
       case "tellKernel":
-        this.#tellKernel(effect.taskId, effect.task);
+        this.#tellKernel(effect);
         break;
       case "report":
         this.#report(effect.report);
@@ -443,9 +451,10 @@ export class HeartbeatDriver {
     this.#ports.report(report);
   }
 
-  #tellKernel(taskId: number, task: KernelTask): void {
+  #tellKernel(effect: GuardEffect & { readonly kind: "tellKernel" }): void {
+    const { taskId, task } = effect;
     this.#ports.kernel.tell(task, {
-      refuse: () => refuseTask(this.#guard, taskId, this.#ports.now()),
+      refuse: () => refuseTask(this.#guard, effect, this.#ports.now()),
       answer: (writtenAt, answer) =>
         this.#tellGuard({ kind: "kernelAnswered", taskId, writtenAt, answer }),
     });

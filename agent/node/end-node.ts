@@ -7,7 +7,7 @@ import { messageOf, visibleLine } from "../../base/index.ts";
 import { isDone } from "../../resource-agents/contract.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import { describeResult } from "../../resource-agents/node-attributes.ts";
-import { describeNode, findLeftRing, isWorkUnderWay } from "../core/agent/index.ts";
+import { describeNode, isWorkUnderWay } from "../core/agent/index.ts";
 import { takePeerMark } from "../shell/fence-devices.ts";
 import { endsInRestart, endTools } from "../shell/supervisor.ts";
 import type { NodeParts } from "./node-parts.ts";
@@ -94,8 +94,6 @@ export async function closeNode(
   if (status !== 0) parts.heartbeat?.abandon();
   setTimeout(() => process.exit(status), EXIT_MAX_MS).unref();
   const isLeaving = status === 0 && holdForSec === undefined;
-  const leftRing = isLeaving && parts.driver !== null ? findLeftRing(parts.driver.state()) : null;
-  if (leftRing !== null) await parts.settings.disk.writeLeftRing(leftRing);
   const { boundary } = parts.settings;
   const line = boundary.run("status", () => describeEnd(parts, status, holdForSec));
   await parts.supervisor?.stopping(line ?? "ending");

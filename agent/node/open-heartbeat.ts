@@ -1,13 +1,7 @@
 /** The node and its heartbeat process: starts it, takes its reports, and passes commands on. */
 import { join } from "node:path";
 import { assert, type Instant, messageOf } from "../../base/index.ts";
-import {
-  type AgentState,
-  findLeftRing,
-  foreseeLoss,
-  isWorkUnderWay,
-  stepAgent,
-} from "../core/agent/index.ts";
+import { type AgentState, foreseeLoss, isWorkUnderWay, stepAgent } from "../core/agent/index.ts";
 import { resourcesNamedIn } from "../core/configuration/index.ts";
 import {
   type AgentEffect,
@@ -119,11 +113,9 @@ function openMessages(parts: NodeParts, incarnation: string): MessageTransport {
 }
 
 export function tellHeartbeat(parts: NodeParts, command: HeartbeatCommand): void {
-  if (command.kind !== "leave") parts.heartbeat?.send(command);
-  // A goodbye that has to be on the disk first is said when the node closes.
-  else if (parts.driver === null || findLeftRing(parts.driver.state()) === null) {
-    void parts.heartbeat?.leave();
-  }
+  // The heartbeat process heeds only the first goodbye.
+  if (command.kind !== "leave" || command.isUnbound) parts.heartbeat?.send(command);
+  if (command.kind === "leave") void parts.heartbeat?.leave();
 }
 
 /** Longest wait for a resource agent to say which address it would hold. */

@@ -17,6 +17,7 @@ import type {
   MessagePacket,
   OperationReport,
   OperationRequest,
+  PeerMark,
   ResourceId,
   StoredPromises,
   UnsharedChange,
@@ -173,8 +174,10 @@ export interface Disk {
   dropSetAside(name: string, done: (problem: string | null) => void): void;
   /** Stores the promises about the witness durably. Storing none needs no free space. */
   writePromises(promises: StoredPromises, done: (problem: string | null) => void): void;
-  /** Remembers the unmanaged resources that the peer holds. */
-  writeLeftOnPeer(ids: readonly ResourceId[], done: (problem: string | null) => void): void;
+  /** Stores what the peer may hold without a lease. Storing nothing needs no free space. */
+  writePeerMark(mark: PeerMark, done: (problem: string | null) => void): void;
+  /** Stores the ring that this node leaves with a goodbye. */
+  writeLeftRing(ring: number, done: (problem: string | null) => void): void;
   /** Remembers the highest ring sequence number seen. */
   writeRingSeq(seq: number, done: (problem: string | null) => void): void;
 }

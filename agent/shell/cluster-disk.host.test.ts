@@ -466,9 +466,18 @@ suite("disk, with real files", () => {
     assert.equal(open().readRingSeq().kind, "damaged");
   });
 
+  test("the mark of the peer is read back, and a damaged one says so", async () => {
+    const mark = { ids: ["vip"], fencing: "backed" } as const;
+    assert.equal(open().readPeerMark(), null);
+    await new Promise((done) => open().writePeerMark(mark, done));
+    assert.deepEqual(open().readPeerMark(), mark);
+    truncateSync(join(folder, "left-on-peer.json"), 20);
+    assert.equal(open().readPeerMark()?.isDamaged, true);
+  });
+
   test("the ring of the last goodbye outlasts later rings and starts", async () => {
     const disk = open();
-    await Promise.all([disk.writeLeftRing(5), writeSeq(disk, 6)]);
+    await Promise.all([new Promise((done) => disk.writeLeftRing(5, done)), writeSeq(disk, 6)]);
     await writeSeq(open(), 7);
     assert.deepEqual(open().readRingSeq(), { kind: "found", seq: 7, leftRing: 5 });
   });

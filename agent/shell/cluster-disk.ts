@@ -14,7 +14,7 @@ import { asObject, codeOf, messageOf } from "../../base/index.ts";
 import {
   type CibNotes,
   NO_NOTES,
-  type ResourceId,
+  type PeerMark,
   renderCibVersion,
   type SetAsideCopy,
   type StoredPromises,
@@ -157,14 +157,27 @@ export class ClusterDisk implements Disk {
     this.#writes.add({ what: PROMISES_FILE, write, afterFailure: "drop" }, done);
   }
 
-  /** The unmanaged resources that the peer held; none if the file is missing or damaged. */
-  readLeftOnPeer(): readonly ResourceId[] {
-    const ids = readOptional(join(this.#folder, LEFT_FILE), LEFT_KIND);
-    return Array.isArray(ids) ? ids.map(String) : [];
+  /** Null: none is stored. An unreadable file may have named anything. */
+  readPeerMark(): PeerMark | null {
+    const path = join(this.#folder, LEFT_FILE);
+    if (!existsSync(path)) return null;
+    const list = readOptional(path, LEFT_KIND);
+    if (!Array.isArray(list)) {
+      const problem = `${path} is damaged: resources count as held by the peer until it is back`;
+      this.#log({ level: "error", event: "diskFailed", fields: { problem } });
+      return { ids: [], fencing: "off", isDamaged: true };
+    }
+    const { fencing } = asObject(list.at(-1));
+    return {
+      ids: list.filter((one) => typeof one === "string"),
+      fencing: fencing === "backed" || fencing === "alone" ? fencing : "off",
+    };
   }
 
-  writeLeftOnPeer(ids: readonly ResourceId[], done: (problem: string | null) => void): void {
-    this.#writeList({ file: LEFT_FILE, kind: LEFT_KIND }, ids, done);
+  /** Release 0.5.0 reads the file as a list of ids, and ignores an entry that names no resource. */
+  writePeerMark({ ids, fencing }: PeerMark, done: (problem: string | null) => void): void {
+    const list = fencing === "off" ? ids : [...ids, { fencing }];
+    this.#writeList({ file: LEFT_FILE, kind: LEFT_KIND }, list, done);
   }
 
   writeCib({ cib, notes }: NotedCib, done: (problem: string | null) => void): void {
@@ -259,12 +272,9 @@ export class ClusterDisk implements Disk {
     this.#writes.add({ what: RING_FILE, write, afterFailure: "latest" }, done);
   }
 
-  /** Resolves when the write has ended; a failure is logged. */
-  writeLeftRing(leftRing: number): Promise<unknown> {
+  writeLeftRing(leftRing: number, done: (problem: string | null) => void): void {
     const write = () => this.#writeRings({ seq: Math.max(this.#rings.seq, leftRing), leftRing });
-    return new Promise((done) => {
-      this.#writes.add({ what: RING_FILE, write, afterFailure: "drop" }, done);
-    });
+    this.#writes.add({ what: RING_FILE, write, afterFailure: "drop" }, done);
   }
 
   async #writeRings(changed: { readonly seq: number; readonly leftRing?: number }): Promise<void> {

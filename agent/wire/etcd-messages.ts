@@ -103,8 +103,11 @@ export function readEtcdToken(text: string): string | null {
   return typeof token === "string" && token !== "" ? token : null;
 }
 
-function encodeRecord({ by, life, count, ring, right }: WitnessRecord): string {
-  return JSON.stringify({ by, life, count, ring, right });
+/** Not a member of its own: releases up to 0.5.0 compare a record by their own encoding of it. */
+const CAN_EXPIRE = "+expires";
+
+function encodeRecord({ by, life, count, ring, right, canExpire }: WitnessRecord): string {
+  return JSON.stringify({ by, life: canExpire ? life + CAN_EXPIRE : life, count, ring, right });
 }
 
 /** Null when there is no record; undefined when the text is not a record of this release. */
@@ -114,7 +117,8 @@ function parseRecord(text: string | undefined): WitnessRecord | null | undefined
   const isRight = right === "none" || right === "lease" || right === "sole";
   if (typeof by !== "string" || typeof life !== "string" || !isRight) return undefined;
   if (typeof count !== "number" || typeof ring !== "number") return undefined;
-  return { by, life, count, ring, right };
+  if (!life.endsWith(CAN_EXPIRE)) return { by, life, count, ring, right };
+  return { by, life: life.slice(0, -CAN_EXPIRE.length), count, ring, right, canExpire: true };
 }
 
 function failed(problem: string): WitnessAnswer {

@@ -61,7 +61,7 @@ const PARTS = [
   "planned-move",
 ] as const;
 /** The parts in which keepalived has nothing to compare. */
-const OURS_ONLY: readonly string[] = ["witness", "lone-boot"];
+const OURS_ONLY: readonly string[] = ["lone-boot"];
 const LOADS = ["cores", "wrk", "stops"] as const;
 
 type Name = keyof typeof ENTRANTS;
@@ -113,7 +113,8 @@ async function main(): Promise<void> {
         if (older === null || ENTRANTS[name] !== null) continue;
         contestants.push({ ...(await open(name, false, older)), name: `${name}, older` });
       }
-      for (const { lab } of part === "witness" ? contestants : []) {
+      const ours = contestants.filter(({ advertSec }) => advertSec === null);
+      for (const { lab } of part === "witness" ? ours : []) {
         ends.push(await protect(lab, "witness", async () => {}));
         await untilReady(lab, READY_LIMIT_MS);
       }

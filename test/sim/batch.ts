@@ -3,6 +3,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
+import { type CutOrder, searchCuts } from "./cut-search.ts";
 import type { Protection } from "./faults/protection.ts";
 import type { TwoOwners } from "./judge/owners.ts";
 import { addCounts, listBelowFloor, type RuleCounts } from "./judge/tally.ts";
@@ -205,6 +206,7 @@ export function serveAsWorker(parent: NodeJS.Process | ChildProcess): void {
 }
 
 function carryOut(order: WorkerOrder) {
+  if ("cuts" in order) return { broken: searchCuts(order.cuts) };
   if ("search" in order) return { broken: searchPart(order.search) };
   if ("seed" in order) return reportSeed(order.seed, order.tokenTimeoutMs, order.focus);
   const text = readFileSync(`test/quick/scenarios/${order.scenario}.txt`, "utf8");
@@ -219,7 +221,7 @@ function carryOut(order: WorkerOrder) {
 /** One run. A scenario fails by a rule or an expectation, not by another trace. */
 export type RunOrder = SeedOrder | { readonly scenario: string };
 
-type WorkerOrder = RunOrder | { readonly search: SearchOrder };
+type WorkerOrder = RunOrder | { readonly search: SearchOrder } | { readonly cuts: CutOrder };
 
 /** What a worker is sent for a seed. */
 export interface SeedOrder {

@@ -156,13 +156,6 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "refresh-then-cut-off",
   },
   {
-    name: "a new agent keeps addresses without the witness while a probe hangs",
-    file: "agent/takeover/witness-events.ts",
-    right: 'witnessInForce(state) !== null && state.survey !== "due";',
-    wrong: 'witnessInForce(state) !== null && state.survey === "done";',
-    scenario: "witness-restart-probe-hangs",
-  },
-  {
     name: "servers are free as soon as a host without addresses has no agent",
     file: "agent/takeover/peer-lost.ts",
     right: 'if (reason !== "peerUnwell") return true;',
@@ -200,7 +193,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a hung agent is not told that its grace is over",
     file: "guard/custody.ts",
-    right: "isExpired = hasRightExpired(state, now);",
+    right: "isExpired = !isGateOpen(state, now);",
     wrong: "isExpired = false;",
     scenario: "hung-agent-reads-of-the-loss-late-without-an-address",
   },
@@ -305,8 +298,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a guard without an agent ignores the witness",
     file: "guard/decide-custody.ts",
-    right: 'return keeping === "whileHeard" &&',
-    wrong: "return false &&",
+    right: "if (isRemovalDue(state, now) || isClaimedOnEcho(state, now))",
+    wrong: "if (isClaimedOnEcho(state, now))",
     scenario: "witness-both-agents-down",
   },
   {
@@ -489,9 +482,9 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a hanging agent keeps what the witness no longer allows",
-    file: "guard/witness-bound.ts",
-    right: "now + forMs + BOUND_SLACK_MS",
-    wrong: "now + forMs + 100 * BOUND_SLACK_MS",
+    file: "guard/gate.ts",
+    right: "limited(reason, at + forMs)",
+    wrong: "limited(reason, at + 100 * forMs)",
     scenario: "witness-lease-ends-agent-hangs",
   },
   {
@@ -611,15 +604,15 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a right without an end is passed over",
     file: "witness/witness.ts",
-    right: 'if (records.peer === null || records.peer.right === "sole") return null;',
-    wrong: "if (records.peer === null) return null;",
+    right: "records.peer.canExpire !== true) return null;",
+    wrong: "records.peer.canExpire === true) return null;",
     scenario: "witness-right-without-end",
   },
   {
     name: "a lost record of the peer counts as no right",
     file: "witness/witness.ts",
-    right: 'if (records.peer === null || records.peer.right === "sole") return null;',
-    wrong: 'if (records.peer === null || records.peer.right === "sole") return passesAt;',
+    right: "if (records.peer === null) return null;",
+    wrong: "if (records.peer === null) return passesAt;",
     in: "witness",
   },
   {
@@ -778,9 +771,9 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "each new guard forgets the limit of the witness",
-    file: "guard/guard-record.ts",
-    right: "isBound ? (record.rightEndsAt ?? null) : null;",
-    wrong: "null;",
+    file: "guard/gate.ts",
+    right: "record.right ?? readOlderRight(state, record);",
+    wrong: "state.gate.granted;",
     scenario: "witness-limit-outlasts-a-crash-loop",
   },
   {
@@ -813,16 +806,17 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a new guard whose agent dies drops its address before the first token",
-    file: "guard/decide-custody.ts",
-    right: "(boundAt ?? termsDueAt ?? now)",
-    wrong: "(boundAt ?? now)",
+    file: "guard/gate.ts",
+    right: "Math.max(right.limit.removesAt, now + lifetimeMs(state));",
+    wrong: "right.limit.removesAt;",
     scenario: "agent-dies-before-the-first-token",
   },
   {
     name: "each guard in a crash loop waits for its terms again",
-    file: "guard/witness-bound.ts",
-    right: ": earlier(termsDueAt, rightEndsAt);",
-    wrong: ": rightEndsAt;",
+    file: "guard/gate.ts",
+    right:
+      'return withGranted(state, { reason: "adopted", limit: { ...right.limit, removesAt } });',
+    wrong: 'return withGranted(state, limited("lease", removesAt));',
     scenario: "crash-loop-gains-no-time",
   },
   {
@@ -859,5 +853,47 @@ export const DEFECTS: readonly Defect[] = [
     right: "const DAMPING_FIRST_MS = 15_000;",
     wrong: "const DAMPING_FIRST_MS = 1500;",
     by: "serves-badly",
+  },
+  {
+    name: "a goodbye that is not on the disk frees the peer from its lease",
+    file: "agent/operations/stopping.ts",
+    right: 'problem === null ? "stored" : "failed"',
+    wrong: '"stored"',
+    scenario: "goodbye-on-a-full-disk",
+  },
+  {
+    name: "the peer relies on a mark that was not written",
+    file: "agent/takeover/peer-mark.ts",
+    right: "problem === null ? { sure: disk.wanted }",
+    wrong: 'problem !== "" ? { sure: disk.wanted }',
+    scenario: "maintenance-on-a-full-disk",
+  },
+  {
+    name: "a cleanup overrules the witness",
+    file: "agent/operations/histories.ts",
+    right: '(what === "refresh" || witness === null)',
+    wrong: '(what === "refresh" || witness !== undefined)',
+    scenario: "cleanup-does-not-overrule-the-witness",
+  },
+  {
+    name: "a fenced host takes over once fencing is switched off",
+    file: "agent/queries/fencing-due.ts",
+    right: 'if (peerMark.fencing === "off" || isPeerBound',
+    wrong: 'if (peerMark.fencing !== "alone" || isPeerBound',
+    scenario: "fencing-off-behind-a-cut",
+  },
+  {
+    name: "the short wait forgets the lifetime of the address",
+    file: "witness/witness.ts",
+    right: "withDrift(shortEchoMs(tokenTimeoutMs) + goneMs)",
+    wrong: "withDrift(shortEchoMs(tokenTimeoutMs))",
+    scenario: "fast-takeover-outwaits-the-kernel",
+  },
+  {
+    name: "the record sole never times out",
+    file: "agent/takeover/witness-events.ts",
+    right: "return !hasUnmanaged && promiseTimeoutMs",
+    wrong: "return hasUnmanaged && promiseTimeoutMs",
+    scenario: "sole-times-out",
   },
 ];

@@ -13,7 +13,7 @@ import { bundleSimulator, type DefectResult, findDefect, SeedRunner } from "./fi
 import { renderCounts } from "./judge/tally.ts";
 import { FOCUSES, RunFailure, type RunResult, runSeed } from "./random-run.ts";
 import { renderReport, reportBatch } from "./report.ts";
-import { runSearch } from "./run-search.ts";
+import { runCutSearch, runSearch } from "./run-search.ts";
 
 const MS_IN_HOUR = 3_600_000;
 const HOURS_DEFAULT = 20;
@@ -30,6 +30,8 @@ interface Options {
   readonly report: boolean;
   readonly defects?: string | true;
   readonly search?: number | true;
+  readonly cuts?: number;
+  readonly part?: readonly [number, number];
   readonly everySetting?: boolean;
   readonly only?: string;
   readonly network?: string;
@@ -71,6 +73,12 @@ async function main(): Promise<void> {
     .addOption(
       new Option("--network <kind>", "the path of the search's address").choices(PATH_NAMES),
     )
+    .addOption(
+      new Option("--cuts <steps>", "play every sequence of up to so many steps around a cut")
+        .argParser(wholeNumber)
+        .conflicts(["seed", "seeds", "hours", "report", "defects", "focus", "search"]),
+    )
+    .option("--part <i-n>", "with --cuts: only every n-th sequence, from the i-th on", seedRange)
     .option("--every-setting", "search with every layout, protection and spacing for each sequence")
     .option("--only <pattern>", "search only the events that match, such as agent|heartbeat")
     .option("--minutes <n>", "processor time for each defect", wholeNumber, 10)
@@ -83,22 +91,24 @@ async function main(): Promise<void> {
     );
   const options: Options = program.parse().opts();
   if (options.seed !== undefined) return repeat(options.seed, options);
-  if (options.search !== undefined) {
-    return search(options.search === true ? SEARCH_LENGTH_DEFAULT : options.search, options);
-  }
+  if (options.search !== undefined || options.cuts !== undefined) return search(options);
   if (options.defects === undefined) await runMany(options);
   else await findAll(options.defects === true ? "" : options.defects, options);
 }
 
-/** Prints the shortest sequences that break a rule, as scenarios. */
-async function search(lengthMax: number, options: Options): Promise<void> {
+/** Prints the sequences that break a rule, as scenarios. */
+async function search(options: Options): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "lb-sim-"));
   const path = join(folder, "worker.cjs");
   try {
     await bundleSimulator(path, null);
     const workers = Math.max(1, options.workers);
-    const { played, broken, cpuMs } = await runSearch(path, { ...options, lengthMax, workers });
-    for (const scenario of broken) console.log(scenario);
+    const { cuts: depth, part, only } = options;
+    const lengthMax = typeof options.search === "number" ? options.search : SEARCH_LENGTH_DEFAULT;
+    const { played, broken, cpuMs } = await (depth === undefined
+      ? runSearch(path, { ...options, lengthMax, workers })
+      : runCutSearch(path, { depth, part, only, workers }));
+    if (depth === undefined) for (const scenario of broken) console.log(scenario);
     const took = `${Math.round(cpuMs / 1000)} s of processor time`;
     console.log(`${played} sequences played, ${broken.length} broke a rule; ${took}`);
     if (broken.length > 0 || played === 0) process.exitCode = 1;

@@ -16,6 +16,7 @@ import {
 } from "./faults/process-faults.ts";
 import {
   hasAutoRecovery,
+  hasCalmStretches,
   hasWatchdogs,
   isBacked,
   isDense,
@@ -49,6 +50,7 @@ import {
   WATCHDOG_CHANGES,
 } from "./faults/workload.ts";
 import type { Handovers } from "./judge/handovers.ts";
+import { outageMaxMs, PROMISE_TIMEOUT_MS } from "./judge/limits.ts";
 import type { TwoOwners } from "./judge/owners.ts";
 import { explainUnstable } from "./judge/stability.ts";
 import type { RuleCounts } from "./judge/tally.ts";
@@ -63,6 +65,7 @@ export const LIVENESS_MS = 60_000;
 /** Stable means: nothing moves for so long. */
 const STABLE_FOR_MS = 15_000;
 const SET_UP_MS = 20_000;
+const CALM_MARGIN_MS = 5000;
 
 /** How close together faults and requests are; of each list one is picked. */
 interface Pace {
@@ -180,6 +183,7 @@ class RandomRun {
   readonly #faults: Record<string, number> = {};
   #requests = 0;
   #isOver = false;
+  #calm = { fromMs: 0, untilMs: 0 };
 
   constructor(settings: RunSettings) {
     this.#settings = settings;
@@ -248,7 +252,8 @@ class RandomRun {
     this.sim.fenceDevice.isInForce = isFenced;
     const without = hasWatchdogs(seed) ? WATCHDOG_CHANGES : FIRST_CHANGES;
     const first = isFenced ? [FENCE_DEVICE] : without;
-    const values = { "auto-recovery": "true", "witness-promise-timeout": "20s" };
+    const fast = this.#protection === "witness" ? { "witness-fast-takeover": "true" } : {};
+    const values = { "auto-recovery": "true", "witness-promise-timeout": "20s", ...fast };
     const recovery = hasAutoRecovery(seed) ? [{ kind: "setProperties", values } as const] : [];
     const isWatched = hasServiceFaults(seed) || this.#focusKind === SERVES_BADLY;
     const changes = [
@@ -266,15 +271,14 @@ class RandomRun {
   /** Faults and requests at random moments, far apart in some runs and close in others. */
   #plan(forMs: number): void {
     const gapMs = this.#dice.pick(this.#pace.gapsMs);
-    const { timeline } = this.sim;
     for (let atMs = gapMs; atMs < forMs; atMs += this.#dice.between(1, 2 * gapMs)) {
-      timeline.after(atMs, () => {
+      this.#later(atMs, () => {
         if (!this.#isOver) this.#inject(this.#focus ?? pickFault(this.#dice), this.#dice);
       });
     }
     const adminGapMs = this.#dice.pick(this.#pace.adminGapsMs);
     for (let atMs = adminGapMs; atMs < forMs; atMs += this.#dice.between(1, 2 * adminGapMs)) {
-      timeline.after(atMs, () => this.#administer());
+      this.#later(atMs, () => this.#administer());
     }
   }
 
@@ -288,7 +292,7 @@ class RandomRun {
     const dice = new Dice(this.#settings.seed, kind.name);
     const gapMs = dice.pick(this.#pace.ownGapsMs);
     for (let atMs = gapMs; atMs < forMs; atMs += dice.between(1, 2 * gapMs)) {
-      this.sim.timeline.after(atMs, () => {
+      this.#later(atMs, () => {
         if (!this.#isOver) this.#inject(kind, dice);
       });
     }
@@ -314,7 +318,7 @@ class RandomRun {
         by: "admin",
         atWallMs: 0,
       } as const;
-      this.sim.timeline.after(atMs, () => {
+      this.#later(atMs, () => {
         if (!this.#isOver) ask(this.sim, this.#side(), request);
       });
     }
@@ -329,7 +333,28 @@ class RandomRun {
       if (this.#ends.delete(end)) lasting.end();
     };
     this.#ends.add(end);
-    sim.timeline.after(lasting.forMs, end);
+    this.#later(lasting.forMs, end);
+    if (hasCalmStretches(this.#settings.seed)) this.#mayBeginCalm(dice);
+  }
+
+  /** Faults stay as they are for longer than an outage may last, so that one can fail the rule. */
+  #mayBeginCalm(dice: Dice): void {
+    const { nowMs } = this.sim.timeline;
+    const forMs = outageMaxMs(this.sim) + PROMISE_TIMEOUT_MS + CALM_MARGIN_MS;
+    if (nowMs < this.#calm.untilMs + forMs) return;
+    const fromMs = nowMs + dice.below(CALM_MARGIN_MS);
+    this.#calm = { fromMs, untilMs: fromMs + forMs };
+  }
+
+  /** Plans a fault, a repair or a request. One that falls into a calm stretch comes after it. */
+  #later(ms: number, act: () => void): void {
+    const { timeline } = this.sim;
+    timeline.after(ms, () => {
+      const { fromMs, untilMs } = this.#calm;
+      const isCalm = timeline.nowMs >= fromMs && timeline.nowMs < untilMs;
+      if (isCalm) this.#later(untilMs - fromMs, act);
+      else act();
+    });
   }
 
   /** One request, or one on each node at the same moment. */

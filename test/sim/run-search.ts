@@ -1,7 +1,8 @@
-// The search of search.ts, shared among worker processes: short sequences first.
+// The searches of search.ts and cut-search.ts, shared among worker processes.
 
 import { fork } from "node:child_process";
 import { WORKER_FLAGS } from "./batch.ts";
+import { type CutOrder, type CutScope, listCutCases } from "./cut-search.ts";
 import { countScenarios, type SearchOrder } from "./search.ts";
 
 /** Scenarios that a worker gets at once. */
@@ -53,7 +54,7 @@ export async function runSearch(
             only,
           };
           from = order.to;
-          const part = await askWorker(child, order);
+          const part = await askWorker(child, { search: order });
           sum.played += order.to - order.from;
           sum.cpuMs += part.cpuMs;
           broken.push(...part.broken);
@@ -68,14 +69,44 @@ export async function runSearch(
   return sum;
 }
 
+/** Plays the sequences of cut-search.ts, and prints each finding at once: it may run for hours. */
+export async function runCutSearch(
+  scriptPath: string,
+  { workers, ...scope }: CutScope & { readonly workers: number },
+): Promise<SearchResult> {
+  const count = listCutCases(scope).length;
+  const broken: string[] = [];
+  const sum = { played: 0, broken, cpuMs: 0 };
+  let from = 0;
+  const work = async (): Promise<void> => {
+    const child = fork(scriptPath, { execArgv: WORKER_FLAGS });
+    try {
+      while (from < count) {
+        const cuts = { ...scope, from, to: Math.min(count, from + PART_SIZE) };
+        from = cuts.to;
+        const part = await askWorker(child, { cuts });
+        sum.played += cuts.to - cuts.from;
+        sum.cpuMs += part.cpuMs;
+        broken.push(...part.broken);
+        for (const scenario of part.broken) console.log(scenario);
+        console.error(`${sum.played} of ${count} sequences; ${broken.length} broken`);
+      }
+    } finally {
+      child.removeAllListeners().kill("SIGKILL");
+    }
+  };
+  await Promise.all(Array.from({ length: workers }, work));
+  return sum;
+}
+
 function askWorker(
   child: ReturnType<typeof fork>,
-  search: SearchOrder,
+  order: { readonly search: SearchOrder } | { readonly cuts: CutOrder },
 ): Promise<Pick<SearchResult, "broken" | "cpuMs">> {
   return new Promise((resolve, reject) => {
     child.removeAllListeners();
     child.once("message", (message) => resolve(JSON.parse(JSON.stringify(message))));
     child.once("exit", (status) => reject(new Error(`worker of the search: status ${status}`)));
-    child.send({ search });
+    child.send(order);
   });
 }

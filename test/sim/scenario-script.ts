@@ -112,6 +112,12 @@ const COMMANDS: readonly Command[] = [
     },
   },
   {
+    form: /^the witness answers within (\d+) ms$/,
+    run: ({ witness }, [ms]) => {
+      if (witness !== null) witness.troubles.wayMaxMs = Number(ms) / 2;
+    },
+  },
+  {
     form: /^(cut|heal) cluster from (a|b)$/,
     run: (sim, [verb, node]) => sim.cutCluster(sideOf(node), verb === "cut" ? 1 : -1),
   },
@@ -345,13 +351,6 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [node, id = ""]) => askChange(sim, sideOf(node), { kind: "deleteResource", id }),
   },
   {
-    form: /^ask (a|b): refresh (ip|web|db|copy)$/,
-    run: (sim, [node, resource = ""]) => {
-      const command = { kind: "refresh", resource, node: null } as const;
-      ask(sim, sideOf(node), { kind: "command", command, by: "admin", atWallMs: 0 });
-    },
-  },
-  {
     form: /^ask (a|b): reload (\w+)$/,
     run: (sim, [node, resource = ""]) => {
       const command = { kind: "reloadResource", resource } as const;
@@ -420,9 +419,17 @@ const COMMANDS: readonly Command[] = [
     },
   },
   {
-    form: /^ask (a|b): cleanup$/,
-    run: (sim, [node]) => {
-      const command = { kind: "cleanup", resource: null, node: null } as const;
+    form: /^ask (a|b): meta ([\w-]+) of (\w+) is (\w+)$/,
+    run: (sim, [node, name = "", id = "", value = ""]) => {
+      const values = { [name]: value };
+      askChange(sim, sideOf(node), { kind: "setResourceMeta", ids: [id], values });
+    },
+  },
+  {
+    form: /^ask (a|b): (cleanup|refresh)(?: (ip|web|db|copy))?$/,
+    run: (sim, [node, verb, resource = null]) => {
+      const kind = verb === "cleanup" ? "cleanup" : "refresh";
+      const command = { kind, resource, node: null } as const;
       ask(sim, sideOf(node), { kind: "command", command, by: "admin", atWallMs: 0 });
     },
   },
@@ -490,7 +497,8 @@ function recover(sim: Simulation, ids: readonly string[]): void {
   awaitRest(ids);
 }
 
-function begin(command: string, onLine: (line: string) => void): Simulation {
+/** The world that the first command of a scenario describes. */
+export function begin(command: string, onLine: ((line: string) => void) | null): Simulation {
   const [, token, supervision, alone, witness, watchdogs, device, long] =
     CLUSTER.exec(command) ?? [];
   if (token === undefined) throw new ScenarioError(`"${command}": expected a cluster first`);
@@ -509,7 +517,8 @@ function begin(command: string, onLine: (line: string) => void): Simulation {
   return sim;
 }
 
-function perform(sim: Simulation, text: string): void {
+/** Carries out one command of a scenario. */
+export function perform(sim: Simulation, text: string): void {
   for (const { form, run } of COMMANDS) {
     const words = form.exec(text);
     if (words === null) continue;

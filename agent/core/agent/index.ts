@@ -36,7 +36,7 @@ export { awaitsRepair } from "./queries/awaited-repairs.ts";
 export { listPeerAddresses } from "./queries/connection-duties.ts";
 export { runsEverywhere } from "./queries/effective-values.ts";
 export { isPartOff } from "./queries/failed-parts.ts";
-export { findLeftRing, isPeerFenced, isUnblocked, needsPing } from "./queries/fencing-due.ts";
+export { isPeerFenced, isUnblocked, needsPing } from "./queries/fencing-due.ts";
 export {
   compareNodes,
   inspectedResources,

@@ -41,8 +41,8 @@ import type { AgentState, AgentStep } from "./state/agent-state.ts";
 import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.ts";
 import { settleOffer } from "./takeover/fail-static.ts";
 import { ownLinkDeadline, settleOwners, settleOwnLink } from "./takeover/give-way.ts";
+import { settleGrant } from "./takeover/grant-right.ts";
 import { settleTerms } from "./takeover/guard-terms.ts";
-import { settleLeftOnPeer } from "./takeover/left-on-peer.ts";
 import {
   pingMember,
   settleArbitration,
@@ -50,6 +50,7 @@ import {
   settleQuorum,
   settleWithheld,
 } from "./takeover/peer-lost.ts";
+import { settlePeerMark } from "./takeover/peer-mark.ts";
 import { settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
 import { settlePromises } from "./takeover/witness-promises.ts";
 import { withBurstEnd } from "./updates/effects.ts";
@@ -87,6 +88,7 @@ const ARBITRATE: readonly Pass[] = [
 const UPDATE_INPUT: readonly Pass[] = [
   greet, // Waits for an open commit, so it goes before the next one begins.
   settleCommits,
+  settleKept, // A stop below has to know what is unmanaged by now.
   expireDeclines,
   settleDeepChecks,
   settleSlow, // Looks at the history, in which the pass before may have recorded a result.
@@ -111,8 +113,7 @@ const REPORT: readonly Pass[] = [
   keepUnshared,
   settleLosses,
   shareFencings,
-  settleKept,
-  settleLeftOnPeer, // Reads the list of the pass before.
+  settlePeerMark,
   settlePauses,
   optional("status", settleWithheld),
   pingMember,
@@ -122,7 +123,13 @@ const REPORT: readonly Pass[] = [
  * The watchdog and the tokens. Last, because the peer acts on them: they must follow from the final
  * state of the step, such as a reset that the plan has ordered.
  */
-const SIGNAL: readonly Pass[] = [settleSelfFencing, settleOffer, settleTerms, settleFacts];
+const SIGNAL: readonly Pass[] = [
+  settleSelfFencing,
+  settleOffer,
+  settleGrant,
+  settleTerms,
+  settleFacts,
+];
 
 const PASSES = [CATCH_UP, ARBITRATE, UPDATE_INPUT, ACT, REPORT, SIGNAL].flat();
 

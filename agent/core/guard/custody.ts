@@ -19,7 +19,6 @@ import {
 } from "../model/index.ts";
 import {
   decideCustody,
-  hasRightExpired,
   holdsAny,
   listShared,
   REASONS,
@@ -27,6 +26,7 @@ import {
   type Verdict,
 } from "./decide-custody.ts";
 import { listUnsettled, timeDispute } from "./disputed-addresses.ts";
+import { findRight, isGateOpen } from "./gate.ts";
 import {
   type Absence,
   type Assignment,
@@ -43,8 +43,7 @@ import {
 } from "./guard.ts";
 import { refuseRenewal } from "./renew-leases.ts";
 import { advanceAttempt, restore, settleUndertaking } from "./restore-addresses.ts";
-import { releasePlaces } from "./take-turns.ts";
-import { findRightEnd, findRightEndWithoutAgent } from "./witness-bound.ts";
+import { RIGHT_EXPIRED, releasePlaces } from "./take-turns.ts";
 
 /** A member gets this long to accept before this node leaves the ring. */
 const ACCEPT_WAIT_MS = 250;
@@ -55,7 +54,7 @@ const SHARED_MIN_MS = 250;
 
 /** True when the guard goes on without its agent, instead of releasing or ending at once. */
 export function mayKeep({ custody, feeding, isLeaving }: Guard): boolean {
-  return custody.keeping !== "never" && !custody.isPeerOlder && feeding === "off" && !isLeaving;
+  return custody.mayKeep && !custody.isPeerOlder && feeding === "off" && !isLeaving;
 }
 
 /**
@@ -63,9 +62,8 @@ export function mayKeep({ custody, feeding, isLeaving }: Guard): boolean {
  * restore an address, and with a witness has to hear that it takes nothing.
  */
 export function isNeededByPeer(state: Guard): boolean {
-  const { keeping, restorable } = state.custody;
-  const isNeeded =
-    restorable.length > 0 || (state.settings.isSupervised && keeping === "whileHeard");
+  const isEchoNeeded = state.settings.isSupervised && findRight(state).limit !== null;
+  const isNeeded = state.custody.restorable.length > 0 || isEchoNeeded;
   return isNeeded && mayKeep(state) && !state.holdings.some((one) => needsNoRenewal(state, one));
 }
 
@@ -85,8 +83,7 @@ export function becomeUnattended(
   const leavesRingAt = name === "offering" && state.isPeerHeard ? now + ACCEPT_WAIT_MS : now;
   const phase: Absence = { name, reason, hasEnded, offersAt: now + graceMs, leavesRingAt };
   const watch = { ...state.watch, isUnwell: true, hasAnswered: false };
-  const rightEndsAt = findRightEndWithoutAgent(state);
-  return withCustody({ ...state, watch }, { phase, assigned, rightEndsAt });
+  return withCustody({ ...state, watch }, { phase, assigned });
 }
 
 /** The agent answers again. */
@@ -132,11 +129,11 @@ function gather(state: Guard, now: Instant): GuardStep {
 function reportExpiry(state: Guard, now: Instant): GuardStep {
   const { phase } = state.custody;
   if (phase.name === "attended" || phase.hasEnded) return unchanged(state);
-  const isExpired = hasRightExpired(state, now);
+  const isExpired = !isGateOpen(state, now);
   if (isExpired === (phase.isExpired ?? false)) return unchanged(state);
   return {
     state: withCustody(state, { phase: { ...phase, isExpired } }),
-    effects: isExpired ? [{ kind: "report", report: { kind: "rightExpired" } }] : [],
+    effects: isExpired ? [RIGHT_EXPIRED] : [],
   };
 }
 
@@ -193,11 +190,10 @@ export function enforceCustody(state: Guard, trigger: Trigger | null, now: Insta
 
 function release(state: Guard, verdict: Verdict, now: Instant): GuardStep {
   const { phase } = state.custody;
-  const isUnbound = verdict.reason === "witnessExpired" && phase.name === "attended";
-  const from = isUnbound
-    ? withCustody({ ...state, boundAt: null }, { termsDueAt: null, rightEndsAt: null })
-    : state;
-  const step = releasePlaces(from, verdict.places, explainRelease(state, verdict, now));
+  const isExpired = verdict.reason === "witnessExpired" && phase.name === "attended";
+  const step = andThen({ state, effects: isExpired ? [RIGHT_EXPIRED] : [] }, (next) =>
+    releasePlaces(next, verdict.places, explainRelease(state, verdict, now)),
+  );
   if (phase.name === "attended" || !isKeeper(state) || state.isLeaving) return step;
   return holdsAny(step.state) ? step : { ...step, state: becomeReleased(step.state, phase) };
 }
@@ -231,11 +227,11 @@ function publish(state: Guard, { action, reason, places }: Verdict): GuardStep {
 }
 
 /** The next time at which the custody changes by itself; null: none. */
-export function custodyDueAt({ custody, boundAt, watch }: Guard): Instant | null {
-  const { phase, sharedUntil, attempt, rightEndsAt } = custody;
+export function custodyDueAt({ custody, watch }: Guard): Instant | null {
+  const { phase, sharedUntil, attempt } = custody;
   if (phase.name === "attended") return null;
-  const times = [phase.offersAt, phase.leavesRingAt, boundAt, sharedUntil, attempt.dueAt];
-  return earliest([...times, rightEndsAt].filter((at) => at !== null && at > watch.lookedAt));
+  const times = [phase.offersAt, phase.leavesRingAt, sharedUntil, attempt.dueAt];
+  return earliest(times.filter((at) => at !== null && at > watch.lookedAt));
 }
 
 /** Has the tokens state this guard's facts, unless two working agents have settled the owners. */
@@ -286,21 +282,14 @@ export function acceptTerms(state: Guard, { unconfirmed, ...terms }: KeepingTerm
   const { adopted, peer } = state.custody;
   const unwanted = adopted.filter(({ address }) => unconfirmed?.includes(address) === false);
   const isPeerFenced = terms.isPeerFenced === true && peer.stance === "silent";
-  const told = withCustody(state, { ...terms, isPeerFenced, termsDueAt: null });
-  return releasePlaces(noteJoined(unwanted.reduce(noteAsked, told)), unwanted, null);
+  const told = withCustody(state, { ...terms, isPeerFenced });
+  return releasePlaces(unwanted.reduce(noteAsked, told), unwanted, null);
 }
 
 /** Takes in the peer's last token. Any token ends the belief that it is fenced. */
-export function notePeer(given: Guard, peer: PeerCustody, now: Instant): Guard {
-  const state = withCustody(given, { rightEndsAt: findRightEnd(given, peer, now) });
+export function notePeer(state: Guard, peer: PeerCustody): Guard {
   if (peer.stance === "silent") return withCustody(state, { peer });
   return withCustody(state, { peer, isPeerOlder: peer.stance === "older", isPeerFenced: false });
-}
-
-/** A right that was won while apart ends when the nodes meet, even if the agent hangs then. */
-export function noteJoined(state: Guard): Guard {
-  const hasEnded = state.isPeerHeard && state.custody.keeping === "whileApart";
-  return hasEnded ? withCustody(state, { keeping: "whileHeard" }) : state;
 }
 
 /** The agent has asked for this address, or for its release. */

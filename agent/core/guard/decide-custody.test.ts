@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { PeerCustody } from "../model/index.ts";
 import { decideCustody } from "./decide-custody.ts";
+import { adoptRight, isGateOpen, noteEcho, revokeGrant } from "./gate.ts";
 import { type Custody, type Guard, initialGuard, NO_ATTEMPT, withCustody } from "./guard.ts";
 import { recordOf, refuseTask, stepGuard } from "./index.ts";
 
@@ -18,6 +19,11 @@ const SETTINGS = {
   hasWitness: true,
   addressesOfSecond: 50,
 };
+const ADDITION = {
+  kind: "tellKernel",
+  taskId: 1,
+  task: { kind: "add", request, lifetimeSec: 1, isFresh: false },
+} as const;
 const NEW: Guard = { ...initialGuard(SETTINGS, NOW), ring };
 const PEER: PeerCustody = { ...NEW.custody.peer, stance: "idle", isLive: true, holdsBack: true };
 
@@ -25,7 +31,7 @@ const PEER: PeerCustody = { ...NEW.custody.peer, stance: "idle", isLive: true, h
 function released(custody: Partial<Custody> = {}, peer: Partial<PeerCustody> = {}): Guard {
   return withCustody(NEW, {
     phase: { name: "released", reason: "", hasEnded: true, offersAt: 0, leavesRingAt: 0 },
-    keeping: "always",
+    mayKeep: true,
     assigned: [{ place, request }],
     restorable: [ip],
     attempt: { ...NO_ATTEMPT, step: "asking", dueAt: NOW + 500, probed: [place.name] },
@@ -39,7 +45,7 @@ suite("restoring an address", () => {
   for (const [when, state, expected] of [
     ["with all the evidence", released(), "restore undertaken"],
     ["beside a fenced peer", released(fenced), "restore peerFenced"],
-    ["without the lease", released({ ...fenced, keeping: "whileHeard" }), "release witnessExpired"],
+    ["without the lease", revokeGrant(released(fenced)), "release witnessExpired"],
     ["without an undertaking", released({}, { undertookAt: null }), "release noUndertaking"],
     ["with an old one", released({}, { undertookAt: NOW - 250 }), "release noUndertaking"],
     ["beside a claim", released({}, { holdsBack: false }), "release noUndertaking"],
@@ -56,9 +62,10 @@ suite("restoring an address", () => {
   }
 
   test("the kernel is not told once the undertaking is old", () => {
-    const { state } = stepGuard(released(), { kind: "timePassed" }, NOW);
-    assert.equal(refuseTask(state, 1, NOW), null);
-    assert.notEqual(refuseTask(state, 1, NOW + 250), null);
+    const echoed = noteEcho(released(), { sentAt: NOW - 5, ring: null, isPeerUnwell: false });
+    const { state } = stepGuard(echoed, { kind: "timePassed" }, NOW);
+    assert.equal(refuseTask(state, ADDITION, NOW), null);
+    assert.notEqual(refuseTask(state, ADDITION, NOW + 250), null);
   });
 
   test("no promise covers it, and the next agent is told so", () => {
@@ -70,12 +77,21 @@ suite("restoring an address", () => {
 });
 
 test("a deaf peer whose token is full may hold addresses that it does not name", () => {
-  const keeper = stepGuard(released(), { kind: "timePassed" }, NOW).state;
+  const echoed = noteEcho(released(), { sentAt: NOW - 5, ring: null, isPeerUnwell: false });
+  const keeper = stepGuard(echoed, { kind: "timePassed" }, NOW).state;
   const decide = (length: number) => {
     const peerOnlyHolds = Array.from({ length }, (_each, at) => `192.0.2.${100 + at}`);
     return decideCustody(keeper, { kind: "evicted", peerOnlyHolds }, NOW).action;
   };
   assert.deepEqual([decide(15), decide(16)], ["keep", "release"]);
+});
+
+test("a guard goes on with the right in a record of release 0.5.0", () => {
+  const { right: _, ...older } = recordOf(NEW);
+  const isOpenLater = (keeping: typeof older.keeping): boolean =>
+    isGateOpen(adoptRight(NEW, { ...older, keeping }, NOW), NOW + 60_000);
+  const terms = ["always", "whileApart", "whileHeard"] as const;
+  assert.deepEqual(terms.map(isOpenLater), [true, true, false]);
 });
 
 suite("an undertaking", () => {
@@ -85,7 +101,8 @@ suite("an undertaking", () => {
     const awake = stepGuard(given, { kind: "timePassed" }, now).state;
     const asked = { requestId: 1, place, request, askedIn: ring, askedAt: now };
     return (
-      refuseTask(stepGuard(awake, { kind: "leaseAsked", ...asked }, now).state, 1, now) === null
+      refuseTask(stepGuard(awake, { kind: "leaseAsked", ...asked }, now).state, ADDITION, now) ===
+      null
     );
   };
   const given = hear(withCustody(NEW, { isTakeoverDeclined: true }), true);

@@ -2,8 +2,9 @@
  * The one decision about the addresses of this host: keep, release or restore, and why. Only the
  * agent's own requests, and a lease that the kernel has ended, bypass it.
  */
-import { earlier, type Instant } from "../../../base/index.ts";
+import type { Instant } from "../../../base/index.ts";
 import { type AddressPlace, TOKEN_HOLDS_MAX } from "../model/index.ts";
+import { findRight, isGateOpen, isGranted } from "./gate.ts";
 import {
   type Absence,
   type Guard,
@@ -71,7 +72,7 @@ export function decideCustody(state: Guard, trigger: Trigger | null, now: Instan
   const { phase } = state.custody;
   switch (phase.name) {
     case "attended":
-      return now >= (boundDueAt(state) ?? now + 1) ? releaseAll(state, "witnessExpired") : ATTENDED;
+      return isRemovalDue(state, now) ? releaseAll(state, "witnessExpired") : ATTENDED;
     case "keeping":
     case "offering":
       return decideHeld(state, phase, now);
@@ -105,19 +106,19 @@ function decideTriggered(state: Guard, trigger: Trigger): Verdict | null {
 }
 
 function decideHeld(state: Guard, phase: Absence, now: Instant): Verdict {
-  const { keeping, peer, isPeerOlder, sharedUntil } = state.custody;
+  const { mayKeep, peer, isPeerOlder, sharedUntil } = state.custody;
   if (!holdsAny(state)) return releaseAll(state, "lost");
   // Of two guards without agents, the lower id stays.
   const isFirst = peer.isUnwell && peer.isLive && state.settings.localId < state.settings.peerId;
   const isDue = sharedUntil !== null && now >= sharedUntil && !isFirst;
   const shared = isDue ? listShared(state) : [];
   if (shared.length > 0) return release("outranked", shared);
-  if (now >= (rightDueAt(state) ?? now + 1)) return releaseAll(state, "witnessExpired");
   if (phase.name === "keeping") return keep("restartAwaited");
   if (peer.stance === "accepts") return releaseAll(state, "accepted");
   if (isPeerOlder) return releaseAll(state, "olderPeer");
-  if (keeping === "never") return releaseAll(state, "needsAgent");
-  if (lacksLease(state, now)) return releaseAll(state, "witnessExpired");
+  if (!mayKeep) return releaseAll(state, "needsAgent");
+  if (isRemovalDue(state, now) || isClaimedOnEcho(state, now))
+    return releaseAll(state, "witnessExpired");
   const missing = state.custody.attempt.step === "asking" ? decideMissing(state, now) : null;
   if (missing?.action === "restore") return missing;
   if (peer.stance === "silent") return keep("peerSilent");
@@ -134,7 +135,7 @@ function decideMissing(state: Guard, now: Instant): Verdict {
     .map(({ place }) => place)
     .filter(({ name }) => attempt.probed.includes(name));
   if (isPeerFenced) {
-    if (lacksLease(state, now)) return release("witnessExpired", []);
+    if (!isGateOpen(state, now)) return release("witnessExpired", []);
     return { action: "restore", reason: "peerFenced", places };
   }
   const isFresh = peer.undertookAt !== null && now < peer.undertookAt + UNDERTAKING_FRESH_MS;
@@ -145,8 +146,8 @@ function decideMissing(state: Guard, now: Instant): Verdict {
 
 /** The reason why missing addresses are not even probed; null: an attempt is worth making. */
 export function findRestoreObstacle(state: Guard): Reason | null {
-  const { peer, isPeerFenced, isPeerOlder, isServerDown, keeping } = state.custody;
-  if (keeping === "never") return "needsAgent";
+  const { peer, isPeerFenced, isPeerOlder, isServerDown, mayKeep } = state.custody;
+  if (!mayKeep) return "needsAgent";
   if (listMissing(state).some(({ place }) => peer.holds.includes(place.ip))) return "heldElsewhere";
   if (isServerDown) return "serverDown";
   if (isPeerFenced) return null;
@@ -156,31 +157,24 @@ export function findRestoreObstacle(state: Guard): Reason | null {
   return peer.isUnwell && peer.hasNewerCib ? "newerConfiguration" : null;
 }
 
-/** True when the witness allows this host nothing without an agent, whether it has it or not. */
-export function hasRightExpired(state: Guard, now: Instant): boolean {
-  const isAwaiting = state.custody.phase.name === "keeping";
-  return now >= (rightDueAt(state) ?? now + 1) || (!isAwaiting && lacksLease(state, now));
+/**
+ * The time at which the end of the right removes the addresses; null: none does. While the next
+ * agent is awaited, they stay for the lifetime that they have.
+ */
+export function removalDueAt(state: Guard): Instant | null {
+  const { limit } = findRight(state);
+  if (limit === null || state.isLeaving || state.custody.phase.name === "keeping") return null;
+  return holdsAny(state) ? limit.removesAt : null;
 }
 
-function lacksLease({ custody, boundAt }: Guard, now: Instant): boolean {
-  const { keeping, peer, termsDueAt } = custody;
-  const hasLease = now < (boundAt ?? termsDueAt ?? now);
-  return keeping === "whileHeard" && !peer.holdsBack && !hasLease;
+function isRemovalDue(state: Guard, now: Instant): boolean {
+  return now >= (removalDueAt(state) ?? now + 1);
 }
 
-/** The time at which the witness's lease ends the addresses of a guard that has an agent. */
-export function boundDueAt(state: Guard): Instant | null {
-  const { boundAt, isLeaving, custody } = state;
-  const { phase, keeping, peer, termsDueAt } = custody;
-  if (isLeaving || phase.name !== "attended") return null;
-  // The lease may end before a hang is noticed. A peer without an agent takes nothing meanwhile.
-  if (keeping !== "never" && peer.holdsBack && peer.isUnwell) return null;
-  const dueAt = boundAt ?? (peer.holdsBack ? null : termsDueAt);
-  return dueAt === null ? null : earlier(dueAt, rightDueAt(state));
-}
-
-function rightDueAt({ custody }: Guard): Instant | null {
-  return custody.keeping === "whileHeard" ? custody.rightEndsAt : null;
+/** A peer that has won before may act on its claim at once, so its earlier echoes count no more. */
+function isClaimedOnEcho(state: Guard, now: Instant): boolean {
+  const { isLive, holdsBack } = state.custody.peer;
+  return isLive && !holdsBack && !isGranted(state, now);
 }
 
 /** True while a managed address is leased here, or is being restored. */
@@ -205,9 +199,9 @@ export function listShared(
  * the only copy if either agent has failed, and then the tokens tell.
  */
 function listOpenHandovers(state: Guard, unwellPeerHolds: readonly string[] | null) {
-  const { phase, peer, keeping } = state.custody;
+  const { phase, peer, mayKeep } = state.custody;
   if (phase.name !== "attended" && peer.isLive) return [];
-  const mayBeThere = (ip: string) => keeping === "never" || (unwellPeerHolds?.includes(ip) ?? true);
+  const mayBeThere = (ip: string) => !mayKeep || (unwellPeerHolds?.includes(ip) ?? true);
   return state.holdings
     .map(({ place }) => place)
     .filter((place) => state.owning.handed.includes(place.address) && !isKept(state, place))

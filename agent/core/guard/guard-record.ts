@@ -1,13 +1,13 @@
 /** The ownership record of the guard: what it leaves to its successor, and how that goes on. */
 import type { Instant } from "../../../base/index.ts";
 import type { OwnershipRecord } from "../model/index.ts";
+import { adoptRight, describeKeeping } from "./gate.ts";
 import {
   type Guard,
   type GuardEffect,
   type GuardStep,
   type Holding,
   isKept,
-  lifetimeMs,
   listMissing,
   withCustody,
 } from "./guard.ts";
@@ -27,14 +27,14 @@ export function recordOf(state: Guard): OwnershipRecord {
         ? { place, state: "held", request }
         : { place, state: "unknown" };
     });
-  const { keeping, isPeerOlder, restorable, cloned, isPeerFenced, wasRestored, decision } = custody;
+  const { isPeerOlder, restorable, cloned, isPeerFenced, wasRestored, decision } = custody;
   const missing = custody.phase.name === "attended" ? [] : listMissing(state);
   const isBound = custody.undertaking !== null;
   return {
     addresses,
     unmanaged: state.kept,
-    keeping,
-    rightEndsAt: keeping === "whileHeard" ? custody.rightEndsAt : null,
+    keeping: describeKeeping(state),
+    right: state.gate.granted,
     isPeerOlder,
     tookOver: owning.tookOver,
     restoring: { restorable, cloned, isPeerFenced, wasRestored, missing, isBound },
@@ -52,13 +52,10 @@ export function adopt(state: Guard, record: OwnershipRecord, now: Instant): Guar
     return [{ place: one.place, lease, left: null, turns: [], taskId: null }];
   });
   const adopted = held.map(({ place }) => place);
-  const isBound = adopted.length > 0 && state.settings.hasWitness && keeping !== "always";
-  const termsDueAt = isBound ? now + lifetimeMs(state) : null;
-  const rightEndsAt = isBound ? (record.rightEndsAt ?? null) : null;
   const owning = { ...state.owning, tookOver: tookOver && adopted.length > 0 };
   const next = withCustody(
-    { ...adoptRestoring(state, record, now), owning },
-    { keeping, isPeerOlder, adopted, termsDueAt, rightEndsAt },
+    { ...adoptRestoring(adoptRight(state, record, now), record, now), owning },
+    { mayKeep: keeping !== "never", isPeerOlder, adopted },
   );
   const unknown = addresses.filter((one) => one.state !== "held").map(({ place }) => place);
   const left = unknown.map((place): Holding => {

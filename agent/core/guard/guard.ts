@@ -9,14 +9,16 @@ import {
   type AddressPlace,
   type AgentEffect,
   type CustodyChange,
+  type Echo,
+  type Grant,
   type GuardDecision,
   type HeardNotice,
   type HeartbeatReport,
   type HoldNotice,
+  type HoldRight,
   type KeepingTerms,
   type KernelAnswer,
   type KernelTask,
-  type LeaseBound,
   type LeaseRequest,
   leaseLifetimeSec,
   type OwnershipRecord,
@@ -95,14 +97,15 @@ export type GuardEvent =
     }
   /** The full list of addresses that stay here whatever happens to the agent. */
   | { readonly kind: "keptChanged"; readonly addresses: readonly string[] }
-  | ({ readonly kind: "leasesBound" } & LeaseBound)
+  | { readonly kind: "granted"; readonly grant: Grant; readonly at: Instant }
+  | { readonly kind: "echoed"; readonly echo: Echo }
   | { readonly kind: "watchdogTold"; readonly feeding: WatchdogFeeding }
   | CustodyEvent;
 
 /** The events about the end of an agent, and the time without one. */
 export type CustodyEvent =
   /** The agent has stopped all that it manages: the remaining addresses stay permanently. */
-  | { readonly kind: "toldToLeave" }
+  | { readonly kind: "toldToLeave"; readonly isUnbound?: boolean }
   /** The next agent of this host comes soon: until then addresses stay here for `holdForSec`. */
   | { readonly kind: "restartFollows"; readonly holdForSec: number }
   | { readonly kind: "termsTold"; readonly terms: KeepingTerms }
@@ -345,10 +348,6 @@ export interface Custody extends Required<Omit<KeepingTerms, "unconfirmed">> {
   readonly wasRestored: boolean;
   /** Addresses of the previous guard that this one's agent has not asked for. */
   readonly adopted: readonly AddressPlace[];
-  /** With a witness they end at this time, unless the agent has told its terms. */
-  readonly termsDueAt: Instant | null;
-  /** With `whileHeard`: soon after this time, the witness may let the peer take over. */
-  readonly rightEndsAt: Instant | null;
   readonly peer: PeerCustody;
   /** By the last token that any guard of this boot has heard. */
   readonly isPeerOlder: boolean;
@@ -361,6 +360,13 @@ export interface Custody extends Required<Omit<KeepingTerms, "unconfirmed">> {
   readonly disputedUntil: Instant | null;
   /** The last `CustodyChange` as text; "": the tokens say nothing of it. */
   readonly told: string;
+}
+
+/** The sources of the right to hold addresses. Only gate.ts reads them. */
+export interface Gate extends Pick<Grant, "fencingMs" | "shortIn"> {
+  readonly granted: HoldRight;
+  /** The newest one; null: none yet. */
+  readonly echo: Echo | null;
 }
 
 /** State of the machine; see step-guard.ts for its arrows. */
@@ -377,8 +383,7 @@ export interface Guard {
   readonly farewell: Farewell | null;
   /** Unmanaged addresses, in their canonical form. */
   readonly kept: readonly string[];
-  /** Time at which all managed addresses are removed, unless the agent has acted; null: never. */
-  readonly boundAt: Instant | null;
+  readonly gate: Gate;
   /** The agent's instruction for the watchdog, and the time of the last feeding. */
   readonly feeding: WatchdogFeeding;
   readonly fedAt: Instant;
@@ -397,7 +402,7 @@ export type GuardStep = Step<Guard, GuardEffect>;
 
 const FIRST_CUSTODY: Custody = {
   phase: { name: "attended" },
-  keeping: "never",
+  mayKeep: false,
   restorable: [],
   cloned: [],
   isPeerFenced: false,
@@ -408,8 +413,6 @@ const FIRST_CUSTODY: Custody = {
   undertaking: null,
   wasRestored: false,
   adopted: [],
-  termsDueAt: null,
-  rightEndsAt: null,
   peer: {
     stance: "silent",
     isLive: false,
@@ -440,7 +443,12 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
     isUnwellUntold: false,
     farewell: null,
     kept: [],
-    boundAt: null,
+    gate: {
+      granted: { reason: "noWitness", limit: null },
+      echo: null,
+      fencingMs: 0,
+      shortIn: null,
+    },
     feeding: "off",
     fedAt: now,
     holdings: [],

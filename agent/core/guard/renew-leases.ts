@@ -1,6 +1,7 @@
 /** Renewing the leases of addresses. */
 import { earlier, type Instant, inTurn, notePeak, unchanged } from "../../../base/index.ts";
 import { FOREVER_SEC, GUEST_MS, isGuest, type KernelTask } from "../model/index.ts";
+import { findRight, isGateOpen } from "./gate.ts";
 import {
   type Guard,
   type GuardStep,
@@ -12,7 +13,7 @@ import {
   lifetimeMs,
   needsNoRenewal,
 } from "./guard.ts";
-import { FRESH, loseLease, put, RENEW_AFTER_MS, refuseUse } from "./take-turns.ts";
+import { FRESH, loseLease, put, RENEW_AFTER_MS, RIGHT_EXPIRED, refuseUse } from "./take-turns.ts";
 
 /**
  * Longest wait for something else to wake the process: one renewal may still fail before the
@@ -65,10 +66,16 @@ export function renewalDueAt(state: Guard): Instant | null {
   return Math.min(dueAt, state.watch.lookedAt + GUEST_MS.renewAfter + RENEW_SLACK_MS);
 }
 
-/** The profile `guest` renews sooner, to leave room for a pause. A retry keeps its own time. */
-function dueFrom({ settings }: Guard, { renewedAt, renewAfter }: Lease): Instant {
-  const isSooner = isGuest(settings.tokenTimeoutMs) && renewAfter === renewedAt + RENEW_AFTER_MS;
-  return isSooner ? renewedAt + GUEST_MS.renewAfter : renewAfter;
+/**
+ * The profile `guest` renews sooner, to leave room for a pause. So does a guard whose right is
+ * about to end. A retry keeps its own time.
+ */
+function dueFrom(state: Guard, { renewedAt, renewAfter }: Lease): Instant {
+  if (renewAfter !== renewedAt + RENEW_AFTER_MS) return renewAfter;
+  const isSooner = isGuest(state.settings.tokenTimeoutMs);
+  const usualAt = isSooner ? renewedAt + GUEST_MS.renewAfter : renewAfter;
+  const lastAt = (findRight(state).limit?.renewsUntil ?? 0) - 2 * RENEW_SLACK_MS;
+  return renewedAt < lastAt ? Math.min(usualAt, lastAt) : usualAt;
 }
 
 /** Reason why a renewal must no longer be sent to the kernel; null: it may. */
@@ -124,7 +131,10 @@ function renew(state: Guard, holding: Holding, now: Instant): GuardStep {
   const { lease, place } = holding;
   if (lease === null || !isWaiting(state, holding)) return unchanged(state);
   const refusal = refuseRenewal(state, lease, now);
-  if (refusal !== null) return loseLease(state, holding, { reason: refusal });
+  if (refusal !== null) {
+    const lost = loseLease(state, holding, { reason: refusal });
+    return isGateOpen(state, now) ? lost : { ...lost, effects: [RIGHT_EXPIRED, ...lost.effects] };
+  }
   const taskId = state.nextTaskId;
   const isEndless = isKept(state, place);
   const extraMs = isEndless ? 0 : extraLifetimeMs(state);

@@ -8,6 +8,7 @@
 import { type Instant, inTurn, unchanged } from "../../../base/index.ts";
 import { type ProbeAnswer, TOKEN_HOLDS_MAX } from "../model/index.ts";
 import { findRestoreObstacle, type Verdict } from "./decide-custody.ts";
+import { revokeGrant } from "./gate.ts";
 import {
   type Attempt,
   type Guard,
@@ -77,12 +78,11 @@ export function acceptProbe(
 
 /** Adds the addresses of a verdict. The evidence is checked again when the kernel is told. */
 export function restore(state: Guard, { places, reason }: Verdict, now: Instant): GuardStep {
-  const { peer, phase, keeping, wasRestored } = state.custody;
+  const { peer, phase, wasRestored } = state.custody;
   // The peer has heard this host release everything, which ended its rights at the witness.
   const hasLostRights =
     state.settings.hasWitness && phase.name === "released" && reason === "undertaken";
-  const next = withCustody(hasLostRights ? { ...state, boundAt: null } : state, {
-    keeping: hasLostRights ? "whileHeard" : keeping,
+  const next = withCustody(hasLostRights ? revokeGrant(state) : state, {
     wasRestored: wasRestored || hasLostRights,
     attempt: NO_ATTEMPT,
   });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import type { AddressPlace, KernelTask, LeaseRequest } from "../model/index.ts";
+import type { AddressPlace, Grant, KernelTask, LeaseRequest } from "../model/index.ts";
 import {
   type Guard,
   type GuardEffect,
@@ -37,6 +37,10 @@ class World {
     const settings = { tokenTimeoutMs: 1000, isSupervised, hasWitness, addressesOfSecond: 3 };
     this.guard = initialGuard({ ...settings, localId: 1, peerId: 2 }, 0);
     this.post({ kind: "ringChanged", ring: RING, hasGivenWay: false, isEvicted: false });
+  }
+
+  grant(reason: Grant["reason"], forMs: number | null, shortIn: Grant["shortIn"] = null): void {
+    this.post({ kind: "granted", grant: { reason, forMs, fencingMs: 0, shortIn }, at: this.now });
   }
 
   post(event: GuardEvent): void {
@@ -109,7 +113,7 @@ class World {
     switch (effect.kind) {
       case "tellKernel": {
         const { taskId, task } = effect;
-        const reason = refuseTask(this.guard, taskId, this.now);
+        const reason = refuseTask(this.guard, effect, this.now);
         const writtenAt = this.now;
         if (reason === null) this.#written.push({ taskId, task, writtenAt });
         else {
@@ -323,19 +327,41 @@ suite("guard: leases", () => {
 
   test("what the witness lets stay for a while goes then, though the agent hangs", () => {
     const world = held();
-    world.post({ kind: "leasesBound", forMs: 1000 });
+    world.grant("lease", 1000);
     world.run(900);
-    world.post({ kind: "leasesBound", forMs: 500 });
+    world.grant("lease", 500);
     world.run(700);
     assert.ok(world.told.every((text) => text === "ping"));
     assert.ok((guardDeadline(world.guard) ?? Number.POSITIVE_INFINITY) <= 1650);
     world.run(200);
     assert.equal(world.told.at(-1), "lost: the witness no longer allows it here");
     assert.equal(world.shown.size, 0);
-    world.post({ kind: "leasesBound", forMs: null });
+    world.grant("sole", null);
     world.hold(2);
     world.run(60_000);
     assert.equal(world.shown.size, 1);
+  });
+
+  test("the kernel gets no lifetime without a lease or an echo", () => {
+    const world = new World(true, true);
+    world.grant("none", 0);
+    world.hold(1);
+    world.run(100);
+    assert.deepEqual(world.added, []);
+    world.post({ kind: "echoed", echo: { sentAt: world.now, ring: RING, isPeerUnwell: false } });
+    world.hold(2);
+    world.run(1400);
+    assert.equal(world.shown.size, 1);
+    world.run(700);
+    assert.equal(world.shown.size, 0);
+  });
+
+  test("an address that is left behind gets no long lifetime under a lease", () => {
+    const world = held();
+    world.grant("lease", 1500);
+    world.post({ kind: "toldToLeave" });
+    world.run(10);
+    assert.deepEqual([...world.shown.values()], [1]);
   });
 
   test("an idle guard wakes the process for renewals and pings alone", () => {
@@ -489,7 +515,7 @@ suite("a guard without its agent", () => {
     undertookAt: null,
     hasNewerCib: false,
   } as const;
-  const terms = { keeping: "always", unconfirmed: null } as const;
+  const terms = { mayKeep: true, unconfirmed: null } as const;
 
   function keepsAfter(before: readonly GuardEvent[], after: readonly GuardEvent[]): boolean {
     const world = held();
@@ -521,7 +547,8 @@ suite("a guard without its agent", () => {
   });
 
   test("needs the witness again once the nodes have met", () => {
-    const apart = { kind: "termsTold", terms: { ...terms, keeping: "whileApart" } } as const;
+    const grant = { reason: "sole", forMs: null, fencingMs: 0, shortIn: null } as const;
+    const apart = { kind: "granted", grant, at: 0 } as const;
     assert.equal(keepsAfter([apart], []), true);
     assert.equal(keepsAfter([apart, { kind: "hearingChanged", isPeerHeard: true }], []), false);
   });

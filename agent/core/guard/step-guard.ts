@@ -29,11 +29,10 @@ import {
   mayKeep,
   noteAgentCurrent,
   noteAsked,
-  noteJoined,
   notePeer,
   settleCustody,
 } from "./custody.ts";
-import { boundDueAt, type Trigger } from "./decide-custody.ts";
+import { removalDueAt, type Trigger } from "./decide-custody.ts";
 import {
   changeFeeding,
   feedDue,
@@ -42,6 +41,14 @@ import {
   starve,
   stopFeeding,
 } from "./feed-watchdog.ts";
+import {
+  acceptGrant,
+  endLoneRight,
+  findRight,
+  limitLifetimeSec,
+  noteEcho,
+  refuseAtGate,
+} from "./gate.ts";
 import {
   type CustodyEvent,
   type Farewell,
@@ -79,7 +86,7 @@ import {
 } from "./renew-leases.ts";
 import { acceptProbe } from "./restore-addresses.ts";
 import {
-  askLease,
+  askLeaseAtGate,
   endAhead,
   endTask,
   extendLease,
@@ -87,7 +94,6 @@ import {
   releasePlace,
   removeLeft,
 } from "./take-turns.ts";
-import { acceptBound } from "./witness-bound.ts";
 
 const AGENT_ENDED = { reason: "the agent has ended", hasEnded: true } as const;
 
@@ -105,18 +111,25 @@ export function guardDeadline(state: Guard): Instant | null {
   const { watch } = state;
   const dueAt = earlier(renewalDueAt(state), watch.isUnwell ? null : lookDueAt(watch));
   const otherAt = earlier(feedDueAt(state), roundDueAt(state));
-  return earlier(earlier(dueAt, otherAt), earlier(boundDueAt(state), custodyDueAt(state)));
+  return earlier(earlier(dueAt, otherAt), earlier(removalDueAt(state), custodyDueAt(state)));
 }
 
 /**
  * Called right before a task is sent to the kernel: null allows it, a text says why it is refused.
  * A task that was valid when it was made may be outdated by then.
  */
-export function refuseTask(state: Guard, taskId: number, now: Instant): string | null {
+export function refuseTask(
+  state: Guard,
+  { taskId, task }: GuardEffect & { readonly kind: "tellKernel" },
+  now: Instant,
+): string | null {
   const holding = state.holdings.find((each) => isTaskOf(each, taskId));
   if (holding === undefined) return "released";
-  if (holding.taskId === taskId) return refuseTurn(state, holding, now);
-  return holding.lease === null ? "released" : refuseRenewal(state, holding.lease, now);
+  const givesLifetime = task.kind === "add" || task.kind === "renew";
+  const ungranted = givesLifetime ? refuseAtGate(state, holding.place, now) : null;
+  if (holding.taskId === taskId) return refuseTurn(state, holding, now) ?? ungranted;
+  if (holding.lease === null) return "released";
+  return refuseRenewal(state, holding.lease, now) ?? ungranted;
 }
 
 function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
@@ -124,7 +137,7 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
     case "timePassed":
       return passTime(state, now);
     case "leaseAsked":
-      return askLease(noteAsked(state, event.place), event);
+      return askLeaseAtGate(noteAsked(state, event.place), event, now);
     case "releaseAsked": {
       const { requestId, place } = event;
       return releasePlace(noteAsked(state, place), place, { kind: "asked", requestId });
@@ -146,11 +159,13 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
     case "noticesHeard":
       return hearPeer(state, event, now);
     case "hearingChanged":
-      return unchanged(noteJoined({ ...state, isPeerHeard: event.isPeerHeard }));
+      return unchanged(endLoneRight({ ...state, isPeerHeard: event.isPeerHeard }, now));
     case "keptChanged":
       return renewKept({ ...state, kept: event.addresses }, now);
-    case "leasesBound":
-      return unchanged(acceptBound(state, event, now));
+    case "granted":
+      return unchanged(acceptGrant(state, event.grant, event.at));
+    case "echoed":
+      return unchanged(noteEcho(state, event.echo));
     case "watchdogTold":
       return changeFeeding(state, event.feeding, now);
     default:
@@ -167,13 +182,15 @@ function reactToCustody(state: Guard, event: CustodyEvent, now: Instant): GuardS
     case "recordFound":
       return adopt(state, event.record, now);
     case "peerChanged":
-      return unchanged(notePeer(state, event.peer, now));
+      return unchanged(notePeer(state, event.peer));
     case "serverChanged":
       return unchanged(withCustody(state, { isServerDown: event.isDown && absence !== null }));
     case "addressesProbed":
       return unchanged(acceptProbe(state, event, now));
-    case "toldToLeave":
-      return andThen(stopFeeding(state), (next) => leaveHolding(next, FOREVER_SEC, "leaving"));
+    case "toldToLeave": {
+      const as = event.isUnbound === true ? "unwell" : "leaving";
+      return andThen(stopFeeding(state), (next) => leaveHolding(next, FOREVER_SEC, as));
+    }
     case "restartFollows":
       return awaitRestart(state, event.holdForSec, now);
     case "replaced": {
@@ -213,7 +230,7 @@ function loseAgent(state: Guard, now: Instant): GuardStep {
       : leaveReleasing(state, "needsAgent", now);
   }
   // As long as a lease takes to run out and be found silent. A witness allows only the lease.
-  const waitMs = forSec * (state.custody.keeping === "always" ? 2000 : 1000);
+  const waitMs = forSec * (findRight(state).limit === null ? 2000 : 1000);
   // Agents that crash before their probes must not put off the offer for ever.
   const graceMs = isSupervised && state.custody.adopted.length === 0 ? waitMs : 0;
   return endAhead(becomeUnattended(state, { ...AGENT_ENDED, graceMs }, now));
@@ -320,8 +337,12 @@ function leaveReleasing(state: Guard, kind: "stopped" | "needsAgent", now: Insta
   return enforceCustody(leaving, { kind }, now);
 }
 
-function leaveHolding(state: Guard, forSec: number, as: Farewell["as"]): GuardStep {
+function leaveHolding(state: Guard, wantedSec: number, as: Farewell["as"]): GuardStep {
   if (state.isLeaving) return unchanged(state);
+  // A watchdog binds the peer too: it resets this host unless the next guard feeds it.
+  // Beside release 0.3.0 no guard outlives its agent, and that peer waits for such an address.
+  const isAwaited = state.feeding === "fed" || (state.custody.isPeerOlder && as === "unwell");
+  const forSec = isAwaited ? wantedSec : limitLifetimeSec(state, wantedSec);
   const farewell = { as, keepsAddresses: true };
   return andThen(endAhead({ ...shortenLeases(state), isLeaving: true, farewell }), (leaving) =>
     inTurn(

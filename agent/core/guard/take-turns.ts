@@ -6,6 +6,7 @@
 
 import { type Instant, inTurn, unchanged } from "../../../base/index.ts";
 import type { AddressPlace, KernelAnswer, KernelTask } from "../model/index.ts";
+import { isGateOpen } from "./gate.ts";
 import {
   AHEAD_REQUEST_ID,
   type Guard,
@@ -33,6 +34,9 @@ const REFUSALS = {
   ipHangs: "not added, because ip hangs",
 } as const;
 
+/** Tells the agent that it needs a lease from now on, even if it has read of the loss late. */
+export const RIGHT_EXPIRED: GuardEffect = { kind: "report", report: { kind: "rightExpired" } };
+
 type TurnOf<Kind extends Turn["kind"]> = Turn & { readonly kind: Kind };
 type Asked = GuardEvent & { readonly kind: "leaseAsked" };
 
@@ -47,6 +51,13 @@ export function askLease(state: Guard, asked: Asked): GuardStep {
     refusal: null,
     isFresh: false,
   });
+}
+
+/** As `askLease`. While the gate is closed, an address that is here keeps the lifetime it has. */
+export function askLeaseAtGate(state: Guard, asked: Asked, now: Instant): GuardStep {
+  const { lease, turns } = find(state, asked.place);
+  if (lease === null || turns.length > 0 || isGateOpen(state, now)) return askLease(state, asked);
+  return { state, effects: tellHeld(asked.requestId, null) };
 }
 
 /** Releases the addresses that were held ahead of the agent, and that it has not asked for. */

@@ -1,5 +1,11 @@
 export { measureToken } from "./accept-token.ts";
-export { isPeerMissed, tokenOverdueAt, viewCustody, yieldsAddresses } from "./judge-peer.ts";
+export {
+  isPeerMissed,
+  tokenOverdueAt,
+  viewCustody,
+  viewEcho,
+  yieldsAddresses,
+} from "./judge-peer.ts";
 export type {
   Membership,
   MembershipEffect,

@@ -2,6 +2,7 @@
 import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import {
   compareCibVersion,
+  type Echo,
   GUEST_MS,
   HELD_FOR_AGENT_MAX_MS,
   INSTANT_MS,
@@ -339,4 +340,17 @@ export function viewCustody(state: Membership, known: PeerCustody, now: Instant)
   return isSame
     ? known
     : { stance, isLive, holdsBack, isUnwell, holds, namedAt, asks, undertookAt, hasNewerCib };
+}
+
+/** The newest echo that binds the peer to wait; `known` itself if there is no newer one. */
+export function viewEcho(state: Membership, known: Echo | null): Echo | null {
+  const { peer, word, heardByPeerAt: sentAt } = state;
+  if (peer === null || sentAt === null || word?.incarnation !== peer.incarnation) return known;
+  // A peer that is still in an earlier ring may count its wait from a previous guard.
+  const isMember = isPaired(state) && isSameRing(peer.ring, state.ring);
+  const holdsBack = peer.memberIds.length === 1 && !word.isClaim && peer.facts.stance !== undefined;
+  const isPeerUnwell = peer.facts.state === "unwell";
+  const isKnown = sentAt === known?.sentAt && isPeerUnwell === known.isPeerUnwell;
+  if (isKnown || !(isMember || holdsBack)) return known;
+  return { sentAt, ring: isMember ? state.ring : null, isPeerUnwell };
 }

@@ -6,14 +6,19 @@ import type { FenceOrder, FenceOutcome } from "./fence-order.ts";
 import type {
   HeartbeatReport,
   KeepingTerms,
-  LeaseBound,
   OwnersView,
   TokenFacts,
 } from "./heartbeat/heartbeat-protocol.ts";
+import type { Grant } from "./heartbeat/hold-right.ts";
 import type { MessagePacket } from "./heartbeat/packet.ts";
 import type { RingId } from "./heartbeat/ring.ts";
 import type { WatchdogFeeding } from "./heartbeat/watchdog.ts";
-import type { StoredPromises, WitnessAnswer, WitnessQuery } from "./heartbeat/witness-record.ts";
+import type {
+  PeerMark,
+  StoredPromises,
+  WitnessAnswer,
+  WitnessQuery,
+} from "./heartbeat/witness-record.ts";
 import type { OperationOutcome } from "./history.ts";
 import type { ResourceId } from "./names.ts";
 import type { OptionalPart } from "./optional-part.ts";
@@ -109,6 +114,8 @@ export type AgentEvent =
     }
   | { readonly kind: "witnessAnswered"; readonly askId: number; readonly answer: WitnessAnswer }
   | { readonly kind: "promisesWritten"; readonly problem: string | null }
+  | { readonly kind: "peerMarkWritten"; readonly problem: string | null }
+  | { readonly kind: "leftRingWritten"; readonly ring: number; readonly problem: string | null }
   | { readonly kind: "nicChanged"; readonly nic: string; readonly isUp: boolean }
   /** A resource that was found active here has its address on this interface. */
   | { readonly kind: "addressPlaced"; readonly resource: ResourceId; readonly nic: string }
@@ -191,12 +198,12 @@ export type AgentEffect =
   /** The full list of addresses that stay here without an agent; see `HeartbeatCommand`. */
   | { readonly kind: "keepAddresses"; readonly ips: readonly string[] }
   /** Time that leases last without a further command; see `HeartbeatCommand`. */
-  | ({ readonly kind: "boundLeases" } & LeaseBound)
+  | { readonly kind: "grantRight"; readonly grant: Grant }
   | { readonly kind: "keepOnTerms"; readonly terms: KeepingTerms }
   | { readonly kind: "viewOwners"; readonly view: OwnersView }
   /** Feed, starve or stop the watchdog of this host from now on. */
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
-  | { readonly kind: "leave" }
+  | { readonly kind: "leave"; readonly isUnbound?: true }
   /** Drop all tokens from and to the peer for this long; see `HeartbeatCommand`. */
   | { readonly kind: "muteTokens"; readonly forMs: number }
   /** Fail on purpose, for a drill: the servers of these resources, this agent, or its host. */
@@ -222,7 +229,9 @@ export type AgentEffect =
   /** Delete a copy that was set aside, once none of its changes is missing. */
   | { readonly kind: "dropSetAside"; readonly name: string }
   | { readonly kind: "writePromises"; readonly promises: StoredPromises }
-  | { readonly kind: "writeLeftOnPeer"; readonly ids: readonly ResourceId[] }
+  | { readonly kind: "writePeerMark"; readonly mark: PeerMark }
+  /** Stores that this node leaves this ring with a goodbye. */
+  | { readonly kind: "writeLeftRing"; readonly ring: number }
   | { readonly kind: "writeRingSeq"; readonly seq: number }
   | { readonly kind: "runOperation"; readonly orderId: number; readonly order: OperationRequest }
   | {

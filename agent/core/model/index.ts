@@ -196,11 +196,9 @@ export {
   type HeartbeatMeasures,
   type HeartbeatReport,
   type HoldNotice,
-  type Keeping,
   type KeepingTerms,
   type KernelAnswer,
   type KernelTask,
-  type LeaseBound,
   type LeaseRequest,
   type OwnershipRecord,
   type OwnersView,
@@ -217,6 +215,14 @@ export {
   type TokenFacts,
   TWO_OWNERS_MAX_MS,
 } from "./heartbeat/heartbeat-protocol.ts";
+export {
+  type Echo,
+  echoMs,
+  type Grant,
+  type HoldRight,
+  RESTART_GRACE_MS,
+  shortEchoMs,
+} from "./heartbeat/hold-right.ts";
 export { HELD_FOR_AGENT_MAX_MS, leaseEndMaxMs, leaseLifetimeSec } from "./heartbeat/lease-time.ts";
 export {
   type MessagePacket,
@@ -227,6 +233,7 @@ export {
 export { isSameRing, type RingId, type RingReason, renderRing } from "./heartbeat/ring.ts";
 export type { WatchdogConfig, WatchdogFacts, WatchdogFeeding } from "./heartbeat/watchdog.ts";
 export type {
+  PeerMark,
   PromiseReport,
   StoredPromises,
   WitnessAnswer,

@@ -26,6 +26,7 @@ import {
   type OperationRecord,
   type PartFailure,
   type Pause,
+  type PeerMark,
   type PromiseReport,
   type ResourceHistory,
   type ResourceId,
@@ -140,6 +141,8 @@ export interface Hello {
   readonly takesBatches?: true;
   /** The sender follows `witness-backs-fencing`; an older release ignores its witness then. */
   readonly backsFencing?: true;
+  /** It sends and reads message `terms`. Absent up to release 0.5.0. */
+  readonly reportsTerms?: true;
   /** The sender knows orders to step aside; with an older release they are refused. */
   readonly stepsAside?: true;
   /** The entries of the sender's ownership record that `history` does not show; from 0.4.0 on. */
@@ -235,6 +238,8 @@ export type PeerMessage =
     }
   /** Whether the witness answers the sender; an older release says nothing. */
   | { readonly kind: "witness"; readonly isAnswered: boolean }
+  /** Sent only with a witness, to a peer whose hello has `reportsTerms`. */
+  | { readonly kind: "terms"; readonly terms: PeerTerms }
   /** Sent only to a peer that knows the property `witness-fail-static`. */
   | { readonly kind: "witnessPromise"; readonly report: PromiseReport }
   /** All recent failures of the sender's optional parts; an older release says nothing. */
@@ -346,4 +351,12 @@ export interface Holding {
   readonly isPromoted: boolean;
   /** Null: it is no address. */
   readonly ip: string | null;
+}
+
+/** What a node with a witness binds itself to, should it lose its peer. */
+export interface PeerTerms {
+  /** What is surely on the sender's disk, about the receiver. */
+  readonly stored: PeerMark;
+  /** The sender's guard keeps to the short wait in this ring. */
+  readonly isShort: boolean;
 }

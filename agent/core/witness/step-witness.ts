@@ -35,7 +35,8 @@ export function stepWitness(
   }
   const count = state.count + 1;
   const write = (right: WitnessRight, ring = facts.ringSeq): WitnessRecord => {
-    return { by: state.node, life, count, ring, right };
+    const canExpire = right === "sole" && facts.canSoleExpire?.() === true;
+    return { by: state.node, life, count, ring, right, ...(canExpire && { canExpire }) };
   };
   const query = decideQuery(state, facts, write, now);
   const askId = state.nextAskId;
@@ -160,7 +161,8 @@ function noteWritten(state: Witness, open: NonNullable<Witness["open"]>): Witnes
   const heldUntilAt = holds ? open.sentAt + state.times.holdMs : state.heldUntilAt;
   const { separation } = state;
   // A victory in a former separation says nothing about this one.
-  const hasWon = peer !== undefined && separation?.beganAt === open.apartSince;
+  const staysWinner = own?.right === "sole" && separation?.won === "lease";
+  const hasWon = (peer !== undefined || staysWinner) && separation?.beganAt === open.apartSince;
   if (!hasWon || separation === null) return { ...state, heldUntilAt };
   const won = own?.right === "sole" ? "sole" : "lease";
   const decided = { ...withoutGoodbye(separation), won, isPassed: false } as const;
@@ -240,6 +242,9 @@ function rightToRenew(state: Witness, facts: WitnessFacts, now: Instant): Witnes
   if (separation === null) return rightOf(facts);
   if (separation.isPassed) return "none";
   const isHeld = heldUntilAt !== null && now < heldUntilAt;
+  if (facts.needsSole === true && separation.won !== null && state.keepsRecords) {
+    if (isHeld || separation.won === "sole") return "sole";
+  }
   // A peer that shows life at the store again must be able to win when this node fails. The right
   // without a limit is given up only after a renewal, which lasts until the next one is answered.
   if (separation.won === "sole") return records?.peer?.by === peer && isHeld ? "lease" : "sole";

@@ -21,9 +21,11 @@ import {
   isGuest,
   leaseEndMaxMs,
   type NodeName,
+  RESTART_GRACE_MS,
   type RingId,
   type RingReason,
   type StoredPromises,
+  shortEchoMs,
   type WitnessQuery,
   type WitnessRecords,
   type WitnessSpace,
@@ -48,6 +50,8 @@ interface Loss {
   readonly graceMs?: number;
   /** The peer may have missed the last ring of two, and still be in the separation before it. */
   readonly isUnconfirmed?: boolean;
+  /** With the short wait: when the peer was last heard. */
+  readonly shortSince?: Instant;
 }
 
 /** The time since the last ring of two. */
@@ -147,6 +151,10 @@ export interface WitnessFacts {
   readonly isPeerSilent: boolean;
   /** True when a takeover would start something here; called only if this node may win. */
   readonly wouldTakeOver: () => boolean;
+  /** Something here is unmanaged without the peer's knowledge, so its right must not end. */
+  readonly needsSole?: boolean;
+  /** True when the peer may end this node's `sole` by time; called only for such a record. */
+  readonly canSoleExpire?: () => boolean;
 }
 
 /** A query for the store; the agent passes it on. */
@@ -194,7 +202,12 @@ export function initialWitness(
 export function noteTogether(state: Witness): Witness {
   const untold = { isPeerAnswered: null, toldIsAnswered: null };
   const promises = { ...state.promises, sent: null, received: null };
-  return { ...state, ...untold, promises, separation: null, askedAt: null, leftRing: null };
+  return { ...state, ...untold, promises, separation: null, askedAt: null };
+}
+
+/** The peer's agent has seen the ring of two, so it no longer relies on an earlier goodbye. */
+export function forgetGoodbye(state: Witness): Witness {
+  return { ...state, leftRing: null };
 }
 
 /** The peer's tokens are overdue: a lease is asked for at once, ahead of the loss. */
@@ -203,11 +216,15 @@ export function noteSuspected(state: Witness): Witness {
 }
 
 /** The peer is no longer a member, or has said more since then. */
-export function noteApart(
-  state: Witness,
-  { ring, reason, hasPeerReleased, graceMs = 0, isUnconfirmed = false, mayPeerRestore }: Loss,
-  now: Instant,
-): Witness {
+export function noteApart(state: Witness, loss: Loss, now: Instant): Witness {
+  const {
+    ring,
+    reason,
+    hasPeerReleased,
+    graceMs = 0,
+    isUnconfirmed = false,
+    mayPeerRestore,
+  } = loss;
   const how = howGone(state, reason, hasPeerReleased);
   // An owner that gives up all it has ends the promise made to it, and both nodes know that.
   const freed = how === "goodbye" || how === "released" ? liftPromise(state) : state;
@@ -220,11 +237,20 @@ export function noteApart(
     : part(noted, { how, afterRing: ring.seq - 1, graceMs }, now);
   // The peer may take this for a restart of the agent here, and then keeps what it has for longer.
   const mayBeAwaited = reason === "evicted" || reason === "agentAway" || isUnconfirmed;
-  const waiting = mayBeAwaited ? passLater(apart, state.times.passesStartedMs, now) : apart;
+  const waiting = mayBeAwaited
+    ? passLater(apart, state.times.passesStartedMs, now)
+    : passSooner(apart, loss);
   // A peer that this agent has never met may have won long ago, and only the store can undo that.
   const isUnmet = state.keepsRecords && state.separation?.afterRing === NO_RING;
   if (how === "released" && isUnmet) return endGrace(waiting, now);
   return reason === "evicted" ? suspendVictory(waiting, now) : waiting;
+}
+
+function passSooner(state: Witness, { shortSince }: Loss): Witness {
+  const { separation, times } = state;
+  if (separation === null || shortSince === undefined) return state;
+  const passesAt = Math.min(separation.passesAt, shortSince + times.passesShortMs);
+  return { ...state, separation: { ...separation, passesAt } };
 }
 
 /**
@@ -385,13 +411,26 @@ export function mayKeep(state: Witness, now: Instant): boolean {
 }
 
 /** Time until which `mayKeep` holds, as far as is known now; null: it has no end. */
-export function keepsUntil({ separation, heldUntilAt, promises }: Witness): Instant | null {
-  if (separation === null) return null;
-  const { won, isPassed, isOverruled, how, keepsUntilAt, beganAt } = separation;
+export function keepsUntil(state: Witness): Instant | null {
+  const { separation, heldUntilAt } = state;
+  if (separation === null || findUnlimited(state) !== null) return null;
+  const { isPassed, keepsUntilAt, beganAt } = separation;
   if (isPassed) return beganAt;
-  if (promises.isHeld) return null;
-  if (isOverruled || won === "sole" || (won === null && how === "goodbye")) return null;
   return Math.max(keepsUntilAt, heldUntilAt ?? keepsUntilAt);
+}
+
+/** The record that frees this node from the lease; null: there is none. */
+export function findUnlimited({ separation, promises }: Witness) {
+  if (separation?.isPassed === true) return null;
+  if (promises.isHeld) return "promise";
+  if (separation?.won === "sole") return "sole";
+  if (separation?.isOverruled === true) return "peerOff";
+  return separation?.won === null && separation.how === "goodbye" ? "goodbye" : null;
+}
+
+/** True for a new agent that has neither met its peer nor got a lease. */
+export function isUntried({ separation, heldUntilAt }: Witness): boolean {
+  return separation?.afterRing === NO_RING && !separation.isPassed && heldUntilAt === null;
 }
 
 /** True when the witness lets this node take over what the peer had. */
@@ -404,12 +443,25 @@ export function mayTakeOver(state: Witness, now: Instant): boolean {
 /** Time from which the peer has surely let go of everything; null: that is not known. */
 export function peerPassesAt(state: Witness): Instant | null {
   const passesAt = leaseEndsAt(state);
-  if (passesAt === null || !state.promises.isGiven) return passesAt;
+  if (passesAt === null || !isPeerUnleased(state)) return passesAt;
   const endsAt = promiseEndsAt(state);
   return endsAt === null ? null : Math.max(passesAt, endsAt);
 }
 
-/** End of this node's promise, if the witness keeps answering and the owner stays silent. */
+/** True when the peer needs no lease, so that only `witness-promise-timeout` ends its right. */
+export function isPeerUnleased(state: Witness): boolean {
+  return state.promises.isGiven || (state.records?.peer?.canExpire === true && !isPeerOff(state));
+}
+
+/** True when the peer holds nothing by its own word, or by that of an operator. */
+function isPeerOff({ separation, peerSeenAt }: Witness): boolean {
+  if (separation === null) return false;
+  const { how, beganAt, isOverruled } = separation;
+  // A record that the peer wrote after releasing would come from an agent that works again.
+  return isOverruled || how === "goodbye" || (how === "released" && peerSeenAt <= beganAt);
+}
+
+/** End of such a right, if the witness keeps answering and the owner stays silent. */
 export function promiseEndsAt(state: Witness): Instant | null {
   const { promiseTimeout: timeout, trouble, records, peerSeenAt, inSightSince, backAt } = state;
   if (timeout === null || trouble !== null || records === null) return null;
@@ -419,12 +471,11 @@ export function promiseEndsAt(state: Witness): Instant | null {
 function leaseEndsAt(state: Witness): Instant | null {
   const { separation, records, peerSeenAt, inSightSince, times } = state;
   if (separation === null || records === null) return null;
-  const { how, beganAt, passesAt, isOverruled } = separation;
-  // A record that the peer wrote after releasing would come from an agent that works again.
-  const isReleased = how === "released" && peerSeenAt <= beganAt;
-  if (isOverruled || how === "goodbye" || isReleased) return beganAt;
+  const { beganAt, passesAt } = separation;
+  if (isPeerOff(state)) return beganAt;
   // A missing record may have been lost, and its node may have won before.
-  if (records.peer === null || records.peer.right === "sole") return null;
+  if (records.peer === null) return null;
+  if (records.peer.right === "sole" && records.peer.canExpire !== true) return null;
   if (hasMissedGoodbye(state)) return null;
   // An existing record may be outdated too; a peer that has won rewrites it within this wait.
   if (records.peer.right === "none") return Math.max(passesAt, inSightSince + times.leaseMs);
@@ -453,12 +504,6 @@ const HOLD_MIN_MS = 1500;
 const PROBING_MS = 500;
 
 /**
- * Time that a restarting agent has before a peer without a lease lets go, in milliseconds: see
- * `keepsRestartedMs`.
- */
-const RESTART_GRACE_MS = 5000;
-
-/**
  * Time that a fence device has to itself if the witness backs it, in milliseconds. Longer: a host
  * that dies with its device is taken over later. Shorter: while the witness is down, the active
  * node lets go before a device has switched the standby off.
@@ -484,6 +529,8 @@ interface WitnessTimes {
   readonly passesLostMs: number;
   /** The same for a node whose restart the peer may await, counted from its start or eviction. */
   readonly passesStartedMs: number;
+  /** The same with the short wait, counted from the peer's last token. */
+  readonly passesShortMs: number;
 }
 
 /** All of them follow from the token timeout. */
@@ -502,6 +549,7 @@ export function witnessTimes(tokenTimeoutMs: number): WitnessTimes {
     // The peer notices half a token timeout later at most, as its life is dated by our tokens.
     passesLostMs: withDrift(tokenTimeoutMs + goneMs),
     passesStartedMs: withDrift(RESTART_GRACE_MS + goneMs),
+    passesShortMs: withDrift(shortEchoMs(tokenTimeoutMs) + goneMs),
   };
 }
 

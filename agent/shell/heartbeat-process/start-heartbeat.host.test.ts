@@ -134,7 +134,7 @@ suite("lb-heartbeat, two real processes", function () {
     const more = { isSupervised: true, runFolder: mkdtempSync(join(folder, "run-")) };
     const node = startNode(1, pairConfig(UNICAST), more);
     await holdLease(node, LEASE);
-    node.send({ kind: "keepOnTerms", terms: { keeping: "always", unconfirmed: [] } });
+    node.send({ kind: "keepOnTerms", terms: { mayKeep: true, unconfirmed: [] } });
     node.send({ kind: "serverPorts", ports });
     node.send({ kind: "leaveHolding", holdForSec: 3 });
     await node.waitFor(({ kind }) => kind === "staying");
@@ -172,7 +172,7 @@ suite("lb-heartbeat, two real processes", function () {
       for (const index of [0, 1]) change(index, "replace", `fd00:7::${index + 1}/64`, "nodad");
       await b.waitFor(isRing("joined"));
       await holdLease(b, lease);
-      const terms = { keeping: "always", unconfirmed: [], restorable: [lease.ip] } as const;
+      const terms = { mayKeep: true, unconfirmed: [], restorable: [lease.ip] } as const;
       for (const node of [a, b]) {
         node.send({ kind: "keepOnTerms", terms });
         node.child.stdin?.end();

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { splitLines } from "../../../resource-agents/helper-process.ts";
+import { makeUrgent, splitLines } from "../../../resource-agents/helper-process.ts";
 import {
   type LeaseRings,
   mayAskAgain,
@@ -166,6 +166,7 @@ function startClient(options: HeartbeatOptions): Client {
     ...heartbeatCommand(options.scriptPath, options.isEager),
   ];
   const child = spawn(program ?? process.execPath, words, { stdio: ["pipe", "pipe", "pipe"] });
+  makeUrgent(child); // It has to load before it can ask for its real-time priority.
   const ended = new Promise<void>((resolve) => {
     child.once("close", () => resolve());
     child.once("error", () => resolve());
@@ -272,7 +273,10 @@ function noteWork(client: Client): void {
 
 function sendCommand(client: Client, command: HeartbeatCommand): void {
   if (client.hasEnded) return;
-  client.child.stdin?.write(encodeHeartbeatLine(command));
+  // A right counts from now, however late the heartbeat process reads it.
+  const dated =
+    command.kind === "grantRight" ? { ...command, writtenAtMs: hostMonotonicMs() } : command;
+  client.child.stdin?.write(encodeHeartbeatLine(dated));
 }
 
 async function holdLease(client: Client, request: LeaseRequest): Promise<LeaseTrouble | null> {

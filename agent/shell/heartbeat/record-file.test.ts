@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -22,18 +22,27 @@ suite("the file of the ownership record", () => {
 
   test("it has the witness's limit on the host's clock, which all processes share", async () => {
     const fromMs = hostMonotonicMs();
-    const rightEndsAt = Math.floor(performance.now()) + 600_000;
-    new RecordFile(folder, assert.fail).store(() => ({ ...RECORD, rightEndsAt }));
+    const endsAt = Math.floor(performance.now()) + 600_000;
+    const right = { reason: "lease", limit: { renewsUntil: endsAt, removesAt: endsAt } } as const;
+    new RecordFile(folder, assert.fail).store(() => ({ ...RECORD, right }));
     await setImmediate();
     const stored = JSON.parse(readFileSync(join(folder, OWNERSHIP_FILE), "utf8"));
-    assert.equal(Math.round((stored.rightEndsAt - fromMs) / 10_000), 60);
-    assert.equal(new RecordFile(folder, assert.fail).found?.rightEndsAt, rightEndsAt);
+    assert.equal(Math.round((stored.right.limit.renewsUntil - fromMs) / 10_000), 60);
+    assert.deepEqual(new RecordFile(folder, assert.fail).found?.right, right);
+  });
+
+  test("a damaged one is reported", () => {
+    writeFileSync(join(folder, OWNERSHIP_FILE), '{"format":1,"addr');
+    const warnings: string[] = [];
+    assert.equal(new RecordFile(folder, (text) => warnings.push(text)).found, null);
+    assert.match(warnings.join(), /ownership\.json is damaged/);
+    rmSync(join(folder, OWNERSHIP_FILE));
   });
 
   test("a record of 0.4.0 has no limit", async () => {
     new RecordFile(folder, assert.fail).store(() => RECORD);
     await setImmediate();
     const { found } = new RecordFile(folder, assert.fail);
-    assert.deepEqual([found?.keeping, found?.rightEndsAt], ["whileHeard", undefined]);
+    assert.deepEqual([found?.keeping, found?.right], ["whileHeard", undefined]);
   });
 });

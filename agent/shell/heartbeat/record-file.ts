@@ -39,8 +39,13 @@ export class RecordFile {
   constructor(folder: string | undefined, onWarning: (text: string) => void) {
     this.#folder = folder;
     this.#onWarning = onWarning;
-    const value = folder === undefined ? null : parseJson(readRunFile(folder, OWNERSHIP_FILE));
+    const text = folder === undefined ? "" : readRunFile(folder, OWNERSHIP_FILE);
+    const value = parseJson(text);
     this.found = isStored(value) ? shiftTimes(value, -STARTED_AT_HOST_MS) : null;
+    if (this.found === null && text !== "") {
+      const effect = "each address counts as held until lb-agent has probed it";
+      onWarning(`${join(folder ?? "", OWNERSHIP_FILE)} is damaged; ${effect}`);
+    }
     this.serverPorts = this.found?.serverPorts ?? [];
   }
 
@@ -94,8 +99,11 @@ export class RecordFile {
 }
 
 function shiftTimes<Given extends OwnershipRecord>(record: Given, byMs: number): Given {
-  const { rightEndsAt = null } = record;
-  return rightEndsAt === null ? record : { ...record, rightEndsAt: rightEndsAt + byMs };
+  const { right } = record;
+  if (right === undefined || right.limit === null) return record;
+  const { renewsUntil, removesAt } = right.limit;
+  const limit = { renewsUntil: renewsUntil + byMs, removesAt: removesAt + byMs };
+  return { ...record, right: { ...right, limit } };
 }
 
 /** Only root writes the file, and replaces it as a whole. */

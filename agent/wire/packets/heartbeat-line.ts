@@ -13,7 +13,7 @@ const COMMANDS: readonly HeartbeatCommand["kind"][] = [
   "holdLease",
   "releaseLease",
   "keepAddresses",
-  "boundLeases",
+  "grantRight",
   "viewOwners",
   "keepOnTerms",
   "serverPorts",

@@ -76,7 +76,10 @@ for (const release of RELEASES) {
         const lib = join(folder, node, "var/lib/lb-cluster");
         const disk = openDisk({ folder: lib, log: (line) => said.push(line) });
         const [cib, ringSeq] = [disk.readCib(), disk.readRingSeq()];
+        const mark = disk.readPeerMark();
         await disk.close();
+        const hasMark = readdirSync(lib).includes("left-on-peer.json");
+        assert.deepEqual(mark, hasMark ? { ids: ["mail_ip"], fencing: "off" } : null);
         assert.deepEqual([cib.kind, ringSeq.kind, said], ["found", "found", []]);
         const parsed = parseCib(cib.kind === "found" ? cib.cib : null);
         assert.equal(parsed.kind, "cib", JSON.stringify(parsed));

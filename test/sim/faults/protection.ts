@@ -42,3 +42,11 @@ export function hasWatchdogs(seed: number): boolean {
 export function hasAutoRecovery(seed: number): boolean {
   return Math.floor(seed / 13) % 2 === 0;
 }
+
+/** From this seed on, about a third of the faulty time is calm: no fault begins or ends. */
+export const CALM_SEED_FIRST = 2_000_000;
+
+/** True for a seed with such stretches. */
+export function hasCalmStretches(seed: number): boolean {
+  return seed >= CALM_SEED_FIRST;
+}

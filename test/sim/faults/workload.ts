@@ -210,7 +210,9 @@ export function ask(sim: Simulation, side: Side, request: ApiRequest): boolean {
   if (request.kind === "command" && isLook && "resource" in request.command) {
     const { resource } = request.command;
     sim.checks.noteCleanup(host, resource);
-    if (resource !== null) sim.doubles.noteRefreshed(resource);
+    // With a witness, only a refresh speaks for the absent host.
+    const isSaidStopped = what === "refresh" || sim.witness === null;
+    if (resource !== null && isSaidStopped) sim.doubles.noteRefreshed(resource);
   }
   if (request.kind === "command" && request.command.kind === "failcountReset") {
     sim.checks.noteFailcountReset(request.command.resource, request.command.node);

@@ -423,7 +423,7 @@ export class Doubles {
     return this.#now - witness.answeredAtMs[side] <= witnessTimes(tokenTimeoutMs).leaseMs;
   }
 
-  /** The price of `witness-promise-timeout`: an owner relies on a promise, and is cut off. */
+  /** The price of `witness-promise-timeout`: an owner needs no lease, and is cut off. */
   #hasPromiseEnded(owner: Host): boolean {
     const { witness, hosts } = this.#sim;
     if (witness === null || !mayPromiseEnd(this.#sim, hosts[otherSide(owner.side)])) return false;
@@ -431,7 +431,9 @@ export class Doubles {
     const seenAtMs = witness.isStore ? witness.answeredAtMs[owner.side] : this.#metAtMs;
     // Clocks may be fast by 1 %.
     const isSilent = this.#now - seenAtMs >= 0.99 * PROMISE_TIMEOUT_MS;
-    return isSilent && owner.disk.content.promises?.isHeld === true;
+    return (
+      isSilent && (owner.disk.content.promises?.isHeld === true || witness.wasSole[owner.side])
+    );
   }
 
   get #now(): number {

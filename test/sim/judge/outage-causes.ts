@@ -15,7 +15,7 @@ import {
   PROVIDER_WAIT_MS,
   RECOVERY_BACKOFF_MS,
 } from "./limits.ts";
-import { lowestThreshold, textOf } from "./unattended.ts";
+import { lowestThreshold, mayBeUnmanaged, textOf } from "./unattended.ts";
 
 /** A fault this long before a release, and two token timeouts, may be the reason for it. */
 const BEFORE_RELEASE_MS = 3000;
@@ -104,11 +104,23 @@ function isExcluded({ sim, site, host, own }: Case): boolean {
   if (own.stopOrderedAtMs >= host.agentStartedAtMs) return true;
   const ids = listPrimitives(cib).map(({ id }) => id);
   if (!ids.includes(site.address) || !ids.includes(site.server ?? site.address)) return true;
+  // Two sites are `ip` with `web`, and `ip2` with `web2`. Other layouts may tie all together.
+  const hasTwoSites = ids.length <= 5 && ids.includes("web2");
+  const isOfOtherSite = (id: ResourceId): boolean =>
+    hasTwoSites && /^(ip|web)2?$/.test(id) && id !== site.address && id !== site.server;
   const isBanned = cib.constraints.some(
-    (one) => one.kind === "location" && "node" in one && one.node === host.name && one.score < 0,
+    (one) =>
+      one.kind === "location" &&
+      "node" in one &&
+      one.node === host.name &&
+      one.score < 0 &&
+      !isOfOtherSite(one.resource),
   );
   const isStandby = cib.nodes[host.side]?.attributes["standby"] === "on";
-  return isBanned || isStandby || SWITCHED_OFF.test(textOf(cib));
+  if (isBanned || isStandby) return true;
+  if (!SWITCHED_OFF.test(textOf(cib))) return false;
+  const resources = cib.resources.filter(({ id }) => !isOfOtherSite(id));
+  return SWITCHED_OFF.test(JSON.stringify({ ...cib, resources }));
 }
 
 /** True when the guard had the address beside a working server, and hears the peer's guard. */
@@ -201,12 +213,20 @@ function lacksWitness(one: Case): boolean {
   if (!witness.isStore) return false;
   if (hasPeerLease(one) && [...peer.active.keys()].some((id) => !isCloned(id))) return true;
   const record = witness.recordOf(peer.side);
-  if (record === null || record.right === "sole") return true;
+  if (record === null) return true;
+  if (record.right === "sole") {
+    const isKept = !mayPromiseEnd(sim, peer) || mayBeUnmanaged(peer) || sim.hasOlderRelease;
+    return isKept || isTimeoutOpen(one);
+  }
   return record.ring <= (host.disk.content.leftRing ?? -1);
 }
 
-function isBoundByPromise({ sim, host, own, theirs, nowMs }: Case): boolean {
-  if (host.disk.content.promises?.isGiven !== true) return false;
+function isBoundByPromise(one: Case): boolean {
+  return one.host.disk.content.promises?.isGiven === true && isTimeoutOpen(one);
+}
+
+/** True until `witness-promise-timeout` has ended the right of a peer that needs no lease. */
+function isTimeoutOpen({ sim, host, own, theirs, nowMs }: Case): boolean {
   const sinceMs = Math.max(own.witnessFaultAtMs, own.agentAwayAtMs, theirs.showedLifeAtMs);
   return !mayPromiseEnd(sim, host) || nowMs - sinceMs <= PROMISE_TIMEOUT_MS;
 }

@@ -2,7 +2,6 @@
 
 import {
   type AgentState,
-  findLeftRing,
   initialAgent,
   isUncontested,
   isWorkUnderWay,
@@ -155,7 +154,7 @@ export class AgentProcess {
           host.disk.content.cib ?? withoutRecovery(firstCib(config.nodes.map(({ name }) => name))),
         cibNotes: host.disk.content.notes,
         setAside: [],
-        leftOnPeer: host.disk.content.leftOnPeer,
+        ...(host.disk.content.peerMark && { peerMark: host.disk.content.peerMark }),
         unshared: host.disk.content.unshared,
         diskProblem: null,
         isPeerFenced: ports.wasPeerFenced,
@@ -403,7 +402,12 @@ export class AgentProcess {
     const { host, network, events } = this.#ports;
     return openDriver(initial, {
       clock: this.#clock(),
-      heartbeat: { send: (command) => this.#heartbeat?.send(command) },
+      heartbeat: {
+        send: (command) => {
+          const isDated = command.kind === "grantRight";
+          this.#heartbeat?.send(isDated ? { ...command, writtenAtMs: host.clockMs() } : command);
+        },
+      },
       takeovers: {
         prepare: ({ ring, starts }) => {
           const requests = starts.map(({ parameters }) => requestOf(parameters["ip"] ?? ""));
@@ -546,8 +550,6 @@ export class AgentProcess {
 
   #exit(): void {
     const { host, events } = this.#ports;
-    const leftRing = findLeftRing(this.state());
-    if (leftRing !== null) host.disk.content.leftRing = leftRing;
     this.life.after(1, () => {
       this.end();
       host.heartbeat?.noteAgentGone();
@@ -565,6 +567,7 @@ function withoutRecovery(cib: Cib): Cib {
     "protect-edits",
     "server-units",
     "service-watch",
+    "witness-fast-takeover",
     "witness-promise-timeout",
   ];
   return splitProperties(cib, unset).kept;

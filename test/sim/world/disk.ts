@@ -2,6 +2,7 @@ import {
   type Cib,
   type CibNotes,
   NO_NOTES,
+  type PeerMark,
   type ResourceId,
   renderCibVersion,
   type StoredPromises,
@@ -25,6 +26,9 @@ export interface DiskContent {
   formerCib: Cib | null;
   readonly setAside: Cib[];
   unshared: readonly UnsharedChange[];
+  /** Absent: there is no file. */
+  peerMark?: PeerMark;
+  /** The same file as release 0.5.0 has it. */
   leftOnPeer: readonly ResourceId[];
   ringSeq: number;
   /** Kept in one file with it. */
@@ -34,6 +38,10 @@ export interface DiskContent {
 
 /** How a disk works at present. */
 export type DiskMood = "well" | "slow" | "failing";
+
+interface OlderDisk {
+  writeLeftOnPeer(ids: readonly ResourceId[]): void;
+}
 
 interface Write {
   readonly land: () => void;
@@ -75,7 +83,7 @@ export class SimulatedDisk {
   }
 
   /** The port of one agent process; `kernel` is the host's life, which carries out the writes. */
-  open(agent: Life, kernel: Life): Disk {
+  open(agent: Life, kernel: Life): Disk & OlderDisk {
     const write = (what: string, land: () => void, done: Write["done"]): void => {
       if (this.mood === "failing") {
         const problem = `${what}: not written: no space left on device`;
@@ -97,7 +105,7 @@ export class SimulatedDisk {
         write(`cib ${renderCibVersion(cib.version)}`, land, done);
       },
       writeUnshared: (changes) => {
-        this.content.unshared = changes; // For people alone: it takes no time here.
+        if (this.mood !== "failing") this.content.unshared = changes; // It takes no time here.
       },
       setAside: ({ cib }, _label, done) => {
         const land = (): void => {
@@ -114,8 +122,21 @@ export class SimulatedDisk {
         write("promises", land, done);
       },
       writeLeftOnPeer: (ids) => {
-        // It takes no time here. `ClusterDisk` writes it before any later configuration.
-        this.content.leftOnPeer = ids;
+        if (this.mood !== "failing") this.content.leftOnPeer = ids;
+      },
+      writePeerMark: (mark, done) => {
+        const land = (): void => {
+          if (mark.ids.length > 0 || mark.fencing !== "off") this.content.peerMark = mark;
+          else delete this.content.peerMark;
+        };
+        write("mark of the peer", land, done);
+      },
+      writeLeftRing: (ring, done) => {
+        const land = (): void => {
+          this.content.leftRing = ring;
+          this.content.ringSeq = Math.max(ring, this.content.ringSeq);
+        };
+        write("goodbye", land, done);
       },
       writeRingSeq: (seq, done) => {
         const land = (): void => {

@@ -44,6 +44,8 @@ export class SimulatedWitness {
   readonly #model: WitnessConfig["model"];
   /** When an answer last came to each host. */
   readonly answeredAtMs: [number, number] = [0, 0];
+  /** True for a host whose own last write said that it runs alone. */
+  readonly wasSole: [boolean, boolean] = [false, false];
   /** Transactions that changed something: etcd keeps each of them. */
   revision = 0;
   /** When it has last lost records, in whatever way. */
@@ -129,7 +131,10 @@ export class SimulatedWitness {
       return wanted === undefined || canonicalJson(wanted) === canonicalJson(found);
     });
     const next = { own: write.own ?? own, peer: write.peer ?? peer };
-    if (isAsExpected && write.own !== undefined) this.revision += 1;
+    if (isAsExpected && write.own !== undefined) {
+      this.revision += 1;
+      this.wasSole[from] = write.own.right === "sole";
+    }
     if (isAsExpected) this.#records = from === 0 ? [next.own, next.peer] : [next.peer, next.own];
     const [ownNow, peerNow] = this.#seenFrom(from);
     const records = { own: ownNow, peer: peerNow };

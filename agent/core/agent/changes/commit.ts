@@ -48,6 +48,7 @@ import { answer, answerEach } from "../updates/answer.ts";
 import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
+import { warnOfLoneMaintenance } from "./lone-maintenance.ts";
 import { AGAIN_REQUEST_ID, giveWay, keepOverridden, withUnshared } from "./unshared-changes.ts";
 import { warnOfWeakOptions } from "./weak-options.ts";
 
@@ -155,6 +156,7 @@ function beginCommit(state: AgentState, commit: Commit, now: Instant): AgentStep
   // where the configuration is saved.
   const { id: writeId, taken } = takeId(state);
   const unshared = withUnshared(state, commit, cib);
+  const unmanaged = state.witness === null ? [] : [...listUnmanaged({ ...state, cib }, now)];
   const openCommit = {
     commit,
     writeId,
@@ -164,9 +166,10 @@ function beginCommit(state: AgentState, commit: Commit, now: Instant): AgentStep
       ...result.notes,
       ...warnOfUnusedEntries(state, cib),
       ...warnOfWeakOptions(state, cib, now),
+      ...warnOfLoneMaintenance(state, unmanaged),
     ],
     unshared,
-    ...(state.witness && { unmanaged: [...listUnmanaged({ ...state, cib }, now)] }),
+    ...(state.witness && { unmanaged }),
     isWrittenHere: false,
   };
   return perform({ ...taken, openCommit }, { kind: "writeCib", writeId, cib, notes: cibNotes });

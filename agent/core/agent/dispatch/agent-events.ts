@@ -61,7 +61,7 @@ import { acceptAttributes, acceptHistory, forget, forgetGone } from "../operatio
 import { noteActionEnd, operationsAfterRing } from "../operations/local-operations.ts";
 import { acceptLetGo } from "../operations/released-addresses.ts";
 import { retryFailed } from "../operations/retry-failed.ts";
-import { beginStopping } from "../operations/stopping.ts";
+import { acceptLeftRingWritten, beginStopping } from "../operations/stopping.ts";
 import { trackNotifications } from "../plan/post-notifications.ts";
 import { noteDecline } from "../plan/roll-back-moves.ts";
 import { pingAfterSlowStop, planAfterRing } from "../plan/settle-plan.ts";
@@ -93,6 +93,7 @@ import {
   pingAgain,
   takeoverAfterRing,
 } from "../takeover/peer-lost.ts";
+import { acceptMarkWritten, acceptPeerTerms } from "../takeover/peer-mark.ts";
 import { acceptOfferedProbe } from "../takeover/probe-offered.ts";
 import {
   acceptPeerWitness,
@@ -117,6 +118,7 @@ import {
 } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { forgetPeerFacts, send } from "../updates/ring-updates.ts";
+import { noteGreeted } from "../updates/takeover-updates.ts";
 import { acceptRequest, isCarriedOutHere, runTask, serve } from "./requests.ts";
 
 // Gives each event to the parts that it concerns.
@@ -142,9 +144,10 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "addressSeen":
       return acceptAddress(state, event, now);
     case "witnessAnswered":
-      return acceptWitness(state, event, now);
     case "promisesWritten":
-      return acceptPromisesWritten(state, event.problem, now);
+    case "peerMarkWritten":
+    case "leftRingWritten":
+      return acceptRecorded(state, event, now);
     case "nicChanged":
       return runOptional(noteNic(state, event, now), "watch", now, (next) =>
         withoutEffects(noteLinkChange(next, event.nic, now)),
@@ -188,12 +191,36 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
     case "requested":
       return acceptRequest(state, event, now);
     case "timePassed":
-      // These need no timer of their own: the heartbeat process causes this event every second.
-      return inTurn(state, [
-        (next) => noteWallClock(next, event.wallMs - now),
-        (next) => retryFailed(next, now),
-        (next) => repeatAnnouncements(next, now),
-      ]);
+      return passTime(state, event.wallMs, now);
+  }
+}
+
+/** These need no timer of their own: the heartbeat process causes this event every second. */
+function passTime(state: AgentState, wallMs: number, now: Instant): AgentStep {
+  return inTurn(state, [
+    (next) => noteWallClock(next, wallMs - now),
+    (next) => retryFailed(next, now),
+    (next) => repeatAnnouncements(next, now),
+  ]);
+}
+
+type Recorded = "witnessAnswered" | "promisesWritten" | "peerMarkWritten" | "leftRingWritten";
+
+/** The store or the disk has answered about a record that binds a node. */
+function acceptRecorded(
+  state: AgentState,
+  event: AgentEvent & { readonly kind: Recorded },
+  now: Instant,
+): AgentStep {
+  switch (event.kind) {
+    case "witnessAnswered":
+      return acceptWitness(state, event, now);
+    case "promisesWritten":
+      return acceptPromisesWritten(state, event.problem, now);
+    case "peerMarkWritten":
+      return acceptMarkWritten(state, event.problem, now);
+    case "leftRingWritten":
+      return acceptLeftRingWritten(state, event);
   }
 }
 
@@ -315,7 +342,11 @@ export function acceptHeartbeat(
 function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): AgentStep {
   switch (message.kind) {
     case "hello":
-      return acceptHello(acceptDrainReport(state, message.drainReport, now), message, now);
+      return acceptHello(
+        acceptDrainReport(noteGreeted(state), message.drainReport, now),
+        message,
+        now,
+      );
     case "madeApart":
       return withoutEffects(noteMadeThere(state, message.made, now));
     case "cib":
@@ -368,10 +399,6 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
       return withoutEffects(notePeerLosses(state, message.lost));
     case "watchdog":
       return withoutEffects(acceptPeerWatchdog(state, message, now));
-    case "witness":
-      return withoutEffects(acceptPeerWitness(state, message.isAnswered));
-    case "witnessPromise":
-      return acceptPromiseReport(state, message.report);
     case "partFailures":
       return withoutEffects(acceptPartFailures(state, message.failures));
     case "resetHost":
@@ -382,6 +409,19 @@ function acceptMessage(state: AgentState, message: PeerMessage, now: Instant): A
       return beginStopping(state, null, now);
     case "forget":
       return forget(state, message, now);
+    default:
+      return acceptWitnessMessage(state, message, now);
+  }
+}
+
+function acceptWitnessMessage(state: AgentState, message: PeerMessage, now: Instant): AgentStep {
+  switch (message.kind) {
+    case "witness":
+      return withoutEffects(acceptPeerWitness(state, message.isAnswered));
+    case "terms":
+      return withoutEffects(acceptPeerTerms(state, message.terms, now));
+    case "witnessPromise":
+      return acceptPromiseReport(state, message.report);
     default: // A newer release may say what this one does not understand.
       return dropEvent(state);
   }

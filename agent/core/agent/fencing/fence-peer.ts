@@ -102,7 +102,7 @@ function confirmByPerson(state: AgentState, client: string, now: Instant): Agent
   const fencing = confirmFencing(state.fencing, about);
   return inTurn({ ...state, fencing }, [
     (next) => perform(next, log("warning", "fencingEnded", { ...about, isOk: true })),
-    (next) => free(next, now),
+    (next) => free(next, true, now),
   ]);
 }
 
@@ -198,13 +198,13 @@ function take(state: AgentState, step: FencingStep, now: Instant): AgentStep {
 }
 
 function finish(state: AgentState, ended: FencingRecord, now: Instant): AgentStep {
-  return ended.method === "on" ? noteUnfenced(state, now) : free(state, now);
+  return ended.method === "on" ? noteUnfenced(state, now) : free(state, false, now);
 }
 
 /** Frees the resources of the fenced node for a takeover, unless it is back already. */
-function free(state: AgentState, now: Instant): AgentStep {
+function free(state: AgentState, isConfirmed: boolean, now: Instant): AgentStep {
   if (hasPeer(state)) return endWaiters(state, now);
-  const fenced = notePeerFenced({ ...state, isFencingDue: false }, now);
+  const fenced = notePeerFenced({ ...state, isFencingDue: false }, isConfirmed, now);
   const freed = forgetGone(forgetPeerFacts(fenced));
   const isWaitedFor =
     state.walk !== null && state.fencingWaiters.some(({ kind }) => kind === "action");

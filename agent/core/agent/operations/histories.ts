@@ -181,14 +181,24 @@ function forgetThere(
   if (hasPeer(state)) return send(state, { kind: "forget", what, resource }, now);
   if (what !== "refresh" && what !== "cleanup") return withoutEffects(state);
   const ids = targetsOf(state, resource);
-  const placed = forgetFailedTakeover(resource === null ? state : notePlaced(state, ids));
-  const history = applyForgettingAway(state.peerHistory, ids, what, resource !== null);
+  const isSaidStopped = isWordOnPeer(state, { what, resource });
+  const placed = forgetFailedTakeover(isSaidStopped ? notePlaced(state, ids) : state);
+  const history = applyForgettingAway(state.peerHistory, ids, what, isSaidStopped);
   // What leaves the history of an absent host is released by the operator's word.
   const kept = state.ownership.peer.filter(
     (one) =>
       newestRecordOf(history, one.resource) === newestRecordOf(state.peerHistory, one.resource),
   );
   return planAgain(replacePeer(placed, history, kept), "cleanup");
+}
+
+/** True when the request says that a resource is stopped on the absent peer. */
+function isWordOnPeer(
+  { witness }: AgentState,
+  { what, resource }: Pick<Wanted, "what" | "resource">,
+) {
+  // A cleanup is typed as a matter of routine, so it must not overrule a witness.
+  return resource !== null && (what === "refresh" || witness === null);
 }
 
 /** The lines that pcs prints after a cleanup: one for each resource and node. */
@@ -209,9 +219,10 @@ function cleanedNotes(state: AgentState, wanted: Wanted): readonly string[] {
 /** True when the request releases a resource that is kept for the absent peer. */
 function isKept(state: AgentState, { what, resource }: Wanted): boolean {
   const ids = targetsOf(state, resource);
+  const isWord = isWordOnPeer(state, { what, resource });
   const isMeant = ({ resource: id, lockedSinceS, wasLeftActive }: ResourceHistory): boolean => {
     const isLocked = lockedSinceS !== undefined && what === "refresh";
-    return ids.includes(id) && (isLocked || wasLeftActive === true);
+    return ids.includes(id) && (isLocked || (wasLeftActive === true && isWord));
   };
   return state.peerHistory.resources.some(isMeant);
 }

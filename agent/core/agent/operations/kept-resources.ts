@@ -7,7 +7,7 @@ import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { listAddresses } from "../queries/addresses-elsewhere.ts";
 import { findUnmanaged } from "../queries/ask-scheduler.ts";
-import { viewOf } from "../queries/effective-values.ts";
+import { cloneOf, isForEveryNode, viewOf } from "../queries/effective-values.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { perform, withoutEffects } from "../updates/effects.ts";
@@ -17,21 +17,24 @@ export function settleKept(state: AgentState, now: Instant): AgentStep {
   const { kept, cib, ring } = state;
   const isAgreed = isKnownToPeer(state);
   const isTimeDue = (kept.recheckAt ?? now + 1) <= now;
-  const isCurrent = kept.cib === cib && kept.wasAgreed === isAgreed && !isTimeDue;
-  if (ring === null || isCurrent) return withoutEffects(state);
+  const marked = state.terms.received?.stored;
+  const isCurrent = kept.cib === cib && kept.wasAgreed === isAgreed && kept.marked === marked;
+  if (ring === null || (isCurrent && !isTimeDue)) return withoutEffects(state);
   const before = kept.ids;
   // Finding unmanaged resources takes a run of the scheduler. The list cannot grow once the peer is
-  // lost, so a takeover skips that run if it was empty.
-  const mayInherit = state.witness !== null && state.unmanagedOnBoth?.length !== 0;
-  const isAsked = isAgreed || mayInherit || before.length > 0;
+  // lost, so a takeover without a witness skips that run if it was empty.
+  const isAsked = isAgreed || state.witness !== null || before.length > 0;
   const { ids: unmanaged, recheckAt } = isAsked
     ? findUnmanaged(state, now)
     : { ids: [], recheckAt: null };
   const unmanagedOnBoth = state.witness && listOnBoth(state, unmanaged);
-  const ids = unmanaged.filter(
-    (id) => isAgreed || before.includes(id) || unmanagedOnBoth?.includes(id),
-  );
-  const settled = { ...state, unmanagedOnBoth, kept: { cib, wasAgreed: isAgreed, recheckAt, ids } };
+  const ids = unmanagedOnBoth ?? unmanaged.filter((id) => isAgreed || before.includes(id));
+  const withWitness = state.witness && { unmanaged, marked };
+  const settled = {
+    ...state,
+    unmanagedOnBoth,
+    kept: { cib, wasAgreed: isAgreed, recheckAt, ids, ...withWitness },
+  };
   if (ids.join(" ") === before.join(" ")) return withoutEffects(settled);
   const ips = listAddresses(viewOf(state, now))
     .filter(({ id }) => ids.includes(id))
@@ -39,9 +42,17 @@ export function settleKept(state: AgentState, now: Instant): AgentStep {
   return perform(settled, { kind: "keepAddresses", ips });
 }
 
-/** A goodbye does not count here: it binds the peer only until this agent is restarted. */
+/** Lists those that the peer's disk keeps it from starting. Up to 0.5.0 it does not say which. */
 function listOnBoth(state: AgentState, unmanaged: readonly ResourceId[]): readonly ResourceId[] {
-  if (hasPeer(state) && isMeetingOver(state)) return unmanaged;
+  const { cib, meeting, terms } = state;
+  if (hasPeer(state) && isMeetingOver(state)) {
+    if (meeting.peerHello?.reportsTerms !== true) return unmanaged;
+    const marked = terms.received?.stored.ids;
+    const runsOnBoth = (id: ResourceId) =>
+      isForEveryNode(cib, id) && !cloneOf(cib, id)?.isPromotable;
+    if (marked !== undefined)
+      return unmanaged.filter((id) => marked.includes(id) || runsOnBoth(id));
+  }
   // The first agent since the boot has only its disk to go by.
   const before = state.unmanagedOnBoth ?? (state.unshared.length === 0 ? unmanaged : []);
   return before.filter((id) => unmanaged.includes(id));

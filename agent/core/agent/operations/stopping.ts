@@ -12,9 +12,11 @@ import type {
 } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
+import { findUnlimited } from "../../witness/index.ts";
 import { listActiveIds, sortLeft } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
-import { isStartDoubtful } from "../queries/fencing-due.ts";
+import { findLeftRing, isStartDoubtful } from "../queries/fencing-due.ts";
+import { listUnmarked } from "../queries/left-at-loss.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
@@ -28,6 +30,9 @@ import { changeHistory, probeUnknown, setAttributes, shareAttributes } from "./l
 //                                  (what is not managed stays, and the peer is told so first)
 //      ▲                  └─a resource that cannot be stopped: refused─┐
 //      └───────────────────────────────────────────────────────────────┘
+
+/** Longest wait for a disk. The pings of the heartbeat process wake this agent to end it. */
+const RECORD_WAIT_MS = 5000;
 
 /**
  * Begins to stop this node; a second request joins the first. The attributes make the scheduler
@@ -65,7 +70,10 @@ function leaveIfEmpty(state: AgentState, now: Instant): AgentStep {
   const states = describePresent(schedulerInput(state, now));
   // A resource that could not be stopped is left alone like an unmanaged one, and still runs.
   const blocked = mine.find((id) => find(states, id)?.isBlocked === true);
-  if (blocked !== undefined) return refuse(state, blocked, now);
+  if (blocked !== undefined) {
+    const remedy = `fix it and run "lbctl resource cleanup ${blocked}"`;
+    return refuse(state, `resource "${blocked}" could not be stopped; ${remedy}`, now);
+  }
   const { name } = state.identity.local;
   const managed = mine.filter((id) => isManagedOn(find(states, id), name));
   if (managed.length === 0) return leaveBehind(state, mine, now);
@@ -86,6 +94,8 @@ function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: I
     ({ order }) => isProbe(order) && unmanaged.includes(order.resource),
   );
   if (isProbing || state.drains.draining.length > 0) return withoutEffects(state);
+  const unbound = listUnbound(state);
+  if (unbound.length > 0) return awaitRecord(state, unbound, now);
   const untold = state.localHistory.resources.filter(
     ({ resource, wasLeftActive }) => unmanaged.includes(resource) && wasLeftActive !== true,
   );
@@ -100,6 +110,30 @@ function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: I
           changeHistory(next, resource, markLeftActive, now),
     ),
   ]);
+}
+
+/** Lists the unmanaged resources that the peer could start once this node has stopped. */
+function listUnbound(state: AgentState): readonly ResourceId[] {
+  const { witness } = state;
+  if (witness === null || hasPeer(state) || findUnlimited(witness) === null) {
+    return listUnmarked(state);
+  }
+  const isAboutToBind = witness.trouble === null && witness.records?.own?.canExpire === true;
+  return isAboutToBind ? listUnmarked(state) : [];
+}
+
+/** The peer's disk or the store usually binds the peer within moments. */
+function awaitRecord(state: AgentState, unbound: readonly ResourceId[], now: Instant): AgentStep {
+  const { stopping, witness, identity } = state;
+  if (stopping === null || witness === null) return withoutEffects(state);
+  const waitMs = witness.times.passesStartedMs + RECORD_WAIT_MS;
+  if (now < stopping.beganAt + waitMs) return withoutEffects(state);
+  if (hasPeer(state)) {
+    const peer = identity.peer.name;
+    const why = `${peer} could not store that ${unbound.join(", ")} stays here unmanaged`;
+    return refuse(state, `${why}; repair the disk of ${peer}`, now);
+  }
+  return dropResources({ ...state, stopping: { ...stopping, givenUp: unbound } }, unbound, now);
 }
 
 function isBusy(state: AgentState): boolean {
@@ -120,16 +154,52 @@ function isPeerDeaf({ channel }: AgentState): boolean {
   return channel !== null && isUnheard(channel);
 }
 
-export function leave(state: AgentState, now: Instant): AgentStep {
-  const { stayed } = sortLeft(state);
-  const notes = stayed === "" ? [] : [`Left running, because it is not managed: ${stayed}`];
+/** With etcd, a goodbye frees the peer from its lease. So it has to be on the disk first. */
+function leave(state: AgentState, now: Instant): AgentStep {
+  const { stopping } = state;
+  if (stopping === null) return withoutEffects(state);
+  const ring = findLeftRing(state);
+  const { note } = stopping;
+  if (ring !== null && note?.ring !== ring) {
+    const noting = { ...stopping, note: { ring, askedAt: now, is: "open" } } as const;
+    return perform({ ...state, stopping: noting }, { kind: "writeLeftRing", ring });
+  }
+  const isOpen = ring !== null && note?.is === "open" && now < note.askedAt + RECORD_WAIT_MS;
+  if (isOpen) return withoutEffects(state);
+  // With fencing, a node that starts alone takes nothing over by the witness in any case.
+  const isUnbound =
+    ring !== null && note?.is !== "stored" && state.markOnDisk.sure.fencing === "off";
   return inTurn(state, [
-    (next) => answerAll(next, { kind: "done", notes }, now),
-    (next) => sayGoodbye(next, now),
+    (next) => answerAll(next, { kind: "done", notes: listNotes(next, isUnbound) }, now),
+    (next) => sayGoodbye(next, isUnbound, now),
   ]);
 }
 
-function sayGoodbye(state: AgentState, now: Instant): AgentStep {
+/** The write of the goodbye has ended. */
+export function acceptLeftRingWritten(
+  state: AgentState,
+  { ring, problem }: { readonly ring: number; readonly problem: string | null },
+): AgentStep {
+  const { stopping } = state;
+  if (stopping?.note?.ring !== ring) return withoutEffects(state);
+  const note = { ...stopping.note, is: problem === null ? "stored" : "failed" } as const;
+  return withoutEffects({ ...state, stopping: { ...stopping, note } });
+}
+
+function listNotes(state: AgentState, isUnbound: boolean): readonly string[] {
+  const { stayed } = sortLeft(state);
+  const peer = state.identity.peer.name;
+  const givenUp = state.stopping?.givenUp?.join(", ");
+  return [
+    stayed !== "" && `Left running, because it is not managed: ${stayed}`,
+    givenUp !== undefined &&
+      `Stopped, because ${peer} does not know that it is unmanaged: ${givenUp}`,
+    isUnbound &&
+      `Warning: the disk did not record this stop, so ${peer} needs the witness to serve`,
+  ].filter((note) => note !== false);
+}
+
+function sayGoodbye(state: AgentState, isUnbound: boolean, now: Instant): AgentStep {
   const { stopping } = state;
   if (stopping === null) return withoutEffects(state);
   const tookMs = now - stopping.beganAt;
@@ -141,18 +211,15 @@ function sayGoodbye(state: AgentState, now: Instant): AgentStep {
     ...(stopped === "" ? {} : { stopped }),
     ...(stayed === "" ? {} : { stayed }),
   });
-  return perform(left, line, { kind: "leave" }, { kind: "exit" });
+  return perform(left, line, { kind: "leave", ...(isUnbound && { isUnbound }) }, { kind: "exit" });
 }
 
 /**
  * A node that cannot let go of a resource stays: a goodbye would free the peer to start it.
  * Resources that have already stopped are not locked to it, and may run anywhere.
  */
-function refuse(state: AgentState, blocked: ResourceId, now: Instant): AgentStep {
-  const { name } = state.identity.local;
-  const text =
-    `node ${name} keeps running: resource "${blocked}" could not be stopped; ` +
-    `fix it and run "lbctl resource cleanup ${blocked}", then stop the node again`;
+function refuse(state: AgentState, why: string, now: Instant): AgentStep {
+  const text = `node ${state.identity.local.name} keeps running: ${why}, then stop the node again`;
   const unmarked = setAttributes(state, { standby: "", shutdown: "" });
   const kept = state.localHistory.resources.filter(
     ({ lockedSinceS, wasLeftActive }) => lockedSinceS !== undefined || wasLeftActive === true,

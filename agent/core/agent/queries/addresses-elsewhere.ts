@@ -19,7 +19,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, newestRecord } from "./active.ts";
 import { cloneOf, metaOf, viewOf } from "./effective-values.ts";
 import { listPathResources, traitsIn } from "./network-paths.ts";
-import { isHeld, isReleased, listUnreleasedIds } from "./ownership.ts";
+import { isHeld, isReleased, listOnlyMarked, listUnreleasedIds } from "./ownership.ts";
 import { hasPeer, isMeetingOver } from "./ring-members.ts";
 
 /** The resources that are an address, with the parameters that they have on one node. */
@@ -129,7 +129,7 @@ export function withoutDoubted(state: AgentState, cib: Cib): Cib {
   const isDoubted = (id: ResourceId): boolean =>
     isPeerHeld && hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id);
   const node = state.identity.local.name;
-  const ids = new Set([...listAddressIds(cib).filter(isDoubted), ...state.unplaced]);
+  const ids = new Set([...listAddressIds(cib).filter(isDoubted), ...listOnlyMarked(state)]);
   const away = [...ids].map((id) => banDoubted(cib, id, node));
   return away.length === 0 ? cib : { ...cib, constraints: [...cib.constraints, ...away] };
 }

@@ -13,6 +13,7 @@ import { type CloneFacts, cloneOf } from "./effective-values.ts";
 import {
   awaitsFencing,
   hasArbiter,
+  isFencingOffAlone,
   isPeerUnseen,
   usesWatchdog,
   witnessInForce,
@@ -42,6 +43,7 @@ export function decideClaim(state: AgentState, now: Instant): boolean {
  */
 function isTakeoverBarred(state: AgentState, now: Instant): boolean {
   if (awaitsFencing(state, now)) return isPeerUnseen(state);
+  if (isFencingOffAlone(state)) return true;
   const witness = witnessInForce(state);
   return witness?.keepsRecords === true && witness.trouble !== null;
 }

@@ -5,6 +5,7 @@ import { listDevices } from "../../fencing/index.ts";
 import {
   type Cib,
   HELD_FOR_AGENT_MAX_MS,
+  type PeerMark,
   type ProbeAnswer,
   type ProbeTarget,
   readProperty,
@@ -80,7 +81,7 @@ export function hasWitnessDecided(state: AgentState, now: Instant): boolean {
 
 function hasWonHere(state: AgentState, now: Instant): boolean {
   const witness = witnessInForce(state);
-  if (witness === null || !state.isPeerBound) return false;
+  if (witness === null || !state.isPeerBound || !isFencingBacked(state)) return false;
   return (witness.separation?.won ?? null) !== null && mayKeep(witness, now);
 }
 
@@ -190,7 +191,32 @@ export function weighAnswers(
 /** The witness, if its consent counts; null: there is none, or fencing decides alone. */
 export function witnessInForce(state: AgentState): Witness | null {
   if (!mustFencePeer(state)) return state.witness;
-  return isFencingBacked(state) && state.arbitration.offSince === null ? state.witness : null;
+  const relied = reliedFencing(state);
+  if (relied === "off") return state.witness;
+  const isNeeded = relied === "backed" || isFencingBacked(state);
+  return isNeeded && state.arbitration.offSince === null ? state.witness : null;
+}
+
+/** The part of fencing beside etcd, by this node's configuration. */
+export function fencingOf(state: AgentState): PeerMark["fencing"] {
+  if (state.witness?.keepsRecords !== true || !hasFencing(state.cib)) return "off";
+  return isFencingBacked(state) ? "backed" : "alone";
+}
+
+/** The same as the peer has stored it: a change that only this node knows frees it from nothing. */
+export function reliedFencing(state: AgentState): PeerMark["fencing"] {
+  if (state.witness?.keepsRecords !== true) return "alone";
+  return state.terms.received?.stored.fencing ?? state.peerMark.fencing;
+}
+
+/**
+ * True when fencing was switched off without the peer, which may serve by it without a lease. Only
+ * a peer that has to fence first, and was seen by this agent, has surely not done so.
+ */
+export function isFencingOffAlone(state: AgentState): boolean {
+  const { peerMark, witness, isPeerBound, cib } = state;
+  if (peerMark.fencing === "off" || isPeerBound || hasPeer(state) || hasFencing(cib)) return false;
+  return witness !== null && witness.records?.peer?.by !== witness.node && !state.wasUnblocked;
 }
 
 /** The ring in which a goodbye leaves the peer to run without the witness; null: it does not. */

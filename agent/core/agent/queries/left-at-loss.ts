@@ -9,24 +9,26 @@ import { markLeftActive } from "../../history/index.ts";
 import type { NodeHistory, ResourceId } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { listUnmanaged } from "./ask-scheduler.ts";
-import { findPrimitive } from "./effective-values.ts";
-import { listActiveExclusive, listUnreleasedIds } from "./ownership.ts";
+import { witnessInForce } from "./fencing-due.ts";
+import { listLeased, listUnreleasedIds } from "./ownership.ts";
 
 /** Lists the resources that this node keeps even without the witness's consent. */
 export function listLeftHere(state: AgentState, now: Instant): ReadonlySet<ResourceId> {
   return state.witness === null ? listUnmanaged(state, now) : new Set(state.unmanagedOnBoth);
 }
 
-/** Lists what the peer keeps by an earlier meeting, unless it is active here or was deleted. */
-export function listLeftUnseen(state: AgentState): readonly ResourceId[] {
-  return state.leftOnPeer.filter(
-    (id) => findPrimitive(state.cib, id) !== null && !listActiveExclusive(state).includes(id),
+/** Lists the unmanaged resources here that still need the witness: the peer has not stored them. */
+export function listUnmarked(state: AgentState): readonly ResourceId[] {
+  const { unmanaged = [] } = state.kept;
+  if (unmanaged.length === 0 || witnessInForce(state) === null) return [];
+  return listLeased(state, "local").filter(
+    (id) => unmanaged.includes(id) && !state.unmanagedOnBoth?.includes(id),
   );
 }
 
-/** The peer's history, in which such resources count as left active there. */
+/** The peer's history, in which the marked resources count as left active there. */
 export function markLeftThere(state: AgentState): NodeHistory {
   return listUnreleasedIds(state, "peer")
-    .filter((id) => state.unmanagedAtLoss?.has(id))
+    .filter((id) => state.peerMark.ids.includes(id))
     .reduce((history, id) => markLeftActive(history, id), state.peerHistory);
 }

@@ -132,11 +132,31 @@ export function listPromotedHere({ localHistory }: AgentState): readonly Resourc
   return localHistory.resources.filter(isPromoted).map(({ resource }) => resource);
 }
 
-/** Lists what may be active here and must not be active on the other node as well. */
-export function listActiveExclusive(state: AgentState): readonly ResourceId[] {
-  return listUnreleased(state, "local")
+/** Lists what may be active on a host and must not be active on the other one as well. */
+export function listActiveExclusive(
+  state: AgentState,
+  host: Host = "local",
+): readonly ResourceId[] {
+  return listUnreleased(state, host)
     .filter((one) => isExclusive(state.cib, one) || !isForEveryNode(state.cib, one.resource))
     .map(({ resource }) => resource);
+}
+
+/** Lists what needs a witness's consent on a host. A fence device does not. */
+export function listLeased(state: AgentState, host: Host): readonly ResourceId[] {
+  const { resources } = historyOf(state, host === "local");
+  const devices = resources.filter((entry) => isFenceDevice(state.cib, entry));
+  return listActiveExclusive(state, host).filter((id) =>
+    devices.every((one) => one.resource !== id),
+  );
+}
+
+/** Lists what the absent peer may hold by its mark, although its record does not show that. */
+export function listOnlyMarked(state: AgentState): readonly ResourceId[] {
+  const { ids } = state.peerMark;
+  if (ids.length === 0 || state.ring?.hasPeer === true) return [];
+  const shown = listUnreleasedIds(state, "peer");
+  return ids.filter((id) => findPrimitive(state.cib, id) !== null && !shown.includes(id));
 }
 
 /** True for a host that may run anything that the other one must not run as well. */

@@ -1,4 +1,4 @@
-/** Whether the standby's promise may end by itself once the witness is back (decision 0028). */
+/** Whether a promise, or the record `sole`, may end by itself (decision 0028). */
 import { findServer, type Instant } from "../../../../base/index.ts";
 import { isAddressAgent, type Primitive, readProperty } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
@@ -16,14 +16,20 @@ export function promiseTimeoutMs(state: AgentState, now: Instant): number | null
   const timeoutMs = readProperty(cib.properties, "witness-promise-timeout");
   if (timeoutMs === 0 || isStonithEnabled(cib)) return null;
   const traitsOf = traitsIn(state, now);
-  const moving = listPrimitivesFor(viewOf(state, now)).filter(({ id, agent }) => {
-    const runsOnBoth = isForEveryNode(cib, id) && cloneOf(cib, id)?.isPromotable === false;
-    const isDisabled = metaOf(state, id, now)["target-role"] === "Stopped";
-    return !runsOnBoth && !isDisabled && agent.standard !== "stonith";
-  });
+  const moving = listMoving(state, now);
   const isOnSegment = (one: Primitive) => isAddressAgent(one.agent) && traitsOf(one).isArpEvidence;
   const isServer = ({ id, agent }: Primitive) =>
     findServer(agent.type) !== null && cloneOf(cib, id)?.isPromotable !== true;
   const isStateless = moving.every((one) => isOnSegment(one) || isServer(one));
   return isStateless && moving.some(isOnSegment) ? timeoutMs : null;
+}
+
+/** Lists the resources that a takeover may have to start. */
+export function listMoving(state: AgentState, now: Instant): readonly Primitive[] {
+  const { cib } = state;
+  return listPrimitivesFor(viewOf(state, now)).filter(({ id, agent }) => {
+    const runsOnBoth = isForEveryNode(cib, id) && cloneOf(cib, id)?.isPromotable === false;
+    const isDisabled = metaOf(state, id, now)["target-role"] === "Stopped";
+    return !runsOnBoth && !isDisabled && agent.standard !== "stonith";
+  });
 }

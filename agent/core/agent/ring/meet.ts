@@ -75,6 +75,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     takesBursts: true,
     takesBatches: true,
     backsFencing: true,
+    reportsTerms: true,
     stepsAside: true,
     rollsBackMoves: true,
     drainReport: packDrainReport(state, now),

@@ -7,6 +7,7 @@ import type {
   ClusterConfig,
   ClusterNode,
   NodeName,
+  PeerMark,
   ResourceId,
   SetAsideCopy,
   StoredPromises,
@@ -48,8 +49,8 @@ export interface AgentStart {
   readonly wasUnblocked?: boolean;
   /** The `unmanagedOnBoth` of the previous agent since the boot; null or absent: unknown. */
   readonly unmanagedOnBoth?: readonly ResourceId[] | null;
-  /** The stored `leftOnPeer`; absent: none. */
-  readonly leftOnPeer?: readonly ResourceId[];
+  /** Absent: none is stored. */
+  readonly peerMark?: PeerMark;
   /** The last `findLeftRing` of an agent on this host; null or absent: there was none. */
   readonly leftRing?: number | null;
   /** Absent: the disk has none. */

@@ -7,6 +7,7 @@ import {
   type FailureStatus,
   type NodeHistory,
   type OperationRequest,
+  type PeerMark,
   type ResourceId,
 } from "../../model/index.ts";
 import type { Holding } from "../../replication/index.ts";
@@ -45,6 +46,14 @@ export interface Stopping {
   /** True once the goodbye was sent; `tookMs` is the time from the request until then. */
   readonly hasLeft: boolean;
   readonly tookMs: number;
+  /** The note of the goodbye on the disk; absent: none was needed yet. */
+  readonly note?: {
+    readonly ring: number;
+    readonly askedAt: Instant;
+    readonly is: "open" | "stored" | "failed";
+  };
+  /** Unmanaged resources that were stopped, because nothing kept the peer from starting them. */
+  readonly givenUp?: readonly ResourceId[];
 }
 
 /**
@@ -56,6 +65,9 @@ export interface KeptResources {
   /** A rule on dates may change the list then; null or absent: none does. */
   readonly recheckAt?: Instant | null;
   readonly ids: readonly ResourceId[];
+  /** With a witness: all that is unmanaged, and the peer's mark of this node that was applied. */
+  readonly unmanaged?: readonly ResourceId[];
+  readonly marked?: PeerMark | undefined;
 }
 
 /** A series of failures that keep one resource off this node, and of attempts to end it. */
@@ -94,7 +106,7 @@ export interface OperationsPart {
   /** True while this node drops resources that it must not have. */
   readonly isDropping: boolean;
   readonly kept: KeptResources;
-  /** Resources that the peer also knows to be unmanaged; null: no witness, or not known yet. */
+  /** Unmanaged resources that the peer has marked as such; null: no witness, or not known yet. */
   readonly unmanagedOnBoth: readonly ResourceId[] | null;
   /** Addresses that this node has released by itself, and has not held since. */
   readonly letGo: readonly string[];

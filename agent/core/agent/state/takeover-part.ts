@@ -4,12 +4,16 @@ import type { Instant } from "../../../../base/index.ts";
 import { type Arbitration, initialArbitration } from "../../arbitration/index.ts";
 import type {
   Cib,
+  Grant,
   KeepingTerms,
   LeftToOthers,
   OwnersView,
+  PeerMark,
   ResourceId,
+  RingId,
   ServiceCause,
 } from "../../model/index.ts";
+import type { PeerTerms } from "../../replication/index.ts";
 import { initialWitness, overrule, type Witness, witnessTimes } from "../../witness/index.ts";
 import type { AgentStart, Identity } from "./identity.ts";
 
@@ -24,10 +28,8 @@ export interface TakeoverPart {
   readonly answersPings: boolean;
   /** The epoch of the configuration at that ping; null: another one is due. */
   readonly pingedAtEpoch: number | null;
-  /** The end of all leases that the heartbeat process was given; null: they have no end. */
-  readonly leasesEndAt: Instant | null;
-  /** That end is only the grace period of a new agent. */
-  readonly areLeasesOnGrace: boolean;
+  /** What the guard was told of its right; null: nothing yet. */
+  readonly toldGrant: ToldGrant | null;
   /**
    * True when something would run here without the peer; computed when its addresses fell silent.
    */
@@ -39,13 +41,10 @@ export interface TakeoverPart {
    * is held.
    */
   readonly ownAtLoss: LeftToOthers;
-  /** What was unmanaged then; without a witness only addresses. Null: no such ring has ended. */
-  readonly unmanagedAtLoss: ReadonlySet<ResourceId> | null;
-  /** With a witness: what the peer held unmanaged when the nodes last had one configuration. */
-  readonly leftOnPeer: readonly ResourceId[];
-  readonly leftOnPeerOnDisk: readonly ResourceId[];
-  /** What the absent peer may hold unmanaged, although this agent has no history of that. */
-  readonly unplaced: readonly ResourceId[];
+  /** The mark beside the ownership record. Without a witness it is set only at a loss. */
+  readonly peerMark: PeerMark;
+  readonly markOnDisk: MarkOnDisk;
+  readonly terms: Terms;
   /** The takeover that is worked out beforehand: when that is due, and whether one stands. */
   readonly prepared: { readonly dueAt: Instant | null; readonly isTold: boolean };
   /** What the guard was told last. */
@@ -87,6 +86,35 @@ export interface TakeoverPart {
   readonly wasQuorate: boolean;
 }
 
+/** A grant, with its end on this agent's clock and the ring in which it was told. */
+export interface ToldGrant extends Omit<Grant, "forMs"> {
+  readonly endsAt: Instant | null;
+  readonly ring: RingId;
+}
+
+interface MarkOnDisk {
+  /** The mark of the last write. */
+  readonly wanted: PeerMark;
+  /** What a crash at this moment would leave at least. The peer may rely on nothing more. */
+  readonly sure: PeerMark;
+  readonly openWrites: number;
+  /** Null: the last write has not failed. */
+  readonly retryAt: Instant | null;
+}
+
+/** The last reports in the last ring of two; null: there was none, as with a peer up to 0.5.0. */
+interface Terms {
+  readonly sent: PeerTerms | null;
+  readonly sentFor: Cib["version"] | null;
+  readonly received: PeerTerms | null;
+  readonly receivedAt: Instant;
+}
+
+/** The terms at the beginning of a ring. */
+export const NO_TERMS: Terms = { sent: null, sentFor: null, received: null, receivedAt: 0 };
+
+const NO_MARK: PeerMark = { ids: [], fencing: "off" };
+
 interface OfferAnswer {
   /** Null: it is worked out again at each step. */
   readonly validUntil: Instant | null;
@@ -114,8 +142,9 @@ interface Withheld {
 
 /** A peer that was fenced is not waited for or fenced again, but its addresses are still probed. */
 export function initialTakeover(identity: Identity, now: Instant, start: AgentStart): TakeoverPart {
-  const { isPeerFenced = false, wasUnblocked = false, leftOnPeer = [] } = start;
+  const { isPeerFenced = false, wasUnblocked = false } = start;
   const witness = witnessOf(identity, start, now);
+  const stored = (witness && start.peerMark) ?? NO_MARK;
   const arbitration = initialArbitration(identity.config.tokenTimeoutMs, now);
   return {
     arbitration: { ...arbitration, offSince: isPeerFenced ? now : null },
@@ -123,15 +152,13 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     isPeerBound: false,
     answersPings: false,
     pingedAtEpoch: null,
-    leasesEndAt: null,
-    areLeasesOnGrace: false,
+    toldGrant: null,
     wouldTakeOver: false,
     isAddressStranded: false,
     ownAtLoss: NOTHING_OWN,
-    unmanagedAtLoss: null,
-    leftOnPeer: witness === null ? [] : leftOnPeer,
-    leftOnPeerOnDisk: leftOnPeer,
-    unplaced: [],
+    peerMark: stored,
+    markOnDisk: { wanted: stored, sure: stored, openWrites: 0, retryAt: null },
+    terms: NO_TERMS,
     prepared: { dueAt: null, isTold: false },
     ownersView: { agreedIn: null, handed: [], tookOver: false },
     keepingTerms: null,

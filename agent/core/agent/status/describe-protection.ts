@@ -31,6 +31,7 @@ import { propertiesOf } from "../queries/effective-values.ts";
 import {
   askedWaitMs,
   isFencingBacked,
+  isFencingOffAlone,
   isStonithEnabled,
   lacksDevice,
   mayPeerStillRun,
@@ -43,6 +44,7 @@ import {
 } from "../queries/fencing-due.ts";
 import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
 import { hasOtherFiles, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import { usesShortWait } from "../queries/short-wait.ts";
 import { listUnfenceable, type Unfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -68,7 +70,7 @@ export function describeWitness(state: AgentState): WitnessStatus | null {
     peerRight: witness.keepsRecords ? rightOf(records?.peer) : "",
     leaseMs: times.leaseMs,
     holdMs: times.holdMs,
-    takeoverMaxMs: takeoverMaxMs(tokenTimeoutMs),
+    takeoverMaxMs: usesShortWait(state) ? times.passesShortMs : takeoverMaxMs(tokenTimeoutMs),
   };
 }
 
@@ -85,7 +87,7 @@ export function witnessCoverage(state: AgentState) {
     deviceMs: FENCING_FIRST_MS + times.apartMs,
   };
   return {
-    takeoverMaxMs: takeoverMaxMs(tokenTimeoutMs),
+    takeoverMaxMs: usesShortWait(state) ? times.passesShortMs : takeoverMaxMs(tokenTimeoutMs),
     startsAfterMs,
     keepsRecords,
     isSilent: trouble !== null,
@@ -121,6 +123,10 @@ export function explainWitnessHold(state: AgentState, now: Instant): TakeoverHol
   const { arbitration } = state;
   const witness = witnessInForce(state);
   if (witness === null || mayTakeOver(witness, now) || !isPeerSilent(arbitration, now)) return null;
+  if (isFencingOffAlone(state)) {
+    const reason = `fencing was switched off without ${witness.peer}, which may still serve`;
+    return { kind: "fencingOffAlone", reason, advice: explainConfirming(state) };
+  }
   return { ...explainRight(witness, now), advice: explainConfirming(state) };
 }
 
@@ -138,7 +144,13 @@ function explainRight(witness: Witness, now: Instant): TakeoverHold {
   if (trouble !== null) return hold("witnessSilent", `does not answer (${trouble.problem})`);
   if (records === null) return hold("witnessUnheard", "has not answered yet");
   if (records.peer === null) return hold("noRecord", `has no record of ${peer}`);
-  if (records.peer.right === "sole") return hold("peerAlone", `says that ${peer} carries on alone`);
+  if (records.peer.right === "sole") {
+    const endsAt = records.peer.canExpire ? promiseEndsAt(witness) : null;
+    if (endsAt === null) return hold("peerAlone", `says that ${peer} carries on alone`);
+    const leftSec = Math.max(1, Math.ceil((endsAt - now) / 1000));
+    const words = `says that ${peer} ran alone, so it has to stay silent for ${leftSec} s more`;
+    return hold("promiseEnding", words);
+  }
   if (hasMissedGoodbye(witness)) {
     return hold("peerAlone", `has heard nothing of ${peer} since this node was stopped`);
   }

@@ -26,6 +26,7 @@ import {
   usesWatchdog,
   wantsWatchdog,
 } from "../queries/fencing-due.ts";
+import { listOnlyMarked } from "../queries/ownership.ts";
 import {
   countVotes,
   explainUnsteadyPeer,
@@ -203,14 +204,15 @@ function explainProspect({ identity, arbitration }: AgentState, hold: TakeoverHo
 }
 
 /** Unmanaged resources that are, or may be, active on the peer that is away. */
-function explainLeft({ peerHistory, unplaced, identity }: AgentState): readonly Finding[] {
+function explainLeft(state: AgentState): readonly Finding[] {
+  const { peerHistory, peerMark, identity } = state;
   const peer = identity.peer.name;
   const left = peerHistory.resources.filter(({ wasLeftActive }) => wasLeftActive === true);
-  const explain = (resource: string, state: string, why: string): Finding =>
+  const explain = (resource: string, is: string, why: string): Finding =>
     findingOf("left-active", {
       node: peer,
       resource,
-      summary: `${state} on ${peer}: ${resource}`,
+      summary: `${is} on ${peer}: ${resource}`,
       text: inSentences(
         `${resource} ${why}`,
         `It starts nowhere else until ${peer} is back`,
@@ -218,10 +220,12 @@ function explainLeft({ peerHistory, unplaced, identity }: AgentState): readonly 
       ),
     });
   const known = `was left active on ${peer}, unmanaged`;
-  const possible = `has been unmanaged, and may be active on ${peer}`;
+  const possible = peerMark.isDamaged
+    ? `may be active on ${peer}: this node's file left-on-peer.json was damaged`
+    : `has been unmanaged, and may be active on ${peer}`;
   return [
     ...left.map(({ resource }) => explain(resource, "left active", known)),
-    ...unplaced.map((resource) => explain(resource, "may be active", possible)),
+    ...listOnlyMarked(state).map((resource) => explain(resource, "may be active", possible)),
   ];
 }
 

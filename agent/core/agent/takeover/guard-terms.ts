@@ -1,14 +1,12 @@
 /** Tells the guard in advance on which terms it may keep and restore addresses without an agent. */
 
 import { canonicalAddress, type Instant, isSameContent } from "../../../../base/index.ts";
-import type { Keeping, KeepingTerms, Primitive } from "../../model/index.ts";
-import { keepsUntil, reliesOnPromise } from "../../witness/index.ts";
+import type { KeepingTerms, Primitive } from "../../model/index.ts";
 import { listAddresses } from "../queries/addresses-elsewhere.ts";
 import { cloneOf, viewOf } from "../queries/effective-values.ts";
-import { isPeerFenced, usesWatchdog, witnessInForce } from "../queries/fencing-due.ts";
+import { isPeerFenced, usesWatchdog } from "../queries/fencing-due.ts";
 import { traitsIn } from "../queries/network-paths.ts";
 import { listUnreleased } from "../queries/ownership.ts";
-import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { perform, withoutEffects } from "../updates/effects.ts";
 
@@ -17,7 +15,7 @@ export function settleTerms(state: AgentState, now: Instant): AgentStep {
   const { ring, cib, offer, keepingTerms: told } = state;
   if (ring === null) return withoutEffects(state);
   const facts = {
-    keeping: decideKeeping(state),
+    mayKeep: state.stopping === null && !usesWatchdog(state),
     unconfirmed: listUnconfirmed(state),
     isPeerFenced: isPeerFenced(state),
     isTakeoverDeclined: offer !== null && offer.refusal !== null,
@@ -25,7 +23,7 @@ export function settleTerms(state: AgentState, now: Instant): AgentStep {
   const isSameCib = told?.cibVersion === cib.version;
   const isSame =
     isSameCib &&
-    facts.keeping === told.terms.keeping &&
+    facts.mayKeep === told.terms.mayKeep &&
     facts.unconfirmed?.length === told.terms.unconfirmed?.length &&
     facts.isPeerFenced === told.terms.isPeerFenced &&
     facts.isTakeoverDeclined === told.terms.isTakeoverDeclined;
@@ -45,14 +43,6 @@ function sortAddresses(state: AgentState, now: Instant) {
     restorable: all.filter((one) => !isCloned(one) && traitsOf(one).isArpEvidence).map(addressOf),
     cloned: all.filter(isCloned).map(addressOf),
   };
-}
-
-function decideKeeping(state: AgentState): Keeping {
-  if (state.stopping !== null || usesWatchdog(state)) return "never";
-  if (state.witness === null || reliesOnPromise(state.witness)) return "always";
-  const witness = witnessInForce(state);
-  if (hasPeer(state)) return witness === null ? "always" : "whileHeard";
-  return witness === null || keepsUntil(witness) === null ? "whileApart" : "whileHeard";
 }
 
 /** The addresses that have been neither found nor ruled out since the start; it only shrinks. */

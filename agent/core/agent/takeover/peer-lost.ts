@@ -82,6 +82,7 @@ import {
   isHeld,
   isService,
   isServing,
+  listOnlyMarked,
   listPromotedHere,
   listUnreleasedIds,
 } from "../queries/ownership.ts";
@@ -93,16 +94,18 @@ import {
   isMeetingOver,
   isRingOfTwo,
 } from "../queries/ring-members.ts";
+import { usesShortWait } from "../queries/short-wait.ts";
 import { judgeStandby } from "../queries/standby-verdict.ts";
 import { hasSameWatchContext, isLinkFlapping } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";
-import { NOTHING_OWN, type Release, type TakeoverPart } from "../state/takeover-part.ts";
+import { NO_TERMS, NOTHING_OWN, type Release, type TakeoverPart } from "../state/takeover-part.ts";
 import { explainTakeoverHold } from "../status/describe-warnings.ts";
 import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
 import { notePeerSign } from "../updates/fencing-updates.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
-import { noteLeftAtLoss } from "./left-on-peer.ts";
+import { notePlaced } from "../updates/takeover-updates.ts";
+import { markAfterRelease, markAtLoss, markAtStart } from "./peer-mark.ts";
 import { overruleWitness } from "./witness-events.ts";
 
 // 1. The peer is suspected.
@@ -139,14 +142,14 @@ export function takeoverAfterRing(
   const { arbitration, witness } = state;
   if (isRingOfTwo(change)) {
     const together = witness && noteTogether(witness);
-    const forgotten = { unplaced: [], failedTakeover: null, faultAtLoss: null };
+    const forgotten = { terms: NO_TERMS, failedTakeover: null, faultAtLoss: null };
     return { arbitration: notePeerJoined(arbitration), witness: together, ...forgotten };
   }
   // An operator's word that the peer is off does not outlast a ring with that peer.
-  const own = hasPeer(state)
+  const own: Partial<TakeoverPart> = hasPeer(state)
     ? { ...noteOwn(state, now), wasUnblocked: false, isAddressStranded: false }
     : {};
-  if (change.reason === "started") return own;
+  if (change.reason === "started") return { peerMark: markAtStart(state), ...own };
   const graceMs = isFencingBacked(state) ? FENCING_FIRST_MS : 0;
   const isFree = !mayHoldUnawares(state, change, now) && isReleaseComplete(state, change);
   const hasPeerReleased = change.hasPeerReleased && isFree;
@@ -154,11 +157,18 @@ export function takeoverAfterRing(
   const hasReleased = loss.hasReleased && hasPeerReleased;
   // Until its hello, nothing shows that the peer's agent has seen this ring.
   const isUnconfirmed = hasPeer(state) && state.meeting.peerHello === null;
-  const apart = { ...change, hasPeerReleased, graceMs, isUnconfirmed };
+  const apart = {
+    ...change,
+    hasPeerReleased,
+    graceMs,
+    isUnconfirmed,
+    ...findShortWait(state, change, now),
+  };
   // The guard has left the addresses to a peer that it hears, whatever an operator has said of it.
   const isPeerOn = change.reason === "evicted" && arbitration.peerVoice !== "silent";
   return {
     ...own,
+    ...(hasPeerReleased && { peerMark: markAfterRelease(state, own.peerMark ?? state.peerMark) }),
     faultAtLoss: change.reason === "peerUnwell" ? judgeStandby(state, true).fault : null,
     // An evicted node was away for a token timeout or longer: nothing is surely its own.
     ...(change.reason === "evicted" ? { ownAtLoss: NOTHING_OWN } : {}),
@@ -169,6 +179,12 @@ export function takeoverAfterRing(
     witness: witness && noteApart(isPeerOn ? endOverruling(witness) : witness, apart, now),
     lastRelease: hasPeerReleased ? releaseOf(state, now) : null,
   };
+}
+
+/** The peer's guard counts from its last token, or from its word about the short wait. */
+function findShortWait(state: AgentState, { silentForMs }: RingChange, now: Instant) {
+  if (silentForMs === undefined || !hasPeer(state) || !usesShortWait(state)) return {};
+  return { shortSince: Math.max(now - silentForMs, state.terms.receivedAt) };
 }
 
 function keepsRecord({ peerFacts }: AgentState): boolean {
@@ -208,13 +224,8 @@ function mayServeWithoutAddress({ cib }: AgentState): boolean {
 }
 
 function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
-  // Without a witness only addresses count, and only what both nodes had agreed on.
-  const keptAddresses = () => listAddressIds(state.cib).filter((id) => state.kept.ids.includes(id));
-  const left =
-    state.witness === null
-      ? { unmanagedAtLoss: new Set(keptAddresses()) }
-      : noteLeftAtLoss(state, now);
-  return { ownAtLoss: listOwn(state), ...left, isPeerBound: findPeerBound(state) };
+  const peerMark = markAtLoss(state, now);
+  return { ownAtLoss: listOwn(state), peerMark, isPeerBound: findPeerBound(state) };
 }
 
 /** Only a meeting that is over shows that the peer has the same properties. */
@@ -324,7 +335,7 @@ export function settleQuorum(state: AgentState, now: Instant): AgentStep {
 
 /** An operator confirms that the other node is off, so this one need not wait for it. */
 export function unblockQuorum(state: AgentState): AgentState {
-  return { ...overruleWitness(state), wasUnblocked: true, unplaced: [], leftOnPeer: [] };
+  return { ...notePlaced(overruleWitness(state), listOnlyMarked(state)), wasUnblocked: true };
 }
 
 // 4. Evidence comes in. That of the witness is in witness-events.ts.

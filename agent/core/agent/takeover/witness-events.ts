@@ -2,13 +2,12 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent, noteElsewhere } from "../../arbitration/index.ts";
-import type { ResourceId, WitnessAnswer } from "../../model/index.ts";
+import type { WitnessAnswer } from "../../model/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import {
   acceptAnswer,
   endGrace,
   isPeerGone,
-  keepsUntil,
   mayKeep,
   noteAgentHung,
   noteLetGo,
@@ -19,12 +18,12 @@ import {
   witnessDeadline,
 } from "../../witness/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
-import { isFenceDevice } from "../queries/active.ts";
 import { addressesElsewhere } from "../queries/addresses-elsewhere.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
-import { isFencingFirst, witnessInForce } from "../queries/fencing-due.ts";
-import { listLeftHere } from "../queries/left-at-loss.ts";
-import { listActiveExclusive } from "../queries/ownership.ts";
+import { isFencingFirst, isFencingOffAlone, witnessInForce } from "../queries/fencing-due.ts";
+import { listLeftHere, listUnmarked } from "../queries/left-at-loss.ts";
+import { listLeased } from "../queries/ownership.ts";
+import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
 import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { NOTHING_OWN } from "../state/takeover-part.ts";
@@ -32,6 +31,7 @@ import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effe
 import { notePeerSign } from "../updates/fencing-updates.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
+import { settleGrant } from "./grant-right.ts";
 
 /** Time before the next attempt to let go of everything, in milliseconds. */
 const LET_GO_AGAIN_MS = 2000;
@@ -104,7 +104,7 @@ export function settleWitness(state: AgentState, now: Instant): AgentStep {
   return inTurn({ ...state, witness }, [
     (next) => perform(next, ...(order === null ? [] : [order])),
     (next) => letGo(next, witness, now),
-    (next) => boundLeases(next, witness, now),
+    (next) => settleGrant(next, now),
     (next) => tellPeer(next, now),
   ]);
 }
@@ -126,22 +126,6 @@ export function acceptPeerWitness(state: AgentState, isPeerAnswered: boolean): A
   return { ...state, witness: state.witness && { ...state.witness, isPeerAnswered } };
 }
 
-/** Limits the leases, so that the heartbeat process releases the addresses if this agent hangs. */
-function boundLeases(state: AgentState, witness: Witness, now: Instant): AgentStep {
-  // The limit begins with the probes of what an earlier agent left running: some of them may hang.
-  const isBound = witnessInForce(state) !== null && state.survey !== "due";
-  const leasesEndAt = isBound ? keepsUntil(witness) : null;
-  const isGrace =
-    leasesEndAt !== null && witness.separation?.how === "started" && witness.heldUntilAt === null;
-  const isTold = leasesEndAt === state.leasesEndAt && isGrace === state.areLeasesOnGrace;
-  if (isTold) return withoutEffects(state);
-  const forMs = leasesEndAt === null ? null : Math.max(0, leasesEndAt - now);
-  return perform(
-    { ...state, leasesEndAt, areLeasesOnGrace: isGrace },
-    { kind: "boundLeases", forMs, ...(isGrace && { isGrace }) },
-  );
-}
-
 /** Time at which the witness is due without an event; null: never. */
 export function settleWitnessAt(state: AgentState, now: Instant): Instant | null {
   return state.witness && witnessDeadline(state.witness, factsOf(state, now), now);
@@ -153,7 +137,7 @@ function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
   if (witnessInForce(state) === null) return withoutEffects(state);
   const isDone = separation.letGoAt !== null && now < separation.letGoAt + LET_GO_AGAIN_MS;
   if (isDone || state.isDropping || state.survey !== "done") return withoutEffects(state);
-  const active = listLeased(state);
+  const active = listLeased(state, "local");
   if (active.length === 0) return withoutEffects(state);
   // Nothing would start unmanaged resources again, and no peer takes them over.
   const left = listLeftHere(state, now);
@@ -173,17 +157,19 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
   return {
     life: state.heartbeat.incarnation,
     ringSeq: state.ring?.ring.seq ?? 0,
-    hasOwn: listLeased(state).length > 0 || isActing(state) || isAboutToTake(state, now),
+    hasOwn: listLeased(state, "local").length > 0 || isActing(state) || isAboutToTake(state, now),
     isPeerSuspected: state.arbitration.isProbing,
     isPeerSilent: !hasPeer(state) && isTakeoverReady(state, now),
     wouldTakeOver: () => wouldTakeOver(state, now),
+    needsSole: !hasPeer(state) && listUnmarked(state).length > 0,
+    canSoleExpire: () => canSoleExpire(state, now),
   };
 }
 
-/** Lists what needs a lease here. A fence device does not, or a standby would never yield. */
-function listLeased(state: AgentState): readonly ResourceId[] {
-  const devices = state.localHistory.resources.filter((entry) => isFenceDevice(state.cib, entry));
-  return listActiveExclusive(state).filter((id) => devices.every((one) => one.resource !== id));
+/** This node decides that, because the peer's configuration may be out of date. */
+function canSoleExpire(state: AgentState, now: Instant): boolean {
+  const hasUnmanaged = listLeased(state, "local").some((id) => state.kept.unmanaged?.includes(id));
+  return !hasUnmanaged && promiseTimeoutMs(state, now) !== null;
 }
 
 /**
@@ -212,7 +198,7 @@ function isTakeoverReady(state: AgentState, now: Instant): boolean {
     return false;
   }
   if (decidePresence(arbitration) === "offline") return true;
-  return isPeerSilent(arbitration, now) && !isFencingFirst(state, now);
+  return isPeerSilent(arbitration, now) && !isFencingFirst(state, now) && !isFencingOffAlone(state);
 }
 
 /** True when this node would run anything without the peer, or the peer is gone for good. */

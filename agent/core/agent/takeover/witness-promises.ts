@@ -4,6 +4,7 @@ import type { Instant } from "../../../../base/index.ts";
 import { knowsProperty, type PromiseReport, readProperty } from "../../model/index.ts";
 import {
   exchangePromises,
+  isPeerUnleased,
   notePromisesWritten,
   type Promises,
   stopRelying,
@@ -33,7 +34,7 @@ function timePromise(state: AgentState, now: Instant): AgentState {
   const { peer, peerVoice, targets, answers, couldAsk } = arbitration;
   const isUnanswered = targets.length > 0 && answers.length === 0 && couldAsk;
   const isSilent =
-    witness.promises.isGiven && peer === "lost" && peerVoice === "silent" && isUnanswered;
+    isPeerUnleased(witness) && peer === "lost" && peerVoice === "silent" && isUnanswered;
   const afterMs = isSilent ? promiseTimeoutMs(state, now) : null;
   if (afterMs === (witness.promiseTimeout?.afterMs ?? null)) return state;
   const promiseTimeout = afterMs === null ? null : { silentSince: now, afterMs };

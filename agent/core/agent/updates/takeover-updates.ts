@@ -2,28 +2,41 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, noteElsewhere, noteFenced } from "../../arbitration/index.ts";
-import type { ResourceId } from "../../model/index.ts";
-import { noteFound, noteProbing, overrule, stopRelying } from "../../witness/index.ts";
+import { listPrimitives, type ResourceId } from "../../model/index.ts";
+import {
+  forgetGoodbye,
+  noteFound,
+  noteProbing,
+  overrule,
+  stopRelying,
+} from "../../witness/index.ts";
 import { hasSucceeded, newestRecordOf } from "../queries/active.ts";
 import { listAddressIds } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
-import { metaOf } from "../queries/effective-values.ts";
-import { isFencingBacked, listEvidence } from "../queries/fencing-due.ts";
-import { listLeftUnseen } from "../queries/left-at-loss.ts";
-import { listUnreleasedIds } from "../queries/ownership.ts";
+import { cloneOf, isForEveryNode, metaOf } from "../queries/effective-values.ts";
+import { isFencingBacked, listEvidence, reliedFencing } from "../queries/fencing-due.ts";
+import { listActiveExclusive, listUnreleasedIds } from "../queries/ownership.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
-/** The peer was fenced, and holds nothing. A witness that only backs the fencing is not needed. */
-export function notePeerFenced(state: AgentState, now: Instant): AgentState {
-  const witness = state.witness && isFencingBacked(state) ? overrule(state.witness) : state.witness;
+/**
+ * The peer was fenced, and holds nothing. That frees this node from the witness only if the peer's
+ * disk binds it after its boot, or if an operator has said it.
+ */
+export function notePeerFenced(state: AgentState, isConfirmed: boolean, now: Instant): AgentState {
+  const relied = reliedFencing(state);
+  const isFreed = relied === "off" ? isConfirmed : relied === "backed" || isFencingBacked(state);
   return {
     ...state,
     arbitration: noteFenced(state.arbitration, now),
-    witness,
-    unplaced: [],
-    leftOnPeer: [],
+    witness: state.witness && isFreed ? overrule(state.witness) : state.witness,
+    peerMark: { ids: [], fencing: state.peerMark.fencing },
   };
+}
+
+/** The peer's hello has come. */
+export function noteGreeted(state: AgentState): AgentState {
+  return { ...state, witness: state.witness && forgetGoodbye(state.witness) };
 }
 
 /** The survey begins: an address that it finds is held from then on. */
@@ -44,11 +57,18 @@ export function noteOwnFound(state: AgentState, now: Instant): AgentState {
   const missing = listAddressIds(state.cib).filter(
     (id) => unmanaged.has(id) && !here.includes(id) && !isStopped(id),
   );
-  const unplaced = [...new Set([...missing, ...(hasPeer(state) ? [] : listLeftUnseen(state))])];
+  const { peerMark: stored, cib } = state;
+  const all = stored.isDamaged ? listPrimitives(cib).map(({ id }) => id) : [];
+  const doubted = all.filter((id) => !isForEveryNode(cib, id) || cloneOf(cib, id)?.isPromotable);
+  const active = listActiveExclusive(state);
+  const ids = [...new Set([...missing, ...stored.ids, ...doubted])].filter(
+    (id) => !active.includes(id),
+  );
+  const peerMark = hasPeer(state) ? stored : { ...stored, ids };
   const found = state.witness && noteFound(state.witness, now);
   // If the addresses are gone, this host may have released them or been fenced since the promise.
   const witness = found && (hasFoundAddress(state) ? found : stopRelying(found));
-  return { ...state, unplaced, witness };
+  return { ...state, peerMark, witness };
 }
 
 function hasFoundAddress({ cib, localHistory }: AgentState): boolean {
@@ -60,8 +80,8 @@ function hasFoundAddress({ cib, localHistory }: AgentState): boolean {
 
 /** An operator says that the absent peer does not hold these resources. */
 export function notePlaced(state: AgentState, ids: readonly ResourceId[]): AgentState {
-  const without = (some: readonly ResourceId[]) => some.filter((id) => !ids.includes(id));
-  return { ...state, unplaced: without(state.unplaced), leftOnPeer: without(state.leftOnPeer) };
+  const left = state.peerMark.ids.filter((id) => !ids.includes(id));
+  return { ...state, peerMark: { ...state.peerMark, ids: left } };
 }
 
 /**

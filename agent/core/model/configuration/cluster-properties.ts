@@ -324,14 +324,26 @@ export const PROPERTY_ROWS = {
       onlyIf: { hasEtcd: true },
     },
   },
+  "witness-fast-takeover": {
+    type: BOOLEAN,
+    default: "false",
+    since: "0.6.0",
+    description: "with etcd, take over sooner after a crash if only addresses move",
+    newClusters: {
+      value: "true",
+      gain: "a crash of the active host costs about 4 s instead of 7.5 s with the profile guest",
+      price: "if the standby dies, the address is interrupted unless etcd answers within about 1 s",
+      onlyIf: { hasEtcd: true, hasFencing: false },
+    },
+  },
   "witness-promise-timeout": {
     type: DURATION,
     default: "0",
     since: "0.5.0",
-    description: "end of the standby's promise once the witness is back; 0: never",
+    description: "silence after which a peer that needs no lease is taken over; 0: never",
     newClusters: {
       value: "20s",
-      gain: "with witness-fail-static, the standby takes over by itself once the witness is back",
+      gain: "the standby takes over by itself from a lost host that needed no lease",
       price: "an active host that is cut off from both peer and witness becomes a second owner",
       onlyIf: { hasEtcd: true, hasFencing: false },
     },

@@ -2,6 +2,7 @@ import type { Instant } from "../../../../base/index.ts";
 import type { CibVersion } from "../configuration/cib.ts";
 import type { ClusterConfig } from "../configuration/cluster-config.ts";
 import type { NodeName } from "../names.ts";
+import type { Grant, HoldRight } from "./hold-right.ts";
 import type { RingId, RingReason } from "./ring.ts";
 import type { WatchdogFacts, WatchdogFeeding } from "./watchdog.ts";
 
@@ -50,16 +51,10 @@ export function describeDecision({ action, reason }: Record<keyof GuardDecision,
  */
 export type Stance = "idle" | "keeps" | "offers" | "accepts";
 
-/**
- * How long a guard without an agent may keep addresses that nobody accepts. `whileHeard`: a witness
- * decides, so the peer must hear the guard, or the witness's lease must last. `whileApart`: without
- * a limit, unless the nodes form a ring first.
- */
-export type Keeping = "never" | "whileHeard" | "whileApart" | "always";
-
 /** What an agent tells its guard in advance. */
 export interface KeepingTerms {
-  readonly keeping: Keeping;
+  /** False: addresses go with the agent, as with watchdogs. */
+  readonly mayKeep: boolean;
   /** Adopted addresses that stay although the agent has not asked for them yet; null: all. */
   readonly unconfirmed: readonly string[] | null;
   /** Configured addresses that ARP can check, so that a guard may put them back. */
@@ -78,9 +73,10 @@ export interface OwnershipRecord {
     /** It has to go, and the kernel has not confirmed that it is gone. */
     | { readonly place: AddressPlace; readonly state: "unknown" }
   )[];
-  readonly keeping: Keeping;
-  /** The witness's limit on them, which no restart extends; null or absent: none. */
-  readonly rightEndsAt?: Instant | null;
+  /** `never`: see `KeepingTerms.mayKeep`. The others sum up `right` for releases up to 0.5.0. */
+  readonly keeping: "never" | "whileHeard" | "whileApart" | "always";
+  /** The agent's last grant, which no restart extends. Absent up to release 0.5.0. */
+  readonly right?: HoldRight;
   /** Addresses that may be here without a lifetime; they need no guard. */
   readonly unmanaged: readonly string[];
   readonly isPeerOlder: boolean;
@@ -96,14 +92,6 @@ export interface OwnershipRecord {
   };
   /** For `lbctl status`. */
   readonly decision?: GuardDecision | null;
-}
-
-/** How long the witness lets the addresses of this host stay. */
-export interface LeaseBound {
-  /** Null: without a limit. */
-  readonly forMs: number | null;
-  /** The witness has granted nothing: this is the time that a new agent has to ask it. */
-  readonly isGrace?: true;
 }
 
 /** The peer's last token, as far as it concerns addresses without an agent. */
@@ -223,11 +211,8 @@ export type HeartbeatCommand =
    * they stay when the agent or its host pauses or ends.
    */
   | { readonly kind: "keepAddresses"; readonly ips: readonly string[] }
-  /**
-   * Leased addresses may stay for this long, counted again from each such command; null: no limit.
-   * Needed because a hung agent cannot release them when the witness withdraws its permission.
-   */
-  | ({ readonly kind: "boundLeases" } & LeaseBound)
+  /** Sent only with a witness. `writtenAtMs` is as in `holdLease`; absent: just now. */
+  | { readonly kind: "grantRight"; readonly grant: Grant; readonly writtenAtMs?: number }
   | { readonly kind: "viewOwners"; readonly view: OwnersView }
   /** Feeding of the watchdog from now on; it is `off` until the first of these commands. */
   | { readonly kind: "watchdog"; readonly feeding: WatchdogFeeding }
@@ -236,7 +221,8 @@ export type HeartbeatCommand =
   /** A sealed message, in base64, for the peer's token port; see `MessagePacket.isDetour`. */
   | { readonly kind: "relay"; readonly link: number; readonly sealed: string }
   // Say goodbye a few times, then exit. Held addresses stay for good: they are no longer managed.
-  | { readonly kind: "leave" }
+  // `isUnbound`: the goodbye is not on the disk, so the peer is told only that the agent is gone.
+  | { readonly kind: "leave"; readonly isUnbound?: true }
   // Held addresses stay for this long, until the next agent of this host renews them.
   | { readonly kind: "leaveHolding"; readonly holdForSec: number };
 

@@ -1,4 +1,4 @@
-import type { NodeName } from "../names.ts";
+import type { NodeName, ResourceId } from "../names.ts";
 
 /**
  * The witness as `cluster.yaml` names it: the same on both nodes. Secrets are in files of their
@@ -40,6 +40,8 @@ export interface WitnessRecord {
   /** Sequence number of the ring that the writer was in. */
   readonly ring: number;
   readonly right: WitnessRight;
+  /** With `sole`: its node accepts that `witness-promise-timeout` ends it. Never up to 0.5.0. */
+  readonly canExpire?: true;
 }
 
 /** The records of both nodes in one answer of the store; null: the node has no record. */
@@ -96,4 +98,14 @@ export interface PromiseReport {
   readonly isBound: boolean;
   /** The receiver's request that this promise answers; null: none. */
   readonly granted: number | null;
+}
+
+/** What the peer may hold without a lease, by the last configuration that both nodes had. */
+export interface PeerMark {
+  /** Unmanaged resources that it holds. */
+  readonly ids: readonly ResourceId[];
+  /** `alone`: everything, because only fencing decides. `backed`: everything once it has fenced. */
+  readonly fencing: "off" | "backed" | "alone";
+  /** The stored mark was unreadable, so it counts as naming every resource. */
+  readonly isDamaged?: true;
 }

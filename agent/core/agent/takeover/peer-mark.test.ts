@@ -13,10 +13,15 @@ function dummy(id: string, meta = {}): Primitive {
 }
 
 /** What a new agent places on its node once its peer counts as gone. */
-function listPlaced(resources: Cib["resources"], leftOnPeer: readonly string[]): string[] {
+function listPlaced(
+  resources: Cib["resources"],
+  ids: readonly string[],
+  isDamaged = false,
+): string[] {
   const properties = { "stonith-enabled": "false", "no-quorum-policy": "ignore" };
   const cib = { ...emptyCib(["ip1", "ip2"]), properties, resources };
-  const found = noteOwnFound({ ...initialAgent({ ...EXAMPLE_START, cib }, 0, 0), leftOnPeer }, 0);
+  const peerMark = { ids, fencing: "off", ...(isDamaged && { isDamaged }) } as const;
+  const found = noteOwnFound({ ...initialAgent({ ...EXAMPLE_START, cib }, 0, 0), peerMark }, 0);
   const placements = placementsOf({ ...found, arbitration: noteFenced(found.arbitration, 0) }, 0);
   return Object.keys(placements).filter((id) => placements[id] !== null);
 }
@@ -34,6 +39,10 @@ suite("a resource that was left on the peer", () => {
     const meta = { "globally-unique": "true", "clone-node-max": "2" };
     const clone = { kind: "clone", id: "job-clone", child: dummy("job"), meta } as const;
     assert.deepEqual(listPlaced([clone], ["job:1"]), ["job:0"]);
+  });
+
+  test("may be any resource if the stored mark is damaged", () => {
+    assert.deepEqual(listPlaced([dummy("web"), dummy("job")], [], true), []);
   });
 
   test("means nothing once it is deleted", () => {
