@@ -113,7 +113,7 @@ function findSettings({ drift }: StatusFacts, resource: string, all: readonly Tr
   const follows = drift.differences.every(
     (one) =>
       (one.changedOn ?? []).length > 0 ||
-      one.kind === "runtime" ||
+      ["runtime", "page", "application"].includes(one.kind) ||
       (one.resources.includes(resource) && (isMissing(one) || one.name.startsWith("/"))),
   );
   return all.filter((one) => follows && one.code === "drift" && one.resource === "");

@@ -4,7 +4,12 @@
  * Source: docs/decisions/0065.
  */
 
-import { findServerVariant, isSameAddress, isSupportAgent } from "../../../../base/index.ts";
+import {
+  findServerVariant,
+  groupBy,
+  isSameAddress,
+  isSupportAgent,
+} from "../../../../base/index.ts";
 import { resourcesNamedIn } from "../../configuration/index.ts";
 import {
   type Cib,
@@ -188,22 +193,28 @@ function withListeners({ inspections }: AgentState, server: ResourceStatus): Ser
 
 /** A clone ends a chain of ties: two separate services may both depend on the same one. */
 function openTies(cib: Cib, resources: readonly ResourceStatus[]): Layout["tiedTo"] {
-  const membersOf = (constraint: Constraint) =>
-    resources.filter((one) => isNamedIn(constraint, one));
-  const groups = [...new Set(resources.flatMap(({ group }) => group || []))];
-  const ties = [
-    ...groups.map((id) => resources.filter(({ group }) => group === id)),
-    ...cib.constraints.filter(isTie).map(membersOf),
-  ];
+  const names = resources.flatMap((one) => namesOf(one).map((name) => ({ name, one })));
+  const byName = groupBy(names, ({ name }) => name);
+  const membersOf = (ids: readonly string[]) =>
+    ids.flatMap((id) => byName.get(id) ?? []).map(({ one }) => one);
+  const groups = [...new Set(resources.flatMap(({ group }) => group || []))].map((id) => [id]);
+  const ties = [...groups, ...cib.constraints.filter(isTie).map(resourcesNamedIn)].map(membersOf);
+  const tiesOf = groupBy(
+    ties.flatMap((tie) => tie.map(({ id }) => ({ id, tie }))),
+    ({ id }) => id,
+  );
   const known = new Map<string, readonly ResourceStatus[]>();
   return (start) => {
     const remembered = known.get(start.id);
     if (remembered !== undefined) return remembered;
     const found = new Map<string, ResourceStatus>([[start.id, start]]);
+    const followed = new Set<readonly ResourceStatus[]>();
     for (const { id, clone } of found.values()) {
       if (clone !== "" && id !== start.id) continue;
-      const own = ties.filter((tie) => tie.some((one) => one.id === id));
-      for (const one of own.flat()) found.set(one.id, one);
+      for (const { tie } of tiesOf.get(id) ?? []) {
+        if (!followed.has(tie)) for (const one of tie) found.set(one.id, one);
+        followed.add(tie);
+      }
     }
     const tied = [...found.values()];
     const sharing = start.clone === "" ? tied.filter(({ clone }) => clone === "") : [start];
@@ -218,10 +229,13 @@ function isTie(constraint: Constraint): boolean {
   return kind === "order" || kind === "orderSets";
 }
 
-function isNamedIn(constraint: Constraint, { id, group, clone }: ResourceStatus): boolean {
-  return resourcesNamedIn(constraint).some((one) =>
-    [withoutNumber(id), group, clone].includes(one),
-  );
+function isNamedIn(constraint: Constraint, resource: ResourceStatus): boolean {
+  const names = namesOf(resource);
+  return resourcesNamedIn(constraint).some((one) => names.includes(one));
+}
+
+function namesOf({ id, group, clone }: ResourceStatus): readonly string[] {
+  return [withoutNumber(id), group, clone].filter((name) => name !== "");
 }
 
 function topOf({ id, group, clone }: ResourceStatus): string {

@@ -14,10 +14,10 @@ const TENANT = "/etc/httpd/conf.d/loadbalancer_tenant1.conf";
 const CERTIFICATE = "/etc/pki/tls/certs/localhost.crt";
 /** In place of the guide's `yum` line, and for a firewall that the guide does not mention. */
 const INSTALL = `dnf module enable -qy nodejs:22
-dnf install -qy httpd mod_ssl /packages/lb-cluster-[0-9]*.rpm /packages/*-pacemaker-tools-*.rpm
+dnf install -qy httpd mod_ssl /packages/lb-cluster-[0-9]*.noarch.rpm /packages/*-tools-*.rpm
 firewall-cmd --permanent --add-service=lb-cluster --add-service=http --add-service=https
 firewall-cmd --reload
-mkdir -p /var/www/html && uname -n >/var/www/html/index.html`;
+mkdir -p /etc/sysconfig /var/www/html && uname -n >/var/www/html/index.html`;
 const PREPARE = `cat >/etc/httpd/conf.d/serverstatus.conf <<'END'
 <Location /server-status>
   SetHandler server-status
@@ -108,7 +108,7 @@ async function breakFile(pair: Pair): Promise<void> {
     const { failures } = await statusOn(active);
     return new Set(failures.flatMap((one) => (one.operation === "start" ? one.node : []))).size > 1;
   });
-  if ((await show(pair, active, "pcs status")).startsWith("Serving"))
+  if ((await headline(active)).startsWith("Serving"))
     throw new Error("the status says Serving, and no httpd runs");
   for (const machine of pair.machines) await show(pair, machine, `sed -i /^Typo/d ${TENANT}`);
   await show(pair, active, "pcs resource cleanup webserver");
@@ -148,7 +148,8 @@ async function untilQuiet(pair: Pair): Promise<void> {
   const { active } = await untilReady(pair);
   await until("the status is quiet", LIMIT_MS, async () => {
     await active.run(["lbctl", "resource", "check"]);
-    const text = await headline(active);
-    return /^Serving on .* is ready\.\n/.test(text) && !text.includes("\nWARNINGS:");
+    // A container may lack the right to realtime priority.
+    const isQuiet = (await statusOn(active)).findings.every(({ code }) => code === "no-realtime");
+    return isQuiet && /^Serving on .* is ready\.\n/.test(await headline(active));
   });
 }

@@ -73,6 +73,7 @@ install -D -t usr/libexec %{_sourcedir}/mod_ssl/httpd-ssl-*
 mkdir -p usr/share/mod_ssl etc/pki/tls/certs etc/pki/tls/private
 for host in ip1 ip2; do
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 -subj /CN=$host \
+    -addext subjectAltName=DNS:$host,DNS:localhost \
     -out usr/share/mod_ssl/$host.crt -keyout usr/share/mod_ssl/$host.key
 done
 install -D -t usr/sbin %{_sourcedir}/chkconfig
