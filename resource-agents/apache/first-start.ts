@@ -1,20 +1,23 @@
 /**
  * On Enterprise Linux, the stock ssl.conf names a certificate that httpd-init.service makes at
- * httpd's first start. Until then httpd refuses its configuration, although it would start.
+ * httpd's first start. Until then httpd's test fails, although it would start.
  */
 import { existsSync } from "node:fs";
 import type { ResourceAgentContext } from "../contract.ts";
 import { isUnitActive, RUNTIME_UNITS, readUnitState } from "../host-checks/index.ts";
-import { lastRunConfig } from "./run-config.ts";
 import { describeServer, type Server } from "./server.ts";
 import type { ApacheSettings } from "./settings.ts";
 
 const UNIT = "httpd-init.service";
-const FILES = ["/etc/pki/tls/certs/localhost.crt", "/etc/pki/tls/private/localhost.key"];
+const CERTIFICATE = "/etc/pki/tls/certs/localhost.crt";
+const FILES = [CERTIFICATE, "/etc/pki/tls/private/localhost.key"];
+
+/** True once this process has seen both files. */
+let wasMade = false;
 
 /**
  * Describes the server, and first runs that unit where a start would run it. A certificate that is
- * missing beside its key, or that httpd has accepted before, was lost: that stays a refusal.
+ * missing beside its key, or that was there before, is lost: that stays a refusal.
  */
 export async function describeAfterFirstStart(
   context: ResourceAgentContext,
@@ -22,14 +25,16 @@ export async function describeAfterFirstStart(
   isRefusalKept = false,
 ): Promise<Server> {
   const server = await describeServer(context, settings, isRefusalKept);
-  if (server.config !== null || server.isLate) return server;
+  // httpd reports its configuration without the files. Older releases of it refuse to.
+  const pairs = server.config?.facts.certificatePairs;
+  const isNeeded = pairs?.some(({ certificateFile }) => certificateFile === CERTIFICATE) ?? true;
+  if (wasMade || !isNeeded || server.isLate) return server;
+  const found = FILES.filter((path) => existsSync(path));
+  wasMade = found.length === FILES.length;
   const hasUnit = existsSync(RUNTIME_UNITS) && /^(?:en|dis)abled$/.test(readUnitState(UNIT));
-  if (!hasUnit || lastRunConfig(settings) !== null) return server;
-  // The unit may have written one of the two so far. A second start waits for the first.
-  if (FILES.some(existsSync) && !isUnitActive(UNIT)) return describeServer(context, settings, true);
+  // The unit may be writing them at this moment. A second start waits for the first.
+  if (!hasUnit || (found.length > 0 && !isUnitActive(UNIT))) return server;
   context.log(`starting ${UNIT}, which makes the certificate of mod_ssl's stock configuration`);
   await context.run("systemctl", ["--no-ask-password", "start", "--", UNIT]);
-  const after = await describeServer(context, settings);
-  if (after.problem === null || FILES.every(existsSync)) return after;
-  return { ...after, problem: `${after.problem}; ${UNIT} has not made ${FILES[0]}` };
+  return describeServer(context, settings);
 }
