@@ -29,12 +29,8 @@ export function settleKept(state: AgentState, now: Instant): AgentStep {
     : { ids: [], recheckAt: null };
   const unmanagedOnBoth = state.witness && listOnBoth(state, unmanaged);
   const ids = unmanagedOnBoth ?? unmanaged.filter((id) => isAgreed || before.includes(id));
-  const withWitness = state.witness && { unmanaged, marked };
-  const settled = {
-    ...state,
-    unmanagedOnBoth,
-    kept: { cib, wasAgreed: isAgreed, recheckAt, ids, ...withWitness },
-  };
+  const next = { cib, wasAgreed: isAgreed, recheckAt, ids, unmanaged, marked };
+  const settled = { ...state, unmanagedOnBoth, kept: next };
   if (ids.join(" ") === before.join(" ")) return withoutEffects(settled);
   const ips = listAddresses(viewOf(state, now))
     .filter(({ id }) => ids.includes(id))

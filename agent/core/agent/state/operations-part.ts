@@ -65,7 +65,7 @@ export interface KeptResources {
   /** A rule on dates may change the list then; null or absent: none does. */
   readonly recheckAt?: Instant | null;
   readonly ids: readonly ResourceId[];
-  /** With a witness: all that is unmanaged, and the peer's mark of this node that was applied. */
+  /** All that is unmanaged, and the peer's mark of this node that was applied. */
   readonly unmanaged?: readonly ResourceId[];
   readonly marked?: PeerMark | undefined;
 }
