@@ -26,6 +26,7 @@ import { codeOf } from "../../base/index.ts";
 import { stampFiles } from "../../resource-agents/host-checks/index.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates } from "../certificates/review-deployment.ts";
+import { checkNumbers } from "../files/parent-folders.ts";
 import { checkFiles, checkPutting, checkSpace, putFiles } from "../files/put-files.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
@@ -76,6 +77,8 @@ export async function prepare(context: StepContext): Promise<void> {
     ...checkPutting(putting, store.readFiles(own.files)),
     ...(await prepareContent(host, plan)),
   ];
+  // Stored files cannot be given another owner any more.
+  if (!plan.wish.isForced && plan.revision.restores === 0) checkNumbers(written);
   // An undo that could not be done would be repeated for ever.
   checkFiles(scope, store.readFiles(own.fallback));
   checkSpace(

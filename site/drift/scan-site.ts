@@ -133,7 +133,7 @@ class SiteScanner {
     const entry = unlessChanged(() => readEntry(held, stat, this.#nameOwner, () => ""));
     if (entry === null) return null;
     const digest = entry.kind === "file" && this.#readContent(file, Number(stat.size), group);
-    return { ...entry, ...digest, mode: entry.mode | (Number(stat.mode) & SET_ID_BITS) };
+    return Object.assign(entry, digest, { mode: entry.mode | (Number(stat.mode) & SET_ID_BITS) });
   }
 
   #readContent(file: HeldFile, size: number, group: keyof WatchedPaths): FileDigest {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
 import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
@@ -47,6 +48,16 @@ suite("the content of a host", () => {
     }
     assert.deepEqual(readdirSync(site.at("www")), ["c", "d"]);
     assert.equal(readFileSync(site.at("other/e/a"), "utf8"), "other");
+  });
+
+  test("an undo removes the folder that an interrupted change had moved aside", () => {
+    const before = take();
+    site.put({ "www/d": "-> ../other" });
+    const undo = diffContent(take(), before);
+    const name = createHash("sha256").update(site.at("www/d")).digest("hex").slice(0, 16);
+    site.put({ [`www/.lb-deploy-${name}.123/e/a`]: "1" });
+    put(undo);
+    assert.deepEqual([take(), readdirSync(site.at("www"))], [before, ["b", "d"]]);
   });
 
   test("what was published after the plan stays", () => {

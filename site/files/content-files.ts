@@ -30,7 +30,13 @@ import {
 import type { RevisionStore } from "./revision-store.ts";
 import { Stopped } from "./stopped.ts";
 import { isUnnameable, type Unread, walk } from "./walk.ts";
-import { isTemporary, type Replacing, removeTemporary, replaceEntries } from "./write-entries.ts";
+import {
+  isTemporary,
+  type Replacing,
+  removeSetAside,
+  removeTemporary,
+  replaceEntries,
+} from "./write-entries.ts";
 
 type Size = typeof SEED_MAX;
 type Places = Pick<ContentLayout, "tops" | "followed">;
@@ -163,11 +169,14 @@ export function putContent(
   );
   const owned = findPackages(changes.flatMap(({ path, to }) => (to === null ? path : [])));
   const created = new Set<string>();
+  const places = new Set(changes.map(({ path }) => locate(path)));
   const hasFolder = (path: string): boolean =>
     layout.tops.includes(path) || created.has(dirname(path)) || isRealFolder(dirname(locate(path)));
   const due = changes.filter(({ path, from, to }) => {
     if (!hasFolder(path)) return false;
     unlessChanged(() => removeTemporary(locate(path)));
+    if (from !== null && to !== null && (from.kind === "folder") !== (to.kind === "folder"))
+      unlessChanged(() => removeSetAside(locate(path), places));
     // A folder is replaced in two steps, and a crash may come between them.
     const isHalfDone = !present.has(path) && from !== null && to !== null && from.kind !== to.kind;
     const isDue = (isHalfDone || isSameEntry(present.get(path), from)) && !(path in owned);

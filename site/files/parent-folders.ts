@@ -102,7 +102,6 @@ interface Readable {
 export function checkReaders({ written, files, locate }: Readable): void {
   if (written.length === 0) return;
   const accounts = readUsers();
-  checkNumbers(written);
   const [recorded, nameOf] = [listRecorded(files), openOwnerNames()];
   const coming = new Map(written.map((one) => [locate(one.path), one]));
   const missing = new Map(
@@ -137,7 +136,7 @@ export function checkReaders({ written, files, locate }: Readable): void {
 }
 
 /** An owner without a name travels as a number, which may be somebody's here. */
-function checkNumbers(written: readonly FileEntry[]): void {
+export function checkNumbers(written: readonly FileEntry[]): void {
   const accounts = ["/etc/passwd", "/etc/group"].map(readAccounts);
   for (const [owner, [first]] of groupBy(written, (one) => one.owner)) {
     for (const [at, word] of owner.split(":").entries()) {

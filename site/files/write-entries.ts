@@ -12,10 +12,19 @@ import { codeOf, groupBy } from "../../base/index.ts";
 import { readAccounts } from "../../resource-agents/host-checks/index.ts";
 import { listAbove } from "../plan/content-layout.ts";
 import { checkReaders, listMissingParents } from "./parent-folders.ts";
-import { digestFile, hasLabels, runForAll } from "./read-entry.ts";
-import { ITSELF, inFolder, isOwn, placeOf, unlessChanged, withOpen } from "./real-paths.ts";
+import { digestFile, hasLabels, kindOf, runForAll } from "./read-entry.ts";
+import {
+  ITSELF,
+  inFolder,
+  isOwn,
+  lstatOf,
+  placeOf,
+  unlessChanged,
+  withOpen,
+} from "./real-paths.ts";
 import { copyOut, flush, type RevisionStore } from "./revision-store.ts";
 import { Stopped } from "./stopped.ts";
+import { walk } from "./walk.ts";
 
 /** With its dot, no pattern of a server includes such a file. */
 const TEMPORARY = ".lb-deploy-";
@@ -264,6 +273,23 @@ function run(words: readonly string[], paths: readonly string[]): void {
 /** Removes what an interrupted write of this place has left. */
 export function removeTemporary(place: string): void {
   remove(temporaryOf(place), "file");
+}
+
+/** The same for a folder that was moved aside. `inner`: the paths in it that were to be removed. */
+export function removeSetAside(place: string, inner: ReadonlySet<string>): void {
+  const found: (readonly [string, FileEntry["kind"]])[] = [];
+  const [folder, start] = [dirname(place), `${temporaryOf(place)}.`];
+  walk(folder, {
+    visit: (path, held) => {
+      if (path === folder) return "enter";
+      const rest = path.slice(start.length).replace(/^\d+/, "");
+      const isOurs = path.startsWith(start) && (rest === "" || inner.has(place + rest));
+      const kind = isOurs ? kindOf(lstatOf(held)) : null;
+      if (kind !== null) found.push([path, kind]);
+      return kind === "folder" ? "enter" : "pass";
+    },
+  });
+  for (const [path, kind] of found.toReversed()) remove(path, kind);
 }
 
 function temporaryOf(path: string): string {

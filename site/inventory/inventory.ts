@@ -234,11 +234,12 @@ class InventoryReader {
     let isPastLimit = false;
     walk(tree.path, {
       entriesMax: isData ? ENTRIES_MAX.writable : this.#entriesLeft,
-      visit: (path, held) => {
+      // Only kinds and sizes are read, so the plain path will do.
+      visit: (path) => {
         if (path === tree.path) return "enter";
         if (SKIPPED_NAME.test(basename(path))) return "pass";
         if (!isData) this.#entriesLeft -= 1;
-        const stat = this.#visit(tree, path, held);
+        const stat = this.#visit(tree, path);
         if (stat?.isDirectory()) return "enter";
         size.files += stat === null ? 0 : 1;
         size.bytes += stat?.isFile() ? stat.size : 0;
@@ -253,24 +254,28 @@ class InventoryReader {
   }
 
   /** Null for a path that is gone, or is an item of its own. */
-  #visit(tree: InventoryItem, path: string, held: string) {
+  #visit(tree: InventoryItem, path: string) {
     const place = this.#found.places.get(path);
     if (this.#items.has(path) || (place !== undefined && this.#isOwnItem(place))) return null;
-    const names = tree.names.map((name) => name + path.slice(tree.path.length));
+    const listNames = () => tree.names.map((name) => name + path.slice(tree.path.length));
     const isShared = this.#isShared(path);
-    const stat = isShared ? null : lstatOf(held);
+    const stat = isShared ? null : lstatOf(path);
     const isData = stat?.isDirectory()
       ? this.#holdsData(tree, path)
       : tree.kind === "content" && DATABASE.test(path) && !tree.isNamed;
     const patterns = tree.notCopied === "excluded" ? this.#source.ignored : this.#excluded;
-    if (isShared || isData || matchesAny(patterns, [path, ...names])) {
-      const inner = { real: path, links: [], role: tree.role, names, served: [] };
+    if (
+      isShared ||
+      isData ||
+      (patterns.length > 0 && matchesAny(patterns, [path, ...listNames()]))
+    ) {
+      const inner = { real: path, links: [], role: tree.role, names: listNames(), served: [] };
       this.#add(inner, isData ? "writable" : tree.kind);
       return null;
     }
     // Whoever can write to a folder must not choose what else is read, so only content counts.
-    const isServed = tree.kind === "content" && tree.compared === "yes" && !this.#isAdopted(path);
-    if (isServed && stat?.isSymbolicLink()) this.#servedLinks.push(path);
+    const isServed = tree.kind === "content" && tree.compared === "yes";
+    if (isServed && stat?.isSymbolicLink() && !this.#isAdopted(path)) this.#servedLinks.push(path);
     return stat;
   }
 
