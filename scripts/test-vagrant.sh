@@ -14,7 +14,7 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
 slowness=50
-token_ms=30000
+token_ms=4000 # By the slow clocks of the hosts: see packaging/vagrant/emulated-box.rb.
 
 fail() { printf 'test-vagrant: %s\n' "$*" >&2; exit 2; }
 say() { printf 'test-vagrant: %s %s\n' "$(date -u +%T)" "$*"; }

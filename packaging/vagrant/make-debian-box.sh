@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes a Vagrant box of Debian 13 for the provider libvirt from Debian's packages, for machines
-# that have no processor support for virtual machines: its own Vagrantfile asks for emulation and
-# boots the kernel directly. `npm run test:long -- vagrant` uses it; for everything else take a real box.
+# that have no processor support for virtual machines: its own Vagrantfile is emulated-box.rb.
+# `npm run test:long -- vagrant` uses it; for everything else take a real box.
 # Usage: packaging/vagrant/make-debian-box.sh FILE; as root, needs mmdebstrap, mke2fs and qemu-img.
 # What the hosts need (node, httpd) is in it, so that they need no network of their own.
 set -euo pipefail
@@ -25,7 +25,8 @@ trap 'exit 143' TERM
 root=$work/root
 
 options=()
-. "$(dirname "$(readlink -f "$0")")/leave-out.sh"
+here=$(dirname "$(readlink -f "$0")")
+. "$here/leave-out.sh"
 # One that fails leaves /proc, /sys and /dev of this machine mounted in the tree; they go with the
 # namespace, before the tree is removed.
 unshare --mount mmdebstrap --quiet --variant=minbase --include="$packages" "${options[@]}" \
@@ -67,27 +68,5 @@ qemu-img convert -c -o compression_type=zstd -O qcow2 "$work/disk.raw" "$work/bo
 rm -f "$work/disk.raw"
 printf '{"provider": "libvirt", "format": "qcow2", "virtual_size": %d}\n' "${disk_size%G}" \
   >"$work/metadata.json"
-cat >"$work/Vagrantfile" <<'VAGRANTFILE'
-Vagrant.configure("2") do |config|
-  config.ssh.insert_key = false
-  config.ssh.connect_timeout = 120
-  config.vm.boot_timeout = 900
-  config.vm.provider "libvirt" do |libvirt|
-    libvirt.driver = "qemu"
-    libvirt.cpu_mode = "custom"
-    libvirt.cpu_model = "qemu64"
-    libvirt.kernel = "#{__dir__}/vmlinuz"
-    libvirt.initrd = "#{__dir__}/initrd.img"
-    libvirt.cmd_line = [
-      "root=/dev/vda rw net.ifnames=0 console=ttyS0 quiet",
-      # At fixed addresses, the emulator can reuse the code that it has translated.
-      "norandmaps mitigations=off systemd.ssh_auto=no modprobe.blacklist=kvm_amd,powernow_k8",
-      # QEMU 7.2 can corrupt the flags in cmpxchg16b, which the kernel's allocator would use.
-      "clearcpuid=cx16",
-    ].join(" ")
-    libvirt.graphics_type = "none"
-    libvirt.video_type = "none"
-  end
-end
-VAGRANTFILE
+cp "$here/emulated-box.rb" "$work/Vagrantfile"
 tar --directory "$work" --create --file "$box" metadata.json Vagrantfile vmlinuz initrd.img box.img
