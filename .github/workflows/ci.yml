@@ -23,7 +23,7 @@ jobs:
           - setup debian-13
           - setup packets faults
           - setup oracle-A oracle-B
-          - sim sim-hours sim-pairs
+          - sim sim-hours sim-pairs sim-cuts
     # The tests want Debian's packages, and make network namespaces and containers.
     container:
       image: node:20-bookworm

@@ -52,6 +52,7 @@ export function ciParts(work) {
     // The host tier runs the seeds before these.
     simulating("sim-hours", 600, "--seeds 10022-11000 --hours 20"),
     simulating("sim-pairs", 300, "--search 2"),
+    simulating("sim-cuts", 125, "--cuts 2"),
     simulating("sim", 60, "--hours 1 --focus handover"),
     onSystemd("debian-13", 700, "--release 13"),
     ...RELEASES.map(({ commit, folder }) => {

@@ -24,7 +24,7 @@ const PROGRAM = `
 const EVERY_TIME = [
   "quick",
   // Ownership.
-  ...["host/sim", "sim-pairs", "faults", "debian-13"],
+  ...["host/sim", "sim-pairs", "sim-cuts", "faults", "debian-13"],
   ...["one-owner", "other-owners", "witness", "gateway-witness"].map(labPair),
   ...["fencing", "self-fencing", "quorum", "maintenance", "addresses"].map(labPair),
   // The guards of files and keys.

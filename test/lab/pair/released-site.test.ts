@@ -9,8 +9,9 @@ import {
   must,
   openPair,
   type Pair,
+  placeOf,
+  resourceIn,
   startBoth,
-  untilRuns,
   untilStatus,
   untilTrue,
 } from "./pair.ts";
@@ -54,7 +55,9 @@ suite("pair: what release 0.5.0 stored", function () {
     await must(pair.first, `ip address add ${UNMANAGED_IP}/32 dev eth0`);
     // Its witness is not there, which a whole pair can do without.
     await startBoth(pair);
-    await untilRuns(pair.first, "virtual_ip", "ip1");
+    await untilStatus(pair.first, "the address runs", (status) => {
+      return placeOf(resourceIn(status, "virtual_ip")) !== "" && status.pending.length === 0;
+    });
   });
   suiteTeardown(async () => {
     backend?.kill();
@@ -79,11 +82,10 @@ suite("pair: what release 0.5.0 stored", function () {
 
   test("certbot stays paused on the standby alone", async () => {
     const isPaused = (text = "") => /^autorenew = False/m.test(text);
-    await untilTrue("only ip2 is paused", () => {
-      return (
-        String(pair.lab.hosts.map((host) => isPaused(host.readFile(RENEWAL)))) === "false,true"
-      );
-    });
+    for (const host of pair.lab.hosts) {
+      const isRight = async () => isPaused(host.readFile(RENEWAL)) !== (await holds(host));
+      await untilTrue(`${host.name} is paused unless it has the address`, isRight);
+    }
   });
 
   test("the revisions are listed, and the draft can be restored", async () => {
