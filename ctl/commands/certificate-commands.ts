@@ -14,7 +14,7 @@ import { badUsage, failed, refused, unreachable } from "../ctl-error.ts";
 import type { Session } from "../session.ts";
 import { type Call, isRoot } from "./call.ts";
 import { type CommandSpec, FORMAT } from "./command-kit.ts";
-import { adviseAgent, listUnitServers } from "./resources/unit-advice.ts";
+import { listUnitServers, refuseUnit } from "./resources/unit-advice.ts";
 
 const FINGERPRINT_DIGITS = 8;
 const KEPT_SHOWN = 3;
@@ -78,7 +78,7 @@ export async function askCertificates(
   const servers = listCertificateServers(await session.withAgent((agent) => agent.getCib()));
   if (servers.length === 0) {
     const [unit] = listUnitServers(await session.withAgent((agent) => agent.getStatus()));
-    if (unit !== undefined) throw refused(adviseAgent(unit, "certificates").join("\n"));
+    if (unit !== undefined) throw refuseUnit(session.terminal, unit, "certificates");
     throw refused("the cluster has no apache, nginx or haproxy resource");
   }
   const request: CertificateRequest = {

@@ -34,7 +34,7 @@ import { type CommandSpec, FORMAT, PLAN_FORMAT } from "../command-kit.ts";
 import { warnOfReload } from "../runtime-notices.ts";
 import { DRAIN, parseDrain } from "../step-aside.ts";
 import { listPageWarnings } from "./agent-commands.ts";
-import { adviseAgent, listUnitServers } from "./unit-advice.ts";
+import { listUnitServers, refuseUnit } from "./unit-advice.ts";
 
 /** Pages that are named in one question. */
 const PAGES_SHOWN = 10;
@@ -161,7 +161,7 @@ async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
   if (!isRoot()) throw unreachable("only root may deploy and list revisions: they include keys");
   const resources = expectResources(await call.getStatus(), [request.resource]);
   const [unit] = resources.length === 1 ? listUnitServers({ resources }) : [];
-  if (unit !== undefined) throw refused(adviseAgent(unit, "deployments").join("\n"));
+  if (unit !== undefined) throw refuseUnit(call.terminal, unit, "deployments");
   const socket = connect(join(call.paths.run, DEPLOY_SOCKET));
   const ending: { signal?: NodeJS.Signals; forget?: () => void } = {};
   // The first signal waits for the hosts to go back, so that it can say where the edit is.

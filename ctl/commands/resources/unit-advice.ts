@@ -1,6 +1,8 @@
 /** How a server that runs as a plain unit, such as `systemd:haproxy`, gets its built-in agent. */
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
-import { findServer, findServerVariant } from "../../../base/index.ts";
+import { assert, findServer, findServerVariant } from "../../../base/index.ts";
+import { refused } from "../../ctl-error.ts";
+import type { Terminal } from "../../session.ts";
 
 /** The resources that run a known server through another class than `ocf`. */
 export function listUnitServers({ resources }: Pick<ClusterStatus, "resources">) {
@@ -9,12 +11,12 @@ export function listUnitServers({ resources }: Pick<ClusterStatus, "resources">)
   );
 }
 
-/** The lines of a refusal. `what`: the feature that needs the built-in agent. */
-export function adviseAgent({ id, agent }: ResourceStatus, what: string): readonly string[] {
+/** Prints the commands, and returns the refusal. `what`: the feature that needs the agent. */
+export function refuseUnit({ err }: Terminal, { id, agent }: ResourceStatus, what: string) {
   const server = findServerVariant(agent);
-  if (server === null) return [];
+  assert(server !== null, `agent ${agent}: not a server`);
   const { provider, type, config } = server;
-  const start = `${id} is ${agent}, and ${what} need the agent ocf:${provider}:${type}.`;
+  const problem = `${id} is ${agent}, and ${what} need the agent ocf:${provider}:${type}`;
   const edit = `s/class="[a-z]*" type="[^"]*"/class="ocf" provider="${provider}" type="${type}"/`;
   // An instance or another build has files of its own, which only the operator knows.
   const parameters = findServer(agent) === null ? ` ${config[0]}=FILE` : "";
@@ -25,8 +27,7 @@ export function adviseAgent({ id, agent }: ResourceStatus, what: string): readon
     `lbctl resource refresh ${id} --wait`,
     "lbctl property set maintenance-mode=false",
   ];
-  return [
-    `${start} To change to it while the server keeps running:`,
-    ...commands.map((line) => `  ${line}`),
-  ];
+  err(`To change the agent of ${id} while the server keeps running:`);
+  for (const line of commands) err(`  ${line}`);
+  return refused(problem);
 }
