@@ -14,6 +14,8 @@ export interface Defect {
   readonly in?: Protection;
   /** The kind of fault that shows it, which is made to happen often; left out: all of them do. */
   readonly by?: string;
+  /** It is a lasting outage, which needs the seeds with calm stretches. */
+  readonly needsCalm?: true;
   /** Where seeds seldom reach its moment: the file in `test/quick/scenarios/` that does. */
   readonly scenario?: string;
 }
@@ -895,5 +897,12 @@ export const DEFECTS: readonly Defect[] = [
     right: "return !hasUnmanaged && promiseTimeoutMs",
     wrong: "return hasUnmanaged && promiseTimeoutMs",
     scenario: "sole-times-out",
+  },
+  {
+    name: "an address that has answered once is waited for a thousand times too long",
+    file: "arbitration/arbitration.ts",
+    right: "const pauseMs = Math.max(",
+    wrong: "const pauseMs = 1000 * Math.max(",
+    needsCalm: true,
   },
 ];

@@ -9,7 +9,7 @@ import { build, type Plugin } from "esbuild";
 import { type RunOrder, readReport, WORKER_FLAGS } from "./batch.ts";
 import type { Defect } from "./defects.ts";
 import { NEEDS_FAST_COPIES, WITHOUT_SPREAD, withFastCopies } from "./fast-copies.ts";
-import { DENSE_SEED_FIRST, protectionOf } from "./faults/protection.ts";
+import { CALM_SEED_FIRST, DENSE_SEED_FIRST, protectionOf } from "./faults/protection.ts";
 
 /** A defect may make the core turn on the spot: a seed is over after so much processor time. */
 const SEED_LIMIT_MS = 120_000;
@@ -95,9 +95,10 @@ export async function findDefect(
 
 /** What is run for a defect: its scenario, or seeds without an end. */
 function* listOrders(defect: Defect): Generator<RunOrder> {
-  const { in: protection, by: focus = null, scenario } = defect;
+  const { in: protection, by: focus = null, scenario, needsCalm } = defect;
   if (scenario !== undefined) yield { scenario };
-  for (let seed = DENSE_SEED_FIRST; scenario === undefined; seed += 1) {
+  const first = needsCalm ? CALM_SEED_FIRST : DENSE_SEED_FIRST;
+  for (let seed = first; scenario === undefined; seed += 1) {
     const isConcerned = protection === undefined || protectionOf(seed) === protection;
     if (isConcerned) yield { seed, tokenTimeoutMs: null, focus };
   }
