@@ -53,6 +53,7 @@ export function ciParts(work) {
     simulating("sim-hours", 600, "--seeds 10022-11000 --hours 20"),
     simulating("sim-pairs", 300, "--search 2"),
     simulating("sim-cuts", 125, "--cuts 2"),
+    simulating("sim-calm", 45, "--seeds 2000101-2000110"),
     simulating("sim", 60, "--hours 1 --focus handover"),
     onSystemd("debian-13", 700, "--release 13"),
     ...RELEASES.map(({ commit, folder }) => {
@@ -63,6 +64,7 @@ export function ciParts(work) {
       const isFirstVersion = files.some((file) => file.includes("lb-cluster_0.1.0"));
       return needing(folder, isFirstVersion ? { ...upgrade, uses: CALM_PAIR } : upgrade);
     }),
+    onSystemd("first-guide", 650, "--release el first-guide unit-agent"),
     onSystemd("life", 290, "--init life-nginx certbot"),
     part("faults", 270, PAIR, npmRun("drill -- faults --sequences 4 --seed 1")),
     part("packets", 140, { ...PAIR, ...COMPUTING }, long("packets --count 300000 --wire 100000")),

@@ -60,6 +60,7 @@ export const ROTA = [
 
   part(4, "upgrades/f7565553", OLDER_RELEASES),
   part(4, "sim", SIMULATED),
+  part(4, "sim-calm", SIMULATED),
   lab(4, "pair/beside-keepalived", [IMPORT, "resource-agents/track", "resource-agents/notify"]),
   lab(4, "pair/keepalived", [IMPORT]),
   lab(4, "pair/import", [IMPORT]),
