@@ -176,11 +176,11 @@ function write(originals: Originals, entry: FileEntry, held: string, ids: readon
       throw new Error(`the stored copy of ${entry.path} is damaged`);
     }
     fs.fchownSync(file, uid, gid);
-    fs.fchmodSync(file, entry.mode);
     if (isFile && originals.hasAttributes) {
+      // This sets the mode too. It opens the file again, so the file has to be writable until then.
       const copy = `/proc/${process.pid}/fd/${file}`;
       run(["cp", "--attributes-only", "--preserve=all"], [original, copy]);
-    }
+    } else fs.fchmodSync(file, entry.mode);
   });
 }
 
