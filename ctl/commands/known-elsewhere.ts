@@ -17,7 +17,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["cluster edit", `use '${PROGRAM} cib export', an editor and '${PROGRAM} cib import FILE'`],
   ["client", `nothing to do: ${PROGRAM} talks to this host's agent as the current user`],
   ["cluster auth", JOINING],
-  ["cluster authkey corosync", `to replace the key, begin with '${PROGRAM} cluster authkey add'`],
+  ["cluster authkey corosync", `to replace the key, use '${PROGRAM} cluster authkey rotate'`],
   [
     "cluster certkey",
     `the nodes use a shared secret instead of certificates: '${PROGRAM} cluster authkey'`,
@@ -29,10 +29,7 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
   ["cluster localnode", TWO_NODES],
   ["cluster node", TWO_NODES],
   ["cluster pcsd-status", `there is no pcsd; use '${PROGRAM} status'`],
-  [
-    "cluster reload",
-    `restart the agents one after the other: '${PROGRAM} cluster stop' and 'start'`,
-  ],
+  ["cluster reload", "restart the agents one after the other: 'systemctl restart lb-agent'"],
   ["cluster remote-node", NO_REMOTE],
   ["cluster rename", REWRITE],
   [

@@ -149,7 +149,7 @@ async function showQuorum(session: Session, given: Given): Promise<number> {
   return given.has("l") || status.quorum.isQuorate ? 0 : NOT_QUORATE;
 }
 
-const FILES = "restart the agents one after the other: 'lbctl cluster stop' and 'start'";
+const FILES = "restart the agents one after the other: 'systemctl restart lb-agent'";
 
 export const CFGTOOL: Tool = {
   name: "corosync-cfgtool",
