@@ -1,5 +1,5 @@
 # Two hosts for lb-cluster, ip1 and ip2, and a client on the same network.
-# docs/develop/testing.md says how to run drills on them; in short:
+# docs/recipes/vagrant-drills.md says how to run drills on them; in short:
 #
 #   npm run package && vagrant up && npm run drill -- --hosts vagrant
 #

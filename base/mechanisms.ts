@@ -1,4 +1,4 @@
-/** The mechanisms that each host tries out on itself: docs/operate/self-test.md. */
+/** The mechanisms that each host tries out on itself: docs/reference/self-test.md. */
 
 /** By mechanism: the program that it depends on, and what is lost if it fails. */
 export const MECHANISMS = {

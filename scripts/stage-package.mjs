@@ -13,7 +13,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 
@@ -118,7 +118,12 @@ function stagePrograms() {
 function stageMovedPages() {
   const moved = JSON.parse(readFileSync(join(root, "packaging/moved-pages.json"), "utf8"));
   for (const [old, path] of Object.entries(moved)) {
-    write(`${DOCS}/docs/${old}`, `This page has moved to [${path}](${path}).\n`);
+    const link = relative(dirname(old), path);
+    const index = relative(dirname(old), "README.md");
+    write(
+      `${DOCS}/docs/${old}`,
+      `This page has moved to [${path}](${link}). The [index](${index}) lists all pages.\n`,
+    );
   }
 }
 

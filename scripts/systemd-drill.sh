@@ -19,7 +19,8 @@
 #               kept. Without it the tree is built for this run (a minute) and removed.
 #   --only-build  ends when those two folders are filled
 #   --form warm httpd runs on both hosts, and the address alone moves.
-#   --documents runs the commands of the documents for operators as they are printed
+#   --guide     with --installed, on Debian 13: only the commands of docs/guide, as they are printed
+#   --documents runs the commands of the other pages for operators as they are printed
 #   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
 #               selinux-alone, selinux, itco, i6300esb; in selinux-join the first host is emulated too

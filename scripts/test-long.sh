@@ -27,7 +27,7 @@
 #   selinux               emulated hosts that enforce Debian's policy
 #   watchdogs             an emulated host with iTCO, then with i6300esb
 #   deploy                all deployments of the three servers, certbot, and large revisions
-#   documents             the commands of the installation and maintenance pages, under systemd
+#   documents             the commands of the recipes and the installation page, under systemd
 #   node-22, node-packaged  `npm test` and the drill on that Node.js
 #   npm-git               `npm install -g` of the last commit, from a git URL
 #   vagrant               two emulated machines

@@ -35,7 +35,7 @@ import { command, type InitStep, type Note, writeFile } from "./plan-steps.ts";
 import type { RenewalNeeds } from "./recipe.ts";
 
 const SHOWN_MAX = 3;
-const PAGE = "docs/operate/certificates.md";
+const PAGE = "docs/recipes/certbot.md";
 /** EPEL's timer takes further hooks from this file. */
 const TIMER_SETTINGS = "/etc/sysconfig/certbot";
 const ADOPT = "adopt certbot, so that the host with the address renews for both";

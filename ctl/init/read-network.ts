@@ -44,6 +44,6 @@ export async function noteNetwork({ peer }: Pair, path: PathName | null): Promis
   if (path === null) return [];
   const text = PATHS[path].isArpEvidence
     ? await explainRouter(peer.addresses, "--network ")
-    : "set up the network, and open its ports on both hosts: see docs/configure/networks.md";
+    : "set up the network, and open its ports on both hosts: see docs/recipes/networks.md";
   return text === null ? [] : [{ text, command: "" }];
 }

@@ -75,7 +75,7 @@ import type { HostNeeds, RenewalNeeds } from "./recipe.ts";
 import { type AddressRecipe, encodeJoinLine, type Recipe } from "./recipe.ts";
 
 const USAGE = "init ADDRESS... --peer HOST";
-const NO_WITNESS = "To prevent split brain, add a witness later: see docs/configure/witness.md";
+const NO_WITNESS = "To prevent split brain, add a witness later: see docs/recipes/witness.md";
 /** Options that only a new cluster takes, by their names in a call. */
 const OF_NEW = ["name", "peerName", "profile", "token", "transport", "port", "witness"];
 /** Options that only a new server takes. */
@@ -226,7 +226,7 @@ function refuseOtherCluster(call: Call, pair: Pair, links: Pair["links"], isSame
   if (!isSamePeer) {
     throw refused(
       `${start}; a host that replaces it needs its address, or a change of cluster.yaml ` +
-        "(see docs/operate/maintenance.md); to begin again, first: lbctl cluster destroy",
+        "(see docs/recipes/replace-a-host.md); to begin again, first: lbctl cluster destroy",
     );
   }
   if (!isSame || readRecord(call.paths) === null) {

@@ -17,7 +17,7 @@ const EXITS: Readonly<Record<keyof typeof EXIT, Exit>> = {
   unreachable: [
     "no agent, no permission, or no connection",
     "`systemctl status lb-agent`; run as root, or join [the right " +
-      "group](../configure/access.md#who-may-use-lbctl); with `--host`, try `ssh NAME`",
+      "group](../recipes/access.md#who-may-use-lbctl); with `--host`, try `ssh NAME`",
   ],
   amiss: [
     "`lbctl drift`: the nodes differ; `lbctl resource check`: a resource could not start; " +
@@ -59,8 +59,9 @@ export function describeExitCodes(): readonly string[] {
       Object.entries(EXIT).map(([name, code]) => [String(code), ...(exits.get(name) ?? [])]),
     ),
     "`lbctl drift` exits with 1 if it cannot compare the nodes, because one is offline or has not",
-    "been checked yet. [`mon -s`](../operate/monitoring.md),",
-    "[`verify`](../operate/preview-and-undo.md#is-the-configuration-right) and",
+    "been checked yet.",
+    "[`mon -s`](../guide/3-status-and-alerts.md#add-the-pair-to-your-monitoring),",
+    "[`verify`](preview-and-undo.md#is-the-configuration-right) and",
     "[Pacemaker's tools](../migrate/crm-tools.md) have their own codes.",
     "",
     "## Exit codes of resource agents",

@@ -103,7 +103,7 @@ const FINDING: Texts<ReturnType<typeof printedFinding>> = {
   severity: "`error` or `warning`",
   code:
     "one of the [codes](codes.md), or of " +
-    "[`verify` itself](../operate/preview-and-undo.md#is-the-configuration-right)",
+    "[`verify` itself](preview-and-undo.md#is-the-configuration-right)",
   path: 'name or path of the thing, such as `resource "web"`',
   found: "the value found, or an empty string",
   expected: "the value expected there, or what is wrong",

@@ -97,12 +97,12 @@ export function renderCodesPage(): string {
     "# Codes",
     "",
     "Codes are stable; the sentences beside them may change.",
-    "See also [troubleshooting](../operate/troubleshooting.md).",
+    "See also [troubleshooting](../guide/6-when-it-fails.md).",
     "",
     "## Findings",
     "",
     "`lbctl status` has these under `findings` in its JSON. Those of the first two tables make",
-    "[`lbctl mon -s`](../operate/monitoring.md) warn.",
+    "[`lbctl mon -s`](../guide/3-status-and-alerts.md#add-the-pair-to-your-monitoring) warn.",
     "",
     ...tablesByStake(ofStatus),
     "## Findings of the doctor",
@@ -135,14 +135,14 @@ const STATUS_MEMBERS = [
     "that line as `state`, its `tone`, and the second line as `ongoing` or `past`",
   ],
   ["`timeZone`", "the time zone of the times in `verdict`"],
-  ["`findings`", "[everything that is wrong](../operate/monitoring.md#for-programs)"],
-  ["`coverage`", "[which failures are covered](../configure/failures.md)"],
+  ["`findings`", "[everything that is wrong](monitoring.md#for-programs)"],
+  ["`coverage`", "[which failures are covered](failures.md)"],
   [
     "`clients`",
-    "null, or `node`, [`level`](../configure/service-watch.md#what-clients-get), the `good` and " +
+    "null, or `node`, [`level`](service-watch.md#what-clients-get), the `good` and " +
       "`bad` answers of the last minute and of 15 `minutes`, and the `unrecorded` servers",
   ],
-  ["`nodes[].host`", "[memory, load and disks](../operate/monitoring.md#memory-and-disk-space)"],
+  ["`nodes[].host`", "[memory, load and disks](monitoring.md#memory-and-disk-space)"],
   [
     "`lastInterruption`",
     "null, or `resources`, `fromWallMs`, `untilWallMs` (0: not over), `unsureMs` and `cause`, " +

@@ -19,7 +19,7 @@ const PROGRAMS = [
   ["Centreon's Nagios plugin, `apps::pacemaker::local::plugin`", "the mode `crm`"],
   [
     "Pacemaker's agent `ClusterMon`, and programs for `crm_mon -E`",
-    "everything; [alerts](../operate/monitoring.md#alerts) do the same without an extra process",
+    "everything; [alerts](../reference/monitoring.md#alerts) do the same without an extra process",
   ],
 ] as const;
 
@@ -37,7 +37,7 @@ export function renderToolsPage(): string {
     "",
     "The package conflicts with the real tools. If those are installed, or to try it first, call",
     "`/usr/lib/lb-cluster/attribute-tools/crm_mon -1`. The tools need the same permissions as",
-    "[`lbctl`](../configure/access.md), which `pcs` runs with the same arguments.",
+    "[`lbctl`](../recipes/access.md), which `pcs` runs with the same arguments.",
     "",
     ...table(["tool", "refused options", "ignored options"], TOOLS.map(describeTool)),
     "Output and exit statuses are those of Pacemaker 2.1.5: 64 for a mistake in the command line,",

@@ -66,6 +66,7 @@ export function ciParts(work) {
     }),
     onSystemd("first-guide", 650, "--release el first-guide unit-agent"),
     onSystemd("life", 290, "--init life-nginx certbot"),
+    onSystemd("guide", 240, "--guide"),
     part("faults", 270, PAIR, npmRun("drill -- faults --sequences 4 --seed 1")),
     part("packets", 140, { ...PAIR, ...COMPUTING }, long("packets --count 300000 --wire 100000")),
     needing(CORPUS, part("cib-export", 220, COMPUTING, long("cib-export --pcs-every=42", CORPUS))),

@@ -1,4 +1,4 @@
-/** The items of an inventory. docs/operate/site.md says how each kind is treated. */
+/** The items of an inventory. docs/reference/site-files.md says how each kind is treated. */
 import { findInnermost } from "../../base/index.ts";
 import type { PathRole } from "../../resource-agents/server-process/site-path.ts";
 

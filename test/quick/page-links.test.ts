@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { suite, test } from "mocha";
 import { PAGES } from "../support/page-list.ts";
 
@@ -62,19 +62,26 @@ suite("paths of pages", () => {
     assert.deepEqual(dead, []);
   });
 
-  test("those that earlier releases name lead to a page", () => {
-    const moved = JSON.parse(readFileSync("packaging/moved-pages.json", "utf8"));
+  test("each path that an earlier release had leads to a page", () => {
+    const moved: Record<string, string> = JSON.parse(
+      readFileSync("packaging/moved-pages.json", "utf8"),
+    );
     const named = ["drill", "fencing", "findings", "monitoring", "pacemaker-tools"];
+    const old = [...named.map((name) => `${name}.md`), ...Object.keys(moved)];
     assert.deepEqual(
-      named.filter((name) => !PAGES.includes(`docs/${moved[`${name}.md`]}`)),
+      old.filter((path) => !PAGES.includes(`docs/${moved[path]}`) || existsSync(`docs/${path}`)),
       [],
     );
   });
 
-  test("the index links to every page", () => {
-    const index = readFileSync("docs/README.md", "utf8");
+  test("the index of the manual, or that for developers, links to every page", () => {
     const missing = PAGES.filter((page) => /^docs\/(?!decisions\/|README)/.test(page)).filter(
-      (page) => !index.includes(`](${page.slice("docs/".length)})`),
+      (page) => {
+        const isForDevelopers = /^docs\/(?:architecture|develop\/(?!README))/.test(page);
+        const folder = isForDevelopers ? "docs/develop" : "docs";
+        const index = readFileSync(join(folder, "README.md"), "utf8");
+        return !index.includes(`](${relative(folder, page)})`);
+      },
     );
     assert.deepEqual(missing, []);
   });

@@ -74,7 +74,7 @@ suite("commands in the documents", () => {
       .flatMap(([family, verb, ...rest]) =>
         (family === "property" ? rest : [rest.join(" ")]).map((end) => `${family} ${verb} ${end}`),
       );
-    const typed = commandsOf("docs/start/install.md").filter((words) =>
+    const typed = commandsOf("docs/reference/install.md").filter((words) =>
       /^(property set|resource create|constraint) /.test(words),
     );
     assert.deepEqual(typed.slice(0, 6), planned);

@@ -8,7 +8,7 @@ import { EXAMPLE_STATUS } from "../support/ctl/example-status.ts";
 
 /** The words in the first column of the tables of a section. */
 function wordsOf(section: string): readonly string[] {
-  const page = readFileSync("docs/operate/status.md", "utf8").split(`\n## ${section}\n`)[1] ?? "";
+  const page = readFileSync("docs/reference/status.md", "utf8").split(`\n## ${section}\n`)[1] ?? "";
   const rows = (page.split("\n## ")[0] ?? "").matchAll(/^\| (`.*?`) \|/gm);
   return [...rows].flatMap((row) =>
     [...(row[1] ?? "").matchAll(/`([^`]*)`/g)].map(([, word = ""]) => word),

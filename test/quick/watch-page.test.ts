@@ -12,7 +12,7 @@ const CAUSES = {
 };
 
 test("the page of the service watch shows the table that decides", () => {
-  const page = readFileSync("docs/configure/service-watch.md", "utf8");
+  const page = readFileSync("docs/reference/service-watch.md", "utf8");
   const table = page.split("\n\n").find((block) => block.startsWith("| real clients |")) ?? "";
   const rows = table.split("\n").slice(2);
   assert.equal(rows.length, DECISIONS.length);
@@ -28,7 +28,7 @@ test("the page of the service watch shows the table that decides", () => {
 
 test("the page states each threshold, and no other", () => {
   const source = readFileSync("agent/core/service-watch/thresholds.ts", "utf8");
-  const page = readFileSync("docs/configure/service-watch.md", "utf8");
+  const page = readFileSync("docs/reference/service-watch.md", "utf8");
   const section = page.split("\n## ").find((text) => text.startsWith("Thresholds")) ?? "";
   const stated = section.split("\n").flatMap((row) => row.match(/\d+(?:\.\d+)?/g)?.join() ?? []);
   const used = source

@@ -1,6 +1,6 @@
 /**
  * The one table that decides the level of a fault and whether it moves the service.
- * docs/configure/service-watch.md shows it. A new case changes how an input is measured, or is
+ * docs/reference/service-watch.md shows it. A new case changes how an input is measured, or is
  * documented as a limit. It does not add a row.
  */
 import { assert } from "../../../base/index.ts";

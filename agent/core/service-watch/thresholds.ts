@@ -1,6 +1,6 @@
 /**
  * The thresholds behind the inputs of the decision table. Each constant is one row under
- * "Thresholds" in docs/configure/service-watch.md, and a test compares the numbers.
+ * "Thresholds" in docs/reference/service-watch.md, and a test compares the numbers.
  */
 
 // What clients get.

@@ -229,9 +229,9 @@ suite("verify", () => {
     });
   }
 
-  test("every finding stands in docs/operate/preview-and-undo.md", () => {
+  test("every finding stands in docs/reference/preview-and-undo.md", () => {
     const page =
-      readFileSync("docs/operate/preview-and-undo.md", "utf8").split(
+      readFileSync("docs/reference/preview-and-undo.md", "utf8").split(
         "## Is the configuration right?",
       )[1] ?? "";
     const listed = [...(page.split("\n## ")[0]?.matchAll(/^\| `([a-z-]+)` \|/gm) ?? [])];

@@ -97,7 +97,7 @@ async function actionsOf(wish: Parameters<typeof fence>[0]): Promise<string> {
 
 suite("every fence agent of this host, with a host map", () => {
   const manual = readFileSync(
-    new URL("../../../docs/configure/fencing.md", import.meta.url),
+    new URL("../../../docs/reference/fencing.md", import.meta.url),
     "utf8",
   );
   const types = readdirSync("/usr/sbin").filter((name) => name.startsWith("fence_"));

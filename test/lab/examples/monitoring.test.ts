@@ -58,7 +58,7 @@ suite("examples/monitoring", () => {
   for (const file of [
     "lb-cluster-alerts.yml",
     "grafana.json",
-    "../../docs/operate/monitoring.md",
+    "../../docs/recipes/prometheus.md",
   ]) {
     test(`${file} names only metrics that lbctl prints`, () => {
       const named = readFileSync(join(FOLDER, file), "utf8").match(/\blb_cluster_\w+/g) ?? [];

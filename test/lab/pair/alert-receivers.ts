@@ -4,16 +4,17 @@ import { killGroup, type Lab } from "../index.ts";
 import { untilTrue } from "./pair.ts";
 
 /** The client's first address. */
-const ADDRESS = "192.168.33.1";
+export const CLIENT_ADDRESS = "192.168.33.1";
+const MAIL_PORT = 2525;
 /** Recipient of a webhook. */
-export const HOOK = `http://${ADDRESS}:8090/hook`;
+export const HOOK = `http://${CLIENT_ADDRESS}:8090/hook`;
 /** What an alert is told of the mail server. */
-export const MAIL_SERVER = `${ADDRESS}:2525`;
+export const MAIL_SERVER = `${CLIENT_ADDRESS}:${MAIL_PORT}`;
 
 /** A web server that takes everything, and the least of a mail server: mocks of real ones. */
 const PROGRAM = `
 const { appendFileSync } = require("node:fs");
-const [address] = process.argv.slice(1);
+const [address, mailPort] = process.argv.slice(1);
 require("node:http").createServer(async (request, response) => {
   let text = "";
   for await (const part of request) text += part;
@@ -37,8 +38,13 @@ require("node:net").createServer((socket) => {
       if (line === "QUIT") socket.end();
     }
   });
-}).listen(2525, address, () => appendFileSync("mails", ""));
+}).listen(Number(mailPort), address, () => appendFileSync("mails", ""));
 `;
+
+/** The command that runs both servers. They write what arrives into its working folder. */
+export function receiversCommand(mailPort: number): readonly [string, ...string[]] {
+  return [process.execPath, "-e", PROGRAM, CLIENT_ADDRESS, String(mailPort)];
+}
 
 /** What has arrived on the client's side of the network. */
 export interface Receivers {
@@ -52,7 +58,8 @@ export async function openReceivers(lab: Lab): Promise<Receivers> {
   const folder = join(lab.folder, "receivers");
   mkdirSync(folder);
   const options = { cwd: folder, stdio: "ignore" } as const;
-  const server = lab.client.spawn(process.execPath, ["-e", PROGRAM, ADDRESS], options);
+  const [program, ...words] = receiversCommand(MAIL_PORT);
+  const server = lab.client.spawn(program, words, options);
   const read = (name: string): string | null => {
     try {
       return readFileSync(join(folder, name), "utf8");

@@ -131,7 +131,7 @@ suite("pair: certificates, with certbot, dehydrated and pebble", function () {
   });
 
   test("the page's hook for dehydrated brings its renewal to both hosts", async () => {
-    const page = readFileSync(join(repositoryRoot(), "docs/operate/certificates.md"), "utf8");
+    const page = readFileSync(join(repositoryRoot(), "docs/recipes/certbot.md"), "utf8");
     const hook = /^ +(.*exit_hook.*)$/m.exec(page)?.[1] ?? assert.fail("no hook on the page");
     const challenges = "/var/www/acme/.well-known/acme-challenge";
     const config = `CA=${pebble.url}\nCURL_OPTS=-k\nKEYSIZE=2048\nWELLKNOWN=${challenges}\n`;

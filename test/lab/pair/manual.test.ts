@@ -1,4 +1,4 @@
-/** Runs the everyday commands of the operators' pages as printed, and compares their output. */
+/** Runs commands of the recipes and the reference as printed, and compares their output. */
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { findMissing } from "../../long/systemd/documents/document.ts";
@@ -9,21 +9,14 @@ import { startEachTestSettled } from "./starting-state.ts";
 
 /** Each begins and ends with the address on ip1. */
 const SECTIONS = [
-  "operate/status.md#Read the status",
-  "operate/checks.md#Check now",
-  "operate/monitoring.md#Monitoring and alerts",
-  "operate/monitoring.md#Are both hosts the same?",
-  "operate/preview-and-undo.md#Preview and undo changes",
-  "configure/failures.md#Which failures does your pair survive?",
-  "configure/service-watch.md#What clients get",
-  "configure/resources.md#See what is configured",
-  "configure/resources.md#A server that hangs",
-  "configure/constraints.md#Failback to a preferred host",
-  "operate/maintenance.md#Maintenance mode",
-  "operate/maintenance.md#Change the configuration of httpd",
-  "operate/maintenance.md#After a failure",
-  "operate/maintenance.md#Move the service, and take a host out",
-  "operate/troubleshooting.md#Everything, in order",
+  "reference/site-files.md#Are both hosts the same?",
+  "reference/preview-and-undo.md#Preview and undo changes",
+  "reference/failures.md#Which failures does your pair survive?",
+  "reference/service-watch.md#What clients get",
+  "reference/resources.md#See what is configured",
+  "reference/servers.md#A server that hangs",
+  "recipes/failback.md#Fail back to a preferred host",
+  "recipes/stop-and-start.md#Maintenance mode",
 ];
 
 suite("pair: the commands of the operators' pages", function () {

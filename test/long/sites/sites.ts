@@ -33,7 +33,7 @@ const cutOff = (verdict: string): string => `nft 'add table inet site
 
 /** The indented block of a page that has these words. */
 function recipeOf(page: string, words: string): string {
-  const blocks = readFileSync(`docs/configure/${page}.md`, "utf8").split("\n\n");
+  const blocks = readFileSync(`docs/recipes/${page}.md`, "utf8").split("\n\n");
   return blocks.find((one) => one.startsWith("    ") && one.includes(words)) ?? assert.fail(words);
 }
 
@@ -149,7 +149,7 @@ suite("sites under the service watch", function () {
     ["haproxy", "http-request"],
   ] as const) {
     test(`recipe: maintenance of ${server} on the active host is reported, and stays`, async () => {
-      const recipe = recipeOf("service-watch", words);
+      const recipe = recipeOf("maintenance-page", words);
       const site = { ...PLAIN, server, more: server === "haproxy" ? "" : recipe };
       const { active, serve, assertCalm } = await open(site);
       const reload = `${renderServer({ ...site, more: recipe })}\nkill -USR2 $(pgrep -o haproxy)`;
@@ -182,7 +182,7 @@ suite("sites under the service watch", function () {
   });
 
   test("recipe: the standby sends nothing from a fixed MAC address", async () => {
-    await onBoth(recipeOf("networks", "type macvlan"));
+    await onBoth(recipeOf("fixed-mac", "type macvlan"));
     const { active, count, serve, assertCalm, assertMoves } = await open(PLAIN, "vmac");
     const standby = pair.lab.peerOf(active);
     const sent = () => must(standby, "cat /sys/class/net/vmac/statistics/tx_packets");

@@ -140,7 +140,8 @@ export function stepsFromReleased(folder: string): readonly Step[] {
     );
 }
 
-function packagesIn(folder: string, seenAs: string): readonly PackageFile[] {
+/** The packages of a folder, oldest first, with the paths that they have below `seenAs`. */
+export function packagesIn(folder: string, seenAs: string): readonly PackageFile[] {
   return readdirSync(folder)
     .filter((name) => /^lb-cluster_.*\.deb$/.test(name))
     .toSorted()

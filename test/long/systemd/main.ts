@@ -6,9 +6,10 @@ import { parseArgs } from "node:util";
 import { collectEvidence, FLUSH_RECORDING, keepEvidence } from "../../lab/evidence.ts";
 import { killAllStarted } from "../../lab/run-command.ts";
 import { CASES, type Case } from "./cases/all-cases.ts";
+import { guideSteps } from "./documents/guide.ts";
 import { GUIDE_STEPS } from "./el/first-guide.ts";
 import { EL_STEPS } from "./el/index.ts";
-import { stepsFromReleased, stepsWith } from "./installed.ts";
+import { type Step, stepsFromReleased, stepsWith } from "./installed.ts";
 import { LINK } from "./machine.ts";
 import { HEAD, type Outcome, renderOutcome } from "./outcome.ts";
 import { type Form, foundCluster, type Pair, show, untilAtRest, untilReady } from "./pair.ts";
@@ -20,6 +21,8 @@ const LOG_LINES = 40;
  * Less than a second, after which a lost packet of a new connection is sent again.
  */
 const PATIENCE_MS = 900;
+/** The guide promises that no request fails, and nothing about its time. Its hosts reboot. */
+const GUIDE_PATIENCE_MS = 10_000;
 
 interface Options {
   readonly base: string;
@@ -32,6 +35,8 @@ interface Options {
   readonly playbook: boolean;
   /** Only the upgrades from older packages. */
   readonly isOnlyOlder: boolean;
+  /** Only the commands of docs/guide. */
+  readonly isGuide: boolean;
   /** The hosts are like Enterprise Linux. */
   readonly isEl: boolean;
   readonly form: Form;
@@ -55,6 +60,7 @@ function readOptions(): Options {
       "fence-agent": { type: "boolean", default: false },
       playbook: { type: "boolean", default: false },
       "only-older": { type: "boolean", default: false },
+      guide: { type: "boolean", default: false },
       el: { type: "boolean", default: false },
       form: { type: "string", default: "ordered" },
       runs: { type: "string" },
@@ -73,6 +79,7 @@ function readOptions(): Options {
     playbook,
     hasFenceAgent: values["fence-agent"],
     isOnlyOlder: values["only-older"],
+    isGuide: values.guide,
     isEl: values.el,
   };
   return { ...room, ...steps, form, names: positionals, runs, isVerbose };
@@ -94,7 +101,8 @@ async function main(): Promise<void> {
   const { base, programs, packages, work, group, form } = options;
   const installs = packages === "" ? { programs } : { packages };
   const room = { base, ...installs, work, groupPrefix: group };
-  const { machines, recorder } = makeMachines(room, packages === "" ? undefined : PATIENCE_MS);
+  const patienceMs = options.isGuide ? GUIDE_PATIENCE_MS : PATIENCE_MS;
+  const { machines, recorder } = makeMachines(room, packages === "" ? undefined : patienceMs);
   const pair: Pair = { machines, recorder, form, say, runs: options.runs ?? 1 };
   let isGood = false;
   try {
@@ -119,15 +127,19 @@ async function awaitBoot({ machines }: Pair): Promise<void> {
   }
 }
 
+function listSteps(options: Options): readonly Step[] {
+  const { packages } = options;
+  // The guide for cman begins on new hosts too, so it runs in place of the other steps.
+  const isCmanGuide = GUIDE_STEPS.some(({ name }) => options.names.includes(name));
+  if (options.isEl) return isCmanGuide ? GUIDE_STEPS : EL_STEPS;
+  if (options.isGuide) return guideSteps(packages);
+  return options.isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options);
+}
+
 /** One step after the other; what a step has broken would be blamed on the later ones. */
 async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
-  const { packages, isOnlyOlder, isVerbose } = options;
-  const ofDebian = () => (isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options));
-  // The guide begins on new hosts too, so it runs in place of the other steps.
-  const ofEl = GUIDE_STEPS.some(({ name }) => options.names.includes(name))
-    ? GUIDE_STEPS
-    : EL_STEPS;
-  const steps = choose(options.isEl ? ofEl : ofDebian(), options.names);
+  const { isVerbose } = options;
+  const steps = choose(listSteps(options), options.names);
   if (steps.length === 0) throw new Error("--only-older: expected --older FILE too");
   const lines: string[] = [];
   let failed = 0;

@@ -1,6 +1,6 @@
 // Availability while faults last: if a reachable host can serve an address, clients are served
 // within a bound, unless a cause in outage-causes.ts applies. The bound counts from the last fault,
-// repair or command. Both are promises of docs/configure/failures.md, and change with it.
+// repair or command. Both are promises of docs/reference/failures.md, and change with it.
 
 import { listPrimitives, type ResourceId } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";

@@ -1,5 +1,5 @@
 // A standby whose port has long been closed does not take the address from a host that serves, only
-// because that host's agent has failed (docs/configure/failures.md).
+// because that host's agent has failed (docs/reference/failures.md).
 
 import type { Simulation } from "../simulation.ts";
 import type { Host } from "../world/host.ts";

@@ -1,5 +1,5 @@
 // Rule 1: a resource is active on one host. Two owners begin only for a listed cause, and end in
-// time whatever caused them. Both are promises of docs/configure/failures.md, and change with it.
+// time whatever caused them. Both are promises of docs/reference/failures.md, and change with it.
 
 import type { ResourceId } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";

@@ -1,4 +1,4 @@
-// The rules of connection draining (docs/operate/draining.md).
+// The rules of connection draining (docs/reference/draining.md).
 
 import type { ResourceId } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";

@@ -10,20 +10,20 @@ export const TWO_OWNERS_MAX_MS = 3000;
 export const HELD_FOR_AGENT_MAX_MS = 12_000;
 /** Time that a fence device has before a witness decides in its place: docs/decisions/0026. */
 export const FENCING_FIRST_MS = 5000;
-/** Longest pause between two attempts to fence: docs/configure/fencing.md. */
+/** Longest pause between two attempts to fence: docs/reference/fencing.md. */
 export const FENCING_RETRY_MS = 60_000;
-/** Longest backoff for a resource that is stopped on both hosts: docs/configure/failures.md. */
+/** Longest backoff for a resource that is stopped on both hosts: docs/reference/failures.md. */
 export const RECOVERY_BACKOFF_MS = 30_000;
 /** The wait for a retry that has to move a running resource, on the same page. */
 export const MOVING_RETRY_MS = 60_000;
-/** The longest wait for a provider that is not working well: docs/configure/networks.md. */
+/** The longest wait for a provider that is not working well: docs/reference/networks.md. */
 export const PROVIDER_WAIT_MS = 90_000;
-/** `witness-promise-timeout` of new clusters: docs/configure/witness.md. */
+/** `witness-promise-timeout` of new clusters: docs/reference/witness.md. */
 export const PROMISE_TIMEOUT_MS = 20_000;
 /** `stonith-watchdog-timeout` of the simulated clusters. */
 export const WATCHDOG_WAIT_MS = 12_000;
 
-/** Longest outage after the last fault, repair or command: docs/configure/failures.md. */
+/** Longest outage after the last fault, repair or command: docs/reference/failures.md. */
 export function outageMaxMs({ tokenTimeoutMs, witness, fenceDevice, config }: Simulation): number {
   const waitsMs = [
     15_000 + 4 * tokenTimeoutMs,
@@ -46,7 +46,7 @@ export function fallsSilentMs(tokenTimeoutMs: number): number {
   return 4 * tokenTimeoutMs + 2000;
 }
 
-/** True when the options let this host's promise time out: docs/configure/witness.md. */
+/** True when the options let this host's promise time out: docs/reference/witness.md. */
 export function mayPromiseEnd({ network, fenceDevice, config }: Simulation, host: Host): boolean {
   const { cib } = host.disk.content;
   if (cib?.properties["witness-promise-timeout"] !== `${PROMISE_TIMEOUT_MS / 1000}s`) return false;

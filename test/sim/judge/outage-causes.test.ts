@@ -4,7 +4,7 @@ import { test } from "mocha";
 import { OUTAGE_CAUSES } from "./outage-causes.ts";
 
 test("the judge excuses an outage for exactly the causes that the manual lists", () => {
-  const sections = readFileSync("docs/configure/failures.md", "utf8").split(/^## /m);
+  const sections = readFileSync("docs/reference/failures.md", "utf8").split(/^## /m);
   const section = sections.find((text) => text.startsWith("No owner")) ?? "";
   const firstCells = [...section.matchAll(/^\| (.+?) \|/gm)].map(([, cell]) => cell);
   assert.deepEqual(firstCells.slice(1), OUTAGE_CAUSES);

@@ -1,4 +1,4 @@
-// What a path of docs/configure/networks.md changes in the world. Off a segment the network answers
+// What a path of docs/recipes/networks.md changes in the world. Off a segment the network answers
 // every ARP request, for the dead too, and carries no notices. Attracting is announcing.
 
 import type { Change } from "../../../agent/core/model/index.ts";

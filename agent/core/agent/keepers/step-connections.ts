@@ -1,5 +1,5 @@
 /**
- * Looks after the connections of clients (docs/configure/resources.md), in three kinds of work of
+ * Looks after the connections of clients (docs/reference/servers.md), in three kinds of work of
  * which one each runs at a time:
  *
  *   hold:  keeps the rule that makes new connections wait while a server restarts

@@ -1,4 +1,4 @@
-/** What this node does for the connections of clients: docs/configure/resources.md. */
+/** What this node does for the connections of clients: docs/reference/servers.md. */
 
 import { knowsProperty, type ResourceId, readProperty } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";

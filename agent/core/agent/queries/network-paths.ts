@@ -1,5 +1,5 @@
 /**
- * The paths by which clients find the addresses (docs/configure/networks.md). The core knows their
+ * The paths by which clients find the addresses (docs/recipes/networks.md). The core knows their
  * traits, and what each node reports of its own path in attributes.
  */
 import {

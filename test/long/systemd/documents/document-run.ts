@@ -1,5 +1,6 @@
 import { monotonicMs, pause } from "../../../lab/clock.ts";
 import { runCommand } from "../../../lab/run-command.ts";
+import { reboot } from "../init/two-hosts.ts";
 import { isOnly } from "../judge.ts";
 import type { Machine } from "../machine.ts";
 import type { Recorder } from "../recorder.ts";
@@ -9,13 +10,17 @@ import { findStandIn, STAND_INS, type StandIn } from "./stand-ins.ts";
 /** So many complaints are enough. */
 const COMPLAINTS_MAX = 6;
 /** A reader who sees something else looks again for so long. */
-const LOOK_AGAIN_MS = 40_000;
+const LOOK_AGAIN_MS = 90_000;
 const POLL_MS = 250;
-const COMMAND_LIMIT_MS = 120_000;
+/** It only ends a hang: a busy machine installs a package or joins a pair in minutes. */
+const COMMAND_LIMIT_MS = 600_000;
 const SERVED_FOR_MS = 1000;
 const PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
 /** Commands that change nothing, so that they can be run again. */
-const READING = /^(?:lbctl (?:status|drift|mon|config|cluster authkey$|explain|verify)|curl|ip )/;
+const READING =
+  /^(?:lbctl (?:status|drift|doctor|mon|config|cluster authkey$|explain|timeline|verify)|curl|ip )/;
+/** Commands that show a plan and ask. The reader agrees. */
+const ASKING = /^lbctl (?:init|drill run|resource deploy|resource rollback) /;
 /** What reads the join secret from its terminal. */
 const WANTS_TOKEN = /^lbctl (?:join|cluster join|cluster authkey add) -(?:\s|$)/;
 
@@ -117,8 +122,12 @@ export class DocumentRun {
   }
 
   async #runOnce(text: string, place: Machine | null): Promise<Said> {
-    // The reader agrees to the plan.
-    const typed = text.startsWith("lbctl init ") ? `echo y | LBCTL_ANSWERS=yes ${text}` : text;
+    if (text === "reboot" && place !== null) {
+      // The command ends with its host, so what counts is that the host comes back.
+      await reboot(place);
+      return { status: 0, text: "" };
+    }
+    const typed = ASKING.test(text) ? `echo y | LBCTL_ANSWERS=yes ${text}` : text;
     const argv = ["bash", "-c", `cd; ${typed}`];
     const input = WANTS_TOKEN.test(text) ? `${this.#token}\n` : "";
     const options = { input, timeoutMs: COMMAND_LIMIT_MS };

@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
 import { suite, test } from "mocha";
 import { findMissing, readDocument } from "./document.ts";
-import { DOCUMENTS, findStandIn, STAND_INS, sectionsOf } from "./stand-ins.ts";
+import {
+  DOCUMENTS,
+  findStandIn,
+  GUIDE,
+  GUIDE_STAND_INS,
+  STAND_INS,
+  sectionsOf,
+} from "./stand-ins.ts";
 
 const EXAMPLE = `# Title
 
@@ -19,7 +27,7 @@ cat >x <<'EOF'
 text
 
 EOF
-# on the passive host
+# on the standby host
 three
 \`\`\`
 
@@ -77,6 +85,7 @@ suite("commands of a document", () => {
     const printed = "a 12\n\nb: key 0a1b2c3d\nc\n";
     assert.equal(findMissing(["a 7", "...", "b:  key ffff0000"], printed), null);
     assert.equal(findMissing(["b: ..."], printed), null);
+    assert.equal(findMissing(["Sun Dec 27 00:20"], "Sat Jan  2 03:11"), null);
     assert.equal(findMissing(["d: ..."], printed), "d: ...");
     assert.equal(findMissing(["c", "a 7"], printed), "a 7");
     assert.equal(
@@ -87,17 +96,29 @@ suite("commands of a document", () => {
 });
 
 suite("documents that the drill runs", () => {
-  const all = DOCUMENTS.map((name) => [name, sectionsOf(name)] as const);
-  for (const [path, sections] of all) {
-    test(`${path} holds commands`, () => assert.ok(sections.length > 0));
+  const pages = DOCUMENTS.flatMap((run) => run.pages);
+  for (const page of pages) {
+    test(`${page} holds commands`, () => assert.ok(sectionsOf(page).length > 0));
   }
 
   test("every stand-in stands for a command that is printed", () => {
-    const texts = all.flatMap(([, sections]) =>
-      sections.flatMap(({ commands }) => commands.map(({ text }) => text)),
-    );
-    const used = new Set(texts.map((text) => findStandIn(text)));
-    const unused = STAND_INS.filter((each) => !used.has(each)).map(({ printed }) => printed);
-    assert.deepEqual(unused, []);
+    for (const [names, standIns] of [
+      [pages, STAND_INS],
+      [GUIDE, GUIDE_STAND_INS],
+    ] as const) {
+      const commands = names.flatMap(sectionsOf).flatMap((section) => section.commands);
+      const used = new Set(commands.map(({ text }) => findStandIn(text, standIns)));
+      assert.deepEqual(
+        standIns.filter((each) => !used.has(each)),
+        [],
+      );
+    }
+  });
+
+  test("every page of the guide is typed, and has no block that would be left out", () => {
+    const present = readdirSync("docs/guide").map((name) => `docs/guide/${name}`);
+    assert.deepEqual(present.sort(), GUIDE);
+    const fences = GUIDE.flatMap((page) => readFileSync(page, "utf8").match(/^```\w+/gm) ?? []);
+    assert.deepEqual([...new Set(fences)].sort(), ["```mermaid", "```text"]);
   });
 });

@@ -33,11 +33,13 @@ const PLACES: ReadonlyMap<string, Place> = new Map([
   ["both hosts", "both"],
   ["either host", "ip1"],
   ["the active host", "active"],
-  ["the passive host", "passive"],
+  ["the standby host", "passive"],
   ["another machine", "client"],
 ]);
 const NAMED = new RegExp(`\\bon (${[...PLACES.keys()].join("|")})\\b`, "gi");
 const SERVED = "<!-- client: served -->";
+const DATE_WORD =
+  /\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b/g;
 const INDENT = "    ";
 
 interface Reading {
@@ -157,8 +159,8 @@ function namePlace(reading: Reading, words: string | undefined): void {
 }
 
 /**
- * The first line that is not printed, or null. Numbers, keys and widths of columns may differ, the
- * names of the hosts may not; dots at the end of a line stand for its rest.
+ * The first line that is not printed, or null. Numbers, dates, keys and widths of columns may
+ * differ, the names of the hosts may not; dots at the end of a line stand for its rest.
  */
 export function findMissing(expected: readonly string[], printed: string): string | null {
   const seen = printed.split("\n").map(plain);
@@ -178,6 +180,7 @@ export function findMissing(expected: readonly string[], printed: string): strin
 function plain(line: string): string {
   return line
     .replace(/\b(?=[0-9a-f]*\d)[0-9a-f]{8,}\b/g, "KEY")
+    .replace(DATE_WORD, "DATE")
     .replace(/(?<!\bip)\d+/g, "0")
     .replace(/\s+/g, " ")
     .trim();

@@ -1,6 +1,6 @@
 /**
  * Runs the commands of the documents for operators, as they are printed, on two real systemd hosts,
- * each document on new ones; run by scripts/systemd-drill.sh --documents, which puts it into
+ * each group on new ones; run by scripts/systemd-drill.sh --documents, which puts it into
  * namespaces of its own and removes what is left of them.
  */
 import { mkdirSync } from "node:fs";
@@ -11,14 +11,14 @@ import type { Machine } from "../machine.ts";
 import { makeMachines, makeNetwork, ROOM_OPTIONS } from "../two-machines.ts";
 import { DocumentRun } from "./document-run.ts";
 import { makeRhelLike } from "./host-without-cluster.ts";
-import { DOCUMENTS, INSTALLED_BEFORE, sectionsOf } from "./stand-ins.ts";
+import { DOCUMENTS, type Documents, INSTALL_PAGE, sectionsOf } from "./stand-ins.ts";
 
 interface Options {
   readonly base: string;
   readonly programs: string;
   readonly work: string;
   readonly group: string;
-  readonly documents: readonly string[];
+  readonly documents: readonly Documents[];
 }
 
 const say = (line: string) => process.stdout.write(`${line}\n`);
@@ -29,11 +29,13 @@ function readOptions(): Options {
     options: ROOM_OPTIONS,
   });
   const isOf = (path: string, name: string) => name === path || name.startsWith(`${path}#`);
-  const unknown = positionals.filter((path) => !DOCUMENTS.some((name) => isOf(path, name)));
+  const all = DOCUMENTS.flatMap(({ pages }) => pages);
+  const unknown = positionals.filter((path) => !all.some((name) => isOf(path, name)));
   if (unknown.length > 0) {
-    throw new Error(`no document "${unknown.join(" ")}"; there are: ${DOCUMENTS.join(" ")}`);
+    throw new Error(`no document "${unknown.join(" ")}"; there are: ${all.join(" ")}`);
   }
-  const isMeant = (name: string) => positionals.some((path) => isOf(path, name));
+  const isMeant = ({ pages }: Documents) =>
+    positionals.some((path) => pages.some((name) => isOf(path, name)));
   const documents = positionals.length === 0 ? DOCUMENTS : DOCUMENTS.filter(isMeant);
   return { ...values, documents };
 }
@@ -43,9 +45,9 @@ async function main(): Promise<void> {
   await makeNetwork();
   const lines: string[] = [];
   let isGood = true;
-  for (const path of options.documents) {
-    const run = await runDocument(path, options);
-    lines.push(`${path}: ${run}`);
+  for (const documents of options.documents) {
+    const run = await runDocuments(documents, options);
+    lines.push(`${documents.pages.join(", ")}: ${run}`);
     if (!run.startsWith("good")) isGood = false;
   }
   say(`\n${lines.join("\n")}`);
@@ -53,10 +55,10 @@ async function main(): Promise<void> {
   process.exit(isGood ? 0 : 1);
 }
 
-/** What came of a document, in a line. */
-async function runDocument(path: string, options: Options): Promise<string> {
+/** What came of the pages, in a line. */
+async function runDocuments({ installed, pages }: Documents, options: Options): Promise<string> {
   const { base, programs, group } = options;
-  const name = path.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
+  const name = (pages[0] ?? "").toLowerCase().replaceAll(/[^a-z0-9]+/g, "-");
   const work = join(options.work, name);
   mkdirSync(work, { recursive: true });
   const { machines, recorder } = makeMachines({ base, programs, work, groupPrefix: group });
@@ -65,9 +67,9 @@ async function runDocument(path: string, options: Options): Promise<string> {
   try {
     await Promise.all(machines.map((machine) => machine.boot()));
     for (const machine of machines) await makeRhelLike(machine);
-    const before = sectionsOf("docs/start/install.md").slice(0, INSTALLED_BEFORE.get(path) ?? 0);
-    for (const section of [...before, ...sectionsOf(path)]) {
-      say(`\n== ${path}: ${section.title}`);
+    const before = sectionsOf(INSTALL_PAGE).slice(0, installed);
+    for (const section of [...before, ...pages.flatMap(sectionsOf)]) {
+      say(`\n== ${section.title}`);
       await run.section(section);
     }
   } catch (error) {

@@ -2,28 +2,47 @@
 import { readFileSync } from "node:fs";
 import { readDocument, type Section } from "./document.ts";
 
-/**
- * The documents, in the order in which they are run, each on two new hosts; "#" and a title: only
- * that section.
- */
-export const DOCUMENTS: readonly string[] = [
-  "README.md#From one balancer to a pair",
-  "docs/start/install.md",
-  "docs/operate/maintenance.md",
-  "docs/migrate/from-rhel6-cman.md",
-  "docs/operate/monitoring.md#Are both hosts the same?",
-  "test/long/systemd/forgotten-step.md",
+/** The pages of the guide, in the order in which they are read. `guide.ts` types them. */
+export const GUIDE: readonly string[] = [
+  "docs/guide/1-how-a-pair-works.md",
+  "docs/guide/2-make-a-pair.md",
+  "docs/guide/3-status-and-alerts.md",
+  "docs/guide/4-change-the-site.md",
+  "docs/guide/5-patch-and-back-up.md",
+  "docs/guide/6-when-it-fails.md",
 ];
 
-/** How many sections of docs/start/install.md come before a page, as it says. */
-export const INSTALLED_BEFORE: ReadonlyMap<string, number> = new Map([
-  ["docs/operate/maintenance.md", 8],
-  ["docs/migrate/from-rhel6-cman.md", 5],
-  ["docs/operate/monitoring.md#Are both hosts the same?", 8],
-  ["test/long/systemd/forgotten-step.md", 8],
-]);
+/** The page that makes a pair with single commands. */
+export const INSTALL_PAGE = "docs/reference/install.md";
 
-/** The sections of a document, by the name that it has in `DOCUMENTS`. */
+/** Pages that are typed one after the other on two new hosts. */
+export interface Documents {
+  /** How many sections of `INSTALL_PAGE` come before them. */
+  readonly installed: number;
+  /** Paths; with "#" and a title, only that section. */
+  readonly pages: readonly string[];
+}
+
+/** The pages outside the guide that are typed, in the order in which they are run. */
+export const DOCUMENTS: readonly Documents[] = [
+  { installed: 0, pages: ["README.md#From one balancer to a pair"] },
+  { installed: 0, pages: [INSTALL_PAGE] },
+  {
+    installed: 8,
+    pages: [
+      "docs/recipes/stop-and-start.md",
+      "docs/recipes/downgrade.md",
+      "docs/recipes/replace-the-key.md",
+      "docs/recipes/restore.md",
+      "docs/recipes/replace-a-host.md",
+      "docs/recipes/change-addresses.md",
+    ],
+  },
+  { installed: 5, pages: ["docs/migrate/from-rhel6-cman.md"] },
+  { installed: 8, pages: ["test/long/systemd/forgotten-step.md"] },
+];
+
+/** The sections of a page, by its path; with "#" and a title, only that section. */
 export function sectionsOf(name: string): readonly Section[] {
   const [path = "", only] = name.split("#");
   return readDocument(readFileSync(path, "utf8"), only);
@@ -54,7 +73,6 @@ export const STAND_INS: readonly StandIn[] = [
   { printed: "dnf module enable -y nodejs:22", instead: HAS_NODE },
   { printed: "dnf install -y ./lb-cluster-*", instead: "lbctl --version" },
   { printed: "dnf install -y httpd*", instead: "test -x /usr/sbin/apache2" },
-  { printed: "dnf upgrade -y ./lb-cluster-*", instead: RESTART },
   { printed: "dnf downgrade -y ./lb-cluster-*", instead: RESTART },
   { printed: "apt-get install -y apache2 nftables ./lb-cluster_*", instead: "lbctl --version" },
   { printed: "firewall-cmd --permanent --add-service=lb-cluster", instead: HAS_SERVICE },
@@ -64,6 +82,14 @@ export const STAND_INS: readonly StandIn[] = [
   { printed: "ssh root@old1 cat /etc/sysconfig/cman*", instead: fromOld("sysconfig-cman") },
   { printed: "ssh root@old1 cibadmin --query*", instead: fromOld("cib.xml") },
   { printed: "setsebool -P httpd_can_network_connect 1", instead: NO_SELINUX },
+];
+
+/** The hosts of the guide have no network, so a reinstallation of httpd is their update. */
+export const GUIDE_STAND_INS: readonly StandIn[] = [
+  {
+    printed: "apt-get update && apt-get upgrade -y",
+    instead: "apt-get upgrade -qy && apt-get install -qy --reinstall apache2 apache2-bin",
+  },
 ];
 
 /** The stand-in of a command; undefined when it is run as printed. */

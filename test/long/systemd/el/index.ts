@@ -1,7 +1,7 @@
 /** Hosts like Enterprise Linux: dnf, its paths, NetworkManager and firewalld, no unit masked. */
 import { monotonicMs } from "../../../lab/clock.ts";
 import { DocumentRun } from "../documents/document-run.ts";
-import { STAND_INS, sectionsOf } from "../documents/stand-ins.ts";
+import { INSTALL_PAGE, STAND_INS, sectionsOf } from "../documents/stand-ins.ts";
 import { tryFeatures } from "../features.ts";
 import { fromCases, type Step } from "../installed.ts";
 import type { Outcome } from "../outcome.ts";
@@ -15,7 +15,6 @@ import { NEW_HOST } from "./new-host.ts";
 import { removeAndReturn, upgrade } from "./package-steps.ts";
 import { useHabits } from "./server-steps.ts";
 
-const PAGE = "docs/start/install.md";
 /** A container has no SELinux. */
 const WITHOUT_SELINUX = STAND_INS.filter(({ printed }) => printed.startsWith("setsebool"));
 const REBOOT = fromCases("reboot");
@@ -26,8 +25,8 @@ export const EL_STEPS: readonly Step[] = [
   { name: "peer", promise: "the doctor's fix opens a blocked way", run: meetBehindFirewalls },
   {
     name: "cluster",
-    promise: "sections 6 to 11",
-    run: (pair) => typeSections(pair, (number) => number >= 6 && number < 12),
+    promise: "sections 6 to 10",
+    run: (pair) => typeSections(pair, (number) => number >= 6 && number < 11),
   },
   { name: "doctor", promise: "it finds nothing that endangers the pair", run: askDoctor },
   {
@@ -54,7 +53,7 @@ export const EL_STEPS: readonly Step[] = [
     promise: "reactivations leave no failure",
     run: (pair) => reactivate(pair, ON_ACTIVE),
   },
-  { name: "other-form", promise: "section 12, and no auto-recovery", run: useOtherForm },
+  { name: "other-form", promise: "section 11, and no auto-recovery", run: useOtherForm },
   { name: "nmcli-other-form", promise: "the same", run: (pair) => reactivate(pair, ON_BOTH) },
   { name: "zones", promise: "the doctor says what packets find", run: tryZones },
   { name: "fixes", promise: "the doctor's fixes work, also after a reboot", run: runFixes },
@@ -73,13 +72,15 @@ async function install(pair: Pair): Promise<Outcome> {
 /** As in a cluster that an earlier release has made: one failure bans the address for good. */
 async function useOtherForm(pair: Pair): Promise<Outcome> {
   await show(pair, pair.machines[0], "lbctl property set auto-recovery=false");
-  return typeSections(pair, (number) => number === 12);
+  return typeSections(pair, (number) => number === 11);
 }
 
 async function typeSections(pair: Pair, isMeant: (number: number) => boolean): Promise<Outcome> {
   const run = new DocumentRun(pair, WITHOUT_SELINUX);
-  const sections = sectionsOf(PAGE).filter(({ title }) => isMeant(Number.parseInt(title, 10)));
-  if (sections.length === 0) throw new Error(`${PAGE}: its sections have other numbers`);
+  const sections = sectionsOf(INSTALL_PAGE).filter(({ title }) =>
+    isMeant(Number.parseInt(title, 10)),
+  );
+  if (sections.length === 0) throw new Error(`${INSTALL_PAGE}: its sections have other numbers`);
   for (const section of sections) await run.section(section);
   const { complaints } = run;
   if (complaints.length > 0) throw new Error(complaints.join("; "));

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { VIRTUAL_IP } from "../../../lab/guide-commands.ts";
 import { DEVICE, Etcd } from "../../../lab/pair/etcd.ts";
 import { type RunOptions, runCommand, startCommand } from "../../../lab/run-command.ts";
-import { sectionsOf } from "../documents/stand-ins.ts";
+import { INSTALL_PAGE, sectionsOf } from "../documents/stand-ins.ts";
 import type { Machine } from "../machine.ts";
 import { LIMIT_MS, until } from "../pair.ts";
 import {
@@ -219,7 +219,7 @@ async function compare(hosts: Hosts): Promise<string> {
     `${init} --peer-name ip2 --print-commands >/root/long.sh && sh -e /root/long.sh`,
   );
   assert.equal(await readAndDestroy(), short);
-  const section = sectionsOf("docs/start/install.md").find(({ title }) => title.startsWith("7."));
+  const section = sectionsOf(INSTALL_PAGE).find(({ title }) => title.startsWith("7."));
   await must(
     hosts,
     ip1,

@@ -118,7 +118,7 @@ export async function destroy(hosts: Hosts): Promise<void> {
 }
 
 /** Waits until both hosts say that one serves and the other is ready. */
-export async function untilReady({ both }: Hosts): Promise<void> {
+export async function untilReady({ both }: Pick<Hosts, "both">): Promise<void> {
   for (const machine of both) {
     await until(`${machine.name} says that the pair is ready`, LIMIT_MS, async () => {
       if (machine.initPid === null) return false;
