@@ -12,7 +12,7 @@
 %global _buildhost reproducible
 
 Name:           lb-cluster
-Version:        0.5.0
+Version:        0.6.0
 Release:        1%{?dist}
 Summary:        Two-node failover manager for HTTP load balancers
 # The second half are packages in the bundles; THIRD-PARTY names them.
@@ -151,6 +151,9 @@ if [ "$1" -eq 0 ]; then systemctl daemon-reload >/dev/null 2>&1 || :; fi
 %{_unitdir}/lb-cluster-conf.service
 
 %changelog
+* Sat Jan 02 2027 lb-cluster <lb-cluster@localhost> - 0.6.0-1
+- Before you upgrade, read /usr/share/doc/lb-cluster/docs/migrate/upgrade-notes.md.
+
 * Thu Dec 31 2026 lb-cluster <lb-cluster@localhost> - 0.5.0-1
 - Before you upgrade, read /usr/share/doc/lb-cluster/docs/migrate/upgrade-notes.md.
 
