@@ -127,7 +127,8 @@ async function findOld(
   const loaded = (await agent.describeLoaded?.(context)) ?? null;
   if (loaded === null) return { findings: [] };
   const listListeners = async () => (await agent.describeServed?.(context))?.listeners ?? [];
-  const running = { resource: context.resource, loaded, facts, listedAtWallMs, listListeners };
+  const source = { resource: context.resource, standard: agent.metadata.standard };
+  const running = { ...source, loaded, facts, listedAtWallMs, listListeners };
   return unread.find({ ...running, isAsked: pass === 0 });
 }
 

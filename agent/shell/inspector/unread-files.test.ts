@@ -10,11 +10,13 @@ import { UnreadFiles } from "./unread-files.ts";
 suite("a server that is older than", () => {
   let [folder, name] = ["", ""];
   let unread: UnreadFiles;
+  let standard = "";
   setup(() => {
     folder = mkdtempSync(join(tmpdir(), "lb-unread-"));
     name = join(folder, "site.conf");
     writeFileSync(name, "");
     unread = new UnreadFiles();
+    standard = "systemd";
   });
   teardown(() => rmSync(folder, { recursive: true }));
 
@@ -32,6 +34,7 @@ suite("a server that is older than", () => {
     const facts = value === null ? [] : [{ kind: "file", name, value } as const];
     const running = {
       resource: "web",
+      standard,
       loaded,
       facts,
       listedAtWallMs,
@@ -66,6 +69,12 @@ suite("a server that is older than", () => {
     assert.deepEqual(await codes("b"), ["files-unread"]);
     assert.deepEqual(await codes(null), ["files-unread"]);
     assert.deepEqual(await codes("b", { generation: "2", atWallMs: Date.now() }), []);
+  });
+
+  test("a file that only its former agent has listed: no finding", async () => {
+    assert.deepEqual(await codes("a", { atWallMs: Date.now() }), []);
+    standard = "ocf";
+    assert.deepEqual(await codes(null), []);
   });
 
   test("a file is not named after an edit and a reload during an inspection", async () => {

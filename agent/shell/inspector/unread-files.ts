@@ -20,6 +20,8 @@ const REPLACED = /^\S+ r-xp .* (\/(?!memfd:|dev\/|SYSV)\S+) \(deleted\)$/m;
 /** A running server, and what it would read now. */
 export interface Running {
   readonly resource: string;
+  /** That of its agent. An agent for a unit lists other files than the server's own agent. */
+  readonly standard?: string;
   readonly loaded: LoadedServer;
   readonly facts: readonly ComparedFact[];
   /** When the listing of the facts began. */
@@ -33,6 +35,7 @@ type Found = Pick<ResourceInspection, "findings" | "servedUntil" | "presented">;
 
 /** The digests of what a server has read, by kind and name. */
 interface Read {
+  readonly standard: string | undefined;
   readonly loaded: LoadedServer;
   readonly values: Map<string, string>;
 }
@@ -74,9 +77,10 @@ export class UnreadFiles {
   }
 
   async #listUnread(running: Running): Promise<readonly string[]> {
-    const { resource, loaded, facts, listedAtWallMs } = running;
-    const values = keepValues(this.#read.get(resource), loaded);
-    this.#read.set(resource, { loaded, values });
+    const { resource, standard, loaded, facts, listedAtWallMs } = running;
+    const known = this.#read.get(resource);
+    const values = keepValues(known?.standard === standard ? known : undefined, loaded);
+    this.#read.set(resource, { standard, loaded, values });
     const unread = new Set<string>();
     // A map or a certificate joins these files when the socket has brought the server up to date.
     for (const name of loaded.readAtOnce)

@@ -1,6 +1,7 @@
 /** How a server that runs as a plain unit, such as `systemd:haproxy`, gets its built-in agent. */
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
 import { assert, findServer, findServerVariant } from "../../../base/index.ts";
+import { overridePath } from "../../../resource-agents/host-checks/index.ts";
 import { refused } from "../../ctl-error.ts";
 import type { Terminal } from "../../session.ts";
 
@@ -20,8 +21,11 @@ export function refuseUnit({ err }: Terminal, { id, agent }: ResourceStatus, wha
   const edit = `s/class="[a-z]*" type="[^"]*"/class="ocf" provider="${provider}" type="${type}"/`;
   // An instance or another build has files of its own, which only the operator knows.
   const parameters = findServer(agent) === null ? ` ${config[0]}=FILE` : "";
+  // The agent for units removes its drop-in only when it stops the unit.
+  const dropIn = overridePath(`${agent.replace(/^\w+:|\.service$/g, "")}.service`);
   const commands = [
     "lbctl property set maintenance-mode=true",
+    `rm -f ${dropIn} && systemctl daemon-reload  # on each host that runs it`,
     `lbctl cib export | sed '/<primitive id="${id}"/${edit}' | lbctl cib import -`,
     `lbctl resource update ${id}${parameters} meta server-unit=true`,
     `lbctl resource refresh ${id} --wait`,

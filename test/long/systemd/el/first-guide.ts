@@ -130,7 +130,7 @@ async function changeAgent(pair: Pair): Promise<Outcome> {
     const readPid = () => active.must(["systemctl", "show", "--property=MainPID", "httpd"]);
     const [pid, at] = [await readPid(), monotonicMs()];
     const { stderr } = await active.run(["lbctl", "resource", "deploy", "webserver", "--yes"]);
-    for (const line of stderr.match(/(?<=^ +)lbctl .*/gm) ?? []) await show(pair, active, line);
+    for (const line of stderr.match(/(?<=^ {2})\S.*/gm) ?? []) await show(pair, active, line);
     await untilQuiet(pair);
     await show(pair, active, "lbctl resource revisions webserver");
     const complaints = complain(pid !== (await readPid()), "httpd was restarted");
