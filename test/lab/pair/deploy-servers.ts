@@ -40,6 +40,8 @@ export function testNginx(siteOf: () => Site, change: Change): void {
     const said: string[] = [];
     for (const role of [0, 1, 0] as const) {
       said.push(await change(role, `echo '# a comment' >>${site.main}; ${DEPLOY}`));
+      // A deployment that sends five requests would meet the failure at the same step each time.
+      await site.lab.client.run("curl", ["-s", `http://${MEMBER}:8084/uneven/`]);
     }
     const last = said.map((one) => one.trimEnd().split("\n").at(-1)).join("\n");
     for (const part of ["/uneven/ (its answers vary)", "/logout (looks", "/login (rate limit)"]) {
