@@ -120,9 +120,10 @@ function stageMovedPages() {
   for (const [old, path] of Object.entries(moved)) {
     const link = relative(dirname(old), path);
     const index = relative(dirname(old), "README.md");
+    // With the old path in it, no two pointers are the same file, which rpmlint would report.
     write(
       `${DOCS}/docs/${old}`,
-      `This page has moved to [${path}](${link}). The [index](${index}) lists all pages.\n`,
+      `The page ${old} has moved to [${path}](${link}). The [index](${index}) lists all pages.\n`,
     );
   }
 }
