@@ -7,7 +7,7 @@
 #   --box FILE  the box; made there when it is missing, and kept. Without it it is made for this run
 #               (a minute) and removed.
 #   SCENARIO    of `npm run drill`; without one switchover, httpd-crash, host-crash, watchdog-reset
-# Debian only, as root, needs 2 GB of memory and about 15 minutes. Exit 0: all as it has to be.
+# Debian only, as root, needs 2 GB of memory and two idle cores. Exit 0: all as it has to be.
 # libvirtd is started for the run where none answers. Afterwards all is gone but the empty chains
 # that libvirtd makes in the packet filter.
 set -euo pipefail

@@ -8,6 +8,8 @@ import { ROTA, TURN_COUNT } from "./rota-table.mjs";
 
 export const RELEASED_FILE = new URL("released-subjects.json", import.meta.url);
 const DIGEST_LENGTH = 12;
+/** Pages and quick tests that lie in the folder of a subject. */
+const NO_SUBJECT = /\.(?:md|test\.ts)$/;
 
 /** The digest of each path of the rota, in a tree of sources. */
 export function digestSubjects(root) {
@@ -21,7 +23,9 @@ function digestPath(path) {
   if (found === undefined) return null;
   if (found.isSymbolicLink()) return digest(readlinkSync(path));
   if (!found.isDirectory()) return digest(readFileSync(path));
-  const names = readdirSync(path).toSorted();
+  const names = readdirSync(path)
+    .filter((name) => !NO_SUBJECT.test(name))
+    .toSorted();
   return digest(JSON.stringify(names.map((name) => [name, digestPath(join(path, name))])));
 }
 
