@@ -14,8 +14,8 @@
 #   systemd   two hosts with systemd as PID 1, made of Debian's packages
 #   guest     one emulated machine beside them
 #   vagrant   hosts of the Vagrantfile under emulation, with a box made from Debian's packages
-# Usage: scripts/setup.sh [--only-system] [PURPOSE [SERVER...]]; `export` and `systemd` may also
-# follow a purpose. --only-system installs the system packages and leaves the checkout alone.
+# Usage: scripts/setup.sh [--only-system] [PURPOSE [SERVER...]]; `export`, `sign` and `systemd` may
+# also follow a purpose. --only-system installs the system packages, and nothing else.
 # No unit is enabled afterwards that was not before. Without root, missing packages are only named.
 # exit 1: something failed, 3: root is needed.
 set -euo pipefail

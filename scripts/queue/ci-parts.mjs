@@ -12,7 +12,8 @@ import {
   SIMULATING,
 } from "./tier-parts.mjs";
 
-const setUp = (...options) => ["bash", "scripts/setup.sh", ...options, "test", "export", "systemd"];
+const PURPOSES = ["test", "export", "sign", "systemd"];
+const setUp = (...options) => ["bash", "scripts/setup.sh", ...options, ...PURPOSES];
 const CORPUS = join(SHARED, "scheduler-corpus");
 /** The first release is in that folder itself, and each later one in a folder below it. */
 const RELEASES = ["32dc421", "75a1bef8", "34cac994", "f7565553", "95316526", "b419b3c2"].map(
