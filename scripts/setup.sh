@@ -39,7 +39,7 @@ esac
 for server in "${@:2}"; do
   case $server in
     apache | nginx | haproxy | keepalived | fencing | witness | certbot | routed | wrk) ;;
-    export | systemd | bench) ;;
+    export | sign | systemd | bench) ;;
     *)
       fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing," \
         "witness, certbot, routed or wrk"
