@@ -1,7 +1,6 @@
 /** How a server that runs as a plain unit, such as `systemd:haproxy`, gets its built-in agent. */
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
 import { assert, findServer, findServerVariant } from "../../../base/index.ts";
-import { overridePath } from "../../../resource-agents/host-checks/index.ts";
 import { refused } from "../../ctl-error.ts";
 import type { Terminal } from "../../session.ts";
 
@@ -22,7 +21,8 @@ export function refuseUnit({ err }: Terminal, { id, agent }: ResourceStatus, wha
   // An instance or another build has files of its own, which only the operator knows.
   const parameters = findServer(agent) === null ? ` ${config[0]}=FILE` : "";
   // The agent for units removes its drop-in only when it stops the unit.
-  const dropIn = overridePath(`${agent.replace(/^\w+:|\.service$/g, "")}.service`);
+  const unit = `${agent.replace(/^\w+:|\.service$/g, "")}.service`;
+  const dropIn = `/run/systemd/system/${unit}.d/50-lb-cluster.conf`;
   const commands = [
     "lbctl property set maintenance-mode=true",
     `rm -f ${dropIn} && systemctl daemon-reload  # on each host that runs it`,
