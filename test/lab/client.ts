@@ -12,6 +12,9 @@ import {
 } from "./run-command.ts";
 import { CLIENT_PORT, type Switch } from "./switch.ts";
 
+/** The kernel picks no local port from here to 9999, so a test can bind one without a collision. */
+export const FIXED_PORT_FIRST = 9000;
+
 /** The client: a network namespace on the switch, with the machine's own files and processes. */
 export class Client {
   readonly #namespaces: Namespaces;

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { setup, suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { FIXED_PORT_FIRST as PORT } from "../client.ts";
 import { type Host, type ServerName, VIRTUAL_IP } from "../index.ts";
 import type { Failures } from "../long-clients.ts";
 import { type LongSite, openLongSite } from "./long-site.ts";
@@ -32,13 +33,15 @@ const TRACES = `ip -br link; ip rule; ip -6 rule; ip route show table all | grep
 /** Opens 30 TCP sessions, and sends its standard input on each. */
 const BAD_CLIENTS = `const [host, { once }] = [process.argv[1], require("events")];
   const all = Array.from({ length: 30 }, (_, at) =>
-    require("net").connect({ host, port: 90, localPort: 20000 + at }).on("error", () => {}));
+    require("net").connect({ host, port: 90, localPort: ${PORT} + at }).on("error", () => {}));
   Promise.all(all.map((one) => once(one, "connect"))).then(() => console.log("open"));
   process.stdin.on("data", (line) => all.forEach((one) => one.write(line)));
   process.stdin.on("end", () => all.forEach((one) => one.resetAndDestroy()));`;
 const BAD_RECEPTION = `table inet bad {
-  chain banned { type filter hook prerouting priority -400; tcp sport 20000-20014 drop; }
-  chain deaf { type filter hook output priority 0; tcp dport 20015-20029 drop; }; }`;
+  chain banned { type filter hook prerouting priority -400;
+    tcp sport ${PORT}-${PORT + 14} drop; }
+  chain deaf { type filter hook output priority 0;
+    tcp dport ${PORT + 15}-${PORT + 29} drop; }; }`;
 const SERVER_NAMES = ["apache2", "httpd", "nginx", "haproxy"];
 
 for (const server of SERVERS) {
@@ -194,14 +197,18 @@ function describeDraining(server: ServerName, address: string): void {
     const failures = await site.failuresDuring(async () => {
       const bad = site.lab.client.spawn(process.execPath, ["-e", BAD_CLIENTS, address]);
       try {
-        await once(bad.stdout ?? assert.fail(), "data");
+        const [said] = await Promise.race([
+          once(bad.stdout ?? assert.fail(), "data"),
+          once(bad, "exit"),
+        ]);
+        assert.equal(String(said), "open\n");
         await must(old, `lbctl resource move virtual_ip ${next.name}`);
         await untilOnlyLasting(old, 30);
         await must(old, `nft '${BAD_RECEPTION}'`);
         bad.stdin?.write("\n");
         // The fifth retransmission comes after 6 s, which is longer than a filter is tolerated.
         await untilTrue("they have retransmitted five times", async () =>
-          /backoff:[5-9]/.test(await onClient("ss -Htni sport = :20000")),
+          /backoff:[5-9]/.test(await onClient(`ss -Htni sport = :${PORT}`)),
         );
         await must(old, "nft delete table inet bad");
       } finally {

@@ -1,3 +1,4 @@
+import { FIXED_PORT_FIRST } from "../client.ts";
 import { VIRTUAL_IP } from "../index.ts";
 import { type Pair, untilTrue } from "./pair.ts";
 
@@ -19,7 +20,7 @@ const SLOW_CLIENT = `
  * Below the ports that other clients get. A host that has one in TIME_WAIT does not reset a
  * connection that comes to it with the same, and each repeated packet prolongs that state.
  */
-let nextPort = 20_000;
+let nextPort = FIXED_PORT_FIRST;
 
 /** A request that was begun; `finish` ends it and gives what came back. */
 export async function beginRequest(
