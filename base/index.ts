@@ -76,6 +76,7 @@ export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export { isSameJson, rememberByText, rememberFor, rememberRecent } from "./remember.ts";
 export { type RsyncCopy, renderRsync } from "./rsync-line.ts";
 export type { RuntimeEntry, RuntimeItem } from "./runtime-state.ts";
+export { overridePath, RUNTIME_UNITS } from "./runtime-units.ts";
 export {
   hasLogField,
   type LogField,

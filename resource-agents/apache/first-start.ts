@@ -2,9 +2,11 @@
  * On Enterprise Linux, the stock ssl.conf names a certificate that httpd-init.service makes at
  * httpd's first start. Until then httpd's test fails, although it would start.
  */
+
 import { existsSync } from "node:fs";
+import { RUNTIME_UNITS } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import { isUnitActive, RUNTIME_UNITS, readUnitState } from "../host-checks/index.ts";
+import { isUnitActive, readUnitState } from "../host-checks/index.ts";
 import { describeServer, type Server } from "./server.ts";
 import type { ApacheSettings } from "./settings.ts";
 

@@ -1,13 +1,9 @@
 /** Finds the timers and cron jobs that run `certbot renew`. */
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import {
-  listFolder,
-  RUNTIME_UNITS,
-  readText,
-  readUnitState,
-  UNIT_FOLDERS,
-} from "../host-checks/index.ts";
+import { RUNTIME_UNITS } from "../../base/index.ts";
+import { listFolder, readText, readUnitState, UNIT_FOLDERS } from "../host-checks/index.ts";
 import { isExecutable, withoutComments, withScripts } from "./scripts.ts";
 
 /** The timers of Debian's package, of EPEL's and of the snap. */

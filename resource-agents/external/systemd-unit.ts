@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { lstat, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { messageOf, OCF_STATUS } from "../../base/index.ts";
+import { messageOf, OCF_STATUS, overridePath } from "../../base/index.ts";
 import {
   blocks,
   type ComparedItem,
@@ -17,13 +17,7 @@ import {
   type Watch,
   warns,
 } from "../contract.ts";
-import {
-  activeLinkOf,
-  disableCommand,
-  overridePath,
-  readText,
-  unlessStopping,
-} from "../host-checks/index.ts";
+import { activeLinkOf, disableCommand, readText, unlessStopping } from "../host-checks/index.ts";
 
 const POLL_MIN_MS = 20;
 const POLL_MAX_MS = 500;

@@ -72,8 +72,6 @@ export {
   isMask,
   isUnitActive,
   OWN_UNIT_PREFIX,
-  overridePath,
-  RUNTIME_UNITS,
   readUnitState,
   stopNotesOf,
   UNIT_FOLDERS,

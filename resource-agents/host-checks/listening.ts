@@ -9,11 +9,11 @@ import {
   readSync,
 } from "node:fs";
 import { endianness } from "node:os";
-import { codeOf, shellWord } from "../../base/index.ts";
+import { codeOf, overridePath, shellWord } from "../../base/index.ts";
 import { blocks, type Obstacle, warns } from "../contract.ts";
 import { plainAddress, showHostPort } from "./local-addresses.ts";
 import { readLink, readText } from "./read-files.ts";
-import { handoverUnitOf, isUnitActive, overridePath, unitOfProcess } from "./systemd-units.ts";
+import { handoverUnitOf, isUnitActive, unitOfProcess } from "./systemd-units.ts";
 
 const STATE_LISTEN = "0A";
 const TABLES = [

@@ -1,5 +1,6 @@
 import { lstatSync } from "node:fs";
 import { join } from "node:path";
+import { RUNTIME_UNITS } from "../../base/index.ts";
 import { type Obstacle, type ResourceAgentContext, warns } from "../contract.ts";
 import { listFolder, readLink, readText, statOf } from "./read-files.ts";
 
@@ -18,11 +19,8 @@ const RUN_LEVELS = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"] as const;
 /** `enabled`: it starts at boot. `absent`: this host has no such unit. */
 export type UnitState = "enabled" | "disabled" | "masked" | "absent";
 
-/** Units and drop-ins that are gone after a boot. */
-export const RUNTIME_UNITS = "/run/systemd/system";
 /** Begins the names of the units that are written for servers without a fitting one. */
 export const OWN_UNIT_PREFIX = "lb-server-";
-const FILE_NAME = "50-lb-cluster.conf";
 
 /**
  * Finds out from files alone whether a unit starts at boot. `root` prefixes all paths, for tests.
@@ -87,11 +85,6 @@ export function isMask(path: string): boolean {
 
 function isThere(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
-}
-
-/** The path of the drop-in that a unit has while the cluster runs it. */
-export function overridePath(unit: string): string {
-  return join(RUNTIME_UNITS, `${unit}.d`, FILE_NAME);
 }
 
 /** The system service that a process belongs to; null: none, as for a process of a login. */

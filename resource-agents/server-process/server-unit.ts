@@ -4,13 +4,12 @@
  */
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { SERVER_UNITS } from "../../base/index.ts";
+import { RUNTIME_UNITS, SERVER_UNITS } from "../../base/index.ts";
 import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 import {
   handoverUnitOf,
   isUnitActive,
   OWN_UNIT_PREFIX,
-  RUNTIME_UNITS,
   readText,
   unitOfProcess,
   unlessStopping,

@@ -1,6 +1,6 @@
 /** How a server that runs as a plain unit, such as `systemd:haproxy`, gets its built-in agent. */
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
-import { assert, findServer, findServerVariant } from "../../../base/index.ts";
+import { assert, findServer, findServerVariant, overridePath } from "../../../base/index.ts";
 import { refused } from "../../ctl-error.ts";
 import type { Terminal } from "../../session.ts";
 
@@ -22,10 +22,9 @@ export function refuseUnit({ err }: Terminal, { id, agent }: ResourceStatus, wha
   const parameters = findServer(agent) === null ? ` ${config[0]}=FILE` : "";
   // The agent for units removes its drop-in only when it stops the unit.
   const unit = `${agent.replace(/^\w+:|\.service$/g, "")}.service`;
-  const dropIn = `/run/systemd/system/${unit}.d/50-lb-cluster.conf`;
   const commands = [
     "lbctl property set maintenance-mode=true",
-    `rm -f ${dropIn} && systemctl daemon-reload  # on each host that runs it`,
+    `rm -f ${overridePath(unit)} && systemctl daemon-reload  # on each host that runs it`,
     `lbctl cib export | sed '/<primitive id="${id}"/${edit}' | lbctl cib import -`,
     `lbctl resource update ${id}${parameters} meta server-unit=true`,
     `lbctl resource refresh ${id} --wait`,
