@@ -142,14 +142,17 @@ export function listUnusedEntries(
   };
   const facts = inspections
     .flatMap(({ resources }) => resources)
-    .flatMap(({ facts, runtime = [], pages = [], applications = [], unresolved = [] }) => [
-      ...facts,
-      ...pages.map(({ url }) => ({ kind: "page", name: url }) as const),
-      ...[...applications.map(({ name }) => name), ...unresolved].map(
-        (name) => ({ kind: "application", name }) as const,
-      ),
-      ...runtime.map(({ name }) => ({ kind: "runtime", name }) as const),
-    ]);
+    .flatMap(
+      ({ facts, runtime = [], pages = [], applications = [], unresolved = [], presented = {} }) => [
+        ...facts,
+        ...Object.keys(presented).map((name) => ({ kind: "certificate", name }) as const),
+        ...pages.map(({ url }) => ({ kind: "page", name: url }) as const),
+        ...[...applications.map(({ name }) => name), ...unresolved].map(
+          (name) => ({ kind: "application", name }) as const,
+        ),
+        ...runtime.map(({ name }) => ({ kind: "runtime", name }) as const),
+      ],
+    );
   return splitDriftEntries(declared).filter(
     (entry) => !mayMatch(entry) && !facts.some((fact) => fitsDriftEntry(entry, fact)),
   );

@@ -11,10 +11,10 @@ suite("the certificates that a server presents", () => {
     const [filed, other] = [issueCertificate("filed.test"), issueCertificate("other.test")];
     const folder = new SiteFolder();
     folder.put({ "filed.pem": filed.pem });
-    let count = 0;
+    let [count, hasOther] = [0, true];
     const server = createServer({
       SNICallback: (name, done) => {
-        const { pem: cert, key } = name === "0.test" ? other : filed;
+        const { pem: cert, key } = name === "0.test" && hasOther ? other : filed;
         count += 1;
         done(null, createSecureContext({ cert, key }));
       },
@@ -33,8 +33,13 @@ suite("the certificates that a server presents", () => {
       assert.equal(Object.keys(await find()).length, 4);
       await find();
       const { "0.test": unfiled = "", ...rest } = await find();
-      assert.deepEqual([count, Object.values(rest)], [6, ["", "", "", "", ""]]);
+      assert.deepEqual(Object.values(rest), ["", "", "", "", ""]);
       assert.match(unfiled, /^[0-9a-f]{8} other\.test, valid from/);
+      // As after a reload, when an old worker has taken the connection.
+      [count, hasOther] = [0, false];
+      assert.equal((await find())["0.test"], "", "that name does not rest");
+      await find();
+      assert.equal(count, 1);
     } finally {
       server.close();
       folder.remove();

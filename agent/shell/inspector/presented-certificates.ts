@@ -45,9 +45,11 @@ export class PresentedNames {
     const answers = this.#answersOf(server, files);
     const nowMs = performance.now();
     const askedAtMs = (site: string): number => answers.get(site)?.atMs ?? -REST_MS;
-    const due = [...places]
-      .filter(([site]) => server.isAsked || nowMs - askedAtMs(site) >= REST_MS)
-      .sort(([a], [b]) => askedAtMs(a) - askedAtMs(b));
+    const inTurn = [...places].sort(([a], [b]) => askedAtMs(a) - askedAtMs(b));
+    // An old worker may have answered just after a reload, so such a name does not rest.
+    const unfiled = inTurn.filter(([site]) => answers.get(site)?.value).slice(0, ASKED_MAX / 2);
+    const rested = inTurn.filter(([site]) => server.isAsked || nowMs - askedAtMs(site) >= REST_MS);
+    const due = [...new Set([...unfiled, ...rested])];
     const own = new Set(leaves.map(({ fingerprint }) => fingerprint));
     for (const [site, listener] of due.slice(0, ASKED_MAX)) {
       const served = await askListener(listener, site);

@@ -1,6 +1,6 @@
 /** Findings about the configuration. */
 
-import { HIDDEN, shownCommands, sortedText } from "../../../../base/index.ts";
+import { HIDDEN, shownCommands } from "../../../../base/index.ts";
 import { findMonitoring, type Monitoring } from "../../configuration/index.ts";
 import { copyCommand } from "../../inspection/index.ts";
 import {
@@ -221,27 +221,6 @@ function tell(id: ResourceId, monitoring: Monitoring): readonly Finding[] {
         : `lbctl resource op add ${id} monitor interval=30s`,
     }),
   ];
-}
-
-/** A name for which the servers present different certificates, although their files may not. */
-export function explainPresented(state: AgentState): readonly Finding[] {
-  const { here, there } = state.inspections;
-  const { local, peer } = state.identity;
-  const others = hasPeer(state) ? (there?.inspection.resources ?? []) : [];
-  return (here?.inspection.resources ?? []).flatMap(({ resource, presented: own = {} }) => {
-    const theirs = others.find((one) => one.resource === resource)?.presented ?? {};
-    const [site, ...more] = sortedText(Object.keys(own)).filter(
-      (name) => Object.hasOwn(theirs, name) && theirs[name] !== own[name],
-    );
-    if (site === undefined) return [];
-    const names = more.length > 0 ? `${site} and ${more.length} more` : site;
-    const summary = `${resource} presents different certificates for ${names}`;
-    const [first, second] = [own[site], theirs[site]].map((one) => one || "that of its file");
-    const sides = `${local.name} has ${first}, and ${peer.name} has ${second}`;
-    const advice = 'Write the right one to its file, and run "lbctl certificate deploy" there';
-    const text = `${summary}: ${sides}. ${advice}`;
-    return [findingOf("certificate-differs", { resource, summary, text })];
-  });
 }
 
 /** Findings for what people have left on servers: stopped edits, and backends in maintenance. */

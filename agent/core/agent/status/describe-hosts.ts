@@ -6,7 +6,6 @@ import {
   describeAbsence,
   findShortages,
   isUnmanagedByOperator,
-  listPlaceholders,
 } from "../../inspection/index.ts";
 import {
   type ClusterStatus,
@@ -30,6 +29,7 @@ import { hasOtherFiles } from "../queries/ring-members.ts";
 import { hasClients } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { KnownInspection } from "../state/checks-part.ts";
+import { findPlaceholder } from "./describe-certificates.ts";
 import { explainPaths } from "./describe-peer.ts";
 import {
   findWatchdogTrouble,
@@ -370,29 +370,6 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
     checkedAtWallMs: known?.atWallMs ?? 0,
     findings,
   };
-}
-
-/** A server starts with its distribution's certificate, but clients expect the other node's. */
-function findPlaceholder({ inspections }: AgentState, node: string, isHere: boolean) {
-  const { here, there } = inspections;
-  const [own, other] = isHere ? [here, there] : [there, here];
-  if (own === null || other === null) return [];
-  const replaced = listPlaceholders(other.inspection, false);
-  return own.inspection.resources.flatMap(({ resource, facts }) =>
-    facts
-      .filter(
-        (one) => one.kind === "certificate" && one.isPlaceholder && replaced.includes(one.name),
-      )
-      .map(({ name }) => {
-        const problem = `certificate "${name}": is a placeholder, expected that of the site`;
-        const obstacle = {
-          severity: "blocks",
-          code: "placeholder-certificate",
-          remedy: "",
-        } as const;
-        return findingOfObstacle(node, resource, { ...obstacle, problem });
-      }),
-  );
 }
 
 /** A copy on the standby that does not answer could not serve clients. */

@@ -35,9 +35,9 @@ import {
 } from "../queries/ring-members.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { explainPresented } from "./describe-certificates.ts";
 import {
   explainNotes,
-  explainPresented,
   explainRefused,
   explainSetAside,
   isPeerRefused,
