@@ -44,6 +44,12 @@ export async function listAllRuntime(
   return [...compared, ...((await runtime?.listUncompared?.(context)) ?? [])];
 }
 
+/** The runtime items that `keepRuntime` can restore. An edit of an item's file wins over them. */
+export function listRestorable(losses: readonly ReloadLoss[]): readonly string[] {
+  const edited = new Set(losses.flatMap(({ kind, name }) => (kind === "edit" ? name : [])));
+  return losses.flatMap(({ name, isCopyable }) => (isCopyable && !edited.has(name) ? name : []));
+}
+
 /**
  * Runs a reload, and then repeats the runtime changes to these items. Returns the reload's result,
  * and the names of the items that could not be restored.

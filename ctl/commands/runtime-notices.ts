@@ -46,9 +46,13 @@ export async function warnOfReload(
   const { resource, needsRestart, isOfCertificates } = plan;
   const all = await readRuntime(agent, await agent.getStatus());
   const own = all.filter((one) => one.resource === withoutNumber(resource));
-  const lines = describeReloadLosses(own, needsRestart);
-  if (lines.length === 0 || needsRestart || !isOfCertificates) return lines;
-  return ["HAProxy takes the certificate without a reload. Only if its socket refuses:", ...lines];
+  if (needsRestart || !isOfCertificates) return describeReloadLosses(own, needsRestart);
+  // After a reload for a certificate, the changes that can be copied are restored.
+  const lines = describeReloadLosses(
+    own.map((one) => ({ ...one, items: one.items.filter(({ isCopyable }) => !isCopyable) })),
+    false,
+  );
+  return lines.length === 0 ? [] : ["Only if a reload is needed:", ...lines];
 }
 
 /** One line for each server with changes that no remaining node has. */

@@ -180,7 +180,7 @@ const UNSEEN: Readonly<Record<Unseen["why"], string>> = {
 const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
   sent: () => "has received the revision",
   tested: () => "the files are in place, and pass the test",
-  loaded: () => "reloaded",
+  loaded: (how) => how || "reloaded",
   restarted: () => "restarted",
   compared: (count) => `pages compared before and after: ${count}`,
   unasked: (count) => `pages that could not be compared here: ${count}`,
@@ -299,12 +299,20 @@ export function renderDeployPlan(plan: ShownPlan, isFull = false): string {
   ].join("\n");
 }
 
-function renderMethod({ needsRestart, move, nodes: [first] }: ShownPlan): string {
+function renderMethod(plan: ShownPlan): string {
+  const {
+    needsRestart,
+    isOfCertificates,
+    move,
+    nodes: [first],
+  } = plan;
   if (needsRestart) {
     return move !== "none"
       ? "This change needs a restart. The virtual IP moves to the other host before each restart."
       : "This change needs a restart, which closes the server's open connections.";
   }
+  if (isOfCertificates && move === "none")
+    return "HAProxy gets the certificate through its socket, or else by a graceful reload.";
   return move !== "none"
     ? `The servers are reloaded. The virtual IPs of ${first} move away while it tests the change.`
     : "The servers are reloaded gracefully. The virtual IP does not move.";

@@ -1,7 +1,7 @@
 /** Has the servers of this host load new certificates, and revives one that ends over them. */
 import { renderProblem } from "../../agent/core/model/index.ts";
 import { areUnchanged, readText } from "../../resource-agents/host-checks/index.ts";
-import type { ReloadLoss } from "../../resource-agents/reload-losses.ts";
+import { listRestorable } from "../../resource-agents/reload-losses.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import { until } from "../deploy/host-steps.ts";
 import { realOf } from "../files/real-paths.ts";
@@ -80,16 +80,16 @@ async function reloadUnlessHeld(host: Host, { resource, server }: LocalServer, l
   const isDeployed = (path: string): boolean =>
     deployed.has(realOf(path)) || readInForce([path]).some((one) => one[path] === readText(path));
   const all = await server.findReloadLosses();
-  const edited = new Set(all.flatMap(({ kind, name }) => (kind === "edit" ? name : [])));
-  const isRestored = ({ name, isCopyable }: ReloadLoss) => isCopyable && !edited.has(name);
+  const kept = listRestorable(all);
   const loss = all.find((one) =>
-    one.kind === "edit" ? !isDeployed(one.name) : one.kind === "runtime" && !isRestored(one),
+    one.kind === "edit"
+      ? !isDeployed(one.name)
+      : one.kind === "runtime" && !kept.includes(one.name),
   );
   const { refused } = store.readDrafts(resource);
   const isBad = refused !== null && areUnchanged(new Map(Object.entries(refused.stamps)));
   if (loss !== undefined && (isBad || !loading.isUrgent))
     return { problem: `a reload ${loss.text}`, warnings: [], isHeld: true };
-  const kept = all.filter(isRestored).map(({ name }) => name);
   const { result: problem, lost } = await server.keepRuntime(kept, () =>
     command(host, resource, "reloadResource"),
   );

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { setup, suite, teardown, test } from "mocha";
 import { pairPaths } from "../../resource-agents/server-process/site-path.ts";
+import type { Order } from "../../test/support/site/issue-certificate.ts";
 import { PemAuthority } from "../../test/support/site/pem-forms.ts";
 import { type Files, SiteFolder } from "../../test/support/site/site-folder.ts";
 import { RevisionStore } from "../files/revision-store.ts";
@@ -9,7 +10,8 @@ import { listLoneCertificates, reviewCertificates } from "./review-deployment.ts
 
 suite("a deployment of the configuration that brings", () => {
   const authority = new PemAuthority();
-  const whole = (): string => Object.values(authority.whole()).join("");
+  const whole = (order?: Order): string => Object.values(authority.whole(order)).join("");
+  const expired = authority.issue({ by: authority.root, days: [-9, -1] });
   const { pem, key } = authority.issue();
   let site: SiteFolder;
   setup(() => {
@@ -21,7 +23,9 @@ suite("a deployment of the configuration that brings", () => {
     ["a whole chain alone needs no reload", "a.pem", whole(), {}, [0, true]],
     ["a whole chain and an edit needs one", "a.pem", whole(), { "conf/main": "2" }, [0, false]],
     ["no intermediate is stopped", "a.pem", pem + key, {}, [1, true]],
-    ["none under a new name too", "b.pem", pem + key, { "conf/main": "2" }, [1, false]],
+    ["one that is not valid yet is stopped", "a.pem", whole({ days: [1, 90] }), {}, [1, true]],
+    ["an expired one without a chain too", "a.pem", expired.pem + expired.key, {}, [1, true]],
+    ["no intermediate under a new name too", "b.pem", pem + key, { "conf/main": "2" }, [1, false]],
   ] as const) {
     test(rule, async () => {
       const store = new RevisionStore(site.at("store"));

@@ -5,13 +5,19 @@ import {
   type FileEntry,
   listChanges,
 } from "../../agent/core/deployment/index.ts";
+import { isValidAt } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import type { Files } from "../files/read-changes.ts";
 import { realOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
-import { covers, explainUnverified, type NamedCertificate } from "../plan/fit-certificate.ts";
+import {
+  covers,
+  explainInvalid,
+  explainUnverified,
+  type NamedCertificate,
+} from "../plan/fit-certificate.ts";
 import { type Bundle, listBundles, nameTexts } from "./bundles.ts";
 import { tryBundle } from "./handshake.ts";
 import { readStored } from "./versions.ts";
@@ -46,8 +52,13 @@ export async function reviewCertificates(
   const read = (path: string): string => readStored(store, planned, path) ?? readText(path);
   const stops: DeployStop[] = [];
   for (const bundle of bundles.filter((one) => !one.isAutomatic && one.files.some(isChanged))) {
-    const former = findFormer(bundle, read);
-    const detail = former && explainUnverified(await tryBundle(bundle, read), former);
+    const next = nameTexts(bundle, Object.fromEntries(bundle.chain.map((one) => [one, read(one)])));
+    const former = findFormer(bundle, next);
+    if (former === null) continue;
+    const isInvalid = next && !isValidAt(next, Date.now()) && isValidAt(former, Date.now());
+    const detail = isInvalid
+      ? explainInvalid(next)
+      : explainUnverified(await tryBundle(bundle, read), former);
     if (detail) stops.push({ code: "badCertificate", node, subject: bundle.id, detail });
   }
   return stops;
@@ -80,8 +91,7 @@ function openFormers(store: RevisionStore, bases: Reviewed["bases"]) {
         /\.(?:pem|ce?rt|cer)$/.test(path) ? (name(files, [path]) ?? []) : [],
       ),
     );
-  return ({ chain }: Bundle, read: (path: string) => string): NamedCertificate | null => {
-    const next = nameTexts({ chain }, Object.fromEntries(chain.map((one) => [one, read(one)])));
+  return ({ chain }: Bundle, next: NamedCertificate | null): NamedCertificate | null => {
     const isOther = (one: NamedCertificate | null): boolean =>
       one !== null && (one.fingerprint !== next?.fingerprint || one.authority !== next.authority);
     const inPlace = lists.map((files) => name(files, chain));

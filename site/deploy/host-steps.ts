@@ -24,6 +24,7 @@ import {
 import { type Command, renderProblem } from "../../agent/core/model/index.ts";
 import { codeOf } from "../../base/index.ts";
 import { stampFiles } from "../../resource-agents/host-checks/index.ts";
+import { listRestorable } from "../../resource-agents/reload-losses.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates } from "../certificates/review-deployment.ts";
 import { checkNumbers } from "../files/parent-folders.ts";
@@ -200,31 +201,38 @@ function replaceFiles(
 /** Reloads or restarts through the cluster, which so expects what happens to the server. */
 async function renew(context: StepContext, pid: number): Promise<void> {
   const { host, plan, note, deployment } = context;
-  if (plan.needsRestart) await command(context, "restartResource");
-  else if (!(await commitCertificates(context))) await command(context, "reloadResource");
-  if (plan.needsRestart) {
-    const { findPid } = await serverOf(host, plan.resource);
-    await until(context, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
-    await until(context, async (_, idleMs) => idleMs > ((await findPid()) === 0 ? 1000 : 0));
-    if ([0, pid].includes(await findPid())) throw new Stopped("loadFailed");
+  if (!plan.needsRestart) {
+    const how = await reload(context);
+    if (deployment.stop === null) note("loaded", how);
+    return;
   }
-  if (deployment.stop === null) note(plan.needsRestart ? "restarted" : "loaded");
+  await command(context, "restartResource");
+  const { findPid } = await serverOf(host, plan.resource);
+  await until(context, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
+  await until(context, async (_, idleMs) => idleMs > ((await findPid()) === 0 ? 1000 : 0));
+  if ([0, pid].includes(await findPid())) throw new Stopped("loadFailed");
+  if (deployment.stop === null) note("restarted");
 }
 
-/** True if only certificates change, and the server has taken them without a reload. */
-async function commitCertificates(context: StepContext): Promise<boolean> {
+/** Keeps runtime changes if only certificates change. Returns a note; "": a plain reload. */
+async function reload(context: StepContext): Promise<string> {
   const { host, plan } = context;
   const { files, fallback, unread } = ownPart(context);
   const server = await serverOf(host, plan.resource);
   const lists = [files, fallback, plan.inForce].filter((one) => one !== "" && host.store.has(one));
   const lone = listLoneCertificates({
-    paths: (await server.listPaths()) ?? [],
+    paths: server.hasCertificateSocket ? ((await server.listPaths()) ?? []) : [],
     next: host.store.readFiles(plan.revision.files),
     bases: lists.map((one) => host.store.readFiles(one)),
     unread: unread?.paths ?? [],
   });
   const taken = lone.length > 0 && (await server.commitCertificates(lone));
-  return typeof taken === "number" && taken > 0;
+  if (typeof taken === "number" && taken > 0) return "has loaded the certificate without a reload";
+  const kept = lone.length > 0 ? listRestorable(await server.findReloadLosses()) : [];
+  const { lost } = await server.keepRuntime(kept, () => command(context, "reloadResource"));
+  return lost.length === 0
+    ? ""
+    : `reloaded, which dropped the runtime changes to ${lost.join(", ")}`;
 }
 
 async function command(

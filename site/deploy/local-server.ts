@@ -138,6 +138,7 @@ export async function openServer(
     findReloadLosses: () => findReloadLosses(agent, contextOf()),
     keepRuntime: <Result>(names: readonly string[], reload: () => Promise<Result>) =>
       keepRuntime(agent, contextOf, names, reload),
+    hasCertificateSocket: agent.runtime?.commitCertificates !== undefined,
     commitCertificates: async (paths: readonly string[]): Promise<number | string> =>
       (await agent.runtime?.commitCertificates?.(contextOf(), paths)) ?? "it needs a reload",
     /** The verdicts of its own checks of backends. */

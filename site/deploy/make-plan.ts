@@ -104,7 +104,8 @@ export async function makePlan(host: Host, request: DeployRequest) {
     ...showPlan(plan, cluster),
     ...showChanges(store, found, request.isFull === true),
     ...(newRoots.length > 0 && { newRoots }),
-    ...(listLoneCertificates(await toReviewed(found)).length > 0 && { isOfCertificates: true }),
+    ...(server.hasCertificateSocket &&
+      listLoneCertificates(await toReviewed(found)).length > 0 && { isOfCertificates: true }),
     replaced: current ? replaced.slice(0, NAMED_MAX) : [],
     owned: owned.slice(0, NAMED_MAX),
     unread: isEqual ? unread.slice(0, NAMED_MAX) : [],

@@ -30,12 +30,17 @@ export function explainUnfit(
   former: NamedCertificate | null,
   { nowMs, sites }: { readonly nowMs: number; readonly sites: readonly string[] },
 ): string {
-  if (!isValidAt(next, nowMs)) return `it is not valid now (${next.about})`;
+  if (!isValidAt(next, nowMs)) return explainInvalid(next);
   const served = sites.filter((site) => covers(former?.names ?? [], site));
   // HAProxy and default servers name no sites, so each former name may be in use.
   const needed = served.length > 0 ? served : (former?.names ?? []);
   const lost = needed.find((name) => !covers(next.names, name));
   return lost === undefined ? "" : `it is not for ${lost} (${next.about})${IF_INTENDED}`;
+}
+
+/** The reason for refusing a certificate that has expired, or is not valid yet. */
+export function explainInvalid({ about }: NamedCertificate): string {
+  return `it is not valid now (${about})`;
 }
 
 /**

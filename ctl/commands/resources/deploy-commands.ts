@@ -300,8 +300,9 @@ function isCovered(plan: ShownPlan, agreed: ShownPlan): boolean {
 async function warnOfPages(call: Call, { kind }: DeployNews): Promise<void> {
   if ((kind !== "done" && kind !== "same") || call.isPlanned()) return;
   const { compareOwnPages } = await import("../../doctor/check-sites.ts");
-  await compareOwnPages(call.paths, await call.getStatus());
-  for (const line of listPageWarnings(await call.getStatus())) call.terminal.err(line);
+  const untried = await compareOwnPages(call.paths, await call.getStatus());
+  for (const line of [...untried, ...listPageWarnings(await call.getStatus())])
+    call.terminal.err(line);
 }
 
 function showSame(call: Call, news: DeployNews & { kind: "same" }, id: string): void {
