@@ -46,10 +46,7 @@ async function main(): Promise<void> {
   for (const part of settings.parts) {
     // One pair at a time: two would compete for the processors.
     const ours = await measure(part, repositoryRoot(), settings);
-    const theirs =
-      older === null || ["moves", "content"].includes(part)
-        ? null
-        : await measure(part, older, settings);
+    const theirs = older === null || part === "moves" ? null : await measure(part, older, settings);
     for (const [name, values] of ours) {
       console.log(`${part}: ${name}: ${compare(values, theirs?.get(name))}`);
     }
