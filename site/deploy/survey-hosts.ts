@@ -34,6 +34,7 @@ import { TEXT_ROLES } from "../inventory/inventory-item.ts";
 import { diffContent } from "../plan/content-changes.ts";
 import type { ContentLayout } from "../plan/content-layout.ts";
 import type { PairSurvey } from "../plan/plan-site.ts";
+import { COMMENTED_BYTES_MAX } from "../plan/same-meaning.ts";
 import { isSameEntry } from "../plan/three-way.ts";
 import { ask, fetchRevision, type Host, type Survey, serverOf } from "./deploy-host.ts";
 
@@ -119,7 +120,8 @@ export async function surveyHosts(
     ...{ deployed: renewed.files, wanted: chosen.files, included: here.included ?? [] },
     renewed: new Set([...diffContent(before, wanted).map(({ path }) => path), ...chosen.outdated]),
     texts: listTexts(await server.readSource()),
-    readText: (entry) => (store.has(entry.content) ? readText(store, entry) : ""),
+    readText: (entry) =>
+      store.has(entry.content) ? readText(store, entry, COMMENTED_BYTES_MAX) : "",
     published: [],
   };
   const { renewals } = chosen;

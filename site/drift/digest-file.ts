@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 import { StringDecoder } from "node:string_decoder";
 import { readText } from "../../resource-agents/host-checks/read-files.ts";
-import { digestFile, digestSamples, PART_BYTES, TEXT_BYTES_MAX } from "../files/read-entry.ts";
-import { openNameRemover, withoutComments } from "../plan/same-meaning.ts";
+import { digestFile, digestSamples, PART_BYTES } from "../files/read-entry.ts";
+import { COMMENTED_BYTES_MAX, openNameRemover, withoutComments } from "../plan/same-meaning.ts";
 import { type ManifestEntry, PLACEHOLDER } from "./manifest.ts";
 
 /** The welcome pages that Debian's packages copy into the stock root, and so do not own. */
@@ -36,17 +36,17 @@ export function openDigester(hostNames: readonly string[]) {
       if (size > Math.max(wholeMaxBytes, 2 * PART_BYTES))
         return { content: digestSamples(held, size), unread: "too-large" };
       const isSmall = size <= ANONYMOUS_MAX_BYTES;
-      if (!isSmall && !(isConfig && size <= TEXT_BYTES_MAX)) return { content: digestFile(held) };
+      if (!isSmall && !(isConfig && size <= COMMENTED_BYTES_MAX))
+        return { content: digestFile(held) };
       let text = "";
       const content = digestFile(held, (part) => {
         text += decoder.write(part);
       });
       text += decoder.end();
       const bare = isConfig ? withoutComments(path, text) : null;
-      return {
-        ...{ content, ...(isSmall && anonymize(path, text)) },
-        ...(bare !== null && { bare: createHash("sha256").update(bare).digest("hex") }),
-      };
+      const digest = { content, ...(isSmall && anonymize(path, text)) };
+      if (bare === null) return digest;
+      return { ...digest, bare: createHash("sha256").update(bare).digest("hex") };
     } catch {
       return { content: "", unread: "unreadable" };
     }

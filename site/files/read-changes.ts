@@ -72,9 +72,10 @@ export function showChange(store: RevisionStore, path: string, ...sides: readonl
 export function readText(
   store: Pick<RevisionStore, "placeOf">,
   entry: FileEntry | undefined,
+  bytesMax = TEXT_BYTES_MAX,
 ): string {
   if (entry?.kind !== "file") return entry?.content ?? "";
-  return readBytes(store.placeOf(entry), TEXT_BYTES_MAX)?.toString() ?? "";
+  return readBytes(store.placeOf(entry), bytesMax)?.toString() ?? "";
 }
 
 /** True when everybody may read the file. The server's top folder does not count. */

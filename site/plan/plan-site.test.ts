@@ -148,8 +148,9 @@ suite("the plan of a deployment", () => {
     const isSame = (path: string, text: string) =>
       withoutComments(path, text) !== null &&
       withoutComments(path, text) === withoutComments(path, text.replace("1", "2"));
-    const comments = ["  # it's 1\nx", "deny all; # 1\r\n"];
+    const comments = ["  # it's 1\nx", "deny all; # 1\r\n", "# 1 M\ufffdrz\nx"];
     const others = ['return 200 "a\n# 1\n";', "Header set a #1", "a /b#1;", "# 1 \\\nDeny"];
+    others.push("Header set a \\\n# 1", "# 1\nM\ufffdrz");
     assert.deepEqual(
       [...comments, ...others].filter((text) => isSame("a.conf", text)),
       comments,
@@ -223,6 +224,14 @@ suite("the plan of a rollback", () => {
       );
     });
   }
+
+  test("one to the revision in force discards this host's edit, and names it", () => {
+    const given = { history, here: "etc/a=2 etc/b=new", there: "etc/a=2 etc/b=old", revision: 2 };
+    const { conflicts, edits } = plan(given);
+    const lost = edits.flatMap((one) => one.lost.map(({ path }) => `${one.node} ${path}`));
+    assert.deepEqual([conflicts, lost], [[], ["ip1 /etc/b"]]);
+    assert.notDeepEqual(plan({ ...given, there: given.here, common: given.here }).conflicts, []);
+  });
 
   test("a second step back undoes a deployment, and not the edits that one has found", () => {
     const rows = [
