@@ -12,8 +12,11 @@ const SAMPLED_MAX = 50;
 /** The document root of Debian and of httpd on Enterprise Linux. */
 export const STOCK_ROOT = "/var/www/html";
 
-/** Returns a test for folders. `configs` are the server's main files, which may name its user. */
-export function openWriteTest(configs: readonly string[]): (folder: string) => boolean {
+/** A test for folders. A caller that has looked at the folder already passes the result. */
+export type WriteTest = (folder: string, stat?: Stats | null) => boolean;
+
+/** `configs` are the server's main files, which may name its user. */
+export function openWriteTest(configs: readonly string[]): WriteTest {
   const texts = configs.flatMap((path) => [path, join(dirname(path), "envvars")]).map(readText);
   const named = [...texts.join("\n").matchAll(USER_LINE)].map(([, name]) => name);
   const names = new Set([...USUAL_USERS, ...named].filter((name) => name !== "root"));
@@ -24,8 +27,7 @@ export function openWriteTest(configs: readonly string[]): (folder: string) => b
   const uids = users.map(([, , uid]) => Number(uid));
   const gids = [...users.map(([, , , gid]) => gid), ...groups.map(([, , gid]) => gid)].map(Number);
   const isOwn = (stat: Stats | null): boolean => stat !== null && uids.includes(stat.uid);
-  return (folder) => {
-    const stat = statOf(folder);
+  return (folder, stat = statOf(folder)) => {
     if (!stat?.isDirectory()) return false;
     if (stat.mode & 0o002 || (stat.mode & 0o200 && isOwn(stat))) return true;
     if ((stat.mode & 0o020) === 0) return false;

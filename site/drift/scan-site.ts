@@ -1,13 +1,12 @@
 /** Reads the state of each file of an inventory. A file is read again only after a change. */
 
 import { type BigIntStats, lstatSync } from "node:fs";
-import { basename } from "node:path";
 import { codeOf, isWithin } from "../../base/index.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
 import { hasLabels, readEntry, readLabels } from "../files/read-entry.ts";
 import { openClosedTest, unlessChanged } from "../files/real-paths.ts";
 import { isUnnameable, walk } from "../files/walk.ts";
-import { ENTRIES_MAX, SKIPPED_NAME, takeInventory } from "../inventory/inventory.ts";
+import { ENTRIES_MAX, SKIPPED_PATH, takeInventory } from "../inventory/inventory.ts";
 import type { InventoryItem } from "../inventory/inventory-item.ts";
 import { TEXT_ROLES } from "../inventory/inventory-item.ts";
 import type { SiteSource } from "../inventory/site-source.ts";
@@ -76,7 +75,7 @@ class SiteScanner {
 
   scan(): Scan {
     const { source, mounts } = this.#input;
-    const { items, searched, unfollowed } = takeInventory(source, mounts);
+    const { items, searched, unfollowed } = takeInventory(source, mounts, { isQuick: true });
     const own = new Set(items.map(({ path }) => path));
     const read = items.filter(({ compared, kind }) => compared !== "no" && kind !== "shared");
     // If the limit is reached, that leaves out uploads and the largest root.
@@ -118,7 +117,8 @@ class SiteScanner {
         return entry?.kind === "folder" ? "enter" : "pass";
       },
       onUnread: (folder, unread) => {
-        this.#entries.set(folder, { ...(this.#entries.get(folder) ?? UNREADABLE), unread });
+        const entry = this.#entries.get(folder) ?? { ...UNREADABLE };
+        this.#entries.set(folder, Object.assign(entry, { unread }));
         return "pass";
       },
     });
@@ -129,7 +129,7 @@ class SiteScanner {
     const { path, held } = file;
     const stat = this.#stat(path, group, held);
     if (stat === "absent") return null;
-    if (stat === "unreadable") return UNREADABLE;
+    if (stat === "unreadable") return { ...UNREADABLE };
     const entry = unlessChanged(() => readEntry(held, stat, this.#nameOwner, () => ""));
     if (entry === null) return null;
     const digest = entry.kind === "file" && this.#readContent(file, Number(stat.size), group);
@@ -140,15 +140,20 @@ class SiteScanner {
     const { path } = file;
     const watched = this.#watched[group];
     const stamp = `${watched.get(path)} ${size} ${file.isConfig ? "config" : group}`;
-    const { stamp: before, ...known } = this.#known.get(path) ?? { stamp: "", content: "" };
+    const known = this.#known.get(path);
+    if (known?.stamp === stamp) {
+      this.#cache.push([path, known]);
+      const { stamp: _stamp, ...digest } = known;
+      return digest;
+    }
     const patienceMs = size > SMALL_BYTES ? 0 : READING_MAX_MS;
-    if (before !== stamp && performance.now() > this.#endsAtMs + patienceMs) {
+    if (performance.now() > this.#endsAtMs + patienceMs) {
       watched.set(path, UNSTABLE);
       return { content: "", unread: "pending" };
     }
-    const digest = before === stamp ? known : this.#digest(file, size, WHOLE_MAX_BYTES[group]);
+    const digest = this.#digest(file, size, WHOLE_MAX_BYTES[group]);
     if (watched.get(path) !== UNSTABLE && digest.content !== "")
-      this.#cache.push([path, { ...digest, stamp }]);
+      this.#cache.push([path, { stamp, ...digest }]);
     return digest;
   }
 
@@ -174,8 +179,7 @@ class SiteScanner {
 }
 
 function isSkipped(path: string): boolean {
-  const name = basename(path);
-  return SKIPPED_NAME.test(name) || name === "lost+found" || path.endsWith(CHALLENGES);
+  return SKIPPED_PATH.test(path) || path.endsWith("/lost+found") || path.endsWith(CHALLENGES);
 }
 
 /** A file that has gone meanwhile gets no label. */

@@ -58,10 +58,10 @@ export function runScan(job: ScanJob): ScanResult {
     readStored<DigestCache>(cacheFile) ?? [],
   );
   writeStored(cacheFile, cache);
-  writeStored(join(folder, MANIFESTS.here), manifest);
+  const stored = writeStored(join(folder, MANIFESTS.here), manifest);
   return {
     hostId: readText(idFile),
-    digest: createHash("sha256").update(JSON.stringify(manifest)).digest("hex"),
+    digest: createHash("sha256").update(stored).digest("hex"),
     watches: {
       site: writeWatch(folder, watched, "site"),
       writable: writeWatch(folder, watched, "writable"),

@@ -26,8 +26,11 @@ export function readStored<Value>(path: string): Value | null {
   }
 }
 
-export function writeStored(path: string, value: unknown): void {
-  replaceFile(path, gzipSync(JSON.stringify(value), { level: 1 }));
+/** Gives the JSON that it has stored. */
+export function writeStored(path: string, value: unknown): Buffer {
+  const json = Buffer.from(JSON.stringify(value));
+  replaceFile(path, gzipSync(json, { level: 1 }));
+  return json;
 }
 
 /** A reader gets the old contents or the new. Only root may read them. */

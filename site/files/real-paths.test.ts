@@ -59,6 +59,18 @@ suite("the way through links", () => {
     });
     assert.deepEqual(seen, ["home", "home/shared", "too-many"]);
   });
+
+  test("past its limit, a walk opens no more folders than it has room for", () => {
+    for (let at = 0; at < 30; at++) mkdirSync(site.at(`home/large/${at}`), { recursive: true });
+    for (let at = 0; at < 10; at++) mkdirSync(site.at(`home/shared/${at}`));
+    const unread: string[] = [];
+    walk(site.at("home"), {
+      entriesMax: 20,
+      visit: (_path, _held, isFile) => (isFile ? "pass" : "enter"),
+      onUnread: (folder) => (unread.push(site.short(folder)) ? "pass" : "stop"),
+    });
+    assert.deepEqual(unread, ["home/large", ...[5, 6, 7, 8, 9].map((at) => `home/shared/${at}`)]);
+  });
 });
 
 suite("the readers of a copy", () => {

@@ -115,12 +115,12 @@ export function openLocator(
 }
 
 /** Acts on a handle of a real folder. Throws if a link has come into its path. */
-export function holdFolder<Result>(folder: string, act: (handle: string) => Result): Result {
+export function holdFolder<Result>(folder: string, act: (handle: string, file: number) => Result) {
   return withOpen(folder, O_PATH | fs.constants.O_DIRECTORY, (file) => {
     const handle = `/proc/self/fd/${file}`;
     if (fs.readlinkSync(handle) !== folder) throw new Stopped("changed");
     try {
-      return act(handle);
+      return act(handle, file);
     } catch (error) {
       // The system's message names the handle, which means nothing to people.
       const [code, words] = getSystemErrorMap().get(Object(error).errno) ?? [];

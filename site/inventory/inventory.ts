@@ -3,7 +3,8 @@
  * the contents of files. docs/decisions/0050-site-inventory.md has the reasons.
  */
 
-import { basename, dirname } from "node:path";
+import type { Stats } from "node:fs";
+import { dirname } from "node:path";
 import {
   compareText,
   coversPath,
@@ -12,7 +13,11 @@ import {
   NOT_OF_A_SERVER,
 } from "../../base/index.ts";
 import { listParents } from "../../resource-agents/host-checks/index.ts";
-import { openWriteTest, STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
+import {
+  openWriteTest,
+  STOCK_ROOT,
+  type WriteTest,
+} from "../../resource-agents/server-process/written-folders.ts";
 import { lstatOf, openResolver, type RealPath } from "../files/real-paths.ts";
 import { walk } from "../files/walk.ts";
 import { findPlaces, type Place, plainPath } from "./find-places.ts";
@@ -29,8 +34,8 @@ export const ENTRIES_MAX = { site: 200_000, writable: 20_000 };
 
 /** Folders of certificates and keys. Other programs use them too, so only named files count. */
 const CERTIFICATE_FOLDERS = ["/etc/ssl", "/etc/pki", "/etc/letsencrypt"];
-/** Names that are never part of a site. */
-export const SKIPPED_NAME = /^\.(?:git|certbot\.lock|.*\.swp)$/;
+/** Paths that are never part of a site, by their last name. */
+export const SKIPPED_PATH = /\/\.(?:git|certbot\.lock|[^/]*\.swp)$/;
 const NEVER_COPIED = [
   ...["*/.*.swp", "*/.git", "*/.certbot.lock"],
   // The authorities that the whole host trusts. A rollback must not bring withdrawn ones back.
@@ -53,9 +58,16 @@ const KINDS: Partial<Record<ItemRole, SiteKind>> = {
   folder: "writable",
 };
 
-/** Takes the inventory of this host. It does not look into network file systems, which may hang. */
-export function takeInventory(source: SiteSource, mounts = listSharedMounts()): Inventory {
-  return new InventoryReader(source, [...mounts, ...(source.clusterMounts ?? [])]).read();
+/**
+ * Takes the inventory of this host. It does not look into network file systems, which may hang.
+ * `isQuick`: bytes are counted only as far as they decide whether an item is copied.
+ */
+export function takeInventory(
+  source: SiteSource,
+  mounts = listSharedMounts(),
+  { isQuick = false } = {},
+): Inventory {
+  return new InventoryReader(source, [...mounts, ...(source.clusterMounts ?? [])], isQuick).read();
 }
 
 class InventoryReader {
@@ -63,7 +75,8 @@ class InventoryReader {
   readonly #mounts: readonly string[];
   readonly #follow: (path: string) => RealPath;
   readonly #found: ReturnType<typeof findPlaces>;
-  readonly #isWritable: (folder: string) => boolean;
+  readonly #isWritable: WriteTest;
+  readonly #isQuick: boolean;
   readonly #isIncluded: (path: string) => boolean;
   readonly #isNamed: (path: string) => boolean;
   readonly #isInRoot: (path: string) => boolean;
@@ -77,8 +90,9 @@ class InventoryReader {
   readonly #servedLinks: string[] = [];
   #entriesLeft = ENTRIES_MAX.site;
 
-  constructor(source: SiteSource, mounts: readonly string[]) {
+  constructor(source: SiteSource, mounts: readonly string[], isQuick: boolean) {
     this.#source = source;
+    this.#isQuick = isQuick;
     this.#mounts = mounts;
     this.#follow = openResolver((path) => this.#isShared(path));
     this.#found = findPlaces(source, this.#follow);
@@ -90,7 +104,7 @@ class InventoryReader {
     const roots = having(source.paths === null ? ["included"] : ROOT_ROLES);
     const files = having(["config", "loaded", "data", "certificate", "key"]);
     this.#above = {
-      files: new Set(files.flatMap(listParents)),
+      files: new Set([...new Set(files.map(dirname))].flatMap((one) => [...listParents(one), one])),
       roots: new Set(roots.flatMap(listParents)),
     };
     this.#isIncluded = this.#within(trees);
@@ -166,7 +180,11 @@ class InventoryReader {
     const kind = isShared ? "shared" : (given ?? this.#kindOf(place, isTree));
     const notCopied = this.#whyNotCopied(place, kind);
     const item: InventoryItem = {
-      ...{ path, kind, role, names, notCopied },
+      path,
+      kind,
+      role,
+      names,
+      notCopied,
       form: isTree ? "tree" : stat?.isSymbolicLink() ? "link" : "file",
       isMissing: stat === null && !isShared,
       compared: this.#howCompared(place, notCopied),
@@ -235,14 +253,18 @@ class InventoryReader {
     walk(tree.path, {
       entriesMax: isData ? ENTRIES_MAX.writable : this.#entriesLeft,
       // Only kinds and sizes are read, so the plain path will do.
-      visit: (path) => {
+      visit: (path, _held, isFile) => {
         if (path === tree.path) return "enter";
-        if (SKIPPED_NAME.test(basename(path))) return "pass";
+        if (SKIPPED_PATH.test(path)) return "pass";
         if (!isData) this.#entriesLeft -= 1;
-        const stat = this.#visit(tree, path);
-        if (stat?.isDirectory()) return "enter";
+        const mayBeCopied =
+          tree.notCopied === null &&
+          size.files <= COPIED_MAX.files &&
+          size.bytes <= COPIED_MAX.bytes;
+        const stat = this.#visit(tree, path, isFile && this.#isQuick && !mayBeCopied);
+        if (stat !== "file" && stat?.isDirectory()) return "enter";
         size.files += stat === null ? 0 : 1;
-        size.bytes += stat?.isFile() ? stat.size : 0;
+        size.bytes += stat !== "file" && stat?.isFile() ? stat.size : 0;
         return "pass";
       },
       onUnread: (_folder, why) => {
@@ -253,15 +275,15 @@ class InventoryReader {
     return isPastLimit ? { ...size, files: Math.max(size.files, COPIED_MAX.files + 1) } : size;
   }
 
-  /** Null for a path that is gone, or is an item of its own. */
-  #visit(tree: InventoryItem, path: string) {
+  /** Null for a path that is gone, or is an item of its own. `isUnmeasured`: it is a plain file. */
+  #visit(tree: InventoryItem, path: string, isUnmeasured: boolean): Stats | "file" | null {
     const place = this.#found.places.get(path);
     if (this.#items.has(path) || (place !== undefined && this.#isOwnItem(place))) return null;
     const listNames = () => tree.names.map((name) => name + path.slice(tree.path.length));
     const isShared = this.#isShared(path);
-    const stat = isShared ? null : lstatOf(path);
+    const stat = isShared || isUnmeasured ? null : lstatOf(path);
     const isData = stat?.isDirectory()
-      ? this.#holdsData(tree, path)
+      ? this.#holdsData(tree, path, stat)
       : tree.kind === "content" && DATABASE.test(path) && !tree.isNamed;
     const patterns = tree.notCopied === "excluded" ? this.#source.ignored : this.#excluded;
     if (
@@ -276,12 +298,12 @@ class InventoryReader {
     // Whoever can write to a folder must not choose what else is read, so only content counts.
     const isServed = tree.kind === "content" && tree.compared === "yes";
     if (isServed && stat?.isSymbolicLink() && !this.#isAdopted(path)) this.#servedLinks.push(path);
-    return stat;
+    return isUnmeasured ? "file" : stat;
   }
 
   /** True for a folder of uploads, sessions or the like, of which each host has its own. */
-  #holdsData(tree: InventoryItem, folder: string): boolean {
-    if (tree.kind === "writable" || this.#isAdopted(folder) || !this.#isWritable(folder))
+  #holdsData(tree: InventoryItem, folder: string, stat: Stats): boolean {
+    if (tree.kind === "writable" || !this.#isWritable(folder, stat) || this.#isAdopted(folder))
       return false;
     if (tree.role === "linked" || this.#isInRoot(folder)) return true;
     // Certificates, or the whole configuration, may belong to the server's user too.
