@@ -240,8 +240,9 @@ export class HeartbeatDriver {
       case "viewOwners": {
         const spell = (ips: readonly string[] = []) =>
           ips.map((ip) => this.#ports.placeOf(ip, "").address);
-        const [handed, yielded] = [spell(command.view.handed), spell(command.view.yielded)];
-        this.#tellGuard({ kind: "ownersViewed", view: { ...command.view, handed, yielded } });
+        const { handed, doubted, yielded } = command.view;
+        const spelt = { handed: spell(handed), doubted: spell(doubted), yielded: spell(yielded) };
+        this.#tellGuard({ kind: "ownersViewed", view: { ...command.view, ...spelt } });
         break;
       }
       case "watchdog":

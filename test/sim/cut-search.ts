@@ -34,6 +34,7 @@ const UNMANAGING = [
   setting("meta is-managed of ip", "false", "true"),
   setting("attribute maintenance of a", "true", "false"),
 ];
+const MOVE = "ask a: move ip to b";
 const LOSES_WITNESS = { ...step("cut witness from a"), subject: "witness of a" };
 
 /** States in which the cut may find the pair. Their order is fixed: disks and the witness first. */
@@ -48,6 +49,22 @@ const BEFORE: readonly Step[] = [
   { ...ending("b", "hang agent of b"), undo: "unhang agent of b" },
   ending("a", "hang agent of a"),
   ending("a", "agent of a cannot start", "kill agent of a"),
+];
+
+/**
+ * The cut may find a move under way: host a has fallen silent, or host b has the address too. The
+ * other steps come in the same moment, so they follow one of the moves without a gap.
+ */
+const MOVES = [20, 45].map((ms) => step(MOVE, `run ${ms} ms`));
+const AMID_MOVE: readonly Step[] = [
+  askB("refresh"),
+  step("kill agent of a"),
+  step("kill agent of b"),
+  step("kill heartbeat of a"),
+  step("kill heartbeat of b"),
+  ending("a", "hang agent of a"),
+  ending("b", "hang agent of b"),
+  askA("property maintenance-mode is true"),
 ];
 
 /** What happens to host a and to the witness during the cut, in any order. */
@@ -126,6 +143,8 @@ const GAP_MS = 1500;
 const SET_UP_MS = 2500;
 /** A renewal may put back a deleted address for 0.1 s. */
 const OVERLAP_MAX_MS = 150;
+/** A handover gives both hosts the address on purpose: see docs/reference/failures.md. */
+const HANDOVER_MAX_MS = 2500;
 
 /** Which sequences a search has. */
 export interface CutScope {
@@ -145,6 +164,8 @@ export interface CutOrder extends CutScope {
 interface CutCase {
   readonly protection: Protection;
   readonly before: readonly Step[];
+  /** Empty, or a move and what happens in its middle. */
+  readonly atCut: readonly Step[];
   readonly onOwner: readonly Step[];
   readonly onStandby: readonly Step[];
 }
@@ -164,11 +185,13 @@ function listCases(protection: Protection, length: number): readonly CutCase[] {
   const visit = (one: CutCase, left: number): void => {
     if (!isPossible(one)) return;
     if (left === 0) return void cases.push(one);
-    const { before, onOwner, onStandby } = one;
-    const last = before.at(-1);
+    const { before, atCut, onOwner, onStandby } = one;
     if (onOwner.length + onStandby.length === 0) {
-      for (const next of protection.before.slice(last ? protection.before.indexOf(last) + 1 : 0)) {
+      for (const next of atCut.length === 0 ? listAfter(protection.before, before) : []) {
         visit({ ...one, before: [...before, next] }, left - 1);
+      }
+      for (const next of atCut.length === 0 ? MOVES : listAfter(AMID_MOVE, atCut)) {
+        visit({ ...one, atCut: [...atCut, next] }, left - 1);
       }
     }
     for (const next of onStandby.length === 0 ? protection.onOwner : []) {
@@ -178,21 +201,31 @@ function listCases(protection: Protection, length: number): readonly CutCase[] {
       visit({ ...one, onStandby: [...onStandby, next] }, left - 1);
     }
   };
-  visit({ protection, before: [], onOwner: [], onStandby: [] }, length);
+  visit({ protection, before: [], atCut: [], onOwner: [], onStandby: [] }, length);
   return cases;
 }
 
+/** The steps of a list that come after the last chosen one. */
+function listAfter(all: readonly Step[], chosen: readonly Step[]): readonly Step[] {
+  const last = chosen.at(-1);
+  return last === undefined ? all : all.slice(all.indexOf(last) + 1);
+}
+
 /** False if a step repeats another, or needs an agent that is gone. */
-function isPossible({ before, onOwner, onStandby }: CutCase): boolean {
-  const subjects = [...before, ...onOwner, ...onStandby].map((one) => one.subject ?? one);
+function isPossible({ before, atCut, onOwner, onStandby }: CutCase): boolean {
+  const steps = [...before, ...atCut, ...onOwner];
+  const subjects = [...steps, ...onStandby].map((one) => one.subject ?? one);
   if (new Set(subjects).size < subjects.length) return false;
-  const steps = [...before, ...onOwner];
+  // Nothing moves without both agents, or in maintenance.
+  const barsMove = (one: Step) => one.ends !== undefined || UNMANAGING.includes(one);
+  if (atCut.length > 0 && before.some(barsMove)) return false;
   return steps.every(({ needs }, at) =>
     steps.slice(0, at).every(({ ends }) => ends === undefined || ends !== needs),
   );
 }
 
-function listCommands({ protection, before, onOwner, onStandby }: CutCase): readonly string[] {
+function listCommands(one: CutCase): readonly string[] {
+  const { protection, before, atCut, onOwner, onStandby } = one;
   const spaced = (steps: readonly Step[]) =>
     steps.flatMap(({ commands }) => [...commands, `run ${GAP_MS} ms`]);
   const undone = before.flatMap(({ undo }) => undo ?? []);
@@ -205,6 +238,7 @@ function listCommands({ protection, before, onOwner, onStandby }: CutCase): read
     ...spaced(before),
     // Promises take two seconds.
     ...(before.length > 0 ? ["run 1 s"] : []),
+    ...atCut.flatMap(({ commands }, at) => (at === 0 ? commands : [...commands, "run 4 ms"])),
     ...spaced([step("partition", ...undone.filter((one) => !isAsked(one)))]),
     ...spaced(onOwner),
     ...(last.length > 0 ? [`run ${protection.bootsMs} ms`] : []),
@@ -230,9 +264,10 @@ function findSecondOwner([cluster = "", ...commands]: readonly string[], decides
   const [a, b] = sim.hosts;
   let singleAtMs = 0;
   let isDouble = false;
+  const overlapMaxMs = commands.includes(MOVE) ? HANDOVER_MAX_MS : OVERLAP_MAX_MS;
   replaceJudges(sim, () => {
     if (!isDouble) singleAtMs = sim.timeline.nowMs;
-    if (sim.timeline.nowMs - singleAtMs > OVERLAP_MAX_MS) throw new Error("two owners");
+    if (sim.timeline.nowMs - singleAtMs > overlapMaxMs) throw new Error("two owners");
     isDouble = a.active.has("ip") && b.active.has("ip");
   });
   try {

@@ -116,6 +116,20 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "route-lost-after-silent-gateway",
   },
   {
+    name: "a handover is given up only if the history still shows it",
+    file: "agent/dispatch/agent-events.ts",
+    right: "listInHandover(state).filter(",
+    wrong: "listInHandover(state).slice(0, state.ownersView.handed.length).filter(",
+    scenario: "refresh-in-handover-then-cut",
+  },
+  {
+    name: "the next guard keeps an address that was being handed over",
+    file: "guard/guard-record.ts",
+    right: "isWanted && !isDoubted",
+    wrong: "isWanted",
+    scenario: "restart-in-handover-then-cut",
+  },
+  {
     name: "a refresh erases the promoted role from the ownership record",
     file: "agent/queries/ownership.ts",
     right: " || kept?.isPromoted === true",
@@ -429,7 +443,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "an address whose monitor failed counts as here",
-    file: "agent/queries/addresses-elsewhere.ts",
+    file: "agent/queries/recent-results.ts",
     right: "(entry) => !hasFailed(entry) && !isBeingProbed(entry)",
     wrong: "(entry) => !isBeingProbed(entry)",
     scenario: "address-ran-out-stop-hangs",
@@ -800,7 +814,7 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "restart-with-watchdogs-off-a-segment",
   },
   {
-    name: "guards off a segment leave two owners to agents whose probes hang",
+    name: "guards off a segment leave two owners to agents that cannot meet",
     file: "guard/disputed-addresses.ts",
     right: "const AGENTS_MS = 1000;",
     wrong: "const AGENTS_MS = 10_000;",

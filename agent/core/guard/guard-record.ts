@@ -23,7 +23,9 @@ export function recordOf(state: Guard): OwnershipRecord {
       const last = turns.at(-1);
       const request = last?.kind === "add" ? last.asked.request : lease?.request;
       const isWanted = last?.kind !== "remove" && ahead.every(({ name }) => name !== place.name);
-      return request !== undefined && isWanted
+      // The next agent would not know of the handover, and could get a lease beside the peer's.
+      const isDoubted = owning.doubted?.includes(place.address) === true;
+      return request !== undefined && isWanted && !isDoubted
         ? { place, state: "held", request }
         : { place, state: "unknown" };
     });

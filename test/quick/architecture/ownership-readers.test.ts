@@ -15,4 +15,15 @@ suite("readers of ownership", () => {
       assert.equal(checkOwnershipReaders([file]).length, count);
     });
   }
+
+  for (const [code, count] of [
+    ["state.peerHistory.resources", 1],
+    ["const { localHistory } = state", 1],
+    ["state.peerHistory.attributes", 0],
+  ] as const) {
+    test(`takeover ${count === 0 ? "may" : "must not"} read ${code}`, () => {
+      const file = sourceFile("agent/core/agent/takeover/a.ts", `${code};`);
+      assert.equal(checkOwnershipReaders([file]).length, count);
+    });
+  }
 });

@@ -1,5 +1,5 @@
 // Safety decisions learn what a host holds from the ownership record. The history of operations
-// would say "nothing" after a cleanup.
+// would say "nothing" after a cleanup, so they see it only through queries/recent-results.ts.
 
 import { type Finding, findInCode, isTest, type SourceFile } from "./source.ts";
 
@@ -21,15 +21,30 @@ const SAFETY = [
   "updates/takeover-updates.ts",
 ];
 
+/** These use the history, and decide nothing by it. */
+const EXCEPTIONS = [
+  "operations/drop-resources.ts", // Takes the parameters of a stop from the last call.
+  "queries/left-at-loss.ts", // Writes the mark into it, for the scheduler.
+  "ring/meet.ts", // Sends it to the peer.
+  "takeover/announce-again.ts", // Repeats the announcements of a move.
+];
+
 /** The queries that answer "is it active there?" from the history. */
-const QUERIES = "isActive|isPromoted|findPromoted|listActive(?:Ids)?|holdsAddress|isStoppedHere";
+const QUERIES =
+  "isActive|isPromoted|findPromoted|listActive(?:Ids)?|holdsAddress|isStoppedHere|historyOf";
 const FROM_HISTORY = new RegExp(`\\bimport\\s*\\{[^}]*\\b(?:${QUERIES})\\b`, "g");
+/** A cleanup leaves the attributes of a node alone. */
+const HISTORY = /\b(?:local|peer)History\b(?!\.attributes)/g;
 
 export function checkOwnershipReaders(files: readonly SourceFile[]): readonly Finding[] {
   const message = "a safety decision reads the history: use queries/ownership.ts";
+  const isAmong = (file: SourceFile, paths: readonly string[]): boolean =>
+    paths.some((one) => file.path.startsWith(`${AGENT}/${one}`));
   return files
-    .filter(
-      (file) => !isTest(file) && SAFETY.some((one) => file.path.startsWith(`${AGENT}/${one}`)),
-    )
-    .flatMap((file) => findInCode(file, FROM_HISTORY, { rule: "ownership", message }));
+    .filter((file) => !isTest(file) && isAmong(file, SAFETY))
+    .flatMap((file) =>
+      (isAmong(file, EXCEPTIONS) ? [FROM_HISTORY] : [FROM_HISTORY, HISTORY]).flatMap((pattern) =>
+        findInCode(file, pattern, { rule: "ownership", message }),
+      ),
+    );
 }

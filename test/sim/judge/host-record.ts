@@ -13,6 +13,8 @@ import type { Host } from "../world/host.ts";
 import { otherSide, type Side } from "../world/network.ts";
 
 const NEVER = Number.NEGATIVE_INFINITY;
+/** A host that has met its peer gives `sole` back within this time, and two token timeouts. */
+const SOLE_ENDS_MS = 3000;
 
 /** Each `…AtMs` is the last time at which something was true. */
 export class HostRecord {
@@ -39,6 +41,10 @@ export class HostRecord {
   readonly #side: Side;
   #unwritten: { cib: Cib | null; over: Cib | null; agent: Host["agent"] } | null = null;
   #receiver: Host["agent"] = null;
+  /** The agents were not in contact. */
+  #aloneAtMs = NEVER;
+  /** It had had its agent, its peer and the witness for long enough to give `sole` back. */
+  #settledAtMs = NEVER;
 
   constructor(sim: Simulation, side: Side) {
     this.#sim = sim;
@@ -61,6 +67,11 @@ export class HostRecord {
   /** True while this host takes an address in a handover, which may wait for the network. */
   get isReceiving(): boolean {
     return this.#receiver !== null && this.#receiver === this.host.agent;
+  }
+
+  /** True if it has reached the witness since it last had no reason to be `sole`. */
+  get mayBeSole(): boolean {
+    return (this.#sim.witness?.answeredAtMs[this.#side] ?? NEVER) > this.#settledAtMs;
   }
 
   noteRun({ operation }: OperationRequest): void {
@@ -86,6 +97,16 @@ export class HostRecord {
     if (host.troubles.size > 0) this.resourceFaultAtMs = nowMs;
     this.#sampleUnwritten();
     this.#sampleLeftOnPeer();
+    this.#sampleSettled();
+  }
+
+  #sampleSettled(): void {
+    const { meetings, timeline, tokenTimeoutMs } = this.#sim;
+    if (!meetings.isOver) this.#aloneAtMs = timeline.nowMs;
+    const troubledAtMs = Math.max(this.#aloneAtMs, this.agentAwayAtMs, this.witnessFaultAtMs);
+    if (timeline.nowMs - troubledAtMs > SOLE_ENDS_MS + 2 * tokenTimeoutMs) {
+      this.#settledAtMs = timeline.nowMs;
+    }
   }
 
   #sampleLeftOnPeer(): void {

@@ -1,7 +1,13 @@
 // The causes for which a host may fail to serve although clients wait. docs/reference/failures.md
 // lists them under the same names, which outage-causes.test.ts checks.
 
-import { listPrimitives, type ResourceId } from "../../../agent/core/model/index.ts";
+import { resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
+import {
+  type Cib,
+  listPrimitives,
+  primitivesOf,
+  type ResourceId,
+} from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
 import { type Host, isCloned } from "../world/host.ts";
 import { standsStill } from "../world/runner.ts";
@@ -104,23 +110,34 @@ function isExcluded({ sim, site, host, own }: Case): boolean {
   if (own.stopOrderedAtMs >= host.agentStartedAtMs) return true;
   const ids = listPrimitives(cib).map(({ id }) => id);
   if (!ids.includes(site.address) || !ids.includes(site.server ?? site.address)) return true;
-  // Two sites are `ip` with `web`, and `ip2` with `web2`. Other layouts may tie all together.
-  const hasTwoSites = ids.length <= 5 && ids.includes("web2");
-  const isOfOtherSite = (id: ResourceId): boolean =>
-    hasTwoSites && /^(ip|web)2?$/.test(id) && id !== site.address && id !== site.server;
+  const tied = listTied(cib, [site.address, site.server ?? site.address]);
   const isBanned = cib.constraints.some(
     (one) =>
       one.kind === "location" &&
       "node" in one &&
       one.node === host.name &&
       one.score < 0 &&
-      !isOfOtherSite(one.resource),
+      tied.has(one.resource),
   );
   const isStandby = cib.nodes[host.side]?.attributes["standby"] === "on";
   if (isBanned || isStandby) return true;
   if (!SWITCHED_OFF.test(textOf(cib))) return false;
-  const resources = cib.resources.filter(({ id }) => !isOfOtherSite(id));
+  const resources = cib.resources.filter(({ id }) => tied.has(id));
   return SWITCHED_OFF.test(JSON.stringify({ ...cib, resources }));
+}
+
+/** These resources, and all that groups, clones and constraints connect with them. */
+function listTied(cib: Cib, ids: readonly ResourceId[]): ReadonlySet<ResourceId> {
+  const bundles = [
+    ...cib.resources.map((one) => [one, ...primitivesOf(one)].map(({ id }) => id)),
+    ...cib.constraints.map(resourcesNamedIn),
+  ];
+  const tied = new Set(ids);
+  // A set also visits what is added while it is iterated.
+  for (const id of tied) {
+    for (const other of bundles.filter((bundle) => bundle.includes(id)).flat()) tied.add(other);
+  }
+  return tied;
 }
 
 /** True when the guard had the address beside a working server, and hears the peer's guard. */
@@ -206,7 +223,7 @@ function isHeldByPeer(one: Case): boolean {
 }
 
 function lacksWitness(one: Case): boolean {
-  const { sim, host, peer } = one;
+  const { sim, host, peer, theirs } = one;
   const { witness } = sim;
   if (witness === null || !hasAgent(host) || arePaired(one)) return false;
   if (!witness.isWellFor(host.side) || isBoundByPromise(one)) return true;
@@ -214,7 +231,7 @@ function lacksWitness(one: Case): boolean {
   if (hasPeerLease(one) && [...peer.active.keys()].some((id) => !isCloned(id))) return true;
   const record = witness.recordOf(peer.side);
   if (record === null) return true;
-  if (record.right === "sole") {
+  if (record.right === "sole" && theirs.mayBeSole) {
     const isKept = !mayPromiseEnd(sim, peer) || mayBeUnmanaged(peer) || sim.hasOlderRelease;
     return isKept || isTimeoutOpen(one);
   }

@@ -65,8 +65,8 @@ import { acceptLeftRingWritten, beginStopping } from "../operations/stopping.ts"
 import { trackNotifications } from "../plan/post-notifications.ts";
 import { noteDecline } from "../plan/roll-back-moves.ts";
 import { pingAfterSlowStop, planAfterRing } from "../plan/settle-plan.ts";
-import { isActive, isFenceDevice, listOpenHandovers } from "../queries/active.ts";
-import { listActiveExclusive } from "../queries/ownership.ts";
+import { isActive, isFenceDevice } from "../queries/active.ts";
+import { listActiveExclusive, listInHandover } from "../queries/ownership.ts";
 import { isRingOfTwo } from "../queries/ring-members.ts";
 import { noteAddress, noteNic } from "../ring/down-nics.ts";
 import {
@@ -510,7 +510,7 @@ function goOnAlone(state: AgentState, reason: RingReason, now: Instant): AgentSt
   const mustDrop = reason === "evicted" && state.stopping?.hasLeft !== true;
   const exclusive = listActiveExclusive(state).filter((id) => !state.kept.ids.includes(id));
   // Only the peer knows how far a handover got, so that address is dropped and asked for.
-  const open = listOpenHandovers(state.localHistory).filter((id) => exclusive.includes(id));
+  const open = listInHandover(state).filter((id) => exclusive.includes(id));
   const dropped = mustDrop ? exclusive : open;
   return inTurn(isGone ? forgetPeerFacts(forgetGone(state)) : state, [
     failForwarded,

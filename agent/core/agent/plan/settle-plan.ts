@@ -26,7 +26,7 @@ import {
   type Walk,
 } from "../../transition/index.ts";
 import { listActiveIds } from "../queries/active.ts";
-import { hasFailedHere, lacksArpEvidence } from "../queries/addresses-elsewhere.ts";
+import { lacksArpEvidence } from "../queries/addresses-elsewhere.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import { decideClaim, findWhetherTakesOver } from "../queries/claim.ts";
 import {
@@ -40,6 +40,7 @@ import { hasJustFailed, isWell } from "../queries/hanging-copies.ts";
 import { listHeldBack } from "../queries/held-stops.ts";
 import { isServing } from "../queries/ownership.ts";
 import { findPlanCause } from "../queries/plan-causes.ts";
+import { hasFailedHere } from "../queries/recent-results.ts";
 import {
   avoidedUntil,
   ENDS,

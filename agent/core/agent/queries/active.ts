@@ -62,7 +62,7 @@ export const listOpenHandovers = rememberFor(({ resources }: NodeHistory): reado
   resources.filter(isInHandover).map(({ resource }) => resource),
 );
 
-function isInHandover({ lastCall, records }: ResourceHistory): boolean {
+export function isInHandover({ lastCall, records }: ResourceHistory): boolean {
   if (lastCall !== undefined && !isAddressAgent(lastCall.agent)) return false;
   let last: OperationRecord | null = null;
   for (const one of records) {

@@ -6,8 +6,9 @@ import type { Cib, Group, NameValues } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 import { stepAgent } from "../step-agent.ts";
-import { addressesElsewhere, hasPeerAddress } from "./addresses-elsewhere.ts";
+import { addressesElsewhere } from "./addresses-elsewhere.ts";
 import { buildOwnership } from "./ownership.ts";
+import { hasPeerAddress } from "./recent-results.ts";
 
 const NOW = 5_000_000;
 const IP = "192.0.2.10";

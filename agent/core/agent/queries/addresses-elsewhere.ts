@@ -1,6 +1,5 @@
 import { type Instant, rememberFor } from "../../../../base/index.ts";
 import { decidePresence } from "../../arbitration/index.ts";
-import { isFoundActive } from "../../history/index.ts";
 import {
   type Cib,
   INFINITY_SCORE,
@@ -11,15 +10,14 @@ import {
   ownConstraintId,
   type Primitive,
   type ProbeTarget,
-  type ResourceHistory,
   type ResourceId,
 } from "../../model/index.ts";
 import { listPrimitivesFor, type Viewpoint } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { hasSucceeded, newestRecord } from "./active.ts";
 import { cloneOf, metaOf, viewOf } from "./effective-values.ts";
 import { listPathResources, traitsIn } from "./network-paths.ts";
-import { isHeld, isReleased, listOnlyMarked, listUnreleasedIds } from "./ownership.ts";
+import { isReleased, listOnlyMarked, listUnreleasedIds } from "./ownership.ts";
+import { hasFailedHere, listUndoubtedHere } from "./recent-results.ts";
 import { hasPeer, isMeetingOver } from "./ring-members.ts";
 
 /** The resources that are an address, with the parameters that they have on one node. */
@@ -37,11 +35,8 @@ export const listAddressIds = rememberFor((cib: Cib): readonly ResourceId[] =>
  * counts only while that record has it, because its address may belong to somebody else.
  */
 function listElsewhere(state: AgentState, now: Instant, all: readonly Primitive[]) {
-  const known = state.localHistory.resources.filter(
-    (entry) => !hasFailed(entry) && !isBeingProbed(entry),
-  );
   const here = new Set(listUnreleasedIds(state, "local"));
-  const mine = new Set(known.map(({ resource }) => resource).filter((id) => here.has(id)));
+  const mine = new Set(listUndoubtedHere(state).filter((id) => here.has(id)));
   const theirs = new Set(listUnreleasedIds(state, "peer"));
   return all
     .filter(({ id }) => !mine.has(id))
@@ -88,40 +83,6 @@ export function lacksArpEvidence(state: AgentState, now: Instant): boolean {
   return !(elsewhere.length > 0 ? elsewhere : all).some(isAskable);
 }
 
-/**
- * True when the peer last reported that it holds an address. Only then does silence mean that the
- * peer is gone: an address that no host has is always silent.
- */
-export function hasPeerAddress(state: AgentState): boolean {
-  const { cib, peerHistory } = state;
-  const ids = new Set(listAddressIds(cib));
-  return peerHistory.resources.some((entry) => {
-    const isSure = newestRecord(entry)?.outcome.kind === "exited" && !hasFailed(entry);
-    return isSure && ids.has(entry.resource) && isHeld(state, "peer", entry.resource);
-  });
-}
-
-/**
- * True when its last monitor, start or stop has failed: then it may be here or not. A stop says
- * nothing before it has ended.
- */
-function hasFailed(history: ResourceHistory): boolean {
-  const ended = history.records.filter(
-    ({ operation, outcome }) => operation !== "stop" || outcome.kind !== "pending",
-  );
-  const newest = newestRecord({ ...history, records: ended });
-  if (newest === null || newest.outcome.kind === "pending") return false;
-  const { operation, outcome } = newest;
-  if (operation === "start" || operation === "stop") return !hasSucceeded(newest);
-  return operation === "monitor" && !(outcome.kind === "exited" && isFoundActive(outcome.status));
-}
-
-/** True while a probe is under way: after a cleanup nothing else is known of the resource. */
-function isBeingProbed(history: ResourceHistory): boolean {
-  const newest = newestRecord(history);
-  return newest?.operation === "monitor" && newest.outcome.kind === "pending";
-}
-
 /** The configuration with a ban on this node of each resource that the absent peer may hold. */
 export function withoutDoubted(state: AgentState, cib: Cib): Cib {
   if (hasPeer(state)) return cib;
@@ -140,10 +101,6 @@ function banDoubted(cib: Cib, resource: ResourceId, node: NodeName): LocationCon
   const ban = { kind: "location", id, resource, node, score: -INFINITY_SCORE } as const;
   const facts = cloneOf(cib, resource);
   return facts?.isPromotable ? { ...ban, resource: facts.clone.id, role: "Promoted" } : ban;
-}
-
-export function hasFailedHere({ localHistory }: AgentState, resource: ResourceId): boolean {
-  return localHistory.resources.some((one) => one.resource === resource && hasFailed(one));
 }
 
 /**

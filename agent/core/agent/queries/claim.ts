@@ -18,7 +18,7 @@ import {
   usesWatchdog,
   witnessInForce,
 } from "./fencing-due.ts";
-import { isWell } from "./hanging-copies.ts";
+import { isWellHere } from "./recent-results.ts";
 import { countVotes, hasOtherFiles } from "./ring-members.ts";
 import { listWatchedIds } from "./watched-service.ts";
 
@@ -65,7 +65,7 @@ function isPeerKeeping(state: AgentState): boolean {
 function servesUntilFenced(state: AgentState): boolean {
   const { name } = state.identity.local;
   const isDue = state.plan?.decisions.some(({ what, from }) => what === "fence" && from === name);
-  return isDue === true && [...listWatchedIds(state)].some((id) => isWell(state.localHistory, id));
+  return isDue === true && [...listWatchedIds(state)].some((id) => isWellHere(state, id));
 }
 
 /**

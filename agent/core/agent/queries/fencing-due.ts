@@ -12,13 +12,9 @@ import {
 } from "../../model/index.ts";
 import { FENCING_FIRST_MS, isPeerGone, mayKeep, type Witness } from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import {
-  addressesElsewhere,
-  hasPeerAddress,
-  lacksArpEvidence,
-  listPeerHosts,
-} from "./addresses-elsewhere.ts";
+import { addressesElsewhere, lacksArpEvidence, listPeerHosts } from "./addresses-elsewhere.ts";
 import { isServing } from "./ownership.ts";
+import { hasPeerAddress } from "./recent-results.ts";
 import { countVotes, hasOtherFiles, hasPeer } from "./ring-members.ts";
 
 // Decides which evidence a takeover needs, strongest first (docs/decisions/0026):
@@ -220,8 +216,9 @@ export function isFencingOffAlone(state: AgentState): boolean {
 }
 
 /** The ring in which a goodbye leaves the peer to run without the witness; null: it does not. */
-export function findLeftRing({ witness, ring, peerHistory }: AgentState): number | null {
-  const isPeerStaying = ring?.hasPeer === true && !peerHistory.attributes["shutdown"];
+export function findLeftRing(state: AgentState): number | null {
+  const { witness, ring } = state;
+  const isPeerStaying = ring?.hasPeer === true && !state.peerHistory.attributes["shutdown"];
   return witness?.keepsRecords === true && isPeerStaying ? ring.ring.seq : null;
 }
 

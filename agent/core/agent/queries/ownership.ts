@@ -16,14 +16,16 @@ import type {
 } from "../../model/index.ts";
 import type { ActiveResource, Holding } from "../../replication/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import type { OwnershipEntry } from "../state/operations-part.ts";
 import {
   findPromoted,
+  hasSucceeded,
   historyOf,
   ipOf,
   isActive,
   isExclusive,
   isFenceDevice,
-  isPromoted,
+  isInHandover,
   listActive,
   newestRecord,
   newestRecordOf,
@@ -33,19 +35,28 @@ import { findPrimitive, isForEveryNode } from "./effective-values.ts";
 type Host = keyof AgentState["ownership"];
 
 /** The record after the newest operation of a resource. An erased history changes nothing. */
-export function enterHolding(record: readonly Holding[], entry: ResourceHistory) {
+export function enterHolding(record: readonly OwnershipEntry[], entry: ResourceHistory) {
   const newest = newestRecord(entry);
   if (newest === null) return record;
   const before = record.find(({ resource }) => resource === entry.resource);
   const kept = hasResult(newest) ? undefined : before;
   const call = entry.lastCall ?? entry.probedWith;
-  const holding: Holding = {
+  const state = decideState(entry, newest, before);
+  const wasInHandover = before?.isInHandover === true && state !== "released";
+  const holding: OwnershipEntry = {
     resource: entry.resource,
-    state: decideState(entry, newest, before),
+    state,
     wasActive: hasResult(newest) ? isActive(entry) : kept?.wasActive === true,
     // After a failed probe it may have either role.
     isPromoted: (findPromoted(entry) ?? hasResult(newest)) || kept?.isPromoted === true,
     ip: ipOf(call ? { ...entry, lastCall: call } : entry) ?? before?.ip ?? null,
+    nic: entry.lastCall === undefined ? before?.nic : entry.lastCall.parameters["nic"],
+    // A probe finds the address on both ends of a handover, so it settles nothing.
+    isInHandover: isInHandover(entry) || (wasInHandover && entry.records.every(isUndecided)),
+    isStopping:
+      newest.operation === "stop"
+        ? !hasSucceeded(newest)
+        : isUndecided(newest) && kept?.isStopping === true,
   };
   return before ? record.with(record.indexOf(before), holding) : [...record, holding];
 }
@@ -65,12 +76,17 @@ function decideState(
   return outcome.kind === "exited" && isFoundActive(outcome.status) ? "held" : "unknown";
 }
 
+/** True for a probe, and for a stop that has not ended. */
+function isUndecided({ operation, intervalMs, outcome }: OperationRecord): boolean {
+  return operation === "stop" ? outcome.kind === "pending" : operation === "monitor" && !intervalMs;
+}
+
 function hasResult(record: OperationRecord | null): boolean {
   return record?.outcome.kind === "exited" || record?.outcome.kind === "timedOut";
 }
 
 /** The record of a host, from its history and the entries that the history does not show. */
-export function buildOwnership(history: NodeHistory, beside: readonly Holding[] = []) {
+export function buildOwnership(history: NodeHistory, beside: readonly OwnershipEntry[] = []) {
   return history.resources.reduce(enterHolding, beside);
 }
 
@@ -84,10 +100,12 @@ export function greetOwnership(state: AgentState, history: NodeHistory, told: re
 
 /** The entries that the peer cannot rebuild from this host's history. */
 export function listBesideHistory(state: AgentState): readonly Holding[] {
-  return listUnreleased(state, "local").filter(({ resource, wasActive }) => {
-    const newest = newestRecordOf(state.localHistory, resource);
-    return newest === null || (wasActive && !hasResult(newest));
-  });
+  return listUnreleased(state, "local")
+    .filter(({ resource, wasActive }) => {
+      const newest = newestRecordOf(state.localHistory, resource);
+      return newest === null || (wasActive && !hasResult(newest));
+    })
+    .map(({ nic, isInHandover, isStopping, ...holding }) => holding);
 }
 
 /** False for a resource that was deleted after a cleanup: nothing is left to stop it by. */
@@ -97,7 +115,7 @@ export function isTracked(state: AgentState, host: Host, { resource }: Holding):
 }
 
 /** What a host holds or may hold. */
-export function listUnreleased(state: AgentState, host: Host): readonly Holding[] {
+export function listUnreleased(state: AgentState, host: Host): readonly OwnershipEntry[] {
   return state.ownership[host].filter(
     (one) => one.state !== "released" && isTracked(state, host, one),
   );
@@ -118,6 +136,20 @@ export function isReleased(state: AgentState, host: Host, id: ResourceId): boole
   return state.ownership[host].some((one) => one.resource === id && one.state === "released");
 }
 
+/** The addresses that a handover may have left on both hosts, of which this one cannot be sure. */
+export function listInHandover({ ownership }: AgentState): readonly ResourceId[] {
+  return ownership.local.filter((one) => one.isInHandover).map(({ resource }) => resource);
+}
+
+/** True when this host is stopping a resource that the peer has started and keeps. */
+export function isLeftToPeer({ ownership }: AgentState, id: ResourceId): boolean {
+  const [own, theirs] = [ownership.local, ownership.peer].map((record) =>
+    record.find(({ resource }) => resource === id),
+  );
+  const isKept = theirs?.state === "held" && theirs.wasActive && theirs.isStopping !== true;
+  return own?.isStopping === true && isKept;
+}
+
 /** What two meeting nodes must not both keep, with its age here if the history still has that. */
 export function listContestable(state: AgentState, now: Instant): readonly ActiveResource[] {
   const dated = listActive(state.localHistory, state.cib, now);
@@ -125,11 +157,6 @@ export function listContestable(state: AgentState, now: Instant): readonly Activ
   return listUnreleased(state, "local")
     .filter((one) => isExclusive(state.cib, one))
     .map(({ resource }) => ({ resource, forMs: ages.get(resource) ?? null }));
-}
-
-/** What this node may promote again while apart. Doubt gives no such right: a cleanup ends it. */
-export function listPromotedHere({ localHistory }: AgentState): readonly ResourceId[] {
-  return localHistory.resources.filter(isPromoted).map(({ resource }) => resource);
 }
 
 /** Lists what may be active on a host and must not be active on the other one as well. */

@@ -4,8 +4,8 @@ import type { Instant } from "../../../../base/index.ts";
 import type { ResourceId } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
 import { dropResources } from "../operations/drop-resources.ts";
-import { hasSucceeded, newestRecordOf } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
+import { findResultOnPeer } from "../queries/recent-results.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
@@ -61,7 +61,8 @@ function isStray(state: AgentState, { resource, ip, nic }: SeenAddress, now: Ins
   const isAnswered = !isMember && isAnsweredByPeer(state, ip);
   // It reaches no client now, and would answer alongside the peer as soon as the link is back.
   const isCutOff = !isMember && state.downNics.some((one) => one.nic === nic);
-  const isStartedThere = isMember && isMeetingOver(state) && isSurelyStarted(state, resource);
+  const isStartedThere =
+    isMember && isMeetingOver(state) && findResultOnPeer(state, resource) === "succeeded";
   if (!isAnswered && !isCutOff && !isStartedThere) return false;
   const input = schedulerInput(state, now);
   // Resources of a lost peer count as not managed: here only the configuration is to decide that.
@@ -84,10 +85,4 @@ function isAnsweredByPeer(
   const isOfPeer = (mac: string | null): boolean =>
     mac !== null && (!wereBothSeen || inspections.peerMacs.includes(mac));
   return arbitration.answers.some((answer) => answer.ip === ip && isOfPeer(answer.answeredBy));
-}
-
-/** True when the peer last reported it as running, not as being started, moved or stopped. */
-function isSurelyStarted({ peerHistory }: AgentState, resource: ResourceId): boolean {
-  const newest = newestRecordOf(peerHistory, resource);
-  return newest !== null && hasSucceeded(newest);
 }

@@ -97,7 +97,7 @@ export interface OperationsPart {
   readonly localHistory: NodeHistory;
   readonly peerHistory: NodeHistory;
   /** What each host holds; see `queries/ownership.ts`. No cleanup or refresh erases it. */
-  readonly ownership: Readonly<Record<"local" | "peer", readonly Holding[]>>;
+  readonly ownership: Readonly<Record<"local" | "peer", readonly OwnershipEntry[]>>;
   readonly orders: ReadonlyMap<number, OpenOrder>;
   /** `due` until the node begins to probe which resources are already active on it. */
   readonly survey: "due" | "running" | "done";
@@ -130,4 +130,14 @@ export function initialOperations({ local, peer }: Identity, start: AgentStart):
     retries: [],
     stopping: null,
   };
+}
+
+/** A holding, with the details that a host needs to give the resource up. No hello has those. */
+export interface OwnershipEntry extends Holding {
+  /** The interface of an address; absent: it is not configured, or not known. */
+  readonly nic?: string | undefined;
+  /** True while a handover may have left the address on both hosts. */
+  readonly isInHandover?: boolean;
+  /** True from the beginning of a stop until it succeeds, or a probe has ended. */
+  readonly isStopping?: boolean;
 }

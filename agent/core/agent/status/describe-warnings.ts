@@ -16,7 +16,6 @@ import {
   profileOf,
   readProperty,
 } from "../../model/index.ts";
-import { hasPeerAddress } from "../queries/addresses-elsewhere.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
 import { explainFailedParts } from "../queries/failed-parts.ts";
@@ -27,6 +26,7 @@ import {
   wantsWatchdog,
 } from "../queries/fencing-due.ts";
 import { listOnlyMarked } from "../queries/ownership.ts";
+import { hasPeerAddress } from "../queries/recent-results.ts";
 import {
   countVotes,
   explainUnsteadyPeer,

@@ -7,22 +7,30 @@ import {
   type HeartbeatReport,
   isAddressAgent,
   type OperationRequest,
-  type ResourceHistory,
   type ResourceId,
   readProperty,
 } from "../../model/index.ts";
 import { listPrimitivesFor, planOperationOn } from "../../scheduler/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { beginOperation, cancelRecurring } from "../operations/local-operations.ts";
-import { hasSucceeded, ipOf, listOpenHandovers, newestRecordOf } from "../queries/active.ts";
-import { hasFailedHere } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { findNic, listDeadNics } from "../queries/dead-nics.ts";
 import { findPrimitive, viewOf } from "../queries/effective-values.ts";
 import { listEvidence } from "../queries/fencing-due.ts";
-import { isWell } from "../queries/hanging-copies.ts";
 import { traitsIn } from "../queries/network-paths.ts";
-import { listActiveExclusive, listUnreleased, listUnreleasedIds } from "../queries/ownership.ts";
+import {
+  isLeftToPeer,
+  listActiveExclusive,
+  listInHandover,
+  listUnreleased,
+  listUnreleasedIds,
+} from "../queries/ownership.ts";
+import {
+  findResultOnPeer,
+  hasFailedHere,
+  hasSameResults,
+  listHandingOver,
+} from "../queries/recent-results.ts";
 import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import { listWatchedIds } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -39,8 +47,7 @@ import { doubtPeer, listOwn } from "./peer-lost.ts";
 export function settleOwners(state: AgentState, before: AgentState, now: Instant): AgentStep {
   const isSame =
     before.burstEndsAt === null &&
-    state.localHistory === before.localHistory &&
-    state.peerHistory === before.peerHistory &&
+    hasSameResults(state, before) &&
     state.ownership === before.ownership &&
     state.meeting === before.meeting &&
     state.ceded === before.ceded;
@@ -49,10 +56,12 @@ export function settleOwners(state: AgentState, before: AgentState, now: Instant
 }
 
 function tellOwners(state: AgentState, now: Instant): AgentStep {
-  const { ring, localHistory, orders, ownersView: told } = state;
-  const open = new Set(hasPeer(state) ? listOpenHandovers(localHistory) : []);
-  const addresses = localHistory.resources.filter((entry) => ipOf(entry) !== null);
-  const handed = addresses.filter(({ resource }) => open.has(resource)).flatMap(ipsOf);
+  const { ring, ownership, orders, ownersView: told } = state;
+  const open = new Set(hasPeer(state) ? listHandingOver(state, "local") : []);
+  const ipsOf = (ids: readonly ResourceId[]): readonly string[] =>
+    ownership.local.flatMap(({ resource, ip }) => (ids.includes(resource) ? (ip ?? []) : []));
+  const handed = ipsOf([...open]);
+  const doubted = state.witness === null ? [] : ipsOf(listInHandover(state));
   const isAgreed =
     hasPeer(state) &&
     isMeetingOver(state) &&
@@ -64,11 +73,13 @@ function tellOwners(state: AgentState, now: Instant): AgentStep {
   const yielded = (isAgreed || !hasPeer(state) ? [] : listUnreleased(state, "local"))
     .filter(({ resource }) => !open.has(resource) && isYieldedOffLink(state, resource, now))
     .flatMap(({ ip }) => ip ?? []);
-  const view = { agreedIn: isAgreed ? (ring?.ring ?? null) : null, handed, tookOver, yielded };
+  const agreedIn = isAgreed ? (ring?.ring ?? null) : null;
+  const view = { agreedIn, handed, doubted, tookOver, yielded };
   const isTold =
-    view.agreedIn === told.agreedIn &&
+    agreedIn === told.agreedIn &&
     tookOver === told.tookOver &&
     yielded.join(" ") === (told.yielded ?? []).join(" ") &&
+    doubted.join(" ") === (told.doubted ?? []).join(" ") &&
     handed.join(" ") === told.handed.join(" ");
   if (isTold) return withoutEffects(state);
   return perform({ ...state, ownersView: view }, { kind: "viewOwners", view });
@@ -76,17 +87,14 @@ function tellOwners(state: AgentState, now: Instant): AgentStep {
 
 /** True if the peer keeps the address, and a stop that fails or hangs would leave two owners. */
 function isYieldedOffLink(state: AgentState, id: ResourceId, now: Instant): boolean {
-  const own = newestRecordOf(state.localHistory, id);
-  const isLeaving = own?.operation === "stop" && !hasSucceeded(own);
-  if (!isLeaving || state.meeting.peerHello === null || !isWell(state.peerHistory, id))
-    return false;
+  if (state.meeting.peerHello === null || !isLeftToPeer(state, id)) return false;
   const primitive = findPrimitive(state.cib, id);
   return primitive !== null && !traitsIn(state, now)(primitive).isArpEvidence;
 }
 
 /** True when one of the addresses may be on both nodes, outside a handover. */
 function isAnyOnBoth(state: AgentState, handed: ReadonlySet<ResourceId>): boolean {
-  const { ownersView, ring, peerHistory } = state;
+  const { ownersView, ring } = state;
   const there = new Set(listUnreleased(state, "peer").map(({ resource }) => resource));
   // Once the nodes have agreed, the probes of an address that was not here raise no doubt.
   const hasAgreed = ownersView.agreedIn === ring?.ring;
@@ -94,23 +102,18 @@ function isAnyOnBoth(state: AgentState, handed: ReadonlySet<ResourceId>): boolea
     .filter(({ resource, ip }) => ip !== null && there.has(resource))
     .filter((one) => !hasAgreed || one.wasActive || one.state === "held");
   if (both.length === 0) return false;
-  const moving = new Set([...handed, ...listOpenHandovers(peerHistory)]);
+  const moving = new Set([...handed, ...listHandingOver(state, "peer")]);
   return both.some(({ resource }) => !moving.has(resource));
 }
 
 /** A peer up to 0.3.0 has no ownership record: after a cleanup only its probes tell. */
 function awaitsOlderPeer(state: AgentState): boolean {
-  const { cib, meeting, peerHistory } = state;
+  const { cib, meeting } = state;
   if (meeting.peerHello?.holdings !== undefined) return false;
   const isChosen = (one: Constraint) => "discovery" in one && one.discovery !== "always";
   const areAllProbed = readProperty(cib.properties, "enable-startup-probes");
   if (!areAllProbed || cib.constraints.some(isChosen)) return false;
-  return [...listWatchedIds(state)].some((id) => newestRecordOf(peerHistory, id) === null);
-}
-
-function ipsOf(entry: ResourceHistory): readonly string[] {
-  const ip = ipOf(entry);
-  return ip === null ? [] : [ip];
+  return [...listWatchedIds(state)].some((id) => findResultOnPeer(state, id) === "none");
 }
 
 /** The guard has heard the peer hold addresses of this host, or hears that no longer. */
@@ -137,18 +140,14 @@ export function acceptOwners(
 }
 
 function listAddressesAt(
-  { ownership, localHistory }: AgentState,
+  { ownership }: AgentState,
   places: readonly { readonly ip: string; readonly nic?: string }[],
 ): readonly ResourceId[] {
-  const isOnNic = (id: ResourceId, nic: string | undefined): boolean => {
-    const call = localHistory.resources.find(({ resource }) => resource === id)?.lastCall;
-    return nic === undefined || (call?.parameters["nic"] ?? nic) === nic;
-  };
   return ownership.local
     .filter(
-      ({ resource, ip: own }) =>
+      ({ ip: own, nic: ownNic }) =>
         own !== null &&
-        places.some(({ ip, nic }) => isSameAddress(own, ip) && isOnNic(resource, nic)),
+        places.some(({ ip, nic = ownNic }) => isSameAddress(own, ip) && (ownNic ?? nic) === nic),
     )
     .map(({ resource }) => resource);
 }

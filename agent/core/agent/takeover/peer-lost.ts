@@ -7,7 +7,7 @@
  * The end of the file steps through all that beforehand, for the profile `instant`.
  */
 
-import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
+import type { Instant } from "../../../../base/index.ts";
 import {
   decidePresence,
   isClaiming,
@@ -26,7 +26,6 @@ import {
   type Veto,
 } from "../../arbitration/index.ts";
 import { listDevices } from "../../fencing/index.ts";
-import { isFoundActive } from "../../history/index.ts";
 import {
   type AgentEffect,
   type AgentEvent,
@@ -37,7 +36,6 @@ import {
   listPrimitives,
   type PeerVoice,
   type ProbeAnswer,
-  type ResourceHistory,
   type RingReason,
 } from "../../model/index.ts";
 import {
@@ -51,18 +49,7 @@ import {
   noteTogether,
 } from "../../witness/index.ts";
 import { forgetGone, withPeerHistory } from "../operations/histories.ts";
-import {
-  hasSucceeded,
-  listOpenHandovers,
-  newestRecord,
-  newestRecordOf,
-} from "../queries/active.ts";
-import {
-  hasPeerAddress,
-  lacksArpEvidence,
-  listAddressIds,
-  listPeerHosts,
-} from "../queries/addresses-elsewhere.ts";
+import { lacksArpEvidence, listAddressIds, listPeerHosts } from "../queries/addresses-elsewhere.ts";
 import { findWhetherTakesOver, placeWithoutPeer } from "../queries/claim.ts";
 import { cloneOf } from "../queries/effective-values.ts";
 import {
@@ -79,13 +66,19 @@ import {
 import { isWorkUnderWay } from "../queries/inspected.ts";
 import { markLeftThere } from "../queries/left-at-loss.ts";
 import {
-  isHeld,
   isService,
   isServing,
+  listInHandover,
   listOnlyMarked,
-  listPromotedHere,
   listUnreleasedIds,
 } from "../queries/ownership.ts";
+import {
+  findResultOnPeer,
+  hasPeerAddress,
+  listPromotedHere,
+  listStartedHere,
+  listStartedOnPeer,
+} from "../queries/recent-results.ts";
 import {
   countVotes,
   hasOtherFiles,
@@ -99,7 +92,7 @@ import { judgeStandby } from "../queries/standby-verdict.ts";
 import { hasSameWatchContext, isLinkFlapping } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";
-import { NO_TERMS, NOTHING_OWN, type Release, type TakeoverPart } from "../state/takeover-part.ts";
+import { NO_TERMS, NOTHING_OWN, type TakeoverPart } from "../state/takeover-part.ts";
 import { explainTakeoverHold } from "../status/describe-warnings.ts";
 import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
 import { notePeerSign } from "../updates/fencing-updates.ts";
@@ -177,7 +170,7 @@ export function takeoverAfterRing(
       : {}),
     arbitration: noteLoss(arbitration, { ...loss, hasReleased }, now),
     witness: witness && noteApart(isPeerOn ? endOverruling(witness) : witness, apart, now),
-    lastRelease: hasPeerReleased ? releaseOf(state, now) : null,
+    lastRelease: hasPeerReleased ? { at: now, resources: listStartedOnPeer(state) } : null,
   };
 }
 
@@ -198,10 +191,8 @@ function keepsRecord({ peerFacts }: AgentState): boolean {
 function mayHoldUnawares(state: AgentState, { reason }: Parting, now: Instant): boolean {
   if (reason !== "peerUnwell" || now >= (state.peerLeftUntilAt ?? now)) return false;
   if (state.hasPeerLeftRecord && keepsRecord(state)) return false;
-  const isUnprobed = (id: string) => {
-    return newestRecordOf(state.peerHistory, id)?.outcome.kind === "pending";
-  };
-  return state.meeting.peerHello === null || listAddressIds(state.cib).some(isUnprobed);
+  const isPending = (id: string) => findResultOnPeer(state, id) === "pending";
+  return state.meeting.peerHello === null || listAddressIds(state.cib).some(isPending);
 }
 
 /**
@@ -232,15 +223,6 @@ function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
 function findPeerBound(state: AgentState): boolean {
   const isAble = state.meeting.peerHello?.backsFencing === true;
   return isAble && isFencingBacked(state) && isMeetingOver(state);
-}
-
-function releaseOf(state: AgentState, now: Instant): Release {
-  const resources = state.peerHistory.resources.flatMap((entry) => {
-    const newest = newestRecord(entry);
-    const hasRun = isHeld(state, "peer", entry.resource) && newest !== null && hasSucceeded(newest);
-    return hasRun ? [{ resource: entry.resource, digest: newest.digest }] : [];
-  });
-  return { at: now, resources };
 }
 
 /** Begins to probe whether the peer still holds its addresses, or has taken over this node's. */
@@ -277,31 +259,13 @@ function lossOf(state: AgentState, parting: Parting, now: Instant): Loss {
  * stop there.
  */
 export function listOwn(state: AgentState): LeftToOthers {
-  const { resources } = state.localHistory;
-  const idsOf = (entries: readonly ResourceHistory[]): readonly string[] =>
-    entries.map(({ resource }) => resource);
-  const started = [...idsOf(resources.filter(wasStartedHere)), ...listRestarting(state, "start")];
+  const started = [...listStartedHere(state), ...listRestarting(state, "start")];
   const promoted = [...listPromotedHere(state), ...listRestarting(state, "promote")];
-  const open = listOpenHandovers(state.localHistory);
+  const open = listInHandover(state);
   return {
     started: [...new Set(started)].filter((id) => !open.includes(id)),
     promoted: [...new Set(promoted)],
   };
-}
-
-/**
- * True when the resource was started or found active here, and not stopped for sure since. A probe
- * without a result does not count, because the peer may be probing too.
- */
-function wasStartedHere(history: ResourceHistory): boolean {
-  const newest = newestRecord(history);
-  if (newest === null) return false;
-  const { operation, intervalMs, outcome, expectedStatus } = newest;
-  if (operation === "stop") return !hasSucceeded(newest);
-  if (operation !== "monitor") return outcome.kind !== "notSpawned";
-  // A monitor of the role Stopped runs where the resource is not.
-  if (intervalMs > 0) return expectedStatus !== OCF_STATUS.notRunning;
-  return outcome.kind === "exited" && isFoundActive(outcome.status);
 }
 
 /** Lists the resources that the DC here is restarting on this node, at any stage. */
@@ -521,7 +485,7 @@ export function settlePrepared(
 }
 
 function listFirstStarts(state: AgentState, now: Instant, step: StepAgent) {
-  const isMany = state.localHistory.resources.length > PREPARED_RESOURCES_MAX;
+  const isMany = state.ownership.local.length > PREPARED_RESOURCES_MAX;
   if (isMany || lacksArpEvidence(state, now)) return [];
   return foreseeLoss(state, now, step)
     .flatMap((effect) => (effect.kind === "runOperation" ? [effect.order] : []))

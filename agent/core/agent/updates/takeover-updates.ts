@@ -10,12 +10,12 @@ import {
   overrule,
   stopRelying,
 } from "../../witness/index.ts";
-import { hasSucceeded, newestRecordOf } from "../queries/active.ts";
 import { listAddressIds } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { cloneOf, isForEveryNode, metaOf } from "../queries/effective-values.ts";
 import { isFencingBacked, listEvidence, reliedFencing } from "../queries/fencing-due.ts";
 import { listActiveExclusive, listUnreleasedIds } from "../queries/ownership.ts";
+import { hasFoundAddress } from "../queries/recent-results.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
@@ -69,13 +69,6 @@ export function noteOwnFound(state: AgentState, now: Instant): AgentState {
   // If the addresses are gone, this host may have released them or been fenced since the promise.
   const witness = found && (hasFoundAddress(state) ? found : stopRelying(found));
   return { ...state, peerMark, witness };
-}
-
-function hasFoundAddress({ cib, localHistory }: AgentState): boolean {
-  return listAddressIds(cib).some((id) => {
-    const newest = newestRecordOf(localHistory, id);
-    return newest?.operation === "monitor" && hasSucceeded(newest);
-  });
 }
 
 /** An operator says that the absent peer does not hold these resources. */

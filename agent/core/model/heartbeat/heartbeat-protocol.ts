@@ -146,6 +146,8 @@ export interface OwnersView {
   readonly agreedIn: RingId | null;
   /** Addresses in a handover that this node has not finished. */
   readonly handed: readonly string[];
+  /** The same by the ownership record, which no cleanup erases: the peer may have them too. */
+  readonly doubted?: readonly string[];
   /** See `HoldNotice`. */
   readonly tookOver: boolean;
   /** Addresses without a link that the peer has, and whose stop here has not succeeded yet. */
