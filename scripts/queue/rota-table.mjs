@@ -48,6 +48,9 @@ export const ROTA = [
   part(1, "sim-hours", SIMULATED),
   lab(1, "pair/mon", ["ctl/commands/mon-commands.ts", "ctl/commands/live-page.ts", "ctl/terminal"]),
   lab(1, "pair/cib", ["ctl/cib-xml"]),
+  lab(1, "pair/doctor", ["ctl/doctor", "ctl/host"]),
+  lab(1, "pair/names", [...TOOLS, "ctl/program-name.ts"]),
+  lab(1, "pair/reports", ["ctl/report", "agent/recording", "agent/shell/report-parts.ts"]),
 
   part(2, "upgrades/75a1bef8", FIRST_VERSION),
   lab(2, "pair/host-programs", [...HOST_TOOLS, "resource-agents/find-program.ts"]),
@@ -70,6 +73,12 @@ export const ROTA = [
   part(3, "cib-export", EXPORT),
   lab(3, "pair/clones", ["agent/core/scheduler"]),
   lab(3, "pair/standards", ["resource-agents/external"]),
+  lab(3, "pair/deep-checks", [
+    "agent/core/agent/checks/deep-checks.ts",
+    "resource-agents/web-checks",
+  ]),
+  lab(3, "pair/metrics", ["ctl/render/render-metrics.ts", "agent/core/model/status"]),
+  lab(3, "pair/timeline", ["agent/core/journal", "ctl/commands/timeline-commands.ts"]),
 
   part(4, "upgrades/f7565553", OLDER_RELEASES),
   part(4, "sim", SIMULATED),
