@@ -331,7 +331,7 @@ export const PROPERTY_ROWS = {
     description: "with etcd, take over sooner after a crash if only addresses move",
     newClusters: {
       value: "true",
-      gain: "a crash of the active host costs about 4 s instead of 7.5 s with the profile guest",
+      gain: "a crash of the active host costs 4 to 5 s instead of 7.5 s with the profile guest",
       price: "if the standby dies, the address is interrupted unless etcd answers within about 1 s",
       onlyIf: { hasEtcd: true, hasFencing: false },
     },
