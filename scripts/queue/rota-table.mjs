@@ -50,7 +50,6 @@ export const ROTA = [
   lab(1, "pair/cib", ["ctl/cib-xml"]),
   lab(1, "pair/doctor", ["ctl/doctor", "ctl/host"]),
   lab(1, "pair/names", [...TOOLS, "ctl/program-name.ts"]),
-  lab(1, "pair/reports", ["ctl/report", "agent/recording", "agent/shell/report-parts.ts"]),
 
   part(2, "upgrades/75a1bef8", FIRST_VERSION),
   lab(2, "pair/host-programs", [...HOST_TOOLS, "resource-agents/find-program.ts"]),
