@@ -14,6 +14,8 @@ const SECTIONS = [
   "reference/failures.md#Which failures does your pair survive?",
   "reference/service-watch.md#What clients get",
   "reference/resources.md#See what is configured",
+  "reference/status.md#Failed actions",
+  "reference/servers.md#Reload and restart",
   "reference/servers.md#A server that hangs",
   "recipes/failback.md#Fail back to a preferred host",
   "recipes/stop-and-start.md#Maintenance mode",

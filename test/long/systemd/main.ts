@@ -21,8 +21,6 @@ const LOG_LINES = 40;
  * Less than a second, after which a lost packet of a new connection is sent again.
  */
 const PATIENCE_MS = 900;
-/** The guide promises that no request fails, and nothing about its time. Its hosts reboot. */
-const GUIDE_PATIENCE_MS = 10_000;
 
 interface Options {
   readonly base: string;
@@ -101,8 +99,7 @@ async function main(): Promise<void> {
   const { base, programs, packages, work, group, form } = options;
   const installs = packages === "" ? { programs } : { packages };
   const room = { base, ...installs, work, groupPrefix: group };
-  const patienceMs = options.isGuide ? GUIDE_PATIENCE_MS : PATIENCE_MS;
-  const { machines, recorder } = makeMachines(room, packages === "" ? undefined : patienceMs);
+  const { machines, recorder } = makeMachines(room, packages === "" ? undefined : PATIENCE_MS);
   const pair: Pair = { machines, recorder, form, say, runs: options.runs ?? 1 };
   let isGood = false;
   try {

@@ -10,10 +10,9 @@ import { findStandIn, STAND_INS, type StandIn } from "./stand-ins.ts";
 /** So many complaints are enough. */
 const COMPLAINTS_MAX = 6;
 /** A reader who sees something else looks again for so long. */
-const LOOK_AGAIN_MS = 90_000;
+const LOOK_AGAIN_MS = 40_000;
 const POLL_MS = 250;
-/** It only ends a hang: a busy machine installs a package or joins a pair in minutes. */
-const COMMAND_LIMIT_MS = 600_000;
+const COMMAND_LIMIT_MS = 120_000;
 const SERVED_FOR_MS = 1000;
 const PATH = "/usr/sbin:/usr/bin:/sbin:/bin";
 /** Commands that change nothing, so that they can be run again. */
