@@ -34,6 +34,10 @@ export interface Fault {
   readonly plant: (night: Night) => Promise<unknown>;
   /** The line of `lbctl status` that tells a newcomer what is wrong. */
   readonly says: RegExp;
+  /** What the warning tells the operator to do before its command. */
+  readonly first?: (night: Night) => Promise<unknown>;
+  /** A command that succeeds on both hosts afterwards. */
+  readonly leaves?: string;
   /** Ends it where no command can; left out: the printed command does. */
   readonly end?: (night: Night) => Promise<unknown>;
   /** The agent of the standby cannot answer meanwhile. */
@@ -105,7 +109,7 @@ const FIRST_ROUND: readonly Fault[] = [
     name: "a configuration file that differs",
     plant: ({ standby }) => must(standby, `sed -i 's/^KeepAlive Off/KeepAlive On/' ${CONF}`),
     says: /(?=.*\/etc\/httpd\/conf\/httpd\.conf).*(?:ip\d has changed|changed on (?:both )?ip\d)/,
-    end: ({ standby }) => must(standby, `sed -i 's/^KeepAlive On/KeepAlive Off/' ${CONF}`),
+    leaves: `grep -q '^KeepAlive On' ${CONF}`,
   },
   {
     name: "a cluster.yaml that is cut off",
@@ -169,7 +173,8 @@ export const ALONE: readonly Fault[] = [
     name: "a configuration of httpd that is cut off",
     plant: ({ standby }) => must(standby, `cp ${CONF} /tmp/whole.conf && ${cut(CONF)}`),
     says: /cannot start webserver: .*httpd\.conf.*Correct the file first/,
-    end: ({ standby }) => must(standby, `cat /tmp/whole.conf >${CONF}`),
+    first: ({ standby }) => must(standby, `(cat /tmp/whole.conf; echo Timeout 61) >${CONF}`),
+    leaves: `grep -q '^Timeout 61' ${CONF}`,
   },
   {
     name: "a failure that excludes the node, though its cause has gone",

@@ -95,13 +95,15 @@ suite("pair: what lbctl status prints for a fault ends it", function () {
     const [, path, target] = /^scp -p (\S+) (\S+):\1$/.exec(command) ?? [];
     const standIns: Readonly<Record<string, string>> = {
       "systemctl restart lb-agent": "lbctl cluster stop && lbctl cluster start",
+      // The operator confirms the plan.
+      "lbctl resource deploy webserver": `${command} --yes`,
       "timedatectl set-ntp true": `rm -f ${CLOCK_AHEAD}`,
     };
     if (path !== undefined) await copy(host, pair.lab.host(target ?? ""), path);
     else await must(host, standIns[command] ?? command);
   }
 
-  async function check({ says, end, isAskedOnActiveOnly }: Fault): Promise<void> {
+  async function check({ says, first, leaves, end, isAskedOnActiveOnly }: Fault): Promise<void> {
     const { active, standby } = night;
     if (isAskedOnActiveOnly === undefined) await named(standby, says);
     // After a failure the node is looked at before anything can end it, and that is said first.
@@ -110,15 +112,14 @@ suite("pair: what lbctl status prints for a fault ends it", function () {
       end === undefined ? new RegExp(`${says.source}.*; to fix: `) : says,
     );
     if (end === undefined) {
+      await first?.(night);
       await obey(line);
     } else {
-      assert.match(
-        line,
-        /; look at: \S|on \S+: .*, then verify: \S|(?:behind .*|first); to fix: \S/,
-      );
+      assert.match(line, /; look at: \S|on \S+: .*, then verify: \S/);
       await end(night);
     }
     await untilTrue(`${says} is over`, async () => (await warnings(active, says)).length === 0);
+    if (leaves !== undefined) for (const host of pair.lab.hosts) await must(host, leaves);
   }
 
   async function plant(faults: readonly Fault[]): Promise<void> {
