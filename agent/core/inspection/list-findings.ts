@@ -299,16 +299,14 @@ export function tellProblem(
     : isNewer && isUnit
       ? ""
       : (isNewer ? findNewCopy : findGoodCopy)(status, { node, resource, problem });
-  // A failure keeps the resource off the node, also once its cause has gone.
-  const cleanup =
-    finding.code === "forbidden" ? `; then lbctl resource cleanup ${resource} node=${node}` : "";
+  const next = findNextCommand(finding, node, status);
   // `lbctl` works on either node.
   const at = (where: string, command: string): string =>
     command === "" || command.startsWith("lbctl ") ? command : `on ${where}: ${command}`;
   const told = (where: string) =>
     copy === ""
       ? { fix: at(where, finding.fix), lookAt: at(where, finding.lookAt) }
-      : { fix: `${copy}${cleanup}`, lookAt: "" };
+      : { fix: `${copy}${next && `; then ${next}`}`, lookAt: "" };
   if (severity === "warns") {
     const sharing = status.readiness.filter(({ findings }) =>
       findings.some((one) => one.resource === resource && one.text === problem),
@@ -346,6 +344,16 @@ export function tellProblem(
       lookAt: fix + lookAt === "" ? `lbctl resource check ${resource}` : lookAt,
     }),
   ];
+}
+
+/** The command that has to follow a copy of the other node's files; "": none. */
+function findNextCommand({ code, resource }: Finding, node: string, { resources }: StatusFacts) {
+  // A failure keeps the resource off the node, also once its cause has gone.
+  if (code === "forbidden") return `lbctl resource cleanup ${resource} node=${node}`;
+  const isLoaded =
+    (code === "placeholder-certificate" || code === "certificate-expired") &&
+    resources.some(({ id, nodes }) => withoutNumber(id) === resource && nodes.includes(node));
+  return isLoaded ? `lbctl resource reload ${resource} ${node}` : "";
 }
 
 function notReady(node: string, why: string): string {

@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Obstacle } from "../../../base/index.ts";
 import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
-import { type DriftRemedy, findingOfObstacle } from "../model/index.ts";
+import {
+  type Difference,
+  type DriftRemedy,
+  type DriftStatus,
+  findingOfObstacle,
+} from "../model/index.ts";
 import { listFindings } from "./list-findings.ts";
 import { mergeCauses } from "./merge-causes.ts";
 
@@ -20,7 +25,12 @@ const UNREAD = {
 const blocks = (problem: string): Obstacle => ({ severity: "blocks", problem, remedy: "" });
 
 /** All findings and the shown ones, after ip1 has changed a file. */
-function after(ip1: readonly Obstacle[], ip2: readonly Obstacle[], remedy: DriftRemedy) {
+function after(
+  ip1: readonly Obstacle[],
+  ip2: readonly Obstacle[],
+  remedy: DriftRemedy,
+  { kind = "file", uncompared = [] }: Partial<Pick<Difference, "kind"> & DriftStatus> = {},
+) {
   const readiness = Object.entries({ ip1, ip2 }).map(([node, obstacles]) => ({
     ...({
       node,
@@ -32,8 +42,14 @@ function after(ip1: readonly Obstacle[], ip2: readonly Obstacle[], remedy: Drift
   }));
   const sides = ["ip1", "ip2"].map((node) => ({ node, value: node }));
   const about = { resources: ["webserver"], sinceWallMs: 1, changedOn: ["ip1"] };
-  const differences = [{ kind: "file", name: FILE, sides, ...about } as const];
-  const drift = { ...EXAMPLE_STATUS.drift, differences, differenceCount: 1, remedies: [remedy] };
+  const differences = [{ kind, name: FILE, sides, ...about } as const];
+  const drift = {
+    ...EXAMPLE_STATUS.drift,
+    differences,
+    differenceCount: 1,
+    remedies: [remedy],
+    uncompared,
+  };
   const status = { ...EXAMPLE_STATUS, readiness, drift };
   const all = listFindings(status);
   return { all, shown: mergeCauses(status, all).map(({ code, fix }) => [code, fix]) };
@@ -54,6 +70,32 @@ suite("one message for one cause", () => {
     assert.deepEqual(after([], [blocks(`${FILE}:2: no such upstream`)], BEHIND).shown, [
       ["standby-not-ready", DEPLOY],
     ]);
+  });
+
+  test("a placeholder beside the site's certificate, where neither host is behind", () => {
+    const problem = `certificate "${FILE}": is a placeholder`;
+    const stock = { ...blocks(problem), code: "placeholder-certificate" } as const;
+    const choices = [{ node: "ip1", command: "rsync" }];
+    const { shown } = after([], [stock], { ...STUCK, choices }, { kind: "certificate" });
+    assert.deepEqual(
+      shown.map(([code]) => code),
+      ["standby-not-ready"],
+    );
+    assert.match(shown.join(), /on ip1: scp/);
+  });
+
+  test("a certificate that has expired on a host that is behind", () => {
+    const problem = `certificate "${FILE}": EXPIRED`;
+    const expired = { ...UNREAD, code: "certificate-expired", problem } as const;
+    const { shown } = after([], [expired], BEHIND, { kind: "certificate" });
+    assert.deepEqual(shown, [["readiness-warning", DEPLOY]]);
+  });
+
+  test("a package that is missing together with its configuration", () => {
+    const absent = { ...blocks("nginx: not found"), remedy: "dnf install -y nginx" };
+    const uncompared = [{ name: "version nginx", reason: "unknown", count: 1 } as const];
+    const { shown } = after([], [absent], BEHIND, { uncompared });
+    assert.deepEqual(shown, [["standby-not-ready", "on ip2: dnf install -y nginx"]]);
   });
 
   test("two causes stay two messages", () => {

@@ -13,6 +13,8 @@ import {
 import { type StatusFacts, tellProblem } from "./list-findings.ts";
 
 const UNREAD: readonly string[] = ["files-unread", "serves-old-certificate"];
+const OF_A_CERTIFICATE: readonly string[] = ["placeholder-certificate", "certificate-expired"];
+const OF_THE_WATCH: readonly string[] = ["standby-cannot-serve", "port-closed"];
 /** Answers of a standby that lacks a name, a certificate, a page or a port of the other host. */
 const OF_OLD_FILES: readonly string[] = ["wrongName", "expired", "notFound", "refused"];
 
@@ -64,25 +66,40 @@ function findApart(_status: StatusFacts, resource: string, all: readonly Traced[
   return causeOf([apart, ...barred], apart.original);
 }
 
-/** A server that cannot start: a typo, a missing file, a missing package. */
+/** A fault of one host's server: a typo, a missing file or package, a wrong certificate. */
 function findBroken(status: StatusFacts, resource: string, all: readonly Traced[]): Cause | null {
   const own = all.filter((one) => one.resource === resource);
-  const broken = own.find(
-    ({ check, severity }) => check === "start-check" && severity === "blocks",
-  );
+  const differing = status.drift.differences.filter((one) => one.resources.includes(resource));
+  const isNamed = ({ text }: Traced): boolean => differing.some(({ name }) => text.includes(name));
+  const broken =
+    own.find(({ check, severity }) => check === "start-check" && severity === "blocks") ??
+    own.find((one) => OF_A_CERTIFICATE.includes(one.check) && isNamed(one));
   if (broken === undefined) return null;
   const { node } = broken;
   const hasFailed = status.failures.some((one) => one.node === node && one.resource === resource);
+  const checks = [
+    ...(hasFailed ? ["forbidden"] : []),
+    ...(broken.check === "start-check" ? UNREAD : []),
+    ...(broken.check !== "start-check" && hasOldFiles(status, node) ? OF_THE_WATCH : []),
+  ];
   const effects = own.filter(
     ({ check, code, node: at }) =>
-      at === node &&
-      (UNREAD.includes(check) || code === "edit-refused" || (hasFailed && check === "forbidden")),
+      at === node && (checks.includes(check) || code === "edit-refused"),
   );
   const remedies = remediesOf(status, resource);
-  const stuck = remedies.filter((one) => one.node === "" && one.choices.length === 0);
-  const isNamed = status.drift.differences.some(({ name }) => broken.text.includes(name));
-  const behind = remedies.find((one) => isNamed && one.node === node && one.fix !== "");
-  const told = own.filter(({ text }) => [...stuck, behind].some((one) => one?.text === text));
+  const behind = remedies.find((one) => isNamed(broken) && one.node === node && one.fix !== "");
+  const isAllCopied = differing.every(({ name }) => broken.fix.includes(name));
+  // A program that is not installed reports no version, and its package brings files too.
+  const isUninstalled =
+    broken.fix !== "" && status.drift.uncompared?.some(({ name }) => name.startsWith("version "));
+  const ended = remedies.filter(
+    (one) =>
+      one === behind ||
+      isAllCopied ||
+      (isUninstalled && one.node === node) ||
+      (one.node === "" && one.choices.length === 0),
+  );
+  const told = own.filter(({ text }) => ended.some((one) => one.text === text));
   const findings = [broken, ...effects, ...told, ...findSettings(status, resource, all)];
   return causeOf(findings, behind ? withRemedy(broken, behind) : broken.original);
 }
@@ -93,17 +110,21 @@ function findUndeployed(status: StatusFacts, resource: string, all: readonly Tra
   const own = all.filter((one) => one.resource === resource);
   const behind = own.find(({ text }) => text === remedy?.text);
   if (remedy === undefined || remedy.fix === "" || other || behind === undefined) return null;
-  const faults = (status.watched ?? []).filter((one) => one.isFault && one.node === remedy.node);
-  const isOfFiles = faults.every(({ outcome }) => OF_OLD_FILES.includes(outcome));
   const deploys = remedy.fix.includes(`lbctl resource deploy ${resource}`);
   const effects = own.filter(({ check, node }) =>
     node === remedy.node
-      ? isOfFiles && (check === "standby-cannot-serve" || check === "port-closed")
+      ? hasOldFiles(status, node) && OF_THE_WATCH.includes(check)
       : deploys && UNREAD.includes(check),
   );
   const [first = behind] = sortFindings(effects);
   const rest = [...effects, behind, ...findSettings(status, resource, all)];
   return causeOf([first, ...rest], first === behind ? behind.original : withRemedy(first, remedy));
+}
+
+/** True if old files explain all faults that the service watch sees on a node. */
+function hasOldFiles({ watched = [] }: StatusFacts, node: string): boolean {
+  const faults = watched.filter((one) => one.isFault && one.node === node);
+  return faults.every(({ outcome }) => OF_OLD_FILES.includes(outcome));
 }
 
 /** The finding about differences other than files, if this server's files or package cause all. */

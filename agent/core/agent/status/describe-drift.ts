@@ -10,6 +10,7 @@ import {
 } from "../../model/index.ts";
 import { compareNodes, differenceKey } from "../queries/inspected.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { findPlaceholder } from "./describe-certificates.ts";
 
 /** Most entries of each list. Its count is complete. */
 const LISTED_MAX = 200;
@@ -53,12 +54,14 @@ function describeDifference(state: AgentState, one: Difference): DifferenceStatu
 }
 
 function listRemedies(
-  { identity, inspections, cib }: AgentState,
+  state: AgentState,
   report: SiteReport,
   differences: readonly Difference[],
 ): readonly DriftRemedy[] {
+  const { identity, inspections, cib } = state;
   const own = differences.filter(({ resources }) => resources.includes(report.resource));
   if (own.length === 0) return [];
+  const nodes = { here: identity.local.name, there: identity.peer.name };
   const findingsOn = (side: "here" | "there") =>
     inspections[side]?.inspection.resources.find(({ resource }) => resource === report.resource)
       ?.findings ?? [];
@@ -66,11 +69,12 @@ function listRemedies(
     findingsOn(side).filter(({ code }) => code === "certificate-expired").length;
   const isBroken = (side: "here" | "there"): boolean =>
     findingsOn(side).some(({ severity }) => severity === "blocks") ||
+    findPlaceholder(state, nodes[side], side === "here").length > 0 ||
     countExpired(side) > countExpired(side === "here" ? "there" : "here");
   const primitive = listPrimitives(cib).find(({ id }) => id === report.resource);
   return adviseCopies(own, {
     report,
-    nodes: { here: identity.local.name, there: identity.peer.name },
+    nodes,
     canDeploy: primitive?.agent.standard === "ocf",
     broken: (["here", "there"] as const).filter(isBroken),
   });
