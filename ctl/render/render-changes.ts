@@ -60,5 +60,5 @@ function countOf({ added, changed, access, removed }: FolderChanges): number {
 
 function renderRoot({ word, files, bytes }: NewRoot): string {
   const size = `${files} ${files === 1 ? "file" : "files"}, ${Math.ceil(bytes / 1024)} KiB`;
-  return `New root, which is added to deploy_include and copied: ${word} (${size})`;
+  return `New root or certificate, added to deploy_include and copied: ${word} (${size})`;
 }

@@ -13,7 +13,7 @@ import {
   tellDraft,
   type Unseen,
 } from "../../agent/core/deployment/index.ts";
-import { visibleLine } from "../../base/index.ts";
+import { coversPath, visibleLine } from "../../base/index.ts";
 import { firstLines, renderChanges } from "./render-changes.ts";
 import { hasLeftDifferences, renderInclude, renderLeft } from "./render-left-alone.ts";
 import { renderWallTime } from "./wall-time.ts";
@@ -284,7 +284,7 @@ export function renderDeployPlan(plan: ShownPlan, isFull = false): string {
     ...(plan.withdrawnBy === 0
       ? []
       : [`Revision ${restores} was withdrawn by revision ${plan.withdrawnBy}. This restores it.`]),
-    ...brief(plan.outside.map(renderOutside)),
+    ...brief(listStayingOutside(plan).map(renderOutside)),
     ...renderLeft(plan.left, resource, isFull),
     ...renderUnseen("Cannot be compared", plan.unseen),
     ...renderDrafts(plan.drafts, resource),
@@ -325,6 +325,11 @@ export function renderUnseen(head: string, unseen: readonly Unseen[]): readonly 
     .map(({ subject, why }) => `${subject} (${UNSEEN[why]})`);
   const more = unseen.length > named.length ? `, and ${unseen.length - named.length} more` : "";
   return named.length === 0 ? [] : [visibleLine(`${head}: ${named.join(", ")}${more}.`)];
+}
+
+/** The differing files outside of the deployed folders that the plan does not offer to include. */
+function listStayingOutside({ outside, newRoots = [] }: ShownPlan): readonly string[] {
+  return outside.filter((path) => !newRoots.some(({ word }) => coversPath(word, path)));
 }
 
 /** A file that the server reads, and that no deployment copies. */

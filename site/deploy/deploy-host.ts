@@ -364,12 +364,17 @@ async function survey(host: Host, asked: Requests["survey"][0]): Promise<Survey>
     .filter((path) => fs.statSync(path).isFile() && !isExcluded(scope, path))
     .filter((path) => !host.closed.some((folder) => isWithin(path, folder)))
     .map((path) => [path, inFolder(placeOf(path), digestFile)]);
+  // Older releases do not expect certificates among a server's needs.
+  const certificates = pathsOf(source.paths ?? [], "certificate", "key")
+    .filter((path) => fs.existsSync(path) && !isExcluded(scope, path) && !isOfRelease(path))
+    .map((path) => ({ path, kind: "data" }) as const);
+  const required = [...needed, ...certificates];
   const exits = findFiles(
     scope,
-    needed.map(({ path }) => path),
+    required.map(({ path }) => path),
     false,
   ).outside;
-  const wanted = needed.flatMap(({ path: name, kind }): readonly Wanted[] => {
+  const wanted = required.flatMap(({ path: name, kind }): readonly Wanted[] => {
     const [path, isHere] = [exits.get(name) ?? name, fs.existsSync(name)];
     const isLeft = isExcluded(scope, path) || isExcluded(scope, name);
     return isHere && !exits.has(name) ? [] : [{ path, name, kind, isExcluded: isLeft, isHere }];

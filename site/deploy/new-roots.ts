@@ -1,12 +1,14 @@
-/** Finds the roots that a deployment may offer to include, instead of refusing. */
+/** Finds the roots and certificates that a deployment may offer to include, instead of refusing. */
 import { VALUE_LENGTH_MAX } from "../../agent/core/configuration/index.ts";
 import type { DeployStop, NewRoot } from "../../agent/core/deployment/index.ts";
 import { coversPath } from "../../base/index.ts";
+import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
+import { realOf } from "../files/real-paths.ts";
 import { chooseIncluded } from "../inventory/choose-files.ts";
 import { type SiteSource, takeInventory } from "../inventory/index.ts";
 import type { Survey } from "./deploy-host.ts";
 
-/** The roots that the other host lacks. None, unless `init` would choose all that it lacks. */
+/** Those that the other host lacks. None, unless `init` would choose all that it lacks. */
 export function findNewRoots(
   source: SiteSource,
   { wanted = [] }: Pick<Survey, "wanted">,
@@ -15,10 +17,13 @@ export function findNewRoots(
   const lacking = wanted.filter(({ path }) =>
     stops.some(({ code, subject }) => code === "lacksFile" && subject === path),
   );
-  const roots = lacking.filter(({ kind }) => kind === "content");
+  const certificates = new Set(pathsOf(source.paths ?? [], "certificate", "key"));
+  const roots = lacking.filter(({ kind, name }) => kind === "content" || certificates.has(name));
   if (roots.length === 0) return [];
   const covers = (word: string, { name, path }: (typeof wanted)[number]): boolean =>
-    coversPath(word, name) || coversPath(word, path);
+    [name, path, ...(certificates.has(name) ? [realOf(name)] : [])].some((one) =>
+      coversPath(word, one),
+    );
   const words = chooseIncluded(source, []).filter((word) => roots.some((one) => covers(word, one)));
   const included = [...source.included, ...words];
   const isAll = lacking.every((one) => words.some((word) => covers(word, one)));

@@ -228,7 +228,7 @@ export function findGoodCopy({ drift, readiness }: Facts, found: Problem): strin
 
 /**
  * Finds the command that brings the files which a server has not read yet to the other node too;
- * "": they do not differ. A deployment takes the certificates below /etc, and no others.
+ * "": they do not differ. A deployment takes the certificates below /etc, and new ones.
  */
 export function findNewCopy({ drift, readiness }: Facts, found: Problem): string {
   const { node, resource } = found;
@@ -236,7 +236,9 @@ export function findNewCopy({ drift, readiness }: Facts, found: Problem): string
   const copies = listCopies(drift, node, found);
   const isUnread = (one: Finding) => one.resource === resource && one.code === "files-unread";
   if (other === undefined || copies.length === 0 || other.findings.some(isUnread)) return "";
-  const loose = copies.filter(({ kind, name }) => isOfPair(kind) && !name.startsWith("/etc/"));
+  const loose = copies.filter(
+    (one) => isOfPair(one.kind) && !one.name.startsWith("/etc/") && isOn(one, other.node),
+  );
   const copy = copyCommand(node, other.node, [...new Set(loose.map(({ name }) => name))]);
   return `${copy && `${copy}; then `}on ${node}: lbctl resource deploy ${resource}`;
 }

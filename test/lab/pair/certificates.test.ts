@@ -142,7 +142,7 @@ suite("pair: certificates, with certbot, dehydrated and pebble", function () {
       config,
     );
     await must(first, `${order} && ${addSite(OTHER)}`);
-    await must(first, "lbctl resource update webserver deploy_include=/var/lib/dehydrated/certs");
+    // The deployment includes the new certificate by itself.
     await must(first, "lbctl resource deploy webserver --yes");
     const old = await serialOn(second, OTHER);
     await must(first, "cat >/etc/hook; chmod +x /etc/hook", `#!/bin/sh\n${hook}\n`);
