@@ -74,7 +74,7 @@ export {
 export { coversPath, findInnermost, fitsPattern, isWithin } from "./path-patterns.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export { isSameJson, rememberByText, rememberFor, rememberRecent } from "./remember.ts";
-export { type RsyncCopy, renderRsync } from "./rsync-line.ts";
+export { type ClosedFolder, type RsyncCopy, renderRsync } from "./rsync-line.ts";
 export type { RuntimeEntry, RuntimeItem } from "./runtime-state.ts";
 export { overridePath, RUNTIME_UNITS } from "./runtime-units.ts";
 export {

@@ -1,4 +1,5 @@
 /** The result of comparing the files of one server on both hosts. */
+import type { ClosedFolder } from "./rsync-line.ts";
 
 /** Why a difference raises no warning. */
 export type ListedReason =
@@ -65,8 +66,8 @@ export interface SiteDifference {
   readonly isOtherKind?: true;
   /** The path leads through a link on one host, and through a folder on the other. */
   readonly isThroughLink?: true;
-  /** The hosts on which a folder above its item keeps other users out. */
-  readonly closedOn?: readonly ("here" | "there")[];
+  /** The folders above its item that keep other users out on only one host. */
+  readonly gates?: Readonly<Record<"here" | "there", readonly ClosedFolder[]>>;
   /** For a link: the real paths of the items that it leads to on each host. */
   readonly targets?: { readonly here: readonly string[]; readonly there: readonly string[] };
   /** The mount point of a network file system that one host lacks. */

@@ -165,6 +165,7 @@ test,systemd                      ansible-playbook    ansible-core           -
 guest,vagrant                     mke2fs              e2fsprogs              -
 test,guest,vagrant                ssh                 openssh-client         openssh-clients
 test                              rsync               rsync                  rsync
+test                              getfacl             acl                    acl
 test                              sshd                openssh-server         openssh-server
 TABLE
 }

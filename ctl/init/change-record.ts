@@ -17,7 +17,7 @@ import {
   VALUES,
   type ValueOf,
 } from "../../agent/core/model/index.ts";
-import { parseJson } from "../../base/index.ts";
+import { parseJson, visibleLine } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import {
   copyFormer,
@@ -149,8 +149,10 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
     // The other host may be gone, and the files that it has brought the last copies.
     const keptFolder = key === BROUGHT ? join(paths.lib, REMOVED_FOLDER) : null;
     const former = { folder, listing: readListing(folder), tops: entry.files };
-    if (onFiles(() => restoreFormer(former, keptFolder)))
-      terminal.out(`The files that the join had brought are in ${keptFolder}`);
+    const { isKept, left } = onFiles(() => restoreFormer(former, keptFolder));
+    if (isKept) terminal.out(`The files that the join had brought are in ${keptFolder}`);
+    for (const path of left)
+      terminal.out(visibleLine(`Left in place, because its earlier copy is incomplete: ${path}`));
     await tryEach({ terminal }, entry.reload);
   } else if (entry.files.length > 0 && entry.undo.length === 0) {
     terminal.out(`Left in place, because it has changed since: ${entry.files[0]}`);

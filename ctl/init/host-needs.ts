@@ -16,7 +16,7 @@ import {
   readText,
   statOf,
 } from "../../resource-agents/host-checks/index.ts";
-import { lstatOf, openClosedTest, openResolver } from "../../site/files/real-paths.ts";
+import { lstatOf, openGateLister, openResolver } from "../../site/files/real-paths.ts";
 import { walk } from "../../site/files/walk.ts";
 import {
   isIncludable,
@@ -186,10 +186,8 @@ function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
     const places = paths
       .map(openResolver(() => false))
       .flatMap(({ real, links }) => [real, ...links]);
-    const isBehindClosed = places.some(openClosedTest());
-    // The other host's layout is not known yet.
-    const copying = { paths: [...new Set(places)], isBehindClosed, keepsLinks: isBehindClosed };
-    const command = renderRsync({ ...copying, to: peer });
+    const gates = places.flatMap(openGateLister());
+    const command = renderRsync({ paths: [...new Set(places)], gates, to: peer });
     return note(paths, `${why}; to copy it`).map((one) => ({ ...one, command }));
   };
   return [

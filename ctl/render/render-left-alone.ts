@@ -97,16 +97,11 @@ export function renderDropped(id: string, former: string, value: string): string
 }
 
 function renderSkipped(
-  { path, why, differing, isBehindClosed, isRoot }: SkippedContent,
+  { path, why, differing, gates, isRoot }: SkippedContent,
   { peer, included }: LeftAlone,
   id: string,
 ) {
-  const line = renderRsync({
-    to: peer,
-    paths: [path],
-    isBehindClosed,
-    keepsLinks: isBehindClosed === true,
-  });
+  const line = renderRsync({ to: peer, paths: [path], gates });
   const copy = `  If this host has the newer files: ${line}`;
   switch (why) {
     case "changing":

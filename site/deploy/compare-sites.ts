@@ -38,8 +38,8 @@ import {
   mayRequest,
   tryOnStandby,
 } from "./ejecting-pages.ts";
-import { planProbes } from "./leader-steps.ts";
 import { digestBody } from "./page-content.ts";
+import { planProbes } from "./probes.ts";
 import { type AgreedLayout, agreeOnLayout, readOwnLayout, scanHosts } from "./survey-content.ts";
 
 const PAGES_MAX = 200;

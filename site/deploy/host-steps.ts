@@ -3,34 +3,21 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
-  addDraft,
-  applyDraft,
   blamesEdit,
   type DeployedServer,
   type Deployment,
-  type DeployNews,
-  type DeployRequest,
-  type DeployStop,
-  type Draft,
-  type Drafts,
   decideUndo,
-  type FileEntry,
   hasReached,
   listChanges,
-  type Revision,
-  type ShownDraft,
   type StepNote,
 } from "../../agent/core/deployment/index.ts";
 import { type Command, renderProblem } from "../../agent/core/model/index.ts";
-import { codeOf } from "../../base/index.ts";
-import { stampFiles } from "../../resource-agents/host-checks/index.ts";
 import { listRestorable } from "../../resource-agents/reload-losses.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates } from "../certificates/review-deployment.ts";
-import { checkNumbers } from "../files/parent-folders.ts";
+import { checkNumbers } from "../files/check-readers.ts";
 import { checkFiles, checkPutting, checkSpace, putFiles } from "../files/put-files.ts";
-import { scanFiles } from "../files/scan-files.ts";
-import { Stopped, toStop } from "../files/stopped.ts";
+import { Stopped, toStop, unlessFull } from "../files/stopped.ts";
 import { isGenerated } from "../plan/by-products.ts";
 import {
   commitContent,
@@ -40,7 +27,7 @@ import {
   undoContent,
 } from "./content-steps.ts";
 import { fetchRevision, type Host, type Plan, serverOf, storeFiles } from "./deploy-host.ts";
-import { readOwnLayout } from "./survey-content.ts";
+import { closeDrafts, keepDraft } from "./drafts.ts";
 
 const POLL_MS = 50;
 /** Longest wait for the cluster: for a restart, or for an agent that has just started. */
@@ -269,104 +256,4 @@ export async function until(
 
 function ownPart({ host, plan, deployment }: StepContext) {
   return plan.hosts[host.node === deployment.leader ? 0 : 1];
-}
-
-// Keeps the edits that deployments have stopped on this host, and brings them back.
-
-/** Paths of a refused edit that are watched for a correction. */
-const STAMPED_MAX = 50;
-
-/** Notes an edit that is about to be taken back. */
-function keepDraft(host: Host, resource: string, draft: Omit<Draft, "path" | "pathCount">) {
-  const changes = listChanges(host.store.readFiles(draft.base), host.store.readFiles(draft.files));
-  const path = changes.at(-1)?.path;
-  if (path === undefined) return;
-  update(host, resource, (old) => addDraft(old, { ...draft, path, pathCount: changes.length }));
-}
-
-/** Notes an edit that stays in place, if the stop has shown that it is bad. */
-export function noteRefused(
-  host: Host,
-  resource: string,
-  stop: DeployStop,
-  changes: Revision["changes"],
-) {
-  if (!blamesEdit(stop, host.node) || changes.length === 0) return;
-  update(host, resource, (old) => ({ ...old, refused: stampEdit(changes) }));
-}
-
-/** Forgets the drafts whose changes are part of a revision that has come into force. */
-function closeDrafts(host: Host, resource: string, { files }: Revision): void {
-  const inForce = host.store.readFiles(files);
-  const isOpen = (draft: Draft): boolean =>
-    listChanges(inForce, applyDraft(inForce, readDraft(host, draft))).length > 0;
-  update(host, resource, (old) => ({ takenBack: old.takenBack.filter(isOpen), refused: null }));
-}
-
-/** The edits that were taken back on this host, without the digests of their files. */
-export function listDrafts({ store }: Host, resource: string): readonly ShownDraft[] {
-  const { takenBack } = store.readDrafts(resource);
-  return takenBack.map(({ revision, path, pathCount }) => ({ revision, path, pathCount }));
-}
-
-/** Serves `lbctl resource draft`: lists the drafts, or brings one back, or drops it. */
-export async function serveDraft(host: Host, request: DeployRequest): Promise<DeployNews> {
-  const { store } = host;
-  const { resource } = (await host.link.describe(request.resource)).order;
-  const drafts = store.readDrafts(resource);
-  if (request.kind === "drafts") return { kind: "drafts", drafts: drafts.takenBack };
-  const draft = drafts.takenBack.findLast(
-    ({ revision }) => revision === (request.revision ?? revision),
-  );
-  if (draft === undefined) throw new Stopped("noDraft", String(request.revision ?? ""));
-  const sides = readDraft(host, draft);
-  const made = store.readList(resource).revisions.find(({ number }) => number === draft.revision);
-  const hasContent = made !== undefined && made.content === undefined;
-  const scope = await (await serverOf(host, resource)).readScope(
-    hasContent ? undefined : await readOwnLayout(host, resource),
-  );
-  const keptFolder = store.keptFolder(resource, draft.revision);
-  const restore = (): boolean => {
-    const singles = [...sides.base, ...sides.files].flatMap((one) =>
-      one.isSingle ? one.path : [],
-    );
-    const files = applyDraft(scanFiles(scope, singles).files, sides);
-    return putFiles(store, {
-      scope,
-      files,
-      gone: [],
-      known: sides.base,
-      keptFolder,
-      mayExpose: true,
-    });
-  };
-  const kept = request.kind === "restore" && restore() ? keptFolder : "";
-  const takenBack = drafts.takenBack.filter((one) => one !== draft);
-  const isBad = request.kind === "restore" && draft.isBad;
-  const refused = isBad ? stampEdit(listChanges(sides.base, sides.files)) : drafts.refused;
-  store.writeDrafts(resource, { takenBack, refused });
-  return { kind: request.kind === "restore" ? "restored" : "dropped", draft, kept };
-}
-
-function stampEdit(changes: Revision["changes"]): Drafts["refused"] {
-  const paths = changes.slice(-STAMPED_MAX).map(({ path }) => path);
-  return { stamps: Object.fromEntries(stampFiles(paths.toReversed())) };
-}
-
-function readDraft({ store }: Host, draft: Draft): Record<"base" | "files", readonly FileEntry[]> {
-  return { base: store.readFiles(draft.base), files: store.readFiles(draft.files) };
-}
-
-/** The list of revisions has the edit too, so this record may be lost. */
-function update({ store }: Host, resource: string, change: (old: Drafts) => Drafts): void {
-  unlessFull(() => store.writeDrafts(resource, change(store.readDrafts(resource))));
-}
-
-/** A full disk must not hold up an undo or a commit. */
-function unlessFull(write: () => void): void {
-  try {
-    write();
-  } catch (error) {
-    if (!["ENOSPC", "EDQUOT"].includes(codeOf(error))) throw error;
-  }
 }

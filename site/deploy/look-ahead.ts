@@ -24,7 +24,7 @@ import {
   listUntried,
   planProbes,
   probe,
-} from "./leader-steps.ts";
+} from "./probes.ts";
 
 /** What the files say against the plan. `former`: the undefined names of the revision in force. */
 export function listObjections(

@@ -21,7 +21,7 @@ import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates, reviewCertificates } from "../certificates/review-deployment.ts";
 import { checkFiles } from "../files/put-files.ts";
 import { isRestartDue, readText } from "../files/read-changes.ts";
-import { openClosedTest, realOf } from "../files/real-paths.ts";
+import { openGateLister, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { toFileChange } from "../plan/content-changes.ts";
 import { targetOfLink } from "../plan/content-layout.ts";
@@ -36,11 +36,11 @@ import {
   type PlannedHost,
   type Survey,
 } from "./deploy-host.ts";
+import { listDrafts, noteRefused } from "./drafts.ts";
 import { canEject } from "./ejecting-pages.ts";
-import { listDrafts, noteRefused } from "./host-steps.ts";
-import { chooseBackends, planProbes, probeFormer, runTrials } from "./leader-steps.ts";
 import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
 import { findNewRoots } from "./new-roots.ts";
+import { chooseBackends, planProbes, probeFormer, runTrials } from "./probes.ts";
 import { showChanges, showPlan } from "./show-plan.ts";
 import {
   type AgreedLayout,
@@ -225,9 +225,10 @@ function describeLeft(
   { here, there, content, renewals, site, pair }: Found,
 ): Pick<ShownPlan, "data" | "left"> {
   const own = new Set([here, there].flatMap(({ scope }) => scope.data ?? []));
+  const listGates = openGateLister();
   const skipped = [
     ...[...own].map((path) => ({ path, why: "writable", differing: null }) as const),
-    ...content.skipped.map((one) => ({ ...one, isBehindClosed: openClosedTest()(one.path) })),
+    ...content.skipped.map((one) => ({ ...one, gates: listGates(one.path) })),
   ];
   const kept = { kept: content.kept.slice(0, NAMED_MAX), keptCount: content.kept.length };
   return {
@@ -235,6 +236,7 @@ function describeLeft(
     left: {
       ...{ peer, ...kept, skipped, renewals, included: here.included ?? [] },
       ...{ unmet: site.content.unmet, edits: site.later, pages: site.content.pages },
+      unread: site.content.unread,
       unfollowed: pair.content?.source.unfollowed ?? [],
     },
   };

@@ -24,17 +24,8 @@ import { Stopped, toStop } from "../files/stopped.ts";
 import { AgentLink } from "./agent-link.ts";
 import { compareSites } from "./compare-sites.ts";
 import { ask, fetchObjects, type Host, type PeerCall, type Plan, serverOf } from "./deploy-host.ts";
-import {
-  commit,
-  load,
-  noteRefused,
-  prepare,
-  put,
-  type StepContext,
-  serveDraft,
-  undo,
-  until,
-} from "./host-steps.ts";
+import { noteRefused, serveDraft } from "./drafts.ts";
+import { commit, load, prepare, put, type StepContext, undo, until } from "./host-steps.ts";
 import { Leader } from "./leader-steps.ts";
 import { isRunningAlready, listOwnChanges, makePlan } from "./make-plan.ts";
 

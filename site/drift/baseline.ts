@@ -61,7 +61,7 @@ export function recordCommonState(
 
 /** Replaces the common state, and removes the patches that are older than the compared scans. */
 export function writeCommonState(folder: string, stored: Stored, merged: readonly string[]): void {
-  writeStored(join(folder, COMMON_FILE), stored);
+  writeStored(join(folder, COMMON_FILE), { format: 1, ...stored });
   for (const name of merged) rmSync(join(folder, name), { force: true });
 }
 

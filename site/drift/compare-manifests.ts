@@ -9,7 +9,7 @@ import {
   type UncomparedReason,
 } from "../../base/index.ts";
 import { listParents } from "../../resource-agents/host-checks/file-access.ts";
-import { isUnnameable } from "../files/walk.ts";
+import { isUnnameable } from "../plan/content-layout.ts";
 import { isSameEntry, whoChanged } from "../plan/three-way.ts";
 import { toCommon } from "./baseline.ts";
 import { excuseDifference, type Mismatch } from "./harmless-differences.ts";

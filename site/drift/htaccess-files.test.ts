@@ -19,7 +19,12 @@ test("a file that .htaccess names is reported unless the site has it; a link is 
     writeFileSync(join(root, "other"), "AuthUserFile /srv/other");
     mkdirSync(join(root, "a"));
     symlinkSync(join(root, "other"), linked);
-    assert.deepEqual(listNamedByHtaccess([plain, linked, `${root}/groups`]), ["/srv/my users"]);
+    // This folder has become a link since the scan.
+    mkdirSync(join(root, "closed"));
+    writeFileSync(join(root, "closed/.htaccess"), "AuthUserFile /srv/closed");
+    symlinkSync("closed", join(root, "b"));
+    const paths = [plain, linked, `${root}/b/.htaccess`, `${root}/groups`];
+    assert.deepEqual(listNamedByHtaccess(paths), ["/srv/my users"]);
   } finally {
     rmSync(root, { recursive: true });
   }

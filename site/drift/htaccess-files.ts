@@ -2,9 +2,12 @@
  * Finds the files that `.htaccess` files name outside of the site. Users can write `.htaccess`, so
  * what it names is only reported: it is never opened, compared or copied.
  */
-import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
+import { readSync } from "node:fs";
 import { normalize } from "node:path";
 import { codeOf, type Remark } from "../../base/index.ts";
+import { withPlainFile } from "../files/read-entry.ts";
+import { inFolder } from "../files/real-paths.ts";
+import { Stopped } from "../files/stopped.ts";
 
 const READ_MAX_BYTES = 64 * 1024;
 const FILES_MAX = 2000;
@@ -36,18 +39,14 @@ export function parseHtaccess(text: string): readonly string[] {
   });
 }
 
-/** "" for anything but a plain file, such as a link or a pipe that a user has put there. */
-function readStart(path: string): string {
-  let file: number | undefined;
+/** "" if a user has put a link or a pipe in its place, or a link in the place of a folder. */
+function readStart(place: string): string {
+  const bytes = Buffer.allocUnsafe(READ_MAX_BYTES);
+  const read = (file: number) => bytes.toString("utf8", 0, readSync(file, bytes));
   try {
-    file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-    if (!fstatSync(file).isFile()) return "";
-    const bytes = Buffer.allocUnsafe(READ_MAX_BYTES);
-    return bytes.toString("utf8", 0, readSync(file, bytes, 0, READ_MAX_BYTES, 0));
+    return inFolder(place, (held) => withPlainFile(held, read));
   } catch (error) {
-    if (codeOf(error) === "") throw error;
+    if (codeOf(error) === "" && !(error instanceof Stopped)) throw error;
     return ""; // The scan reports a file that cannot be read.
-  } finally {
-    if (file !== undefined) closeSync(file);
   }
 }

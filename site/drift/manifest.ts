@@ -1,6 +1,6 @@
 /** The state of a site on one host, in the form in which the other host gets it. */
 import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
-import type { UncomparedReason } from "../../base/index.ts";
+import type { ClosedFolder, UncomparedReason } from "../../base/index.ts";
 import type { InventoryItem } from "../inventory/inventory-item.ts";
 
 /** The `anonymous` of a distribution's welcome page, and of a page with only a host's name. */
@@ -18,8 +18,8 @@ export interface ManifestEntry extends KeyedEntry {
 export interface ManifestItem extends Omit<InventoryItem, "files" | "bytes"> {
   /** The mount point of a shared item, unless the cluster mounts it. */
   readonly mount?: string;
-  /** A folder above it keeps other users out. Release 0.5.0 does not say. */
-  readonly isBehindClosed?: true;
+  /** The folders above it that keep other users out. Release 0.5.0 does not say. */
+  readonly gates?: readonly ClosedFolder[];
 }
 
 export interface Manifest {

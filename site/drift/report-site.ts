@@ -89,11 +89,13 @@ function describe(hosts: Hosts, difference: PathDifference): Undated {
   ];
   const targets = item.form === "link" && { here: targetsOn("here"), there: targetsOn("there") };
   const from = changedOn === "there" ? "there" : "here";
-  const closedOn = (["here", "there"] as const).filter((side) =>
-    [difference[side].item, ...(targets ? targets[side].map(hosts[side].itemOf) : [])].some(
-      (one) => one?.isBehindClosed,
-    ),
-  );
+  const gatesOn = (side: keyof Hosts) =>
+    [difference[side].item, ...(targets ? targets[side].map(hosts[side].itemOf) : [])].flatMap(
+      (one) => one?.gates ?? [],
+    );
+  const ownGates = (side: keyof Hosts, other: keyof Hosts) =>
+    gatesOn(side).filter((gate) => gatesOn(other).every((one) => one.path !== gate.path));
+  const gates = { here: ownGates("here", "there"), there: ownGates("there", "here") };
   const isTargetCopied = (target: string) => hosts[from].itemOf(target)?.notCopied === null;
   return {
     ...{ path, changedOn, kind: entry?.kind ?? "file", siteKind: item.kind },
@@ -106,7 +108,7 @@ function describe(hosts: Hosts, difference: PathDifference): Undated {
     ...(isAccess && hasOtherLabel(difference) && { hasOtherLabel: true }),
     ...(here.path !== there.path && { isThroughLink: true }),
     ...(targets && { targets }),
-    ...(closedOn.length > 0 && { closedOn }),
+    ...(gates.here.length + gates.there.length > 0 && { gates }),
   };
 }
 

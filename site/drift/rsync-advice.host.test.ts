@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
 import type { Files } from "../../test/support/site/site-folder.ts";
 import { SitePair } from "../../test/support/site/site-pair.ts";
@@ -53,6 +53,23 @@ suite("the advised rsync line", () => {
     pair.put("ip1", { "r2/index.html": "two", www: "-> r2" });
     await followAll();
     assert.deepEqual([read("www/index.html"), read("r1/index.html")], ["two", "one"]);
+  });
+
+  test("changes no folder above the files, and copies nothing past a closed one", async () => {
+    pair.input = () => ({ source: pair.site.source({ "a/home/www": "root" }) });
+    const modes = () =>
+      pair.on("ip2", () => ["a", "a/home"].map((one) => statSync(pair.site.at(one)).mode & 0o777));
+    pair.put("ip1", { "a/home/www/index.html": "closed", "a/home": 0o710 });
+    pair.put("ip2", { "a/home": 0o755, a: 0o711 });
+    await assert.rejects(followAll(), /first close .*a\/home to others/);
+    assert.throws(() => read("a/home/www/index.html"), { code: "ENOENT" });
+    pair.put("ip2", { "a/home": null });
+    await followAll();
+    assert.deepEqual(modes(), [0o711, 0o710]);
+    pair.put("ip1", { "a/home/www/new.html": "closed" });
+    pair.put("ip2", { "a/home": 0o700 });
+    await followAll();
+    assert.deepEqual(modes(), [0o711, 0o700]);
   });
 
   test("either choice ends a conflict", async () => {

@@ -4,12 +4,13 @@ import { type BigIntStats, lstatSync } from "node:fs";
 import { codeOf, isWithin } from "../../base/index.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
 import { hasLabels, readEntry, readLabels } from "../files/read-entry.ts";
-import { openClosedTest, unlessChanged } from "../files/real-paths.ts";
-import { isUnnameable, walk } from "../files/walk.ts";
+import { openGateLister, unlessChanged } from "../files/real-paths.ts";
+import { walk } from "../files/walk.ts";
 import { ENTRIES_MAX, SKIPPED_PATH, takeInventory } from "../inventory/inventory.ts";
 import type { InventoryItem } from "../inventory/inventory-item.ts";
 import { TEXT_ROLES } from "../inventory/inventory-item.ts";
 import type { SiteSource } from "../inventory/site-source.ts";
+import { isUnnameable } from "../plan/content-layout.ts";
 import { type FileDigest, type HeldFile, openDigester } from "./digest-file.ts";
 import type { Manifest, ManifestEntry, ManifestItem } from "./manifest.ts";
 import { stampOf, UNSTABLE, type WatchedPaths } from "./watch-paths.ts";
@@ -59,7 +60,7 @@ class SiteScanner {
   readonly #input: ScanInput;
   readonly #known: ReadonlyMap<string, DigestCache[number][1]>;
   readonly #digest: ReturnType<typeof openDigester>;
-  readonly #isBehindClosed = openClosedTest();
+  readonly #listGates = openGateLister();
   readonly #nameOwner = openOwnerNames();
   readonly #startedAtMs = Date.now();
   readonly #endsAtMs = performance.now() + READING_MAX_MS;
@@ -97,8 +98,8 @@ class SiteScanner {
     const holds = (mount: string): boolean => isWithin(item.path, mount);
     const mount = source.clusterMounts?.some(holds) ? undefined : mounts.find(holds);
     if (mount !== undefined) return { ...item, mount };
-    const isClosed = item.kind !== "shared" && this.#isBehindClosed(item.path);
-    return isClosed ? { ...item, isBehindClosed: true } : item;
+    const gates = item.kind === "shared" ? [] : this.#listGates(item.path);
+    return gates.length > 0 ? { ...item, gates } : item;
   }
 
   #scanItem(item: InventoryItem, items: ReadonlySet<string>): void {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
@@ -68,6 +69,42 @@ suite("the content of a host", () => {
     const published = take();
     put(changes);
     assert.deepEqual(take(), published);
+  });
+
+  test("what is published while the new files are written is kept as a copy", () => {
+    const before = take();
+    site.put({ "www/b": "2", "www/c": "2" });
+    const changes = diffContent(before, take());
+    site.put({ "www/b": "1", "www/c": null });
+    const slow = new (class extends RevisionStore {
+      override placeOf(entry: FileEntry): string {
+        site.put({ "www/b": "late", "www/c": "late" });
+        return super.placeOf(entry);
+      }
+    })(site.at("revisions"));
+    const keeping = { known: [...before.values()], keptFolder: site.at("kept") };
+    assert.equal(putContent(slow, layout(), changes, keeping).isKept, true);
+    for (const name of ["www/b", "www/c"])
+      assert.equal(readFileSync(site.at("kept") + site.at(name), "utf8"), "late");
+  });
+
+  test("a pipe in the place of a listed file is not copied", () => {
+    site.put({ "www/b": "" });
+    const { files } = scanContent(layout(), { excluded: [], closed: [] });
+    execFileSync("sh", ["-c", "rm b; mkfifo b"], { cwd: site.at("www") });
+    assert.deepEqual(storeContent(store, layout(), files), [site.at("www/b")]);
+  });
+
+  test("a path among the uploads that is too long to be opened stops nothing", () => {
+    site.put({ "www/up": 0o777 });
+    const deep = `${"a".repeat(200)}/`.repeat(25);
+    execFileSync("mkdir", ["-p", deep], { cwd: site.at("www/up") });
+    try {
+      const { large } = scanContent(layout(), { excluded: [], closed: [] });
+      assert.deepEqual(large, [site.at("www/up")]);
+    } finally {
+      execFileSync("rm", ["-r", site.at("www/up")]);
+    }
   });
 
   test("a change outside of the layout is refused", () => {

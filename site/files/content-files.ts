@@ -13,23 +13,22 @@ import { findPackages } from "../../resource-agents/find-packages.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/index.ts";
 import { COPIED_MAX, ENTRIES_MAX, SEED_MAX } from "../inventory/index.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
-import { type ContentLayout, type ContentScan, listAbove } from "../plan/content-layout.ts";
+import { type ContentLayout, type ContentScan, isUnnameable } from "../plan/content-layout.ts";
 import { isSameEntry } from "../plan/three-way.ts";
-import { describeParents, describeWay } from "./parent-folders.ts";
-import { kindOf, readEntry, readLabels } from "./read-entry.ts";
+import { describeParents, describeWay, withAcls } from "./parent-folders.ts";
+import { kindOf, readEntry, readLabels, withPlainFile } from "./read-entry.ts";
 import {
-  ITSELF,
   inFolder,
+  isRealFolder,
   lstatOf,
   openLocator,
   placeOf,
   placeOfName,
   unlessChanged,
-  withOpen,
 } from "./real-paths.ts";
 import type { RevisionStore } from "./revision-store.ts";
 import { Stopped } from "./stopped.ts";
-import { isUnnameable, type Unread, walk } from "./walk.ts";
+import { type Unread, walk } from "./walk.ts";
 import {
   isTemporary,
   type Replacing,
@@ -57,7 +56,7 @@ export function scanContent(
       // A network file system may hang, so it is not looked at.
       const stat = why === "other" ? null : lstatOf(held);
       const isLost = stat === null && isUnnameable(path);
-      if (isLost) unsafe.push(path);
+      if (isLost && !isData && !isExcluded(limits, path)) unsafe.push(path);
       if ((stat === null && why !== "other" && !isLost) || isTemporary(path)) return "pass";
       const isLeft = why !== undefined && !(isData && path === top);
       if (stat === null || isLeft || kindOf(stat) === null || isExcluded(limits, path)) {
@@ -71,7 +70,8 @@ export function scanContent(
       return isLarge ? "stop" : stat.isDirectory() ? "enter" : "pass";
     };
     const onUnread = (folder: string, why: Unread) => {
-      if (why === "unreadable") throw new Stopped("failed", `${folder} cannot be read`);
+      // Whoever can upload must not be able to hold up deployments, such as with a very long path.
+      if (why === "unreadable" && !isData) throw new Stopped("failed", `${folder} cannot be read`);
       isLarge = true;
       return "stop" as const;
     };
@@ -139,7 +139,7 @@ export function readContent(
   pack: (bytes: Buffer) => string,
 ) {
   const locate = locateContent(layout);
-  const read = (held: string) => withOpen(held, ITSELF, (file) => fs.readFileSync(file));
+  const read = (held: string) => withPlainFile(held, (file) => fs.readFileSync(file));
   return entries.flatMap((one): readonly FileEntry[] => {
     if (one.kind !== "file") return [one];
     const bytes = unlessChanged(() => inFolder(locate(one.path), read));
@@ -222,13 +222,12 @@ function readEntries(layout: Places, paths: readonly string[]): readonly FileEnt
     const describe = entry.kind === "link" ? describeParents : describeWay;
     return { path, ...entry, parents: describe(path, nameOf) };
   };
-  const entries = paths.flatMap((path) => unlessChanged(() => read(path)) ?? []);
+  const entries = withAcls(
+    paths.flatMap((path) => unlessChanged(() => read(path)) ?? []),
+    locate,
+  );
   const labels = readLabels(entries.map(({ path }) => locate(path)));
   return sortEntries(entries.map((one) => ({ ...one, label: labels.get(locate(one.path)) ?? "" })));
-}
-
-function isRealFolder(place: string): boolean {
-  return [...listAbove(place), place].every((path) => lstatOf(path)?.isDirectory());
 }
 
 function isClosed(top: string, closed: readonly string[]): boolean {

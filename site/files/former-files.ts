@@ -1,12 +1,16 @@
-/** Copies of files from before a step of `init` or `join`, and the way back to them. */
+/**
+ * Copies of files from before a step of `init` or `join`, and the way back to them. Shared storage
+ * is left out: other hosts use it too, and it may hang.
+ */
 
 import { lstatSync, mkdirSync } from "node:fs";
 import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
-import { compareText, findInnermost } from "../../base/index.ts";
+import { compareText, findInnermost, isWithin } from "../../base/index.ts";
+import { listSharedMounts } from "../inventory/shared-mounts.ts";
 import { listOutermost } from "../plan/content-layout.ts";
+import { flush } from "./flush.ts";
 import { kindOf, readEntry, readLabels, runForAll } from "./read-entry.ts";
 import { lstatOf, openLocator, placeOfName, unlessChanged } from "./real-paths.ts";
-import { flush } from "./revision-store.ts";
 import { walk } from "./walk.ts";
 import { replaceEntries } from "./write-entries.ts";
 
@@ -23,14 +27,15 @@ export interface Former {
 }
 
 /** Lists these files and folders, and all below them. */
-export function listFiles(tops: readonly string[]): Listing {
+export function listFiles(tops: readonly string[], mounts = listSharedMounts()): Listing {
   const lines = tops.flatMap((top) => {
     const found: (readonly [string, string])[] = [];
     const place = unlessChanged(() => placeOfName(top));
     const visit = (path: string, held: string) => {
-      const stat = lstatOf(held);
-      if (stat === null || kindOf(stat) === null) return "pass";
-      const { kind, content } = readEntry(held, stat, () => "");
+      const stat = isShared(place + path.slice(top.length), mounts) ? null : lstatOf(held);
+      const entry = stat && unlessChanged(() => readEntry(held, stat, () => ""));
+      if (stat === null || entry === null) return "pass";
+      const { kind, content } = entry;
       const access = kind === "link" ? [] : [stat.mode, stat.uid, stat.gid];
       found.push([path, [kind, ...access, ...(kind === "folder" ? [] : [content])].join(" ")]);
       return kind === "folder" ? "enter" : "pass";
@@ -50,13 +55,12 @@ export function listChanged(one: Listing, other: Listing): readonly string[] {
 }
 
 /** Copies files below a folder that only root may enter, with their owners, times and labels. */
-export function copyFormer(folder: string, tops: readonly string[]): void {
+export function copyFormer(folder: string, tops: readonly string[], mounts = listSharedMounts()) {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const present = tops.filter((top) => unlessChanged(() => lstatSync(placeOfName(top))));
+  const present = tops.flatMap((top) => listLocalParts(top, mounts));
   // Some releases of cp fail with `--parents` and a full path.
-  const words = ["env", "--chdir=/", "cp", "-a", "--parents", "-t", folder];
   const { failure } = runForAll(
-    words,
+    ["cp", "-a", "--parents", "-t", folder],
     present.map((path) => path.slice(1)),
   );
   if (failure !== "") throw new Error(failure);
@@ -72,43 +76,79 @@ export function copyFormer(folder: string, tops: readonly string[]): void {
   flush(copies);
 }
 
+/** The top itself or, if shared storage is mounted in it, the largest parts that have none. */
+function listLocalParts(top: string, mounts: readonly string[]): readonly string[] {
+  const place = unlessChanged(() => placeOfName(top));
+  const parts: string[] = [];
+  const visit = (path: string, held: string) => {
+    const real = place + path.slice(top.length);
+    if (isShared(real, mounts) || lstatOf(held) === null) return "pass";
+    if (mounts.some((mount) => isWithin(mount, real))) return "enter";
+    parts.push(path);
+    return "pass";
+  };
+  if (place !== null) walk(top, { place, visit });
+  return parts;
+}
+
+function isShared(place: string, mounts: readonly string[]): boolean {
+  return mounts.some((mount) => isWithin(place, mount));
+}
+
 /**
  * Makes the files as they were. It can be repeated. What it replaces is kept in `keptFolder`, if
- * there is one. True when copies were kept.
+ * there is one. `left`: files that stay, because they were being written when they were copied.
  */
-export function restoreFormer({ tops, listing, folder }: Former, keptFolder: string | null) {
+export function restoreFormer(
+  { tops, listing, folder }: Former,
+  keptFolder: string | null,
+  mounts = listSharedMounts(),
+): { readonly isKept: boolean; readonly left: readonly string[] } {
   const outer = new Map(listOutermost(tops).map((top) => [top, top]));
   const locate = openLocator((path) => findInnermost(outer, path), placeOfName);
-  const now = listFiles(tops);
+  const now = listFiles(tops, mounts);
   // Nothing is restored behind a link that must not be followed.
-  const changed = listChanged(listing, now).filter((path) => unlessChanged(() => locate(path)));
+  const due = listChanged(listing, now).filter((path) => {
+    const place = unlessChanged(() => locate(path));
+    return place !== null && !isShared(place, mounts);
+  });
+  const left = due.filter((path) => toEntry(path, listing).some((one) => !hasCopy(folder, one)));
+  const changed = due.filter((path) => !left.includes(path));
   const labels = readLabels(changed.map((path) => folder + path));
   const written = changed
     .flatMap((path) => toEntry(path, listing))
     .map((one) => {
       // The listing lacks the owners of links.
-      const { uid, gid } = lstatSync(folder + one.path);
-      return { ...one, owner: `${uid}:${gid}`, label: labels.get(folder + one.path) ?? "" };
+      const link = one.kind === "link" && lstatSync(folder + one.path);
+      const owner = link ? `${link.uid}:${link.gid}` : one.owner;
+      return { ...one, owner, label: labels.get(folder + one.path) ?? "" };
     });
   const next = byPath(written);
   const lost = changed
     .flatMap((path) => toEntry(path, now))
     .filter(({ path, kind }) => kind !== "folder" || next.get(path)?.kind !== "folder");
-  return replaceEntries(
+  const isKept = replaceEntries(
     { placeOf: ({ path }) => folder + path, has: () => false, hasAttributes: true },
-    {
-      ...{ files: written, written, lost, locate, mayExpose: true },
-      ...{ known: keptFolder === null ? lost : [], keptFolder: keptFolder ?? "" },
-    },
+    { files: written, written, lost, locate, mayExpose: true, known: [], keptFolder },
   );
+  return { isKept, left };
+}
+
+function hasCopy(folder: string, { path, kind, content }: FileEntry): boolean {
+  if (kind === "folder") return true;
+  const stat = lstatOf(folder + path);
+  if (stat === null || kindOf(stat) !== kind) return false;
+  return readEntry(folder + path, stat, () => "").content === content;
 }
 
 function toEntry(path: string, listing: Listing): readonly FileEntry[] {
   const line = listing[path];
   if (line === undefined) return [];
-  const [kind, mode, _uid, _gid, content = ""] = line.split(" ");
+  const [kind, mode, uid, gid, content = ""] = line.split(" ");
   if (kind === "file" || kind === "folder")
-    return [{ path, kind, content, mode: Number(mode) & 0o7777, owner: "", label: "" }];
+    return [
+      { path, kind, content, mode: Number(mode) & 0o7777, owner: `${uid}:${gid}`, label: "" },
+    ];
   return [
     { path, kind: "link", content: line.slice("link ".length), mode: 0, owner: "", label: "" },
   ];

@@ -11,7 +11,6 @@ export const PART_BYTES = 256 * 1024;
 const PART = Buffer.allocUnsafe(PART_BYTES);
 /** Larger files are not looked into. */
 export const TEXT_BYTES_MAX = 1024 * 1024;
-const ARGUMENTS_MAX = 500;
 
 /** Gives `user:group`; see `openOwnerNames`. */
 export type OwnerNames = (stat: Pick<fs.Stats, "uid" | "gid">) => string;
@@ -43,7 +42,7 @@ export function readEntry(
 /** The SHA-256 of a file that is no link. `take` gets its parts, each valid until the next one. */
 export function digestFile(path: string, take?: (part: Buffer) => void): string {
   const hash = createHash("sha256");
-  withOpen(path, ITSELF, (file) => {
+  withPlainFile(path, (file) => {
     for (let size = fs.readSync(file, PART); size > 0; size = fs.readSync(file, PART)) {
       hash.update(PART.subarray(0, size));
       take?.(PART.subarray(0, size));
@@ -55,7 +54,7 @@ export function digestFile(path: string, take?: (part: Buffer) => void): string 
 /** A digest of the size, the start and the end of a file that is too large to be read. */
 export function digestSamples(path: string, size: number): string {
   const hash = createHash("sha256").update(`${size} bytes`);
-  withOpen(path, ITSELF, (file) => {
+  withPlainFile(path, (file) => {
     for (const at of [0, size - PART_BYTES])
       hash.update(PART.subarray(0, fs.readSync(file, PART, 0, PART_BYTES, at)));
   });
@@ -64,9 +63,17 @@ export function digestSamples(path: string, size: number): string {
 
 /** The bytes of a file of the site. Null: it has more than `bytesMax`. */
 export function readBytes(path: string, bytesMax = Number.POSITIVE_INFINITY): Buffer | null {
-  const read = (file: number) =>
-    fs.fstatSync(file).size > bytesMax ? null : fs.readFileSync(file);
-  return inFolder(placeOf(path), (held) => withOpen(held, ITSELF, read));
+  const read = (file: number, size: number) => (size > bytesMax ? null : fs.readFileSync(file));
+  return inFolder(placeOf(path), (held) => withPlainFile(held, read));
+}
+
+/** Acts on an open file. Throws if a link, a pipe or the like has taken its place. */
+export function withPlainFile<Result>(held: string, act: (file: number, size: number) => Result) {
+  return withOpen(held, ITSELF, (file) => {
+    const stat = fs.fstatSync(file);
+    if (!stat.isFile()) throw new Stopped("changed");
+    return act(file, stat.size);
+  });
 }
 
 /** True where files have SELinux labels. */
@@ -82,14 +89,11 @@ export function readLabels(paths: readonly string[]): ReadonlyMap<string, string
   return new Map(found.map(([, label = "", path = ""]) => [path, label.split(":")[2] ?? ""]));
 }
 
-/** Runs a command for any number of paths, because Node.js cannot reach labels. */
-export function runForAll([command = "", ...options]: readonly string[], paths: readonly string[]) {
-  let [output, failure] = ["", ""];
-  for (let at = 0; at < paths.length; at += ARGUMENTS_MAX) {
-    const words = [...options, "--", ...paths.slice(at, at + ARGUMENTS_MAX)];
-    const { status, stdout, stderr } = spawnSync(command, words, { encoding: "utf8" });
-    output += stdout ?? "";
-    if (status !== 0) failure ||= stderr || `${command} has failed`;
-  }
-  return { output, failure };
+/** Runs a command for any number of paths, because Node.js can reach neither labels nor ACLs. */
+export function runForAll(words: readonly string[], paths: readonly string[], cwd = "/") {
+  if (paths.length === 0) return { output: "", failure: "" };
+  const options = { cwd, input: paths.join("\0"), maxBuffer: Number.POSITIVE_INFINITY };
+  const { status, stdout, stderr } = spawnSync("xargs", ["-0", ...words, "--"], options);
+  const failure = status === 0 ? "" : String(stderr ?? "") || `${words[0]} has failed`;
+  return { output: String(stdout ?? ""), failure };
 }

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
 import { SiteFolder } from "../../test/support/site/site-folder.ts";
-import { findNewReader } from "../plan/new-readers.ts";
 import { lstatOf, openResolver } from "./real-paths.ts";
 import { walk } from "./walk.ts";
 
@@ -71,28 +70,4 @@ suite("the way through links", () => {
     });
     assert.deepEqual(unread, ["home/large", ...[5, 6, 7, 8, 9].map((at) => `home/shared/${at}`)]);
   });
-});
-
-suite("the readers of a copy", () => {
-  const members = new Map([
-    ["web", ["www"]],
-    ["staff", ["www", "anna"]],
-  ]);
-  const toAccess = (text: string) => ({
-    path: "",
-    mode: Number.parseInt(text, 8),
-    owner: text.slice(4),
-  });
-  for (const [file, source, target, who] of [
-    ["644 root:root", "750 root:web", "755 root:root", "all users"],
-    ["644 root:root", "750 root:web", "750 root:staff", "anna"],
-    ["644 root:root", "750 root:staff", "700 www:web", undefined],
-    ["640 root:web", "750 root:web", "755 root:root", undefined],
-    ["600 www:web", "700 root:root", "755 root:root", "www"],
-  ] as const) {
-    test(`${file} from a folder ${source} into ${target} adds ${who ?? "nobody"}`, () => {
-      const ways = { source: [toAccess(source)], target: [toAccess(target)] };
-      assert.equal(findNewReader(toAccess(file), ways, members)?.who, who);
-    });
-  }
 });

@@ -6,7 +6,8 @@
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { getSystemErrorMap } from "node:util";
-import { codeOf, isWithin } from "../../base/index.ts";
+import { type ClosedFolder, codeOf, isWithin } from "../../base/index.ts";
+import { listParents, openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
 import { readLink } from "../../resource-agents/host-checks/read-files.ts";
 import { Stopped } from "./stopped.ts";
 
@@ -15,7 +16,7 @@ export const LINKS_MAX = 40;
 /** Flags that open the name itself. They refuse a link, and do not wait for a pipe. */
 export const ITSELF = fs.constants.O_RDONLY | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK;
 /** Linux's flag for a handle that needs no right to read. Node.js has no name for it. */
-const O_PATH = 0o10000000;
+export const O_PATH = 0o10000000;
 const STICKY = 0o1000;
 
 /** A path without links, which need not exist, and the links that lead to it. */
@@ -148,17 +149,26 @@ export function withOpen<Result>(path: string, flags: fs.OpenMode, act: (file: n
   }
 }
 
-/** Returns a test for real paths below a folder that keeps other users out. */
-export function openClosedTest(): (path: string) => boolean {
-  const known = new Map([["/", false]]);
-  const isBehindClosed = (path: string): boolean => {
+/** Returns a function that lists the folders above a real path which keep other users out. */
+export function openGateLister(): (path: string) => readonly ClosedFolder[] {
+  const [known, nameOf] = [new Map<string, readonly ClosedFolder[]>([["/", []]]), openOwnerNames()];
+  const describe = (path: string): readonly ClosedFolder[] => {
+    const stat = lstatOf(path);
+    if (stat === null || stat.mode & 0o001) return [];
+    return [{ path, mode: stat.mode & 0o777, owner: nameOf(stat) }];
+  };
+  const listGates = (path: string): readonly ClosedFolder[] => {
     const folder = dirname(path);
-    const found =
-      known.get(folder) ?? (isBehindClosed(folder) || ((lstatOf(folder)?.mode ?? 1) & 0o001) === 0);
+    const found = known.get(folder) ?? [...listGates(folder), ...describe(folder)];
     known.set(folder, found);
     return found;
   };
-  return isBehindClosed;
+  return listGates;
+}
+
+/** True for a folder with no link in its path. */
+export function isRealFolder(place: string): boolean {
+  return [...listParents(place), place].every((path) => lstatOf(path)?.isDirectory());
 }
 
 /** Null if the path has gone, or has become something else. */

@@ -12,7 +12,6 @@
 import { createHash, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
-import { execaSync } from "execa";
 import {
   type Deployment,
   DRAFTS_FOLDER,
@@ -24,12 +23,10 @@ import {
 import { assert } from "../../base/index.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
+import { flush } from "./flush.ts";
 import { digestFile } from "./read-entry.ts";
 import { inFolder, placeOf, withOpen } from "./real-paths.ts";
 import { Stopped } from "./stopped.ts";
-
-/** From this many files on, one flush of their file systems is faster than one for each. */
-const FLUSHED_SINGLY_MAX = 40;
 
 /** The revisions of a resource, with the facts by which a backup finds its content. */
 export type StoredList = RevisionList & { readonly site?: SiteSource };
@@ -204,16 +201,6 @@ export function copyOut(place: string, copy: string): string {
   return inFolder(place, (held) =>
     withOpen(copy, "w", (file) => digestFile(held, (part) => fs.writeFileSync(file, part))),
   );
-}
-
-/** Makes files and folders durable. */
-export function flush(paths: readonly string[]): void {
-  if (paths.length > FLUSHED_SINGLY_MAX) {
-    const byDevice = new Map(paths.map((path) => [fs.statSync(path).dev, path]));
-    execaSync("sync", ["--file-system", "--", ...byDevice.values()]);
-    return;
-  }
-  for (const path of paths) withOpen(path, fs.constants.O_NONBLOCK, fs.fsyncSync);
 }
 
 function readRecord<Value>(path: string): Value | null {

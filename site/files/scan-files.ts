@@ -16,7 +16,8 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { openOwnerNames, readLink } from "../../resource-agents/host-checks/index.ts";
 import { ENTRIES_MAX, SEED_MAX } from "../inventory/inventory.ts";
-import { describeTop } from "./parent-folders.ts";
+import { isUnnameable } from "../plan/content-layout.ts";
+import { describeTop, withAcls } from "./parent-folders.ts";
 import { kindOf, readEntry, readLabels } from "./read-entry.ts";
 import {
   inFolder,
@@ -27,7 +28,7 @@ import {
   unlessChanged,
 } from "./real-paths.ts";
 import { Stopped } from "./stopped.ts";
-import { isUnnameable, walk } from "./walk.ts";
+import { walk } from "./walk.ts";
 
 /** Gives the real place of each path of a scope. Only its outermost folders may be links. */
 export function locateIn(scope: FileScope): (path: string) => string {
@@ -101,16 +102,23 @@ export function scanFiles(scope: FileScope, names: readonly string[], isLimited 
   const { found, outside } = findFiles(scope, names, isLimited);
   const [nameOf, locate] = [openOwnerNames(), locateIn(scope)];
   const labels = readLabels([...found.keys()]);
+  const read = (path: string, stat: fs.Stats) => {
+    const entry = unlessChanged(() =>
+      inFolder(locate(path), (held) => readEntry(held, stat, nameOf)),
+    );
+    if (entry === null) throw new Stopped("changed");
+    return entry;
+  };
   const files = [...found].map(
     ([path, stat]): FileEntry => ({
       path,
-      ...inFolder(locate(path), (held) => readEntry(held, stat, nameOf)),
+      ...read(path, stat),
       label: labels.get(path) ?? "",
       ...(isInTree(scope, path) && !isData(scope, path) ? {} : { isSingle: true }),
       ...(findTop(scope, path) === path ? describeTop(path, nameOf) : {}),
     }),
   );
-  return { files: sortEntries(files), outside };
+  return { files: sortEntries(withAcls(files, locate)), outside };
 }
 
 /** The files of those data folders that are small enough to be copied to a new host. */

@@ -14,8 +14,21 @@ export class Stopped extends Error {
 /** The reason for any error on this node. */
 export function toStop(error: unknown, node: string): DeployStop {
   if (error instanceof Stopped) return { ...error.stop, node: error.stop.node || node };
-  if (!["ENOSPC", "EDQUOT"].includes(codeOf(error))) {
+  if (!isFull(error)) {
     return { code: "failed", node, subject: oneLine(messageOf(error), 300) };
   }
   return { code: "diskFull", node, subject: String(Object(error).path ?? "") };
+}
+
+/** A full disk must not hold up an undo or a commit. */
+export function unlessFull(write: () => void): void {
+  try {
+    write();
+  } catch (error) {
+    if (!isFull(error)) throw error;
+  }
+}
+
+function isFull(error: unknown): boolean {
+  return ["ENOSPC", "EDQUOT"].includes(codeOf(error));
 }

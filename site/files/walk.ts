@@ -65,11 +65,6 @@ export function walk(top: string, given: Walk): void {
   for (const folder of folders) if (!isStopped) note(folder, enter(folder));
 }
 
-/** True for a path with bytes that are not UTF-8. Node.js cannot open it again. */
-export function isUnnameable(path: string): boolean {
-  return path.includes("\ufffd");
-}
-
 /** An error of `act` is passed on. */
 function tryHolding(folder: string, act: (handle: string, file: number) => Unread | null) {
   let isHeld = false;
@@ -99,7 +94,8 @@ function listNames(handle: string, file: number, room: number): readonly Name[] 
 function readNames(handle: string, bytes: number, room: number): Name[] {
   try {
     if (bytes <= SMALL_FOLDER_BYTES) return readdirSync(handle, { withFileTypes: true });
-    const [folder, names] = [opendirSync(handle, { bufferSize: 256 }), [] as Name[]];
+    const folder = opendirSync(handle, { bufferSize: 256 });
+    const names: Name[] = [];
     try {
       for (let one = folder.readSync(); one !== null; one = folder.readSync())
         if (names.push(one) > room) break;

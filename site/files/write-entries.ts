@@ -11,18 +11,22 @@ import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
 import { codeOf, groupBy } from "../../base/index.ts";
 import { readAccounts } from "../../resource-agents/host-checks/index.ts";
 import { listAbove } from "../plan/content-layout.ts";
-import { checkReaders, listMissingParents } from "./parent-folders.ts";
-import { digestFile, hasLabels, kindOf, runForAll } from "./read-entry.ts";
+import { checkReaders, type Readable } from "./check-readers.ts";
+import { flush } from "./flush.ts";
+import { listMissingParents } from "./parent-folders.ts";
+import { digestFile, hasLabels, kindOf, readEntry, readLabels, runForAll } from "./read-entry.ts";
 import {
+  holdFolder,
   ITSELF,
   inFolder,
   isOwn,
+  isRealFolder,
   lstatOf,
   placeOf,
   unlessChanged,
   withOpen,
 } from "./real-paths.ts";
-import { copyOut, flush, type RevisionStore } from "./revision-store.ts";
+import { copyOut, type RevisionStore } from "./revision-store.ts";
 import { Stopped } from "./stopped.ts";
 import { walk } from "./walk.ts";
 
@@ -39,12 +43,7 @@ export interface Originals extends Pick<RevisionStore, "placeOf" | "has"> {
 }
 
 /** What is to be written, as far as it can be checked beforehand. */
-export interface Writing {
-  /** Sorted by path. */
-  readonly written: readonly FileEntry[];
-  /** Entries of the source host, for the folders above the written ones. */
-  readonly files: readonly FileEntry[];
-  readonly locate: (path: string) => string;
+export interface Writing extends Readable {
   /** True for `--force`, and for a host's own former files: the readers are not checked. */
   readonly mayExpose?: boolean | undefined;
 }
@@ -52,9 +51,10 @@ export interface Writing {
 export interface Replacing extends Writing {
   /** Present entries that are replaced or removed, sorted by path. */
   readonly lost: readonly FileEntry[];
-  /** Entries that need no copy when they are lost, and the folder for the copies of others. */
+  /** Entries that need no copy when they are lost. */
   readonly known: readonly FileEntry[];
-  readonly keptFolder: string;
+  /** The folder for the copies of the others; null: none is kept. */
+  readonly keptFolder: string | null;
   /** True: clients read these files now, so a folder is moved aside before it is emptied. */
   readonly isServed?: true;
 }
@@ -86,7 +86,7 @@ export function findOwners(files: readonly FileEntry[]) {
 export function replaceEntries(originals: Originals, replacing: Replacing): boolean {
   const { files, written, lost, locate } = replacing;
   const owners = checkWriting(replacing);
-  const isKept = keepCopies(originals, replacing);
+  let isKept = keepCopies(originals, replacing);
   const newPlace = ({ path, kind }: FileEntry): string =>
     kind === "folder" ? locate(path) : temporaryOf(locate(path));
   const made = new Set<string>();
@@ -98,23 +98,43 @@ export function replaceEntries(originals: Originals, replacing: Replacing): bool
       if (entry.kind !== "folder") made.add(place);
       inFolder(place, (held) => write(originals, entry, held, owners.get(entry.owner) ?? []));
     }
-    for (const [label, some] of groupBy(hasLabels() ? written : [], (one) => one.label)) {
-      if (label !== "") run(["chcon", "-h", `--type=${label}`], some.map(newPlace));
-    }
+    if (hasLabels()) setLabels(written.map((one) => ({ ...one, path: newPlace(one) })));
     flush(written.filter(({ kind }) => kind === "file").map(newPlace));
+    isKept = keepCopies(originals, { ...replacing, lost: listLateEdits(replacing) }) || isKept;
     switchEntries(replacing);
   } catch (error) {
     for (const place of made) unlessChanged(() => remove(place, "file"));
     throw error;
   }
   const folders = new Set([...written, ...lost].map(({ path }) => dirname(locate(path))));
-  flush([...folders].filter((one) => fs.existsSync(one)));
+  flush([...folders].filter(isRealFolder));
   return isKept;
 }
 
 /** True for what an interrupted write has left. */
 export function isTemporary(path: string): boolean {
   return path.includes(`/${TEMPORARY}`);
+}
+
+/** What somebody has written in the way while the new files were prepared, which may take long. */
+function listLateEdits({ written, lost, locate }: Replacing): readonly FileEntry[] {
+  return [...byPath([...written, ...lost]).values()].flatMap(({ path, content }) => {
+    const read = (held: string) => readEntry(held, fs.lstatSync(held), () => "");
+    const now = unlessChanged(() => inFolder(locate(path), read));
+    return now === null || now.content === content ? [] : { ...now, path };
+  });
+}
+
+/** Most new files inherit the right label. `chcon` would follow a link in the place of a folder. */
+function setLabels(places: readonly FileEntry[]): void {
+  const present = readLabels(places.map(({ path }) => path));
+  const due = places.filter(({ path, label }) => label !== "" && present.get(path) !== label);
+  for (const [folder, inside] of groupBy(due, ({ path }) => dirname(path))) {
+    for (const [label, some] of groupBy(inside, (one) => one.label)) {
+      const names = some.map(({ path }) => basename(path));
+      holdFolder(folder, (handle) => run(["chcon", "-h", `--type=${label}`], names, handle));
+    }
+  }
 }
 
 /** Gives the written files and links their names, and removes the lost ones. */
@@ -225,6 +245,7 @@ function removeName(held: string, kind: FileEntry["kind"]): void {
 
 /** Copies what a person may have written. A link becomes a file, so that none leads out of here. */
 function keepCopies(originals: Originals, { lost, known, keptFolder, locate }: Replacing): boolean {
+  if (keptFolder === null) return false;
   const contents = new Set(known.map(({ content }) => content));
   const due = lost.filter(
     ({ path, kind, content }) => kind !== "folder" && !isTemporary(path) && !contents.has(content),
@@ -265,8 +286,8 @@ function nameCopy(keptFolder: string, path: string, digest: string): string {
   return isFree ? plain : `${plain}.${digest.slice(0, 8)}`;
 }
 
-function run(words: readonly string[], paths: readonly string[]): void {
-  const { failure } = runForAll(words, paths);
+function run(words: readonly string[], paths: readonly string[], folder?: string): void {
+  const { failure } = runForAll(words, paths, folder);
   if (failure !== "") throw new Error(failure);
 }
 

@@ -119,6 +119,11 @@ export function listAbove(path: string): readonly string[] {
   return parent === "" ? [] : [...listAbove(parent), parent];
 }
 
+/** True for a path with bytes that are not UTF-8. Node.js cannot open it again. */
+export function isUnnameable(path: string): boolean {
+  return path.includes("\ufffd");
+}
+
 /** The path that a link names, by its text alone. */
 export function targetOfLink({ path, content }: Pick<FileEntry, "path" | "content">): string {
   const names: string[] = [];

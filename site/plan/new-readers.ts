@@ -1,40 +1,81 @@
-/** Decides whether a copy of a file has readers that the original lacks. ACLs are not known. */
-import type { FileEntry } from "../../agent/core/deployment/index.ts";
+/** Decides whether a copy of a file has readers that the original lacks, by the kernel's rules. */
+import type { Access } from "../../agent/core/deployment/index.ts";
 
 const [READ, SEARCH] = [0o4, 0o1];
 
-export type Access = Pick<FileEntry, "path" | "mode" | "owner">;
-
-/** The folders above the file on each host. */
-export interface Ways {
-  readonly source: readonly Access[];
-  readonly target: readonly Access[];
+/** A file, and the folders above it from the top. */
+export interface Way {
+  readonly file: Access;
+  readonly folders: readonly Access[];
 }
 
-/** Somebody who could read only the copy, and the folder that keeps them from the original. */
+interface User {
+  readonly name: string;
+  readonly groups: readonly string[];
+}
+
+/** Somebody who could read only the copy, and the entry that keeps them from the original. */
 export function findNewReader(
-  file: Access,
-  { source, target }: Ways,
+  { source, target }: Readonly<Record<"source" | "target", Way>>,
   members: ReadonlyMap<string, readonly string[]>,
 ): { readonly who: string; readonly gate: Access } | null {
-  /** Null: all users. An owner can always change the mode. */
-  const listAdmitted = ({ mode, owner }: Access, right: number): readonly string[] | null => {
-    if (mode & right) return null;
-    const [user = "", group = ""] = owner.split(":");
-    const others = mode & (right << 3) ? (members.get(group) ?? [`the group ${group}`]) : [];
-    return [user, ...(group === "root" ? [] : others)].filter(
-      (one) => one !== "root" && one !== "",
-    );
-  };
-  const gates = [listAdmitted(file, READ), ...target.map((one) => listAdmitted(one, SEARCH))];
-  const [first, ...rest] = gates.filter((one) => one !== null);
-  const readers = first?.filter((user) => rest.every((one) => one.includes(user)));
-  for (const gate of source.toReversed()) {
-    const admitted = listAdmitted(gate, SEARCH);
-    if (admitted === null) continue;
-    const who =
-      readers === undefined ? "all users" : readers.find((one) => !admitted.includes(one));
-    if (who !== undefined) return { who, gate };
+  const findGate = ({ file, folders }: Way, user: User): Access | undefined =>
+    folders.findLast((one) => !admits(one, user, SEARCH)) ??
+    (admits(file, user, READ) ? undefined : file);
+  const all = [source, target].flatMap(({ file, folders }) => [file, ...folders]);
+  for (const user of listUsers(all, members)) {
+    const gate = findGate(source, user);
+    if (gate !== undefined && findGate(target, user) === undefined) return { who: user.name, gate };
   }
   return null;
+}
+
+/** True if it keeps nobody from reading or entering. */
+export function isOpenToAll({ mode, acl = [] }: Access, kind: "file" | "folder"): boolean {
+  const right = kind === "file" ? READ : SEARCH;
+  return acl.length === 0 && (mode & right) !== 0 && (mode & (right << 3)) !== 0;
+}
+
+/** All whom these entries treat differently. A group of another directory counts as one user. */
+function listUsers(all: readonly Access[], members: ReadonlyMap<string, readonly string[]>) {
+  const named = (kind: "user" | "group"): readonly string[] => {
+    const names = all.flatMap((access) => [
+      access.owner.split(":")[kind === "user" ? 0 : 1] ?? "",
+      ...listEntries(access).flatMap((one) => (one.kind === kind ? one.name : [])),
+    ]);
+    return [...new Set(names)].filter((name) => name !== "" && name !== "root");
+  };
+  const groups = named("group").map((name) => ({
+    name,
+    users: members.get(name) ?? [`the group ${name}`],
+  }));
+  const users = new Set(["all users", ...named("user"), ...groups.flatMap((one) => one.users)]);
+  return [...users]
+    .filter((name) => name !== "" && name !== "root")
+    .map((name): User => {
+      const own = groups.filter((one) => one.users.includes(name));
+      return { name, groups: own.map((one) => one.name) };
+    });
+}
+
+/** An owner can always change the mode. With an ACL, the group's bits of the mode are its mask. */
+function admits(access: Access, user: User, right: number): boolean {
+  const [owner, group = ""] = access.owner.split(":");
+  if (user.name === owner) return true;
+  const listed = access.mode & 0o070 ? listEntries(access) : [];
+  const entries = listed.length > 0 ? listed : [{ kind: "group", name: "", rights: right }];
+  const own = entries.filter(({ kind, name }) => kind === "user" && name === user.name);
+  const fitting =
+    own.length > 0
+      ? own
+      : entries.filter(({ kind, name }) => kind === "group" && user.groups.includes(name || group));
+  if (fitting.length === 0) return (access.mode & right) !== 0;
+  return fitting.some(({ rights }) => (rights & right & (access.mode >> 3)) !== 0);
+}
+
+function listEntries({ acl = [] }: Access) {
+  return acl.map((entry) => {
+    const [kind = "", name = "", text = ""] = entry.split(":");
+    return { kind, name, rights: (text[0] === "r" ? READ : 0) | (text[2] === "x" ? SEARCH : 0) };
+  });
 }

@@ -22,10 +22,12 @@ import {
   type ContentLayout,
   type ContentScan,
   type HostContent,
+  isUnnameable,
   listAbove,
   listOutermost,
   targetOfLink,
 } from "./content-layout.ts";
+import { isOpenToAll } from "./new-readers.ts";
 import { isSameEntry, whoChanged } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
@@ -88,7 +90,10 @@ export const NO_CONTENT: ContentPlan = {
   former: [],
 };
 
-/** `unmet`: the paths that the command is about, and leaves. `rivals`: pages that both changed. */
+/**
+ * `unmet`: the paths that the command is about, and leaves. `unread`: those that are too large to
+ * tell. `rivals`: pages that both hosts have changed.
+ */
 export function planContent(survey: ContentSurvey, request: ContentRequest) {
   const { layout, moving } = survey;
   const { undone, common } = request;
@@ -111,7 +116,7 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
   const plan: ContentPlan = {
     changes,
     folders: [...source.files.values(), ...source.data.values()].filter(
-      ({ kind, mode, parents }) => kind === "folder" && (parents !== undefined || !(mode & 0o001)),
+      (one) => one.kind === "folder" && (one.parents !== undefined || !isOpenToAll(one, "folder")),
     ),
     former: Object.values(changes)
       .flat()
@@ -131,14 +136,42 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
   const unmet = [
     ...parts.flatMap((one) => one.unmet),
     ...[...moving].filter((path) => !isGenerated(path)),
+    ...(undone === undefined ? listUnsafeChanges(survey, common) : listUnreverted(survey, undone)),
   ];
-  // A join reports the differences that are left by itself.
-  const isJoin = survey.list.inForce === 0 && request.overwrites === "all";
+  const large = plan.skipped.flatMap(({ path, why }) => (why === "too-large" ? path : []));
   return {
     plan,
-    unmet: isJoin ? [] : [...new Set(unmet)],
+    unmet: [...new Set(unmet)],
+    unread: undone === undefined ? large : [],
     rivals: parts.flatMap((one) => one.rivals),
   };
+}
+
+/** Names that are not UTF-8 and that the target lacks, and changes that its links keep out. */
+function listUnsafeChanges({ source, target }: ContentSurvey, common: Files): readonly string[] {
+  const names = source.scan.unsafe.filter(
+    (path) => isUnnameable(path) && !isGenerated(path) && !target.scan.unsafe.includes(path),
+  );
+  const hasChanges = (top: string): boolean =>
+    source.scan.files.some(
+      (one) => isWithin(one.path, top) && !isSameEntry(one, common.get(one.path)),
+    );
+  return [...names, ...target.scan.unsafe.filter(hasChanges)];
+}
+
+/** The places in which a rollback has changes to take back, and which can no longer be read. */
+function listUnreverted(
+  { layout, source, target }: ContentSurvey,
+  undone: readonly (readonly ContentChange[])[],
+): readonly string[] {
+  const writable = layout.left.flatMap(({ path, why }) => (why === "writable" ? path : []));
+  const unread = [
+    ...layout.left.flatMap(({ path, why }) => (why === "too-large" ? path : [])),
+    ...[source, target].flatMap(({ scan }) => [...scan.large, ...scan.unsafe]),
+  ];
+  return unread.filter(
+    (top) => !writable.includes(top) && undone.flat().some(({ path }) => isWithin(path, top)),
+  );
 }
 
 /** The content of both hosts, without the places that one of them could not read. */

@@ -10,7 +10,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { Dice } from "../../test/sim/dice.ts";
 import { applyChanges, diffContent } from "./content-changes.ts";
-import { listAbove } from "./content-layout.ts";
+import { type ContentScan, listAbove } from "./content-layout.ts";
 import { type PairSurvey, planSite, type SiteRequest } from "./plan-site.ts";
 import { withoutComments } from "./same-meaning.ts";
 import { sumUpByFolder } from "./sum-up.ts";
@@ -43,6 +43,8 @@ interface Situation extends Partial<SiteRequest> {
   readonly here: string | readonly FileEntry[];
   readonly there: string | readonly FileEntry[];
   readonly common?: string;
+  /** What a host could not list, by node. */
+  readonly unread?: Record<string, Partial<ContentScan>>;
 }
 
 function plan(given: Situation) {
@@ -71,7 +73,14 @@ function plan(given: Situation) {
       left: [],
       existing: [],
     },
-    scan: { files: under("/www", files), data: [], unlisted: [], large: [], unsafe: [] },
+    scan: {
+      files: under("/www", files),
+      data: [],
+      unlisted: [],
+      large: [],
+      unsafe: [],
+      ...given.unread?.[node],
+    },
   });
   const survey: PairSurvey = {
     ...{ here: host("ip1", here), there: host("ip2", there), revisions },
@@ -130,6 +139,31 @@ suite("the plan of a deployment", () => {
       assert.deepEqual([ip2, content.unmet], [tree(there), []]);
     });
   }
+
+  const odd = { unsafe: ["/www/\ufffd"] };
+  for (const [rule, here, unread, unmet] of [
+    ["a name that is not UTF-8 is unmet", "", { ip1: odd }, odd.unsafe],
+    ["unless the other host has it too", "", { ip1: odd, ip2: odd }, []],
+    [
+      "a change behind a link of the other host is unmet",
+      "www/a=1",
+      { ip2: { unsafe: ["/www"] } },
+      ["/www"],
+    ],
+    ["without a change, that link fails nothing", "", { ip2: { unsafe: ["/www"] } }, []],
+  ] as const) {
+    test(rule, () => {
+      assert.deepEqual(plan({ history: [""], here, there: "", unread }).content.unmet, unmet);
+    });
+  }
+
+  test("a root that is too large is left to a comparison, and fails its rollback", () => {
+    const sides = { here: "www/a=2", there: "www/a=2", unread: { ip1: { large: ["/www"] } } };
+    const given = { ...sides, history: ["www/a=1", "www/a=2"] };
+    const { unmet, unread } = plan(given).content;
+    assert.deepEqual([unmet, unread], [[], ["/www"]]);
+    assert.deepEqual(plan({ ...given, revision: 0 }).content.unmet, ["/www"]);
+  });
 
   for (const [rule, here, there, conflicts] of [
     ["dated comments on both hosts are no conflict", "etc/a=#2,x", "etc/a=#3,x", 0],

@@ -222,7 +222,8 @@ function planPages(
 ) {
   const { content, restored, published, here, there } = survey;
   const pages: NonNullable<LeftAlone["pages"]>[number][] = [];
-  if (content === undefined) return { plan: NO_CONTENT, unmet: [], rivals: [], patch: [], pages };
+  if (content === undefined)
+    return { plan: NO_CONTENT, unmet: [], unread: [], rivals: [], patch: [], pages };
   const withoutNames = openNameRemover([...here.identity, ...there.identity]);
   const configured = new Set(
     [...here.files, ...there.files, ...survey.wanted].flatMap(({ path, kind }) =>

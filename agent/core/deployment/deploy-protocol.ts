@@ -1,5 +1,6 @@
 /** What `lbctl`, the agent and the process `lb-deploy` tell each other. */
 
+import type { ClosedFolder } from "../../../base/index.ts";
 import type {
   ApiReply,
   ApiRequest,
@@ -96,8 +97,8 @@ export interface SkippedContent {
   readonly differing: readonly string[] | null;
   /** It is a whole document root, and not a folder in one. */
   readonly isRoot?: boolean;
-  /** A folder above it keeps other users out. */
-  readonly isBehindClosed?: boolean;
+  /** The folders above it that keep other users out. */
+  readonly gates?: readonly ClosedFolder[];
 }
 
 /** The differences that a deployment leaves. */
@@ -113,6 +114,8 @@ export interface LeftAlone {
   readonly included: readonly string[];
   /** The paths that the command is about, and leaves as they are. With one, it fails in the end. */
   readonly unmet?: readonly string[];
+  /** Included content that is too large for a plan. It is unmet if this host has changes there. */
+  readonly unread?: readonly string[];
   /** Later edits of the configuration, which a rollback keeps. */
   readonly edits?: readonly string[];
   /** Pages that a rollback to `revision` leaves. `isLost`: no copy of the former ones exists. */

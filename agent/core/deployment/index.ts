@@ -57,6 +57,7 @@ export {
 export type { DeployStop, StopCode } from "./deploy-stop.ts";
 export { findOwnLine, findUnmet, type Wanted } from "./objections.ts";
 export {
+  type Access,
   addDraft,
   applyDraft,
   blamesEdit,

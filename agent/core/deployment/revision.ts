@@ -27,11 +27,19 @@ export interface FileEntry {
   readonly owner: string;
   /** The SELinux type; "": the host has none. */
   readonly label: string;
+  /**
+   * The ACL's entries for names and for the owning group, such as `user:anna:r--`. It is neither
+   * compared nor copied. Absent where it could change no reader, and up to release 0.5.0.
+   */
+  readonly acl?: readonly string[];
   /** Taken alone, out of a folder that others use too. Nothing beside it is removed. */
   readonly isSingle?: true;
   /** For an outermost entry: the folders above it, from the top. Release 0.3.0 stores none. */
-  readonly parents?: readonly Pick<FileEntry, "path" | "mode" | "owner">[];
+  readonly parents?: readonly Access[];
 }
+
+/** What decides who can read a file, or enter a folder. */
+export type Access = Pick<FileEntry, "path" | "mode" | "owner" | "acl">;
 
 /** An entry in a map that has its path as the key. */
 export type KeyedEntry = Omit<FileEntry, "path">;

@@ -93,7 +93,7 @@ function listRsyncs(files: readonly SiteDifference[], from: Side, facts: AdviceF
     if ("length" in paths && paths.length === 0) return [];
     const line = renderRsync({
       ...{ to, paths },
-      isBehindClosed: files.some(({ closedOn }) => closedOn?.includes(from)),
+      gates: files.flatMap(({ gates }) => gates?.[from] ?? []),
       keepsLinks: copied.some(({ isThroughLink }) => isThroughLink),
       hasLabels: copied.some(({ hasOtherLabel }) => hasOtherLabel),
       removes: copied.some(

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { readFile, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import {
   codeOf,
   compareText,
@@ -20,6 +20,7 @@ import {
 } from "../../../resource-agents/host-checks/index.ts";
 import { listApplications } from "../../../resource-agents/server-process/local-applications.ts";
 import { listUnresolved } from "../../../resource-agents/server-process/site-path.ts";
+import { withNamedFile } from "../../../site/files/read-named.ts";
 import {
   type ComparedFact,
   DOCTOR_FILE,
@@ -187,6 +188,7 @@ async function listFacts(
 const DIGESTED_MAX_BYTES = 8 * 1024 * 1024;
 const REMEMBERED_MAX = 5000;
 const DIGEST_CHARACTERS = 32;
+const NOT_OPENED = "no plain file, or behind another user's link";
 
 interface Remembered {
   /** Changes whenever the file does. */
@@ -205,9 +207,12 @@ export class FileDigests {
       const stamp = `${mtimeMs} ${ctimeMs} ${size} ${ino}`;
       const known = this.#known.get(path);
       if (known?.stamp === stamp) return known.digest;
-      if (size > DIGESTED_MAX_BYTES) return `${size} bytes, too large to be read`;
-      const hash = createHash("sha256").update(await readFile(path));
-      const digest = `sha256:${hash.digest("hex").slice(0, DIGEST_CHARACTERS)}`;
+      const digest = await withNamedFile(path, async ({ size }, read) => {
+        if (size > DIGESTED_MAX_BYTES) return `${size} bytes, too large to be read`;
+        const hash = createHash("sha256").update(await read());
+        return `sha256:${hash.digest("hex").slice(0, DIGEST_CHARACTERS)}`;
+      });
+      if (digest === null) return `cannot be read: ${NOT_OPENED}`;
       if (this.#known.size >= REMEMBERED_MAX) this.#known.clear();
       this.#known.set(path, { stamp, digest });
       return digest;
@@ -280,14 +285,16 @@ export function openFileReader(
 async function readShown(name: string): Promise<ShownFile> {
   const without = (problem: string): ShownFile => ({ name, text: "", problem });
   try {
-    const { size, mode } = await stat(name);
-    if ((mode & READABLE_BY_ALL) === 0) {
-      return without("it is not world-readable, so it is not shown");
-    }
-    if (size > SHOWN_MAX_BYTES)
-      return without(`${size} bytes, at most ${SHOWN_MAX_BYTES} are shown`);
-    const text = await readFile(name, "utf8");
-    return text.includes("\0") ? without("not a text file") : { name, text, problem: "" };
+    const shown = await withNamedFile(name, async ({ size, mode }, read) => {
+      if ((mode & READABLE_BY_ALL) === 0) {
+        return without("it is not world-readable, so it is not shown");
+      }
+      if (size > SHOWN_MAX_BYTES)
+        return without(`${size} bytes, at most ${SHOWN_MAX_BYTES} are shown`);
+      const text = String(await read());
+      return text.includes("\0") ? without("not a text file") : { name, text, problem: "" };
+    });
+    return shown ?? without(NOT_OPENED);
   } catch (error) {
     return without(codeOf(error) === "ENOENT" ? "is not there" : String(error));
   }

@@ -8,10 +8,11 @@ import {
   DEPLOY_SOCKET,
   type DeployNews,
   type DeployRequest,
+  type LeftAlone,
   type PageRequest,
   type ShownPlan,
 } from "../../../agent/core/deployment/index.ts";
-import { coversPath, visibleLine } from "../../../base/index.ts";
+import { coversPath, isWithin, visibleLine } from "../../../base/index.ts";
 import { badUsage, CtlError, failed, refused, unreachable } from "../../ctl-error.ts";
 import { onSignals } from "../../host/own-process.ts";
 import {
@@ -33,7 +34,7 @@ import { type Call, isRoot } from "../call.ts";
 import { type CommandSpec, FORMAT, PLAN_FORMAT } from "../command-kit.ts";
 import { warnOfReload } from "../runtime-notices.ts";
 import { DRAIN, parseDrain } from "../step-aside.ts";
-import { listPageWarnings } from "./agent-commands.ts";
+import { inspectNodes, listPageWarnings } from "./agent-commands.ts";
 import { listUnitServers, refuseUnit } from "./unit-advice.ts";
 
 /** Pages that are named in one question. */
@@ -122,16 +123,19 @@ interface Dialogue {
   including?: ShownPlan;
   /** The paths that stay as they are, although the command is about them. */
   readonly unmet: string[];
+  /** Content that is too large for the plan to tell. */
+  readonly unread: string[];
 }
 
 type Wanted = Pick<DeployRequest, "kind" | "resource" | "revision">;
 
 /** New roots are included after the confirmation, and the deployment is then planned again. */
 async function talk(call: Call, wanted: Wanted, agreed?: ShownPlan): Promise<void> {
-  const dialogue: Dialogue = { resource: wanted.resource, agreed, unmet: [] };
+  const dialogue: Dialogue = { resource: wanted.resource, agreed, unmet: [], unread: [] };
   await converse(call, wanted, dialogue);
-  const { including, unmet } = dialogue;
-  if (unmet.length > 0 && !call.isPlanned()) throw failed(renderUnmet(unmet));
+  const { including } = dialogue;
+  const unmet = await listUnmet(call, dialogue);
+  if (unmet.length > 0) throw failed(renderUnmet(unmet));
   if (including === undefined) return;
   const words = [...including.left.included, ...(including.newRoots ?? []).map(({ word }) => word)];
   const parameters = { deploy_include: words.join(" ") };
@@ -140,6 +144,19 @@ async function talk(call: Call, wanted: Wanted, agreed?: ShownPlan): Promise<voi
   ]);
   call.terminal.out(visibleLine(`deploy_include is now: ${parameters.deploy_include}`));
   await talk(call, wanted, including);
+}
+
+/** For content that the plan has not read, a fresh comparison tells if this host has changes. */
+async function listUnmet(call: Call, { unmet, unread }: Dialogue): Promise<readonly string[]> {
+  if (call.isPlanned() || unmet.length + unread.length === 0) return [];
+  // A join reports the differences that are left by itself.
+  const { listHolds } = await import("../../init/await-join.ts");
+  if (call.has("overwriteContent") && listHolds(await call.getCib()).length > 0) return [];
+  if (unread.length === 0) return unmet;
+  await call.withAgent((agent) => inspectNodes(agent, call.terminal));
+  const { drift, localNode } = await call.getStatus();
+  const own = drift.differences.filter(({ changedOn }) => changedOn?.includes(localNode));
+  return [...unmet, ...unread.filter((place) => own.some(({ name }) => isWithin(name, place)))];
 }
 
 async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
@@ -234,7 +251,7 @@ async function take(
       return "end";
     case "same":
       showSame(call, news, id);
-      dialogue.unmet.push(...(news.left?.unmet ?? []));
+      noteLeft(dialogue, news.left);
       return "end";
     case "plan":
       return takePlan(call, news.plan, dialogue);
@@ -282,8 +299,14 @@ async function takePlan(call: Call, plan: ShownPlan, dialogue: Dialogue): Promis
     dialogue.including = plan;
     return "end";
   }
-  dialogue.unmet.push(...(plan.left?.unmet ?? []));
+  noteLeft(dialogue, plan.left);
   return true;
+}
+
+/** An `lb-deploy` that has outlived an upgrade sends no `left`. */
+function noteLeft({ unmet, unread }: Dialogue, left: LeftAlone | undefined): void {
+  unmet.push(...(left?.unmet ?? []));
+  unread.push(...(left?.unread ?? []));
 }
 
 /** True if a plan does no more than an earlier one has said, with its new roots. */

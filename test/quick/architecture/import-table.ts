@@ -171,6 +171,19 @@ const IMPORT_TABLE: readonly Row[] = [
       ...OUTSIDE,
     ],
   },
+  {
+    files: "agent/shell/inspector/",
+    mayImport: [
+      "agent/shell/",
+      "site/files/read-named.ts",
+      MODEL,
+      PORTS,
+      WIRE,
+      AGENTS,
+      API,
+      ...OUTSIDE,
+    ],
+  },
   { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE] },
   // The composition roots give the resource agents to the ports that run them.
   { files: "agent/", mayImport: ["agent/", AGENTS, SITE, "proto/ask-deployer.ts", ...OUTSIDE] },

@@ -97,7 +97,7 @@ function undoJoin(trees: Trees): void {
   restoreFormer(former, trees.kept);
   assert.deepEqual([listFiles(tops), trees.readOutside()], [former.listing, outside]);
   trees.assertKept(texts);
-  assert.equal(restoreFormer(former, trees.kept), false);
+  assert.deepEqual(restoreFormer(former, trees.kept), { isKept: false, left: [] });
 }
 
 class Trees {

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, renameSync, rmSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { adviseCopies, compareHosts } from "../../../agent/core/inspection/index.ts";
 import { ComparedSite, type Occasion } from "../../../site/drift/index.ts";
@@ -76,14 +76,19 @@ export class SitePair {
     };
   }
 
-  /** Runs advice with the real rsync. A folder stands for the other host. */
+  /** Runs advice with the real rsync. The other host is a mount namespace, with its own files. */
   follow(advice: string): void {
     const [, host, command = ""] = /^on (\w+): (.*)$/s.exec(advice) ?? [];
     assert.ok(host === "ip1" || host === "ip2", advice);
-    const local = command
-      .replace(/(ip\d):\//g, (_all, to: string) => `${this.#disks.at(to)}/`)
-      .replaceAll(this.stateFolder("ip1"), this.stateFolder(host));
-    this.on(host, () => execFileSync("sh", ["-c", local]));
+    const shell = this.#disks.at("ssh");
+    const { top } = this.site;
+    const enter = `mount --bind ${this.#disks.top}/$0${top} ${top} && eval "$*"`;
+    writeFileSync(shell, `#!/bin/sh\nexec unshare --mount sh -c '${enter}' "$@"\n`, {
+      mode: 0o755,
+    });
+    const local = command.replaceAll(this.stateFolder("ip1"), this.stateFolder(host));
+    const env = { ...process.env, RSYNC_RSH: shell };
+    this.on(host, () => execFileSync("sh", ["-c", local], { env, stdio: "pipe" }));
   }
 
   remove(): void {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { planProbes } from "./leader-steps.ts";
+import { planProbes } from "./probes.ts";
 
 suite("the pages of a deployment", () => {
   test("leave out a listener on the other host's own address", () => {
