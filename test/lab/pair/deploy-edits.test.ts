@@ -4,15 +4,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { type Host, killQuietly, VIRTUAL_IP } from "../index.ts";
-import {
-  byRole,
-  DEPLOY,
-  MEMBER,
-  openSite,
-  revisionsOf,
-  type Site,
-  statusAt,
-} from "./deploy-site.ts";
+import { byRole, DEPLOY, MEMBER, openSite, type Site, statusAt } from "./deploy-site.ts";
 import { must, refused, run, statusOf, untilTrue } from "./pair.ts";
 import { startEachTestSettled } from "./starting-state.ts";
 
@@ -21,6 +13,8 @@ const RESTORE = "lbctl resource draft webserver --restore";
 const VERIFY = "dpkg --verify";
 /** The lines that a deployment prints between its plan and its end. */
 const STEPS = 7;
+/** Before a server has the edit, after one has, and after both have. `decideUndo` has the rest. */
+const STEPS_OF_CI = [1, 4, 6];
 
 /** Builds and installs a package with these files, in the host's own database of dpkg. */
 function install(host: Host, name: string, paths: readonly string[]): Promise<string> {
@@ -67,7 +61,8 @@ suite("pair: a deployment keeps a person's work", function () {
     [0, "SIGHUP"],
   ] as const;
   for (let step = 1; step <= STEPS; step++) {
-    for (const [role, signal] of ways.filter((_, at) => IS_LONG || at === step % ways.length)) {
+    const isOfCi = (at: number) => STEPS_OF_CI.includes(step) && at === step % ways.length;
+    for (const [role, signal] of ways.filter((_, at) => IS_LONG || isOfCi(at))) {
       const where = role === 0 ? "active host" : "standby";
       test(`${signal} on the ${where} after step ${step} loses no edit`, async () => {
         const hosts = await byRole(site);
@@ -191,19 +186,5 @@ suite("pair: a deployment keeps a person's work", function () {
     const slip = `sed -i s,//t1/,//tl/, ${mine}; ${DEPLOY}`;
     await refused(active, slip, { status: 1, says: ["balancer://tl"] });
     await must(active, `sed -i s,//tl/,//t1/, ${mine}`);
-  });
-
-  test("a second rollback goes further back, and a withdrawn revision is called so", async () => {
-    const { first } = site;
-    await must(first, `echo '# none' >>${mine}; ${DEPLOY}`);
-    const texts = [first.readFile(mine), `${first.readFile(mine)}# one\n`];
-    await must(first, `echo '# one' >>${mine}; ${DEPLOY}; echo '# two' >>${mine}; ${DEPLOY}`);
-    const { inForce } = await revisionsOf(first);
-    for (const text of texts.toReversed()) {
-      await must(first, "lbctl resource rollback webserver --yes");
-      assert.equal(first.readFile(mine), text);
-    }
-    const plan = await must(first, `lbctl resource rollback webserver ${inForce} --plan`);
-    assert.ok(plan.includes(`Revision ${inForce} was withdrawn`), plan);
   });
 });

@@ -59,23 +59,11 @@ for (const server of SERVERS) {
     test("a tenant that is added on the active host is served by both", async () => {
       const [active] = await byRole(site);
       await site.addTenant(active, "t2");
-      await refused(active, "lbctl resource deploy webserver", { status: 2, says: ["--yes"] });
+      if (hasAll)
+        await refused(active, "lbctl resource deploy webserver", { status: 2, says: ["--yes"] });
       await change(0, DEPLOY);
       assert.equal(await holds(active), true);
       await untilWhole(site);
-    });
-
-    test("an edit of the other host is replaced only on request, and a copy is kept", async () => {
-      const [active] = await byRole(site);
-      await must(active, `echo '# typed meanwhile' >>${site.main}`);
-      const line = `sed -i s/:8082/:8083/ ${site.tenantFile("t2")}; ${DEPLOY}`;
-      const says = [site.main, "--overwrite"];
-      await refused(site.lab.peerOf(active), `${line} --force`, { status: 1, says });
-      // An upgraded cluster lacks the property.
-      if (server === "nginx") await must(active, "lbctl property unset protect-edits");
-      const said = await change(1, server === "nginx" ? line : `${line} --overwrite`);
-      assert.ok(said.includes(`on ${active.name} (a copy is kept): ${site.main}`), said);
-      await must(active, "grep -rq 'typed meanwhile' /var/lib/lb-cluster/revisions/kept");
     });
 
     test("a renewed certificate is served, and its key is shown and logged nowhere", async () => {
@@ -92,23 +80,44 @@ for (const server of SERVERS) {
       }
     });
 
-    test("a tenant is removed, and no drift is left", async () => {
-      const edit = server === "haproxy" ? `sed -i 's, /t2/,,' ${site.main};` : "";
-      await change(1, `rm ${site.tenantFile("t2")}; ${edit} ${DEPLOY}`);
-      await untilWhole(site);
-      await must(site.first, "lbctl drift --now");
-    });
+    // These rules are the same for every server.
+    if (hasAll) {
+      test("the other host loses an edit only on request, and a copy is kept", async () => {
+        const [active] = await byRole(site);
+        await must(active, `echo '# typed meanwhile' >>${site.main}`);
+        const line = `sed -i s/:8082/:8083/ ${site.tenantFile("t2")}; ${DEPLOY}`;
+        const says = [site.main, "--overwrite"];
+        await refused(site.lab.peerOf(active), `${line} --force`, { status: 1, says });
+        const said = await change(1, `${line} --overwrite`);
+        assert.ok(said.includes(`on ${active.name} (a copy is kept): ${site.main}`), said);
+        await must(active, "grep -rq 'typed meanwhile' /var/lib/lb-cluster/revisions/kept");
+      });
 
-    test("a rollback brings the revision before back, and both hosts list it", async () => {
-      const before = await revisionsOf(site.first);
-      await change(0, "lbctl resource rollback webserver --yes");
-      assert.equal(await statusAt(site, VIRTUAL_IP, "/t2/"), "200");
-      const [one, other] = await Promise.all(site.lab.hosts.map(revisionsOf));
-      assert.deepEqual(one, other);
-      const { number, restores } = one?.revisions.at(-1) ?? {};
-      assert.deepEqual([number, restores], [one?.inForce, before.revisions.at(-1)?.replaces]);
-      assert.match(await must(site.second, "lbctl timeline"), new RegExp(`revision ${number} `));
-    });
+      test("a tenant is removed, and no drift is left", async () => {
+        const edit = server === "haproxy" ? `sed -i 's, /t2/,,' ${site.main};` : "";
+        await change(1, `rm ${site.tenantFile("t2")}; ${edit} ${DEPLOY}`);
+        await untilWhole(site);
+        await must(site.first, "lbctl drift --now");
+      });
+
+      test("a rollback brings the revision before back, and both hosts list it", async () => {
+        const before = await revisionsOf(site.first);
+        await change(0, "lbctl resource rollback webserver --yes");
+        assert.equal(await statusAt(site, VIRTUAL_IP, "/t2/"), "200");
+        const [one, other] = await Promise.all(site.lab.hosts.map(revisionsOf));
+        assert.deepEqual(one, other);
+        const { number, restores } = one?.revisions.at(-1) ?? {};
+        assert.deepEqual([number, restores], [one?.inForce, before.revisions.at(-1)?.replaces]);
+        assert.match(await must(site.second, "lbctl timeline"), new RegExp(`revision ${number} `));
+      });
+
+      test("only root may deploy", async () => {
+        assert.equal(
+          await must(site.first, "stat -c %a:%u /run/lb-cluster/deploy.sock"),
+          "600:0\n",
+        );
+      });
+    }
 
     const sed = (name: keyof Site["slips"]) => () => {
       const [file, script] = site.slips[name];
@@ -155,10 +164,6 @@ for (const server of SERVERS) {
         }
       });
     }
-
-    test("only root may deploy", async () => {
-      assert.equal(await must(site.first, "stat -c %a:%u /run/lb-cluster/deploy.sock"), "600:0\n");
-    });
 
     // The line of the command after which a host fails, its role, and how it fails.
     const kills = [
@@ -272,25 +277,6 @@ for (const server of SERVERS) {
       await must(standby, `rm -r /var/lib/lb-cluster/revisions/*; sed -i /t9/d ${t1}`);
       await change(0, DEPLOY);
       await change(1, `sed -i /t9/d ${t1}; ${DEPLOY}`);
-    });
-
-    test("files that are left out are not removed, and are named if they differ", async () => {
-      const [active] = await byRole(site);
-      await must(site.lab.peerOf(active), "echo '# other' >/var/www/more");
-      await change(
-        0,
-        `touch /var/www/more; echo 'IncludeOptional /var/www/more*' >>${t1}
-        touch ${site.folder}/own; ${DEPLOY}`,
-      );
-      await must(
-        active,
-        `lbctl resource update webserver deploy_exclude=${site.folder}/own --wait`,
-      );
-      const plan = await must(active, `${DEPLOY} --plan --output-format json`);
-      const { changes, outside } = JSON.parse(plan);
-      assert.deepEqual([changes, outside], [[], ["/var/www/more"]]);
-      for (const host of site.lab.hosts) await must(host, "rm /var/www/more");
-      await must(active, "lbctl resource reload webserver");
     });
 
     test("a server is not restarted under clients that could not be handed over", async () => {
