@@ -302,7 +302,8 @@ class DeploymentDriver {
     if (takenBack.some((one) => one.revision === revision.number)) return "takenBack";
     if (revision.restores !== 0) return "none";
     noteRefused(this.#host, resource, stop, listOwnChanges(this.#host, plan));
-    return "inPlace";
+    // A first copy is of files that this host's server runs already.
+    return plan.sparesLeader ? "none" : "inPlace";
   }
 
   /**

@@ -29,7 +29,7 @@ export function remarkOnHtaccess(paths: readonly string[]): readonly Remark<"hta
 }
 
 /** The files that a text names. A relative one lies below the server's root. */
-export function parseHtaccess(text: string): readonly string[] {
+function parseHtaccess(text: string): readonly string[] {
   return text.split("\n").flatMap((line) => {
     const word = NAMING.exec(line.trim())?.[1] ?? "";
     const [, quoted, plain] = /^(?:["']([^"']*)|(\S+))/.exec(word) ?? [];

@@ -9,7 +9,7 @@ import type { Found } from "./host-view.ts";
 import type { ManifestEntry } from "./manifest.ts";
 
 /** Most entries of each list. Loaded files have room for all that an inspection reports too. */
-export const REPORTED_MAX = { loaded: 3000, others: 200, remarks: 100, places: 2000 };
+const REPORTED_MAX = { loaded: 3000, others: 200, remarks: 100, places: 2000 };
 const LOADED: readonly ItemRole[] = LOADED_ROLES;
 const DIGEST_CHARACTERS = 16;
 

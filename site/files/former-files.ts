@@ -3,7 +3,7 @@
  * is left out: other hosts use it too, and it may hang.
  */
 
-import { lstatSync, mkdirSync } from "node:fs";
+import { lstatSync, mkdirSync, rmSync } from "node:fs";
 import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
 import { compareText, findInnermost, isWithin } from "../../base/index.ts";
 import { listSharedMounts } from "../inventory/shared-mounts.ts";
@@ -63,7 +63,11 @@ export function copyFormer(folder: string, tops: readonly string[], mounts = lis
     ["cp", "-a", "--parents", "-t", folder],
     present.map((path) => path.slice(1)),
   );
-  if (failure !== "") throw new Error(failure);
+  if (failure !== "") {
+    // An incomplete copy is of no use, and may be what fills the disk.
+    rmSync(folder, { recursive: true, force: true });
+    throw new Error(failure.split("\n", 1).join());
+  }
   const copies: string[] = [];
   walk(folder, {
     place: placeOfName(folder),

@@ -16,7 +16,7 @@ export function readAcls(paths: readonly string[]): ReadonlyMap<string, Acls> {
   return parseAcls(program === undefined ? "" : runForAll([program, ...OPTIONS], paths).output);
 }
 
-export function parseAcls(text: string): ReadonlyMap<string, Acls> {
+function parseAcls(text: string): ReadonlyMap<string, Acls> {
   const blocks = text.split("\n\n").filter((block) => block.startsWith("# file: "));
   return new Map(
     blocks.map((block) => {
