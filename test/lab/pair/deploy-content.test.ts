@@ -105,6 +105,7 @@ suite("pair: content and certificates do not go backwards", function () {
   });
 
   test("a backup has the pages and the certificate of today", async () => {
+    await must(ip2, `rm ${WWW}/shop/film`);
     await must(ip2, `${release("r4")}; ${renew(120)}; lbctl config backup /tmp/backup`);
     const key = ip2.readFile("/etc/nginx/site.key");
     await must(ip2, `lbctl cluster stop; rm -r ${WWW}/app ${WWW}/shop /etc/nginx/site.*`);
