@@ -5,7 +5,7 @@ import type { OperationRecord } from "../../model/index.ts";
 import type { OwnershipEntry } from "../state/operations-part.ts";
 import { enterHolding } from "./ownership.ts";
 
-/** Enters results such as `probe 7` or `stop pending`, oldest first. A refresh erases the history. */
+/** Enters results such as `probe 7`, oldest first. A refresh erases the history. */
 function entryAfter(steps: readonly string[]): OwnershipEntry | undefined {
   let records: readonly OperationRecord[] = [];
   let record: readonly OwnershipEntry[] = [];
