@@ -272,6 +272,11 @@ export class RunningProbes implements ServiceProbes {
     // Each pause in the peer's traffic changes that list, and says nothing about the files.
     if (`${service.peerBodies}` === `${this.#service?.peerBodies}`) this.#filesDueAtMs = 0;
     this.#service = service;
+    // A new server of the same name must not be probed by the files of the old one.
+    const isWatched = ({ resource }: KnownServer) =>
+      service.servers.some((one) => one.resource === resource);
+    if (!this.#known.every(isWatched)) this.#forgetRecords();
+    this.#known = this.#known.filter(isWatched);
     this.#plan();
   }
 
