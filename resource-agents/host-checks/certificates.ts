@@ -69,6 +69,12 @@ export function describeCertificate({ names, validFromMs, validToMs }: Certifica
   return `${shown}${more}, valid from ${minute(validFromMs)} until ${minute(validToMs)} UTC`;
 }
 
+/** The files beside a certificate that HAProxy reads with it at a reload, if they exist. */
+export function listCompanions(path: string): readonly string[] {
+  const stems = new Set([path, path.replace(/\.crt$/, "")]);
+  return [...stems].flatMap((stem) => [".ocsp", ".sctl", ".issuer"].map((end) => stem + end));
+}
+
 /** Reads the certificates of a PEM file; cached until the file changes. */
 export function readCertificates(path: string): Read<CertificateFacts> {
   return remember(certificates, path, parseCertificates);

@@ -12,6 +12,7 @@ export {
   checkLoadedPairs,
   describeCertificate,
   explainRefusedPair,
+  listCompanions,
   parseCertificates,
   parseKey,
   readCertificates,

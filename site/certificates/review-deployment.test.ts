@@ -22,6 +22,13 @@ suite("a deployment of the configuration that brings", () => {
   for (const [rule, name, text, more, expected] of [
     ["a whole chain alone needs no reload", "a.pem", whole(), {}, [0, true]],
     ["a whole chain and an edit needs one", "a.pem", whole(), { "conf/main": "2" }, [0, false]],
+    [
+      "a new OCSP response with it is no edit",
+      "a.pem",
+      whole(),
+      { "conf/a.pem.ocsp": "2" },
+      [0, true],
+    ],
     ["no intermediate is stopped", "a.pem", pem + key, {}, [1, true]],
     ["one that is not valid yet is stopped", "a.pem", whole({ days: [1, 90] }), {}, [1, true]],
     ["an expired one without a chain too", "a.pem", expired.pem + expired.key, {}, [1, true]],

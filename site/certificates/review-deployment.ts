@@ -6,7 +6,7 @@ import {
   listChanges,
 } from "../../agent/core/deployment/index.ts";
 import { isValidAt } from "../../base/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { listCompanions, readText } from "../../resource-agents/host-checks/index.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import type { Files } from "../files/read-changes.ts";
@@ -36,7 +36,9 @@ export interface Reviewed {
 /** The changed files of certificates if nothing else changes, so that no reload may be needed. */
 export function listLoneCertificates(reviewed: Reviewed): readonly string[] {
   const { changed, certificates } = findChanged(reviewed);
-  const known = new Set(certificates.flatMap(namesOf));
+  const known = new Set(
+    [...certificates, ...certificates.flatMap(listCompanions)].flatMap(namesOf),
+  );
   return [...changed].every((path) => known.has(path)) ? certificates : [];
 }
 

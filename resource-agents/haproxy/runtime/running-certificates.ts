@@ -4,6 +4,7 @@ import { oneLine, type RuntimeItem } from "../../../base/index.ts";
 import {
   type CertificatePair,
   isTouched,
+  listCompanions,
   readText,
   splitCertificates,
   stampFile,
@@ -13,8 +14,6 @@ import { escapeWord } from "./pattern-lists.ts";
 import type { RunningHaproxy } from "./read-patterns.ts";
 
 const REFUSAL_CHARACTERS = 200;
-/** A reload reads these files beside a certificate, and the socket does not. */
-const COMPANIONS = [".ocsp", ".sctl", ".issuer"];
 /** An empty line would end the payload, so only the blocks of a file are sent. */
 const PEM_BLOCK = /^-----BEGIN [A-Z0-9 ]+-----$[^-]*^-----END [A-Z0-9 ]+-----$/gm;
 
@@ -75,8 +74,7 @@ export async function commitCertificates(
 
 async function commit(server: RunningHaproxy, pair: CertificatePair): Promise<string | null> {
   const { certificateFile: path } = pair;
-  const stems = [path, path.replace(/\.crt$/, "")];
-  const companion = stems.flatMap((one) => COMPANIONS.map((end) => one + end)).find(existsSync);
+  const companion = listCompanions(path).find(existsSync);
   if (companion !== undefined) return `only a reload reads ${companion}`;
   const text = filesOf(pair)
     .map(readText)
