@@ -14,6 +14,7 @@ import { loadCertificates } from "./load-certificates.ts";
 import type { LocalSite } from "./local-certificates.ts";
 import { installParcel, packRemoval } from "./parcels.ts";
 import { readRecord } from "./record.ts";
+import { openDeployed } from "./survey-certificates.ts";
 import { keepVersions, openVersions, packVersion, sweepVersions } from "./versions.ts";
 
 const DAY_MS = 86_400_000;
@@ -137,5 +138,10 @@ suite("a host that gets a certificate", () => {
       .map(({ certificate }) => certificate.fingerprint);
     const isKept = Object.values(deployed).some(({ fingerprint }) => kept.includes(fingerprint));
     assert.deepEqual([notices, isKept], [{}, true]);
+    const authorities = Object.keys(deployed)
+      .flatMap((id) => listBundles(pairPaths([{ certificateFile: id, keyFile: null }])))
+      .map(openDeployed(released, readRecord(released)))
+      .flatMap((one) => one?.authority ?? []);
+    assert.notDeepEqual(authorities, [], "the kept files tell where a chain has ended");
   });
 });

@@ -3,14 +3,16 @@ import type { CertificateChoice } from "../../base/index.ts";
 import { renewalFileOf } from "../../resource-agents/certbot/index.ts";
 import { explainRefusedPair, readText } from "../../resource-agents/host-checks/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
 import { type BundleState, isNew, type SettingsState } from "../plan/certificate-exchange.ts";
 import type { SharedLineages } from "../plan/deleted-lineages.ts";
+import type { NamedCertificate } from "../plan/fit-certificate.ts";
 import { type Bundle, type Digests, isLineage, nameTexts, readBundle } from "./bundles.ts";
 import { tryBundle } from "./handshake.ts";
 import { digestSettings, type LocalSite, listPaths } from "./local-certificates.ts";
 import { type CertificateRecord, readDuties, readRecord } from "./record.ts";
 import { listShared } from "./shared-lineages.ts";
-import { openRevisions } from "./versions.ts";
+import { openRevisions, openVersions } from "./versions.ts";
 
 /** `lineage`: the adoptable lineage that it is or comes from; "": none. */
 export type SurveyedBundle = BundleState & {
@@ -39,9 +41,7 @@ export async function surveyCertificates(
 ): Promise<CertificateSurvey> {
   const { store } = host;
   const [record, { owed, adopted }] = [readRecord(store), readDuties(store)];
-  const readInForce = openRevisions(store, "inForce");
-  const findBefore = (bundle: Bundle) =>
-    record.deployed[bundle.id] ?? nameTexts(bundle, readInForce(bundle.chain)[0] ?? {});
+  const findBefore = openDeployed(store, record);
   let testing: Promise<readonly string[]> | undefined;
   const test = () => (testing ??= Promise.all(site.servers.map(({ server }) => server.test())));
   const bundles: SurveyedBundle[] = [];
@@ -77,6 +77,21 @@ export async function surveyCertificates(
     sites: await listSites(site),
     lineages: listShared(store, site),
     first: chooseFirst(host, site),
+  };
+}
+
+/** Returns a function that finds the certificate that a bundle had at its last deployment. */
+export function openDeployed(store: RevisionStore, { deployed }: CertificateRecord) {
+  const readInForce = openRevisions(store, "inForce");
+  let listVersions: ReturnType<typeof openVersions> | undefined;
+  return (bundle: Bundle): NamedCertificate | null => {
+    const recorded = deployed[bundle.id];
+    if (recorded === undefined) return nameTexts(bundle, readInForce(bundle.chain)[0] ?? {});
+    if (recorded.authority !== undefined) return recorded;
+    // Release 0.5.0 has recorded no authority, but has kept the files.
+    listVersions ??= openVersions(store);
+    const kept = listVersions(bundle).map(({ certificate }) => certificate);
+    return kept.find(({ fingerprint }) => fingerprint === recorded.fingerprint) ?? recorded;
   };
 }
 

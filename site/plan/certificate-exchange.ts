@@ -91,7 +91,11 @@ export function decideBundle(
 /** The certificate that clients have got so far in the place of that of `source`. */
 export function findFormer(source: BundleState, target: BundleState | null) {
   const isOther = target?.problem === "" && target.digest !== source.digest;
-  return (isOther ? target.certificate : null) ?? source.before;
+  const theirs = isOther ? target.certificate : null;
+  // Release 0.5.0 does not say at which authority its chain ends.
+  const isKnownHere =
+    theirs?.authority === undefined && theirs?.fingerprint === source.before?.fingerprint;
+  return (isKnownHere ? null : theirs) ?? source.before;
 }
 
 function decideWay(
