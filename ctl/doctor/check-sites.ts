@@ -125,7 +125,10 @@ function askDeployer({ run }: Paths, request: DeployRequest): Promise<SiteCompar
   const answer = once(createInterface({ input: socket }), "line").then(([line]) => {
     const news: DeployNews = JSON.parse(line);
     if (news.kind === "compared") return news;
-    return news.kind === "stopped" ? renderCause(news.stop, request.resource) : silent;
+    if (news.kind !== "stopped") return silent;
+    // That release may deploy, and only lack this comparison.
+    if (news.stop.code === "peerOlder") return `${news.stop.node} runs an older release.`;
+    return renderCause(news.stop, request.resource);
   });
   return Promise.race([answer, once(socket, "close").then(() => silent)])
     .catch((error: unknown) => (codeOf(error) === "EACCES" ? "That needs root." : silent))
