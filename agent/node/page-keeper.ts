@@ -3,6 +3,7 @@
  * cause a warning. A pair without such a warning gets no request from here.
  */
 import { join } from "node:path";
+import { parseJson } from "../../base/index.ts";
 import { askDeployer } from "../../proto/ask-deployer.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import { type AgentState, compareNodes } from "../core/agent/index.ts";
@@ -36,8 +37,9 @@ export class PageKeeper {
   /** Call it in each inspection of a server: it also starts the comparison that is due. */
   listPages(resource: string): readonly DifferingPage[] {
     const text = readText(join(this.#ports.stateFolder, REVISIONS_FOLDER, DIFFERING_PAGES));
-    const records: PageRecords | null = text === "" ? null : JSON.parse(text);
-    const pages = records?.servers[resource]?.pages ?? [];
+    // The next comparison makes a damaged record again.
+    const records: Partial<PageRecords> = text === "" ? {} : Object(parseJson(text));
+    const pages = records.servers?.[resource]?.pages ?? [];
     if (pages.length > 0 && this.#isWarned(resource)) this.#compareIfDue(resource);
     else this.#turns.delete(resource);
     return pages.map(({ found }) => found);

@@ -4,7 +4,7 @@
  * missed. On a host without such duties it costs two `stat` calls in each inspection.
  */
 import { join } from "node:path";
-import { messageOf } from "../../base/index.ts";
+import { isObject, messageOf, parseJson, shellWord } from "../../base/index.ts";
 import { askDeployer } from "../../proto/ask-deployer.ts";
 import {
   checkRenewals,
@@ -55,6 +55,8 @@ export class RenewalKeeper {
     stamp: null,
     duties: NO_DUTIES,
   };
+  /** The problem with the file of the duties, if it has one. No renewal is paused then. */
+  #damage: readonly RenewalProblem[] = [];
   #seen: Pick<AgentState, "localHistory" | "ring"> | undefined;
   #timer: NodeJS.Timeout | undefined;
   #pausing: Promise<void> = Promise.resolve();
@@ -90,6 +92,7 @@ export class RenewalKeeper {
     const { adopted, troubles } = this.#stored.duties;
     const { pause, exchange } = this.#failures;
     const broken = [
+      ...this.#damage,
       ...(await findProblems(
         adopted,
         servers.map(({ name }) => name),
@@ -130,6 +133,7 @@ export class RenewalKeeper {
       return stamp === known ? [] : `${path} ${stamp}`;
     });
     this.#pause(changed);
+    if (this.#damage.length > 0) return;
     const servers = this.#describeServers();
     const isCalm = servers.length > 0 && servers.every((one) => one.isSettled && !one.isBusy);
     if (this.#isExchanging || !isCalm || isCertbotRunning()) return;
@@ -183,12 +187,15 @@ export class RenewalKeeper {
     const path = join(this.#ports.stateFolder, REVISIONS_FOLDER, CERTIFICATE_DUTIES);
     const stamp = stampFile(path);
     if (stamp !== this.#stored.stamp) {
-      this.#stored = { stamp, duties: stamp === null ? NO_DUTIES : JSON.parse(readText(path)) };
+      const read = stamp === null ? {} : parseJson(readText(path));
+      this.#stored = { stamp, duties: { ...NO_DUTIES, ...Object(read) } };
+      const fix = `rm ${shellWord(path)} && lbctl certificate deploy`;
+      this.#damage = isObject(read) ? [] : [{ text: `${path} is damaged`, fix }];
       this.#failures.exchange = "";
     }
     const { adopted, owed, isUnfinished, troubles } = this.#stored.duties;
     const count = adopted.length + troubles.length + Object.keys(owed).length;
-    return isAdopting() || isUnfinished || count > 0;
+    return isAdopting() || isUnfinished || count + this.#damage.length > 0;
   }
 
   #listPaused(): readonly string[] {
