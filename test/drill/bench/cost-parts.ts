@@ -26,6 +26,7 @@ import { CHANGE_FILE, FILL_ROOT, MAKE_SITES, ROOT, SITE_COUNT } from "./large-si
 const LIMIT_MS = 120_000;
 /** Time between two moves or crashes, for the announcements and inspections after the first. */
 const REST_MS = 8000;
+const STATUS_CALLS = 40;
 const CONNECTIONS = 20_000;
 const QUIET = { printer: { ...makePrinter("text"), say: () => {} }, timeoutMs: 5 * LIMIT_MS };
 /** Room for the idle connections, and the access log that a real site has. */
@@ -104,6 +105,11 @@ async function waitFor(what: string, holds: () => Promise<boolean>): Promise<voi
 async function idle(bench: Bench): Promise<void> {
   await build(bench.lab, []);
   await noteCost(bench);
+  for (let call = 0; call < STATUS_CALLS; call++) {
+    const beganAt = monotonicMs();
+    await must(bench.lab.hosts[0], "lbctl status");
+    bench.note("lbctl status, ms", monotonicMs() - beganAt);
+  }
 }
 
 async function connections(bench: Bench): Promise<void> {
