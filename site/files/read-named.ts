@@ -16,7 +16,9 @@ export async function withNamedFile<Result>(
   const file = await open(path, O_PATH);
   try {
     const handle = `/proc/self/fd/${file.fd}`;
-    const [stat, place] = [await file.stat(), await readlink(handle)];
+    const [name, stat] = [await readlink(handle), await file.stat()];
+    // The kernel marks the name of a file that has just been replaced.
+    const place = stat.nlink === 0 ? name.replace(/ \(deleted\)$/, "") : name;
     const isAllowed =
       place === path ||
       place === openResolver()(path).real ||
