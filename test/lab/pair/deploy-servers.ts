@@ -218,7 +218,7 @@ export function testHaproxy(siteOf: () => Site, change: Change): void {
       JSON.stringify(findings),
     );
     await copy();
-    assert.equal((await change(0, DEPLOY)).match(/: reloaded/g)?.length, 2);
+    assert.equal((await change(0, DEPLOY)).match(/: has loaded the certificate/g)?.length, 2);
     assert.match(await must(first, DEPLOY), /^Nothing to deploy/);
   });
 }
