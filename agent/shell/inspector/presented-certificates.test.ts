@@ -30,7 +30,8 @@ suite("the certificates that a server presents", () => {
           facts: [{ kind: "certificate", name: folder.at("filed.pem"), value: "1" }],
           listeners: [{ host: "*", port, speaks: "https", pages }],
         });
-      assert.equal(Object.keys(await find()).length, 4);
+      const early = Object.values(await find());
+      assert.deepEqual([count, early.includes("")], [4, false], "the result changes only once");
       await find();
       const { "0.test": unfiled = "", ...rest } = await find();
       assert.deepEqual(Object.values(rest), ["", "", "", "", ""]);

@@ -56,8 +56,13 @@ export class PresentedNames {
       answers.set(site, { atMs: nowMs, value: served ? describeUnfiled(served, own) : null });
       if (served === undefined) break; // A server that hangs would hold up the inspection.
     }
+    // An inspection that has changed is sent and compared as a whole. So the names that have the
+    // certificate of their file are reported together, once each name has had its turn.
+    const isWhole = answers.size >= places.size;
     return Object.fromEntries(
-      [...answers].flatMap(([site, { value }]) => (value === null ? [] : [[site, value]])),
+      [...answers].flatMap(([site, { value }]) =>
+        value === null || (value === "" && !isWhole) ? [] : [[site, value]],
+      ),
     );
   }
 
