@@ -78,7 +78,7 @@ export function renderSites({ findings, untried }: CheckedSites): readonly strin
 
 /**
  * Has the pages that the hosts produce themselves compared; the status then has the result.
- * Returns one line for each server for which that has failed.
+ * Returns one line for each server for which that has failed, and the URLs that differ.
  */
 export async function compareOwnPages(paths: Paths, { resources }: ClusterStatus) {
   // HAProxy produces no pages.
@@ -86,12 +86,14 @@ export async function compareOwnPages(paths: Paths, { resources }: ClusterStatus
     ({ agent, nodes }) =>
       nodes.length > 1 && agent.startsWith("ocf:") && findServer(agent)?.hasBackendOrders === false,
   );
-  const lines: string[] = [];
+  const untried: string[] = [];
+  const urls: string[] = [];
   for (const { id } of servers) {
     const result = await askDeployer(paths, compareRequest(id, "ownPages"));
-    if (typeof result === "string") lines.push(`The pages of ${id} were not compared. ${result}`);
+    if (typeof result === "string") untried.push(`The pages of ${id} were not compared. ${result}`);
+    else urls.push(...result.pages.map(({ url }) => url));
   }
-  return lines;
+  return { untried, urls };
 }
 
 function explainUnasked({ unasked }: SiteComparison): string {

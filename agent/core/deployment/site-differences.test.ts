@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { findPageDifference } from "./site-differences.ts";
+import { findPageDifference, isProxied } from "./site-differences.ts";
 
 /** Answers as `STATUS/CERTIFICATE/BODY`, or an outcome without an answer. */
 const answersOf = (line: string) =>
@@ -28,4 +28,11 @@ suite("the same page on two sides", () => {
       assert.equal(findPageDifference(answersOf(first), answersOf(second))?.what, expected);
     });
   }
+});
+
+test("a name that a port does not serve reaches that port's sites, which may be proxied", () => {
+  const pages = [{ site: "news.test", path: "/", isPassed: true }];
+  const served = Object({ listeners: [{ port: 8443, pages }] });
+  const page = { host: "*", port: 8443, speaks: "https", site: "blog.test", path: "/" } as const;
+  assert.equal(isProxied(served, page), true);
 });

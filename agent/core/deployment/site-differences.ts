@@ -75,8 +75,8 @@ export function findPageDifference(
 export function isProxied({ listeners }: ServedParts, page: ProbedPage): boolean {
   const all = listeners.flatMap(({ port, pages }) => (port === page.port ? pages : []));
   const named = all.filter(({ site }) => site === page.site);
-  // A request without a name may reach any of the sites.
-  const reached = named.length > 0 || page.site !== "" ? named : all;
+  // A request without a name, with an alias or with the name of another port may reach any site.
+  const reached = named.length > 0 ? named : all;
   const passing = reached.filter(
     ({ path, group, isPassed = group !== undefined }) => isPassed && page.path.startsWith(path),
   );

@@ -231,7 +231,7 @@ export async function inspectNodes(agent: AgentClient, terminal: Terminal): Prom
 /** The same, and both servers are asked for the pages that they produce themselves. */
 export async function inspectWithPages(call: Call, agent: AgentClient): Promise<boolean> {
   const { compareOwnPages } = await import("../../doctor/check-sites.ts");
-  const [isInspected, untried] = await Promise.all([
+  const [isInspected, { untried }] = await Promise.all([
     inspectNodes(agent, call.terminal),
     compareOwnPages(call.paths, await agent.getStatus()),
   ]);

@@ -323,9 +323,10 @@ function isCovered(plan: ShownPlan, agreed: ShownPlan): boolean {
 async function warnOfPages(call: Call, { kind }: DeployNews): Promise<void> {
   if ((kind !== "done" && kind !== "same") || call.isPlanned()) return;
   const { compareOwnPages } = await import("../../doctor/check-sites.ts");
-  const untried = await compareOwnPages(call.paths, await call.getStatus());
-  for (const line of [...untried, ...listPageWarnings(await call.getStatus())])
-    call.terminal.err(line);
+  const { untried, urls } = await compareOwnPages(call.paths, await call.getStatus());
+  // On a busy host the status may still have pages that differed before the deployment.
+  const warnings = urls.length === 0 ? [] : listPageWarnings(await call.getStatus());
+  for (const line of [...untried, ...warnings]) call.terminal.err(line);
 }
 
 function showSame(call: Call, news: DeployNews & { kind: "same" }, id: string): void {
