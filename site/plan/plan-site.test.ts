@@ -162,6 +162,7 @@ suite("the plan of a deployment", () => {
     const given = { ...sides, history: ["www/a=1", "www/a=2"] };
     const { unmet, unread } = plan(given).content;
     assert.deepEqual([unmet, unread], [[], ["/www"]]);
+    assert.deepEqual(plan({ ...given, here: "www/a=2 etc/a=1" }).content.unread, []);
     assert.deepEqual(plan({ ...given, revision: 0 }).content.unmet, ["/www"]);
   });
 

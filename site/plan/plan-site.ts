@@ -123,10 +123,14 @@ export function planSite(surveyed: PairSurvey, common: Files, request: SiteReque
     sinceRevision.length > 0 &&
     !isPublication;
   const isProtected = request.protectsEdits && request.overwrites !== true;
+  const changes = onHost?.changes ?? (areBothEdited ? sinceRevision : []);
+  // A root that is too large must not be in the way of a change of the configuration.
+  const isAboutContent = changes.length === 0 || request.overwritesContent === true;
   return {
-    ...{ files, gone, content, areBothEdited },
+    ...{ files, gone, areBothEdited },
+    content: { ...content, unread: isAboutContent ? content.unread : [] },
     /** The changes of the configuration, and the files that they start from. */
-    changes: onHost?.changes ?? (areBothEdited ? sinceRevision : []),
+    changes,
     base: onHost?.files ?? (areBothEdited ? inForce : next),
     later: [...later].filter((path) => !isByProduct(path)),
     edits: (areBothEdited ? [] : restored ? [here, there] : [there]).map((one) => ({

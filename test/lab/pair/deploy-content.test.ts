@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { type Host, VIRTUAL_IP } from "../index.ts";
 import { DEPLOY } from "./deploy-site.ts";
-import { must, openPair, type Pair, refused, run } from "./pair.ts";
+import { must, openPair, type Pair, refused } from "./pair.ts";
 
 const ROLLBACK = "lbctl resource rollback webserver --yes";
 const MAIN = "/etc/nginx/nginx.conf";
@@ -89,11 +89,13 @@ suite("pair: content and certificates do not go backwards", function () {
     await refused(ip1, slip, { status: 1, says: ["503"] });
     assert.deepEqual(await get(":81/"), ["r3", "r1"]);
     const film = `truncate -s 80M ${WWW}/shop/film`;
-    const { status, stdout } = await run(ip1, `${film}; sed -i s/503/200/ ${MAIN}; ${DEPLOY}`);
-    assert.match(stdout, /rsync .*\/var\/www\/shop/);
-    assert.deepEqual([status, await get(":81/")], [1, ["r3", "r3"]]);
-    // A root that is too large fails no later deployment, once both hosts have it.
+    const said = await must(ip1, `${film}; sed -i s/503/200/ ${MAIN}; ${DEPLOY}`);
+    assert.match(said, /rsync .*\/var\/www\/shop/);
+    assert.deepEqual(await get(":81/"), ["r3", "r3"]);
+    // With nothing else to deploy, the command is about that root.
+    await refused(ip1, DEPLOY, { status: 1, says: [`${WWW}/shop`] });
     await must(ip2, film);
+    await must(ip1, DEPLOY);
   });
 
   test("a new root is included with the deployment that needs it", async () => {
