@@ -688,9 +688,16 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "offer-while-witness-is-down",
   },
   {
+    name: "a standby is never fenced for a server that no host runs",
+    file: "agent/takeover/peer-lost.ts",
+    right: "...listAddressIds(state.cib), ...servers]",
+    wrong: "...listAddressIds(state.cib)]",
+    scenario: "server-stranded-with-fencing",
+  },
+  {
     name: "a standby is never fenced for an address that no host has",
     file: "agent/queries/fencing-due.ts",
-    right: "state.isAddressStranded &&",
+    right: "state.isServiceStranded &&",
     wrong: "false &&",
     scenario: "move-target-lost-with-fencing",
   },

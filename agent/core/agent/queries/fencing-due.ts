@@ -129,7 +129,7 @@ function isOnlyResetAwaited(state: AgentState): boolean {
  * With fencing, a peer that holds none is probed by its host addresses. While these answer, the
  * peer can reach this node's addresses too, and will not fence it. A node without an answer from
  * its witness cannot wait for that: it has to let go unless it fences. Nor can clients whose
- * address no host has.
+ * address or server no host has.
  */
 export function listEvidence(state: AgentState, now: Instant): readonly ProbeTarget[] {
   if (isOnlyResetAwaited(state))
@@ -139,7 +139,7 @@ export function listEvidence(state: AgentState, now: Instant): readonly ProbeTar
 
 function mayFencingWait(state: AgentState, now: Instant): boolean {
   const lacksWitness = (witnessInForce(state)?.trouble ?? null) !== null;
-  const isUrgent = lacksWitness || (state.isAddressStranded && !hasPeer(state));
+  const isUrgent = lacksWitness || (state.isServiceStranded && !hasPeer(state));
   return awaitsFencing(state, now) && !isUrgent && !isServing(state, "peer");
 }
 

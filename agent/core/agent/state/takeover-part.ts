@@ -34,8 +34,8 @@ export interface TakeoverPart {
    * True when something would run here without the peer; computed when its addresses fell silent.
    */
   readonly wouldTakeOver: boolean;
-  /** No host has an address that would start here once the lost peer is fenced. */
-  readonly isAddressStranded: boolean;
+  /** No host has an address, or a server, that would start here once the lost peer is fenced. */
+  readonly isServiceStranded: boolean;
   /**
    * Resources that were here when the last ring of two ended: the peer starts none of them while it
    * is held.
@@ -154,7 +154,7 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     pingedAtEpoch: null,
     toldGrant: null,
     wouldTakeOver: false,
-    isAddressStranded: false,
+    isServiceStranded: false,
     ownAtLoss: NOTHING_OWN,
     peerMark: stored,
     markOnDisk: { wanted: stored, sure: stored, openWrites: 0, retryAt: null },

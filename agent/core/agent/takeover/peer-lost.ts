@@ -7,7 +7,7 @@
  * The end of the file steps through all that beforehand, for the profile `instant`.
  */
 
-import type { Instant } from "../../../../base/index.ts";
+import { findServer, type Instant } from "../../../../base/index.ts";
 import {
   decidePresence,
   isClaiming,
@@ -140,7 +140,7 @@ export function takeoverAfterRing(
   }
   // An operator's word that the peer is off does not outlast a ring with that peer.
   const own: Partial<TakeoverPart> = hasPeer(state)
-    ? { ...noteOwn(state, now), wasUnblocked: false, isAddressStranded: false }
+    ? { ...noteOwn(state, now), wasUnblocked: false, isServiceStranded: false }
     : {};
   if (change.reason === "started") return { peerMark: markAtStart(state), ...own };
   const graceMs = isFencingBacked(state) ? FENCING_FIRST_MS : 0;
@@ -357,8 +357,8 @@ export function acceptProbe(
   // An answer is a sign of life: the wait for that host's watchdog starts again.
   const isThere = arbitration.answers.length > 0 && !hasPeer(state);
   const signed = isThere ? notePeerSign(state, now) : state;
-  const isAddressStranded = hasStrandedAddress(state, now);
-  const noted = { ...signed, arbitration, wouldTakeOver, isAddressStranded };
+  const isServiceStranded = hasStrandedService(state, now);
+  const noted = { ...signed, arbitration, wouldTakeOver, isServiceStranded };
   const isGone = isSilentEarly(arbitration, now) && hasPeerAddress(state);
   if (isGone && !isForbidden(findVeto(noted, now))) {
     return perform(noted, { kind: "peerSilent" });
@@ -371,11 +371,14 @@ export function acceptProbe(
   return perform(noted, log("warning", "peerHeld", fields));
 }
 
-/** A peer can be lost in the middle of a move, between the stop of an address and its start. */
-function hasStrandedAddress(state: AgentState, now: Instant): boolean {
+/** A peer can be lost in the middle of a move, before the address or its server has started. */
+function hasStrandedService(state: AgentState, now: Instant): boolean {
   if (hasPeer(state) || !awaitsFencing(state, now) || isServing(state, "peer")) return false;
   const own = [...state.ownAtLoss.started, ...listUnreleasedIds(state, "local")];
-  const missing = listAddressIds(state.cib).filter((id) => !own.includes(id));
+  const servers = listPrimitives(state.cib)
+    .filter(({ id, agent }) => findServer(agent.type) !== null && cloneOf(state.cib, id) === null)
+    .map(({ id }) => id);
+  const missing = [...listAddressIds(state.cib), ...servers].filter((id) => !own.includes(id));
   if (missing.length === 0) return false;
   const placements = placeWithoutPeer(state, now);
   return missing.some((id) => placements[id] === state.identity.local.name);
