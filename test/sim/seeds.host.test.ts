@@ -72,6 +72,14 @@ suite("seeds", () => {
     }).timeout(BUSY_MAX_MS);
   }
 
+  for (const [seed, what] of [
+    [73100277, "a host resumes just after a device has lied about it"],
+    [73100463, "a host starts alone in maintenance mode"],
+  ] as const) {
+    test(`seed ${seed} keeps every rule: ${what}`, () =>
+      keepsRules({ seed, tokenTimeoutMs: null, focus: null })).timeout(BUSY_MAX_MS);
+  }
+
   // A change of the core can move a scenario past its moment, and then it passes whatever happens.
   for (const defect of DEFECTS.filter(({ scenario }) => scenario !== undefined)) {
     test(`scenario ${defect.scenario} fails if ${defect.name}`, async () => {

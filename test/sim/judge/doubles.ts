@@ -324,9 +324,10 @@ export class Doubles {
     // A host that was said to be off while it stood still carries out what it had begun.
     const addsMs = this.#addingMs(host);
     const isWaking = this.#now - host.resumedAtMs <= Math.max(WAKING_MS, addsMs);
-    // The other host began after this one had asked for the address.
+    // The other host began, or resumed, after this one had asked for the address.
     const isFresh = this.#now - (this.#activeAtMs.get(resource) ?? 0) <= addsMs;
-    const isUnasked = isOutOfReach || isWaking || isFresh;
+    const hasResumed = this.#now - other.resumedAtMs <= addsMs;
+    const isUnasked = isOutOfReach || isWaking || isFresh || hasResumed;
     if (isAlone && isUnasked && this.#isSaidOff(resource)) return "said to be off";
     // A witness behind a device decides when that fails, with the limits of a witness.
     if (fenceDevice.isInForce && witness === null) return null;

@@ -2,11 +2,12 @@
 // simulated world, and nothing from the state of an agent.
 
 import { isSuccess } from "../../../agent/core/execution/index.ts";
-import type {
-  Cib,
-  OperationOutcome,
-  OperationRequest,
-  ResourceId,
+import {
+  type Cib,
+  listAddresses,
+  type OperationOutcome,
+  type OperationRequest,
+  type ResourceId,
 } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
@@ -35,12 +36,16 @@ export class HostRecord {
   stopOrderedAtMs = NEVER;
   /** The resources whose stop has failed here, until they start here again. */
   readonly stopFailedAtMs = new Map<ResourceId, number>();
-  /** What the peer had in maintenance mode when the agents were last in contact. */
+  /**
+   * What the peer had in maintenance mode when the agents were last in contact, and the addresses
+   * that an agent has missed since, when it started in that mode.
+   */
   leftOnPeer: readonly ResourceId[] = [];
   readonly #sim: Simulation;
   readonly #side: Side;
   #unwritten: { cib: Cib | null; over: Cib | null; agent: Host["agent"] } | null = null;
   #receiver: Host["agent"] = null;
+  #sampledAgent: Host["agent"] = null;
   /** The agents were not in contact. */
   #aloneAtMs = NEVER;
   /** It had had its agent, its peer and the witness for long enough to give `sole` back. */
@@ -111,9 +116,16 @@ export class HostRecord {
 
   #sampleLeftOnPeer(): void {
     const { hosts, meetings } = this.#sim;
-    if (!meetings.isOver) return;
+    const { agent, active } = this.host;
     const isUnmanaged = this.cib?.properties["maintenance-mode"] === "true";
-    this.leftOnPeer = isUnmanaged ? [...hosts[otherSide(this.#side)].active.keys()] : [];
+    if (meetings.isOver) {
+      this.leftOnPeer = isUnmanaged ? [...hosts[otherSide(this.#side)].active.keys()] : [];
+    } else if (isUnmanaged && agent !== null && agent !== this.#sampledAgent) {
+      const addresses = (this.cib ? listAddresses(this.cib) : new Map()).keys();
+      const missing = [...addresses].filter((id) => !active.has(id));
+      this.leftOnPeer = [...new Set([...this.leftOnPeer, ...missing])];
+    }
+    this.#sampledAgent = agent;
   }
 
   #sampleUnwritten(): void {
