@@ -1,7 +1,8 @@
 // Every short sequence of commands and faults around a partition, on pairs that have etcd.
 //
 // No step lies: there is no `quorum unblock`, `refresh ID`, false fencing, restored backup, stopped
-// clock or promise timeout. So the only rule needs no excuses: the address never has two owners.
+// clock or promise timeout. So the address never has two owners for longer than a removal or a
+// handover takes.
 
 import { messageOf } from "../../base/index.ts";
 import { begin, perform } from "./scenario-script.ts";
@@ -35,6 +36,8 @@ const UNMANAGING = [
   setting("attribute maintenance of a", "true", "false"),
 ];
 const MOVE = "ask a: move ip to b";
+const IP_HANGS = "the ip command hangs on a";
+const PAUSE = "freeze processes of a for 9 s";
 const LOSES_WITNESS = { ...step("cut witness from a"), subject: "witness of a" };
 
 /** States in which the cut may find the pair. Their order is fixed: disks and the witness first. */
@@ -78,8 +81,8 @@ const ON_OWNER: readonly Step[] = [
   askA("restart ip on a"),
   { ...step("restart agent of a"), needs: "a" },
   step("kill heartbeat of a"),
-  step("the ip command hangs on a"),
-  step("freeze processes of a for 9 s"),
+  step(IP_HANGS),
+  step(PAUSE),
   step("crash a", "boot a"),
   ending("a", "hang agent of a"),
   ending("a", "agent of a cannot start", "kill agent of a"),
@@ -143,8 +146,10 @@ const GAP_MS = 1500;
 const SET_UP_MS = 2500;
 /** A renewal may put back a deleted address for 0.1 s. */
 const OVERLAP_MAX_MS = 150;
-/** A handover gives both hosts the address on purpose: see docs/reference/failures.md. */
+/** A handover gives both hosts the address on purpose. */
 const HANDOVER_MAX_MS = 2500;
+/** A hung `ip` may carry out an old line after a pause, which the guard then undoes. */
+const REMOVAL_MAX_MS = 500;
 
 /** Which sequences a search has. */
 export interface CutScope {
@@ -264,7 +269,7 @@ function findSecondOwner([cluster = "", ...commands]: readonly string[], decides
   const [a, b] = sim.hosts;
   let singleAtMs = 0;
   let isDouble = false;
-  const overlapMaxMs = commands.includes(MOVE) ? HANDOVER_MAX_MS : OVERLAP_MAX_MS;
+  const overlapMaxMs = findOverlapMaxMs(commands);
   replaceJudges(sim, () => {
     if (!isDouble) singleAtMs = sim.timeline.nowMs;
     if (sim.timeline.nowMs - singleAtMs > overlapMaxMs) throw new Error("two owners");
@@ -281,6 +286,12 @@ function findSecondOwner([cluster = "", ...commands]: readonly string[], decides
   } catch (error) {
     return `${messageOf(error).split("\n", 1).join()}, at ${sim.timeline.nowMs} ms`;
   }
+}
+
+/** The limits of docs/reference/failures.md that apply although no step lies. */
+function findOverlapMaxMs(commands: readonly string[]): number {
+  if (commands.includes(MOVE)) return HANDOVER_MAX_MS;
+  return commands.includes(IP_HANGS) && commands.includes(PAUSE) ? REMOVAL_MAX_MS : OVERLAP_MAX_MS;
 }
 
 /** The judges of seeds have excuses. */
