@@ -43,6 +43,7 @@ export VAGRANT_HOME=$work/home VAGRANT_DOTFILE_PATH=$work/hosts VAGRANT_DEFAULT_
 export LB_BOX=lb-test-debian LB_MEMORY=768
 daemons=()
 hosts_are_up=no
+forwarding=$(cat /proc/sys/net/ipv4/ip_forward)
 
 virsh() { command virsh --quiet --connect qemu:///system "$@"; }
 
@@ -58,6 +59,8 @@ cleanup() {
   for daemon in ${daemons[@]+"${daemons[@]}"}; do
     kill "$(cat "$work/$daemon.pid")" 2>/dev/null || true
   done
+  # libvirtd turns it on, and each network namespace that is made later would inherit that.
+  if [ "${#daemons[@]}" -gt 0 ]; then echo "$forwarding" >/proc/sys/net/ipv4/ip_forward; fi
   rm -rf "$work"
 }
 trap cleanup EXIT
