@@ -42,7 +42,9 @@ export async function mustShow(host: DrillHost, line: string, how: Showing): Pro
   const result = await runShown(host, line, how);
   if (result.status === 0) return result.stdout;
   const end = result.timedOut ? "timed out" : `exit status ${result.status ?? result.signal}`;
-  throw new DrillError(`${host.name}: ${line}: ${end}`);
+  // A benchmark prints nothing on the way, so the command's last line is the only trace of why.
+  const said = result.stderr.trim().split("\n").at(-1);
+  throw new DrillError(`${host.name}: ${line}: ${end}${said ? `: ${said}` : ""}`);
 }
 
 /** What a cluster is built on, and how. */
