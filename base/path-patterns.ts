@@ -1,4 +1,5 @@
 /** Paths, and the patterns of `drift-ignore` and `deploy_exclude`. */
+import { rememberByText } from "./remember.ts";
 
 /** The kinds that may precede a path in a pattern, as in `file:/etc/motd`. */
 const PATH_KINDS = ["file", "link", "certificate", "key", "folder"];
@@ -8,24 +9,39 @@ export function isWithin(path: string, folder: string): boolean {
   return path === folder || path.startsWith(`${folder}/`);
 }
 
+/** The folders above a path, outermost first, without `/`. */
+export function listParents(path: string): readonly string[] {
+  const parent = path.slice(0, Math.max(0, path.lastIndexOf("/", path.length - 2)));
+  return parent === "" ? [] : [...listParents(parent), parent];
+}
+
 /** True when the pattern matches the path or a folder above it. */
 export function coversPath(pattern: string, path: string): boolean {
+  return openCoverTest(pattern)(path);
+}
+
+/** Each pattern meets every path of a site, so it is taken apart once. */
+const openCoverTest = rememberByText((pattern): ((path: string) => boolean) => {
   const kind = PATH_KINDS.find((one) => pattern.startsWith(`${one}:`));
   const bare = kind === undefined ? pattern : pattern.slice(kind.length + 1);
-  if (!bare.includes("*")) return isWithin(path, bare);
-  return fitsPattern(bare, path) || fitsPattern(`${bare}/*`, path);
-}
+  if (!bare.includes("*")) return (path) => isWithin(path, bare);
+  const [itself, below] = [bare.split("*"), `${bare}/*`.split("*")];
+  return (path) => fitsParts(itself, path) || fitsParts(below, path);
+});
 
 /** `*` stands for any characters. A regular expression with many stars could stall the agent. */
 export function fitsPattern(pattern: string, text: string): boolean {
-  const [head = "", ...rest] = pattern.split("*");
-  if (rest.length === 0) return text === pattern;
-  const tail = rest.pop() ?? "";
+  return pattern.includes("*") ? fitsParts(pattern.split("*"), text) : text === pattern;
+}
+
+/** `parts` are the two or more texts around the stars of a pattern. */
+function fitsParts(parts: readonly string[], text: string): boolean {
+  const [head, tail] = [parts[0] ?? "", parts.at(-1) ?? ""];
   if (!text.startsWith(head) || text.length < head.length + tail.length) return false;
   if (!text.endsWith(tail)) return false;
   const middle = text.slice(head.length, text.length - tail.length);
   let at = 0;
-  for (const part of rest) {
+  for (const part of parts.slice(1, -1)) {
     const found = middle.indexOf(part, at);
     if (found < 0) return false;
     at = found + part.length;

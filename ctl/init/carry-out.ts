@@ -14,7 +14,8 @@ import { explainFailing } from "./look-at-servers.ts";
 import type { InitStep, Note, ServerState } from "./plan-steps.ts";
 
 const COLUMNS_MAX = 100;
-const POLL_MS = 100;
+/** A long wait asks less often, because the status of a large site costs the agent time. */
+const [POLL_MS, POLL_MAX_MS, POLL_SHARE] = [100, 1000, 0.03];
 /** Longest wait for a server that was reloaded, and for what the cluster does by itself. */
 const RELOAD_MAX_MS = 20_000;
 export const WAIT_MAX_MS = 120_000;
@@ -106,10 +107,11 @@ async function perform(session: Session, { run, awaits }: InitStep): Promise<voi
 
 /** False if the condition has not held within the time. */
 export async function until(holds: () => boolean | Promise<boolean>, limitMs: number) {
-  const endsAtMs = performance.now() + limitMs;
+  const beganAtMs = performance.now();
   while (!(await holds())) {
-    if (performance.now() > endsAtMs) return false;
-    await sleep(POLL_MS);
+    const waitedMs = performance.now() - beganAtMs;
+    if (waitedMs > limitMs) return false;
+    await sleep(Math.min(POLL_MAX_MS, Math.max(POLL_MS, waitedMs * POLL_SHARE)));
   }
   return true;
 }

@@ -5,11 +5,10 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { NOT_OF_A_SERVER, renderRsync } from "../../base/index.ts";
+import { listParents, NOT_OF_A_SERVER, renderRsync } from "../../base/index.ts";
 import { findEdited, findPackages } from "../../resource-agents/find-packages.ts";
 import {
   listFolder,
-  listParents,
   openOwnerNames,
   readAccounts,
   readHostsLines,

@@ -1,4 +1,5 @@
 /** The part of a backup that makes an empty host a node again, as `join` does with the secret. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
@@ -11,7 +12,8 @@ import {
   TEXT,
   type ValueOf,
 } from "../../agent/core/model/index.ts";
-import { listParents, readText, statOf } from "../../resource-agents/host-checks/index.ts";
+import { listParents } from "../../base/index.ts";
+import { readText, statOf } from "../../resource-agents/host-checks/index.ts";
 import type { Call } from "../commands/call.ts";
 import { CtlError, orError } from "../ctl-error.ts";
 import { readHost, replaceFile } from "../host/cluster-texts.ts";

@@ -1,6 +1,7 @@
 /** Which users can reach a file, by its own mode and those of the folders above it. */
+
 import { readFileSync, realpathSync, type Stats } from "node:fs";
-import { dirname } from "node:path";
+import { listParents } from "../../base/index.ts";
 import { statOf } from "./read-files.ts";
 
 const [READ, SEARCH] = [0o4, 0o1];
@@ -16,12 +17,6 @@ export function readAccounts(file: string): ReadonlyMap<number, string> {
 export function openOwnerNames(): (stat: Pick<Stats, "uid" | "gid">) => string {
   const [users, groups] = [readAccounts("/etc/passwd"), readAccounts("/etc/group")];
   return ({ uid, gid }) => `${users.get(uid) ?? uid}:${groups.get(gid) ?? gid}`;
-}
-
-/** The folders above a full path, outermost first, without `/`. */
-export function listParents(path: string): readonly string[] {
-  const parent = dirname(path);
-  return parent === dirname(parent) ? [] : [...listParents(parent), parent];
 }
 
 /**

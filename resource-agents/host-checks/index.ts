@@ -19,7 +19,7 @@ export {
   readKey,
   splitCertificates,
 } from "./certificates.ts";
-export { describeReaders, listParents, openOwnerNames, readAccounts } from "./file-access.ts";
+export { describeReaders, openOwnerNames, readAccounts } from "./file-access.ts";
 export { findFixedMac, quietFixedMac } from "./fixed-mac.ts";
 export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
 export {

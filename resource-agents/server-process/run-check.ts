@@ -6,10 +6,12 @@
  * In a private mount namespace, each affected folder is covered by a tmpfs with links to the real
  * entries. New files end with the test. An overlay would copy each log that is opened for writing.
  */
+
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { listParents } from "../../base/index.ts";
 import type { CommandResult, ResourceAgentContext, RunOptions } from "../contract.ts";
-import { listParents, readLink } from "../host-checks/index.ts";
+import { readLink } from "../host-checks/index.ts";
 import { makeFolder, realPath } from "./processes/find-processes.ts";
 
 /** The kernel's limit on a chain of symbolic links. */

@@ -9,6 +9,7 @@ import { dirname, parse, resolve } from "node:path";
 import type { FileScope } from "../../agent/core/deployment/index.ts";
 import { byPath, type FileEntry, sortEntries } from "../../agent/core/deployment/index.ts";
 import type { CertificateChoice, DatedCertificate } from "../../base/index.ts";
+import { listParents } from "../../base/index.ts";
 import { parseCertificates } from "../../resource-agents/host-checks/index.ts";
 import { type Files, readText } from "../files/read-changes.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
@@ -16,7 +17,6 @@ import { scanFiles } from "../files/scan-files.ts";
 import { ACME_STATE } from "../inventory/index.ts";
 import { chooseCertificate } from "../plan/certificate-exchange.ts";
 import { diffContent } from "../plan/content-changes.ts";
-import { listAbove } from "../plan/content-layout.ts";
 import { isSameEntry } from "../plan/three-way.ts";
 import { readChoices } from "./record.ts";
 
@@ -72,14 +72,16 @@ export function keepRenewals(store: RevisionStore, renewing: Renewing) {
   });
   const next = new Map(wanted);
   const take = (from: Files, path: string): void => {
-    for (const one of [...listAbove(path).filter((folder) => !next.has(folder)), path]) {
+    for (const one of [...listParents(path).filter((folder) => !next.has(folder)), path]) {
       const entry = from.get(one);
       if (entry !== undefined) next.set(one, entry);
     }
   };
   for (const { path, to } of diffContent(wanted, present)) {
     const isState = to !== null && !to.isSingle && ACME_STATE.test(path);
-    const isCovered = listAbove(path).some((one) => wanted.has(one) && !wanted.get(one)?.isSingle);
+    const isCovered = listParents(path).some(
+      (one) => wanted.has(one) && !wanted.get(one)?.isSingle,
+    );
     if (isState && isCovered && (renewing.keepsState?.(path) ?? true)) take(present, path);
   }
   for (const { paths, isKept } of rivals.toSorted((a, b) => Number(a.isKept) - Number(b.isKept))) {

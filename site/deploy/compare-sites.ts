@@ -312,8 +312,8 @@ function choosePages(sides: Sides, paths: readonly string[]) {
   const [first] = sides;
   const names = (first.needs?.sites ?? []).filter((name) => /^[a-z\d][\w.-]*$/i.test(name));
   const { pages, gapMs } = planProbes([], first, toRequests(paths));
-  const starts = pages
-    .filter(({ path }) => path === "/")
+  const roots = pages.filter(({ path }) => path === "/");
+  const starts = [...new Map(roots.map((page) => [`${page.host} ${page.port}`, page])).values()]
     .slice(0, PAGES_MAX)
     .flatMap((page) => ["", ...names.slice(0, PAGES_MAX)].map((site) => ({ ...page, site })));
   const closed = new Set(first.needs?.closedPaths.map(({ path }) => path));

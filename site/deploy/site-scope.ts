@@ -1,8 +1,7 @@
 /** Turns the inventory of this host into the places that a deployment reads and writes. */
 
 import type { FileScope } from "../../agent/core/deployment/index.ts";
-import { fitsPattern, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
-import { listParents } from "../../resource-agents/host-checks/index.ts";
+import { fitsPattern, isWithin, listParents, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { pathsOf, withRole } from "../../resource-agents/server-process/site-path.ts";
 import { isBeside, lstatOf, openResolver } from "../files/real-paths.ts";
 import {

@@ -6,9 +6,9 @@ import {
   compareText,
   findInnermost,
   type ListedReason,
+  listParents,
   type UncomparedReason,
 } from "../../base/index.ts";
-import { listParents } from "../../resource-agents/host-checks/file-access.ts";
 import { isUnnameable } from "../plan/content-layout.ts";
 import { isSameEntry, whoChanged } from "../plan/three-way.ts";
 import { toCommon } from "./baseline.ts";

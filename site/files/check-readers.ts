@@ -3,12 +3,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Access, FileEntry } from "../../agent/core/deployment/index.ts";
-import { groupBy } from "../../base/index.ts";
-import {
-  listParents,
-  openOwnerNames,
-  readAccounts,
-} from "../../resource-agents/host-checks/index.ts";
+import { groupBy, listParents } from "../../base/index.ts";
+import { openOwnerNames, readAccounts } from "../../resource-agents/host-checks/index.ts";
 import { findNewReader, isOpenToAll, type Way } from "../plan/new-readers.ts";
 import { listRecorded } from "./parent-folders.ts";
 import { readAcls } from "./read-acls.ts";

@@ -11,8 +11,7 @@ import {
   type FileEntry,
   MODE_BITS,
 } from "../../agent/core/deployment/index.ts";
-import { compareText, groupBy, isWithin } from "../../base/index.ts";
-import { listParents } from "../../resource-agents/host-checks/index.ts";
+import { compareText, groupBy, isWithin, listParents } from "../../base/index.ts";
 import { isOpenToAll } from "../plan/new-readers.ts";
 import { readAcls } from "./read-acls.ts";
 import { readText } from "./read-changes.ts";

@@ -11,10 +11,9 @@ import {
   isExcluded,
   listChanges,
 } from "../../agent/core/deployment/index.ts";
-import { groupBy } from "../../base/index.ts";
+import { groupBy, listParents } from "../../base/index.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
 import { isByProduct } from "../plan/by-products.ts";
-import { listAbove } from "../plan/content-layout.ts";
 import type { RevisionStore } from "./revision-store.ts";
 import { locateIn, scanFiles } from "./scan-files.ts";
 import { Stopped } from "./stopped.ts";
@@ -109,6 +108,6 @@ function openEditTest({ surveyed }: Putting, next: ReadonlyMap<string, FileEntry
     if (states.get(path)?.some((one) => one.kind === kind && one.content === content)) return false;
     // An undo has to end, so what is in its way goes, with a copy.
     const fits = !next.has(path) || isFolder(path) === (kind === "folder");
-    return surveyed.onEdit === "stop" || (fits && listAbove(path).every(isFolder));
+    return surveyed.onEdit === "stop" || (fits && listParents(path).every(isFolder));
   };
 }

@@ -6,8 +6,8 @@
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { getSystemErrorMap } from "node:util";
-import { type ClosedFolder, codeOf, isWithin } from "../../base/index.ts";
-import { listParents, openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
+import { type ClosedFolder, codeOf, isWithin, listParents } from "../../base/index.ts";
+import { openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
 import { readLink } from "../../resource-agents/host-checks/read-files.ts";
 import { Stopped } from "./stopped.ts";
 

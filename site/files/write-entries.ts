@@ -8,9 +8,8 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
-import { codeOf, groupBy } from "../../base/index.ts";
+import { codeOf, groupBy, listParents } from "../../base/index.ts";
 import { readAccounts } from "../../resource-agents/host-checks/index.ts";
-import { listAbove } from "../plan/content-layout.ts";
 import { checkReaders, type Readable } from "./check-readers.ts";
 import { flush } from "./flush.ts";
 import { listMissingParents } from "./parent-folders.ts";
@@ -144,14 +143,14 @@ function switchEntries({ written, lost, locate, isServed }: Replacing): void {
     .filter(({ path, kind }) => kind === "folder" || !next.has(path))
     .toReversed();
   const isInTheWay = (path: string): boolean =>
-    [...listAbove(path), path].some((one) => (next.get(one)?.kind ?? "folder") !== "folder");
+    [...listParents(path), path].some((one) => (next.get(one)?.kind ?? "folder") !== "folder");
   const early = new Set(removed.filter(({ path }) => !isServed && isInTheWay(path)));
   for (const { path, kind } of early) remove(locate(path), kind);
   const aside = new Map<string, string>();
   // The link to a release lies above the links inside of it.
   const links = written
     .filter(({ kind }) => kind === "link")
-    .sort((a, b) => listAbove(b.path).length - listAbove(a.path).length);
+    .sort((a, b) => listParents(b.path).length - listParents(a.path).length);
   for (const entry of [...written.filter(({ kind }) => kind === "file"), ...links]) {
     const name = basename(locate(entry.path));
     inFolder(temporaryOf(locate(entry.path)), (held) => {
@@ -164,7 +163,7 @@ function switchEntries({ written, lost, locate, isServed }: Replacing): void {
     });
   }
   for (const { path, kind } of removed.filter((one) => !early.has(one))) {
-    const top = [...listAbove(path), path].find((one) => aside.has(one));
+    const top = [...listParents(path), path].find((one) => aside.has(one));
     remove(top === undefined ? locate(path) : `${aside.get(top)}${path.slice(top.length)}`, kind);
   }
 }

@@ -10,9 +10,9 @@ import {
   coversPath,
   findInnermost,
   isWithin,
+  listParents,
   NOT_OF_A_SERVER,
 } from "../../base/index.ts";
-import { listParents } from "../../resource-agents/host-checks/index.ts";
 import {
   openWriteTest,
   STOCK_ROOT,

@@ -9,8 +9,8 @@ import {
   type FileEntry,
   type KeptContent,
 } from "../../agent/core/deployment/index.ts";
-import { compareText, isWithin } from "../../base/index.ts";
-import { type HostContent, listAbove } from "./content-layout.ts";
+import { compareText, isWithin, listParents } from "../../base/index.ts";
+import type { HostContent } from "./content-layout.ts";
 import { isSameEntry, whoChanged } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
@@ -63,7 +63,7 @@ export function mergeContent(sides: ContentSides) {
   for (const { path, to } of won) {
     // A file needs its folders, also where the target has removed them.
     const folders =
-      to === null ? [] : listAbove(path).filter((one) => target.get(one)?.kind !== "folder");
+      to === null ? [] : listParents(path).filter((one) => target.get(one)?.kind !== "folder");
     for (const one of [path, ...folders]) kept.delete(one);
   }
   // A root that is gone or empty is a fault, such as a missing mount, and no publication.
@@ -101,7 +101,7 @@ export function mergeContent(sides: ContentSides) {
 function listFilled(files: Files): ReadonlySet<string> {
   return new Set(
     [...files.values()].flatMap(({ path, kind }) => [
-      ...listAbove(path),
+      ...listParents(path),
       ...(kind === "file" ? [path] : []),
     ]),
   );
@@ -130,7 +130,7 @@ export function revertContent(patches: readonly (readonly ContentChange[])[], ho
   }
   // Nothing comes back into a folder that somebody has removed since.
   for (const path of [...wanted.keys()].filter((one) => !files.has(one)).sort(compareText)) {
-    const [parent = "", ...others] = listAbove(path).toReversed();
+    const [parent = "", ...others] = listParents(path).toReversed();
     if (wanted.has(parent) || !others.some((one) => wanted.has(one))) continue;
     wanted.delete(path);
     later.add(path);
@@ -177,17 +177,17 @@ function withoutMisplaced(
   const { files, known } = host;
   const removed = new Set(changes.flatMap(({ path, to }) => (to === null ? path : [])));
   const staying = [...files.keys(), ...host.unlisted].filter((path) => !removed.has(path));
-  const needed = new Set(staying.flatMap(listAbove));
+  const needed = new Set(staying.flatMap(listParents));
   const blocked = changes.filter(
     ({ path, from, to }) => from?.kind === "folder" && to?.kind !== "folder" && needed.has(path),
   );
   // A folder that cannot become a link is still served, so it keeps its files.
   const whole = new Set(blocked.flatMap(({ path, to }) => (to === null ? [] : path)));
   const possible = changes.filter(
-    (one) => !blocked.includes(one) && !listAbove(one.path).some((path) => whole.has(path)),
+    (one) => !blocked.includes(one) && !listParents(one.path).some((path) => whole.has(path)),
   );
   const after = applyChanges(files, possible);
   const isOpen = (folder: string): boolean =>
     after.get(folder)?.kind === "folder" || (!files.has(folder) && !known.has(folder));
-  return possible.filter(({ path, to }) => to === null || listAbove(path).every(isOpen));
+  return possible.filter(({ path, to }) => to === null || listParents(path).every(isOpen));
 }

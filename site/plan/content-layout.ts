@@ -1,6 +1,6 @@
 /** Where a site's content lies, as far as a deployment copies it: one view for both hosts. */
 import type { FileEntry } from "../../agent/core/deployment/index.ts";
-import { compareText, isWithin } from "../../base/index.ts";
+import { compareText, isWithin, listParents } from "../../base/index.ts";
 
 /** A part of the content that deployments leave alone. */
 export interface LeftContent {
@@ -110,13 +110,9 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
 /** The paths that lie in none of the others, sorted. */
 export function listOutermost(paths: readonly string[]): readonly string[] {
   const all = new Set(paths);
-  return [...all].filter((path) => !listAbove(path).some((one) => all.has(one))).sort(compareText);
-}
-
-/** The folders above a path, without `/`. */
-export function listAbove(path: string): readonly string[] {
-  const parent = path.slice(0, Math.max(0, path.lastIndexOf("/")));
-  return parent === "" ? [] : [...listAbove(parent), parent];
+  return [...all]
+    .filter((path) => !listParents(path).some((one) => all.has(one)))
+    .sort(compareText);
 }
 
 /** True for a path with bytes that are not UTF-8. Node.js cannot open it again. */

@@ -1,4 +1,5 @@
 /** Finds the edits of the configuration that a deployment would overwrite, or a rollback keeps. */
+
 import {
   byPath,
   type FileEntry,
@@ -6,8 +7,8 @@ import {
   type Revision,
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
+import { listParents } from "../../base/index.ts";
 import { isByProduct } from "./by-products.ts";
-import { listAbove } from "./content-layout.ts";
 import { withoutComments } from "./same-meaning.ts";
 import { isSameEntry, whoChanged } from "./three-way.ts";
 
@@ -101,7 +102,7 @@ export function keepLaterEdits(
     else next.set(path, state);
   }
   // A folder stays for as long as it has a file, whether that is restored or kept.
-  for (const folder of new Set([...next.keys()].flatMap(listAbove))) {
+  for (const folder of new Set([...next.keys()].flatMap(listParents))) {
     const entry = [next, restored, hosts.here, hosts.there]
       .map((files) => files.get(folder))
       .find((one) => one?.kind === "folder");
@@ -112,7 +113,7 @@ export function keepLaterEdits(
 
 function listBases(path: string, { revision, common }: Pick<Bases, "revision" | "common">) {
   const isWhole = (one: string): boolean => revision.has(one) && !revision.get(one)?.isSingle;
-  const isDeployed = revision.has(path) || listAbove(path).some(isWhole);
+  const isDeployed = revision.has(path) || listParents(path).some(isWhole);
   return [
     ...(isDeployed ? [revision.get(path)] : []),
     ...(common.has(path) ? [common.get(path)] : []),

@@ -9,7 +9,7 @@ import {
   type RevisionList,
   type SkippedContent,
 } from "../../agent/core/deployment/index.ts";
-import { findInnermost, isWithin } from "../../base/index.ts";
+import { findInnermost, isWithin, listParents } from "../../base/index.ts";
 import { isChallenge, isGenerated } from "./by-products.ts";
 import {
   applyChanges,
@@ -23,7 +23,6 @@ import {
   type ContentScan,
   type HostContent,
   isUnnameable,
-  listAbove,
   listOutermost,
   targetOfLink,
 } from "./content-layout.ts";
@@ -272,7 +271,8 @@ function listSeeds(survey: ContentSurvey, { source, target }: Scans, added: read
     const isPlace = survey.layout.left.some((one) => one.path === path);
     const isEmptyRoot =
       survey.source.served.includes(path) && (!isFirst || source.large.includes(path));
-    const isInNew = kind === "folder" && isPlace && !target.files.has(listAbove(path).at(-1) ?? "");
+    const isInNew =
+      kind === "folder" && isPlace && !target.files.has(listParents(path).at(-1) ?? "");
     return (isFirst || isInNew) && !isUnknown && !isEmptyRoot && !target.data.has(path);
   });
 }

@@ -8,9 +8,10 @@ import {
   type Revision,
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
+import { listParents } from "../../base/index.ts";
 import { Dice } from "../../test/sim/dice.ts";
 import { applyChanges, diffContent } from "./content-changes.ts";
-import { type ContentScan, listAbove } from "./content-layout.ts";
+import type { ContentScan } from "./content-layout.ts";
 import { type PairSurvey, planSite, type SiteRequest } from "./plan-site.ts";
 import { withoutComments } from "./same-meaning.ts";
 import { sumUpByFolder } from "./sum-up.ts";
@@ -27,7 +28,7 @@ function tree(text: string): readonly FileEntry[] {
     .flatMap((word): FileEntry[] => {
       const [name = "", content = ""] = word.split(/[=>]/);
       return [
-        ...listAbove(`/${name}`).map((path) => ({ ...plain, path, kind: "folder" }) as const),
+        ...listParents(`/${name}`).map((path) => ({ ...plain, path, kind: "folder" }) as const),
         { ...plain, path: `/${name}`, kind: word.includes(">") ? "link" : "file", content },
       ];
     });
@@ -318,7 +319,7 @@ suite("plans for random sites", () => {
   };
   const assertWhole = (files: readonly FileEntry[], seed: number): void => {
     const all = byPath(files);
-    for (const folder of files.flatMap(({ path }) => listAbove(path)))
+    for (const folder of files.flatMap(({ path }) => listParents(path)))
       assert.equal(all.get(folder)?.kind, "folder", `seed ${seed}: ${folder}`);
   };
 

@@ -1,7 +1,6 @@
 /** Sums up the changes of the content, so that a plan of any size fits a screen. */
 import type { FileChange, FolderChanges } from "../../agent/core/deployment/index.ts";
-import { findInnermost, groupBy } from "../../base/index.ts";
-import { listAbove } from "./content-layout.ts";
+import { findInnermost, groupBy, listParents } from "../../base/index.ts";
 
 const FOLDERS_MAX = 8;
 const DEPTH_MAX = 3;
@@ -11,11 +10,11 @@ export function sumUpByFolder(
   changes: readonly FileChange[],
   tops: readonly string[],
 ): readonly FolderChanges[] {
-  const byTop = new Map(tops.map((top) => [top, listAbove(top).length]));
-  const filled = new Set(changes.flatMap(({ path }) => listAbove(path)));
+  const byTop = new Map(tops.map((top) => [top, listParents(top).length]));
+  const filled = new Set(changes.flatMap(({ path }) => listParents(path)));
   const group = (depth: number) =>
     groupBy(changes, ({ path }) => {
-      const folders = [...listAbove(path), ...(filled.has(path) ? [path] : [])];
+      const folders = [...listParents(path), ...(filled.has(path) ? [path] : [])];
       return folders[(findInnermost(byTop, path) ?? 1) + depth] ?? folders.at(-1) ?? "";
     });
   let groups = group(DEPTH_MAX);

@@ -64,10 +64,10 @@ export function listPages(listeners: readonly Listener[], requests: readonly Pag
 /** The pages of the old and of the new revision, each once. */
 export function joinPages(old: readonly ProbedPage[], next: readonly ProbedPage[]) {
   const [before, after] = [new Set(old.map(keyOf)), new Set(next.map(keyOf))];
-  const all = [...new Map([...old, ...next].map((page) => [keyOf(page), page])).values()];
-  const rank = (page: ProbedPage): number =>
-    Number(before.has(keyOf(page)) && after.has(keyOf(page)));
-  return all.sort((a, b) => rank(a) - rank(b)).slice(0, PAGES_MAX);
+  const all = [...new Map([...old, ...next].map((page) => [keyOf(page), page]))];
+  const having = (isInBoth: boolean): readonly ProbedPage[] =>
+    all.filter(([key]) => (before.has(key) && after.has(key)) === isInBoth).map(([, page]) => page);
+  return [...having(false), ...having(true)].slice(0, PAGES_MAX);
 }
 
 /** Something that a deployment has not compared, and why. */

@@ -1,5 +1,7 @@
 /** Decides whether two hosts, or two addresses of one host, serve the same site. */
+
 import type { ServedParts } from "../../../base/index.ts";
+import { groupBy, rememberFor } from "../../../base/index.ts";
 import type { DifferingPage } from "../model/index.ts";
 import type { PageAnswer, ProbedPage } from "./compare-answers.ts";
 import type { FileChange } from "./revision.ts";
@@ -71,9 +73,14 @@ export function findPageDifference(
   return null;
 }
 
+const pagesByPort = rememberFor(({ listeners }: ServedParts) => {
+  const ports = [...groupBy(listeners, ({ port }) => port)];
+  return new Map(ports.map(([port, some]) => [port, some.flatMap(({ pages }) => pages)]));
+});
+
 /** True for a page that the server gets from a backend, and does not produce itself. */
-export function isProxied({ listeners }: ServedParts, page: ProbedPage): boolean {
-  const all = listeners.flatMap(({ port, pages }) => (port === page.port ? pages : []));
+export function isProxied(served: ServedParts, page: ProbedPage): boolean {
+  const all = pagesByPort(served).get(page.port) ?? [];
   const named = all.filter(({ site }) => site === page.site);
   // A request without a name, with an alias or with the name of another port may reach any site.
   const reached = named.length > 0 ? named : all;

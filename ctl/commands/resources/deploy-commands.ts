@@ -149,14 +149,19 @@ async function talk(call: Call, wanted: Wanted, agreed?: ShownPlan): Promise<voi
 /** For content that the plan has not read, a fresh comparison tells if this host has changes. */
 async function listUnmet(call: Call, { unmet, unread }: Dialogue): Promise<readonly string[]> {
   if (call.isPlanned() || unmet.length + unread.length === 0) return [];
-  // A join reports the differences that are left by itself.
-  const { listHolds } = await import("../../init/await-join.ts");
-  if (call.has("overwriteContent") && listHolds(await call.getCib()).length > 0) return [];
+  if (await isOfJoin(call)) return [];
   if (unread.length === 0) return unmet;
   await call.withAgent((agent) => inspectNodes(agent, call.terminal));
   const { drift, localNode } = await call.getStatus();
   const own = drift.differences.filter(({ changedOn }) => changedOn?.includes(localNode));
   return [...unmet, ...unread.filter((place) => own.some(({ name }) => isWithin(name, place)))];
+}
+
+/** A join compares files and pages by itself afterwards, and reports the differences. */
+async function isOfJoin(call: Call): Promise<boolean> {
+  if (!call.has("overwriteContent")) return false;
+  const { listHolds } = await import("../../init/await-join.ts");
+  return listHolds(await call.getCib()).length > 0;
 }
 
 async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
@@ -321,7 +326,7 @@ function isCovered(plan: ShownPlan, agreed: ShownPlan): boolean {
 
 /** The same files may still give other pages, if an application has code outside of them. */
 async function warnOfPages(call: Call, { kind }: DeployNews): Promise<void> {
-  if ((kind !== "done" && kind !== "same") || call.isPlanned()) return;
+  if ((kind !== "done" && kind !== "same") || call.isPlanned() || (await isOfJoin(call))) return;
   const { compareOwnPages } = await import("../../doctor/check-sites.ts");
   const { untried, urls } = await compareOwnPages(call.paths, await call.getStatus());
   // On a busy host the status may still have pages that differed before the deployment.
