@@ -4,6 +4,7 @@ import * as fs from "node:fs";
 import {
   type Deployment,
   type DeployRequest,
+  type DeployStop,
   type FileEntry,
   type FileScope,
   isContent,
@@ -201,7 +202,9 @@ export type PeerCall =
   | { readonly kind: "certificates"; readonly call: object }
   | { readonly kind: "order"; readonly deployment: Deployment }
   | { readonly kind: "answer"; readonly answer: StepAnswer }
-  | { readonly kind: "note"; readonly note: StepNote };
+  | { readonly kind: "note"; readonly note: StepNote }
+  // Release 0.5.0 refuses this one, which changes nothing.
+  | { readonly kind: "retrying"; readonly stop: DeployStop };
 
 const ANSWERS: {
   readonly [Kind in keyof Requests]: (

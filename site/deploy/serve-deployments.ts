@@ -203,7 +203,7 @@ class DeploymentDriver {
       return this.#post({ kind: "ordered", ...this.#withOutcome(call.deployment) });
     if (call.kind === "certificates") return this.#certificates.answer(Object(call.call));
     if (call.kind === "answer") return this.#post({ kind: "answered", answer: call.answer });
-    if (call.kind === "note") return this.#led?.client.tell(call);
+    if (call.kind === "note" || call.kind === "retrying") return this.#led?.client.tell(call);
     if (call.kind === "list" && deployment !== null) throw new Stopped("busy");
     return ask(this.#host, this.#host.node, call);
   }
@@ -233,7 +233,7 @@ class DeploymentDriver {
       await this.#work(deployment);
     } catch (error) {
       stop = toStop(error, this.#host.node);
-      if (kind === "retry") this.#led?.client.tell({ kind: "retrying", stop });
+      if (kind === "retry") this.#tellOperator(deployment, { kind: "retrying", stop });
     }
     const [{ work, node } = { work: "undo", node: "" } as const] = deployment.ahead;
     const answer = { id: deployment.id, work, node, stop };
@@ -258,11 +258,8 @@ class DeploymentDriver {
     // A follower may be interrupted before it has the plan, and so before it has changed anything.
     if (!host.store.has(deployment.plan)) return;
     const plan = host.store.read<Plan>(deployment.plan);
-    const note: StepContext["note"] = (code, value = "", at = host.node) => {
-      const news = { kind: "note", note: { code, node: at, value: String(value) } } as const;
-      if (deployment.leader === host.node) this.#led?.client.tell(news);
-      else this.#tellPeer(news);
-    };
+    const note: StepContext["note"] = (code, value = "", at = host.node) =>
+      this.#tellOperator(deployment, { kind: "note", note: { code, node: at, value: `${value}` } });
     const context: StepContext = { host, plan, deployment, note };
     if (work === "leave" && node === plan.first && deployment.stop === null) {
       this.#log("deploymentBegun", plan, null);
@@ -323,6 +320,11 @@ class DeploymentDriver {
       if (drift.differenceCount === 0 && !hasNote && !isNews) return;
       if ((await withinMs(asked, POLL_MS)) !== null) return;
     }
+  }
+
+  #tellOperator({ leader }: Deployment, news: DeployNews & PeerCall): void {
+    if (leader === this.#host.node) this.#led?.client.tell(news);
+    else this.#tellPeer(news);
   }
 
   /** The machine hears of a lost peer by itself. Any other failure is that of the step. */

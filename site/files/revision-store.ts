@@ -41,9 +41,10 @@ export class RevisionStore {
     this.#folder = folder;
   }
 
+  /** The file of an object, also of one that is not durable yet. */
   pathOf(digest: string): string {
     assert(/^[0-9a-f]{64}$/.test(digest), "the name of an object is a SHA-256");
-    return join(this.#folder, "objects", digest);
+    return this.#unsettled.get(digest) ?? join(this.#folder, "objects", digest);
   }
 
   /** The object of an entry or, if it was only listed, the file itself. */
@@ -56,7 +57,7 @@ export class RevisionStore {
   }
 
   has(digest: string): boolean {
-    return this.#unsettled.has(digest) || fs.existsSync(this.pathOf(digest));
+    return fs.existsSync(this.pathOf(digest));
   }
 
   /** The name of a file that `adopt` will take. */
@@ -64,7 +65,7 @@ export class RevisionStore {
     return this.#made("objects", `${randomUUID()}.part`);
   }
 
-  /** Takes a file as an object. It can be read after `settle`. */
+  /** Takes a file as an object. It is durable after `settle`. */
   adopt(part: string, digest: string): void {
     if (digestFile(part) !== digest) throw new Stopped("changed");
     this.#unsettled.set(digest, part);

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import type { DeployStop, StopCode } from "../../agent/core/deployment/index.ts";
 import { codeOf, messageOf, oneLine } from "../../base/index.ts";
 
@@ -17,7 +18,9 @@ export function toStop(error: unknown, node: string): DeployStop {
   if (!isFull(error)) {
     return { code: "failed", node, subject: oneLine(messageOf(error), 300) };
   }
-  return { code: "diskFull", node, subject: String(Object(error).path ?? "") };
+  // An error of the system names a file, which is mostly a temporary one.
+  const { path = "", syscall } = Object(error);
+  return { code: "diskFull", node, subject: syscall && path ? dirname(path) : path };
 }
 
 /** A full disk must not hold up an undo or a commit. */
