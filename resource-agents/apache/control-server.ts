@@ -19,10 +19,10 @@ import {
 } from "../contract.ts";
 import {
   type CertificatePair,
-  checkCertificatePair,
   checkFolders,
   checkListenAddress,
   checkNames,
+  checkPairs,
   checkPorts,
   checkUnitDisabled,
   explainAbsentAddress,
@@ -168,9 +168,12 @@ async function launch(server: Server): Promise<ResourceAgentResult | null> {
  * test but cannot work on this node is "not installed". A failure that may be temporary, such as a
  * port in use, is a plain error.
  */
-function diagnose({ config, settings }: Server, problem: string): ResourceAgentResult {
+async function diagnose(
+  { config, settings }: Server,
+  problem: string,
+): Promise<ResourceAgentResult> {
   if (config === null) return failed(OCF_STATUS.error, problem);
-  const faults = problemsOf(findConfigFaults(config, Date.now()));
+  const faults = problemsOf(await findConfigFaults(config));
   if (faults !== null) return failed(OCF_STATUS.notInstalled, `${faults}; ${problem}`);
   const listenFaults = explainListenFaults(config, settings);
   const found = listenFaults === null ? "" : `${listenFaults}; `;
@@ -304,7 +307,7 @@ export async function reloadServer(
   const refusal = server.problem ?? (await testConfig(server));
   if (refusal !== null) return failed(OCF_STATUS.notInstalled, refusal);
   if (server.config !== null) {
-    const faults = problemsOf(findConfigFaults(server.config, Date.now()));
+    const faults = problemsOf(await findConfigFaults(server.config));
     if (faults !== null) return failed(OCF_STATUS.notInstalled, `not reloaded: ${faults}`);
     const inTheWay = explainListens(server, server.config);
     if (inTheWay !== null) return failed(OCF_STATUS.error, `not reloaded: ${inTheWay}`);
@@ -395,7 +398,7 @@ export async function checkServerReadiness(
     return [finding(server.problem ?? "configuration unknown", remedy), ...checkUnits()];
   }
   return [
-    ...findConfigFaults(server.config, Date.now()),
+    ...(await findConfigFaults(server.config)),
     ...findListenFaults(server.config, settings, context.comingAddresses ?? null),
     ...findPageFault(server.config, settings),
     ...(await checkWritten(server, server.config)),
@@ -458,10 +461,10 @@ function checkUnits(): Obstacle[] {
 const METHOD_DEFAULT = "lbmethod_byrequests_module";
 
 /** Faults of the configuration itself: certificates, modules, ports that exclude each other. */
-function findConfigFaults(config: RunConfig, nowMs: number): Obstacle[] {
+async function findConfigFaults(config: RunConfig): Promise<Obstacle[]> {
   const { facts } = config;
   return [
-    ...facts.loadedPairs.flatMap((pair) => checkCertificatePair(pair, nowMs)),
+    ...(await checkPairs(facts.loadedPairs)),
     ...(facts.asksForPassPhrase ? facts.loadedPairs.flatMap(findLockedKey) : []),
     ...facts.withoutCertificate.map((place) =>
       blocks(`SSLEngine at ${place}: no certificate, expected SSLCertificateFile`),

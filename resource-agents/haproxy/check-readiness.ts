@@ -64,7 +64,7 @@ export async function checkHaproxyReadiness(
   const refusals = await checkConfig(server);
   return [
     ...refusals,
-    ...checkLoadedPairs(config.certificates, refusals),
+    ...(await checkLoadedPairs(config.certificates, refusals)),
     ...checkJail(config, written),
     ...(await checkFileLimit(server)),
     ...(await checkAdminSocket(server)),

@@ -1,5 +1,6 @@
 import { createHash, createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
 import {
   codeOf,
@@ -13,6 +14,7 @@ import { readText, stampFile } from "./read-files.ts";
 
 const DAY_MS = 86_400_000;
 const CACHED_MAX = 20_000;
+const PAIRS_PER_TURN = 20;
 const NAMES_SHOWN = 3;
 /** These patterns only find the blocks. OpenSSL decides whether a server can load a file. */
 const CERTIFICATES =
@@ -145,26 +147,42 @@ function toBytes(text: string): Buffer {
   return Buffer.from(text.replace(/^\uFEFF/, ""), "latin1");
 }
 
+/** The findings of `checkCertificatePair` for all pairs of a server. */
+export async function checkPairs(pairs: readonly CertificatePair[]): Promise<Obstacle[]> {
+  return (await mapWithPauses(pairs, (pair) => checkCertificatePair(pair, Date.now()))).flat();
+}
+
 /**
  * The same for a server whose own test loads them; `refusals` are the result of that test. What the
  * server has loaded is sound, whatever is found here. Only a key of another type passes nginx.
  */
-export function checkLoadedPairs(
+export async function checkLoadedPairs(
   pairs: readonly CertificatePair[],
   refusals: readonly Obstacle[],
-): Obstacle[] {
-  const isRefused = refusals.some(({ severity }) => severity === "blocks");
-  const digestOf = (read: Read<KeyFacts>) =>
-    read.kind === "read" ? read.facts.publicKeyDigest : null;
-  const ofKeys = pairs.map((pair) => digestOf(readKey(pair.keyFile ?? pair.certificateFile)));
-  const known = new Set(ofKeys);
-  return pairs.flatMap((pair, at) => {
-    const digest = digestOf(readCertificates(pair.certificateFile));
-    const isUnmatched = digest !== null && ofKeys[at] !== null && !known.has(digest);
-    if (isRefused || isUnmatched) return checkCertificatePair(pair, Date.now());
-    const read = readCertificates(pair.certificateFile);
-    return read.kind === "read" ? checkDates(pair.certificateFile, read.facts, Date.now()) : [];
+): Promise<Obstacle[]> {
+  if (refusals.some(({ severity }) => severity === "blocks")) return checkPairs(pairs);
+  const all = await mapWithPauses(pairs, (pair) => {
+    const key = readKey(pair.keyFile ?? pair.certificateFile);
+    const ofKey = key.kind === "read" ? key.facts.publicKeyDigest : null;
+    return { pair, ofKey, read: readCertificates(pair.certificateFile) };
   });
+  const known = new Set(all.map(({ ofKey }) => ofKey));
+  return all.flatMap(({ pair, ofKey, read }) => {
+    if (read.kind !== "read") return [];
+    return ofKey !== null && !known.has(read.facts.publicKeyDigest)
+      ? checkCertificatePair(pair, Date.now())
+      : checkDates(pair.certificateFile, read.facts, Date.now());
+  });
+}
+
+/** A thousand new files take seconds, in which a silent agent would count as hanging. */
+async function mapWithPauses<Result>(
+  pairs: readonly CertificatePair[],
+  look: (pair: CertificatePair) => Result,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  for (const pair of pairs) if (results.push(look(pair)) % PAIRS_PER_TURN === 0) await nextTurn();
+  return results;
 }
 
 /**
@@ -235,9 +253,12 @@ export function parseCertificates(text: string): Read<CertificateFacts> {
     return { kind: "unreadable", reason: "no certificate in it" };
   try {
     const first = new X509Certificate(toBytes(text));
-    const all = splitCertificates(text);
     const hash = createHash("sha256");
-    for (const each of all) hash.update(each.raw);
+    // Each parsed certificate takes time, and memory until the next full collection.
+    for (const block of text.match(CERTIFICATES) ?? []) {
+      const isFirst = first.raw.equals(Buffer.from(block.split("-----")[2] ?? "", "base64"));
+      for (const { raw } of isFirst ? [first] : splitCertificates(block)) hash.update(raw);
+    }
     const facts = {
       validFromMs: Date.parse(first.validFrom),
       validToMs: Date.parse(first.validTo),

@@ -1,10 +1,14 @@
 /** Which users can reach a file, by its own mode and those of the folders above it. */
 
 import { readFileSync, realpathSync, type Stats } from "node:fs";
-import { listParents } from "../../base/index.ts";
+import { listParents, rememberByText } from "../../base/index.ts";
 import { statOf } from "./read-files.ts";
 
 const [READ, SEARCH] = [0o4, 0o1];
+
+/** A file or folder that keeps other users out. `right`: the bit that a reader needs there. */
+type Gate = Pick<Stats, "uid" | "gid" | "mode"> & { readonly path: string; readonly right: number };
+type Readers = Readonly<Record<"who" | "why", string>>;
 
 /** The names in /etc/passwd or /etc/group by their numbers; the first of several counts. */
 export function readAccounts(file: string): ReadonlyMap<number, string> {
@@ -20,21 +24,26 @@ export function openOwnerNames(): (stat: Pick<Stats, "uid" | "gid">) => string {
 }
 
 /**
- * The users and groups that can read a file, and the modes that keep the others out. Null: the file
- * is missing. ACLs are not read. Callers with many files pass one `nameOf` for all.
+ * Returns a function that gives the users and groups that can read a file, and the modes that keep
+ * the others out; null: the file is missing. It looks at each folder once. ACLs are not read.
  */
-export function describeReaders(
-  file: string,
-  nameOf = openOwnerNames(),
-): { who: string; why: string } | null {
-  if (statOf(file) === null) return null;
-  const real = realpathSync.native(file);
-  const gates = [...listParents(real), real].flatMap((path) => {
-    const [stat, right] = [statOf(path), path === real ? READ : SEARCH];
-    return stat === null || stat.mode & right
-      ? []
-      : [{ uid: stat.uid, gid: stat.gid, mode: stat.mode, path, right }];
-  });
+export function openReaderDescriber() {
+  const [nameOf, statFolder] = [openOwnerNames(), rememberByText(statOf)];
+  return (file: string): Readers | null => {
+    const own = statOf(file);
+    if (own === null) return null;
+    const real = realpathSync.native(file);
+    const gates = [...listParents(real), real].flatMap((path) => {
+      const [stat, right] = path === real ? [own, READ] : [statFolder(path), SEARCH];
+      return stat === null || stat.mode & right
+        ? []
+        : [{ uid: stat.uid, gid: stat.gid, mode: stat.mode, path, right }];
+    });
+    return describeGates(gates, nameOf);
+  };
+}
+
+function describeGates(gates: readonly Gate[], nameOf: ReturnType<typeof openOwnerNames>): Readers {
   if (gates.length === 0) return { who: "all users", why: "" };
   const admitted = gates.map((gate) => {
     const [user, group] = nameOf(gate).split(":");

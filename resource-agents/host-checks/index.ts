@@ -10,6 +10,7 @@ export {
   checkCertificatePair,
   checkDates,
   checkLoadedPairs,
+  checkPairs,
   describeCertificate,
   explainRefusedPair,
   listCompanions,
@@ -19,7 +20,7 @@ export {
   readKey,
   splitCertificates,
 } from "./certificates.ts";
-export { describeReaders, openOwnerNames, readAccounts } from "./file-access.ts";
+export { openOwnerNames, openReaderDescriber, readAccounts } from "./file-access.ts";
 export { findFixedMac, quietFixedMac } from "./fixed-mac.ts";
 export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
 export {

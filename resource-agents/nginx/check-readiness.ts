@@ -59,7 +59,7 @@ export async function checkNginxReadiness(
   const refusals = await checkConfig(server);
   return [
     ...refusals,
-    ...checkLoadedPairs(config.certificates, refusals),
+    ...(await checkLoadedPairs(config.certificates, refusals)),
     ...checkPlaces(context, boundListens(config), {
       ...processes,
       isPassing: (pid) => isTestOrStart(pid, settings),

@@ -317,7 +317,7 @@ export interface StartableServer {
   /** Null when it logs to no file. */
   readonly errorLog: string | null;
   /** The result for a server that has ended right after its start, with that reason. */
-  readonly diagnose?: (reason: string) => ResourceAgentResult;
+  readonly diagnose?: (reason: string) => Promise<ResourceAgentResult>;
 }
 
 /**

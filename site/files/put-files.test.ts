@@ -10,7 +10,7 @@ import {
   sortEntries,
   withoutEdits,
 } from "../../agent/core/deployment/index.ts";
-import { describeReaders } from "../../resource-agents/host-checks/index.ts";
+import { openReaderDescriber } from "../../resource-agents/host-checks/index.ts";
 import { restoreRevisions, saveRevisions } from "../deploy/saved-revisions.ts";
 import { readScope } from "../deploy/site-scope.ts";
 import { putFiles } from "./put-files.ts";
@@ -202,10 +202,10 @@ suite("the files of a revision", () => {
     });
 
     test("get the folders above them with the owner and mode of the source", () => {
-      const [files, readers] = [take(), describeReaders(at(KEY))];
+      const [files, readers] = [take(), openReaderDescriber()(at(KEY))];
       fs.rmSync(at("site"), { recursive: true });
       put(files);
-      assert.deepEqual([modeOf("site/keys"), describeReaders(at(KEY))], [0o710, readers]);
+      assert.deepEqual([modeOf("site/keys"), openReaderDescriber()(at(KEY))], [0o710, readers]);
     });
 
     test("stay closed when a link leads into that folder", () => {
@@ -230,7 +230,7 @@ suite("the files of a revision", () => {
       fs.rmSync(at(KEY));
       fs.chmodSync(at("site/keys"), 0o755);
       // The temporary folder of this test may itself be closed.
-      const isOpen = describeReaders(at("own/main.conf"))?.who === "all users";
+      const isOpen = openReaderDescriber()(at("own/main.conf"))?.who === "all users";
       if (isOpen) assert.throws(() => put(files), /mode 710/);
       else put(files);
     });

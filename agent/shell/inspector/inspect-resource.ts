@@ -9,12 +9,15 @@ import {
   secretValues,
   withoutSecrets,
 } from "../../../base/index.ts";
-import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ServedParts,
+} from "../../../resource-agents/contract.ts";
 import {
   describeCertificate,
-  describeReaders,
   isPlaceholder,
-  openOwnerNames,
+  openReaderDescriber,
   readCertificates,
   statOf,
 } from "../../../resource-agents/host-checks/index.ts";
@@ -34,7 +37,7 @@ import type { FileReader } from "../../ports/index.ts";
 import { reasonLine } from "../executor/index.ts";
 import type { ReadReportPart } from "../report-parts.ts";
 import { inspectRuntime } from "./inspect-runtime.ts";
-import type { UnreadFiles } from "./unread-files.ts";
+import type { Running, UnreadFiles } from "./unread-files.ts";
 
 /**
  * An agent without a readiness check is asked only once in this many inspections: each call costs a
@@ -79,7 +82,9 @@ export async function inspectResource(
   const problems = await findProblems(agent, look);
   const listedAtWallMs = Date.now();
   const facts = await listFacts(agent, look);
-  const { findings: old, ...served } = await findOld(agent, look, facts, listedAtWallMs);
+  const parts = (await agent.describeServed?.(look.context)) ?? null;
+  const listed = { facts, listedAtWallMs, listeners: parts?.listeners ?? [] };
+  const { findings: old, ...served } = await findOld(agent, look, listed);
   const { findings, ...runtime } = await inspectRuntime(agent, look.context, [...problems, ...old]);
   const isStray = await runsUnasked(agent, look);
   const secrets = secretValues(look.context.parameters, agent.metadata.parameters);
@@ -93,7 +98,7 @@ export async function inspectResource(
     })),
     facts,
     ...((await agent.describeFiles?.(look.context)) && { hasSite: true }),
-    ...(await describeServer(agent, look)),
+    ...(parts && (await describeServer(agent, look, parts))),
     ...served,
     ...runtime,
     ...(isStray ? { isStray } : {}),
@@ -101,9 +106,11 @@ export async function inspectResource(
 }
 
 /** What a server's configuration says beyond its files. Empty lists are left out. */
-async function describeServer(agent: ResourceAgent, { context, needsSockets }: Look) {
-  const served = await agent.describeServed?.(context);
-  if (!served) return {};
+async function describeServer(
+  agent: ResourceAgent,
+  { context, needsSockets }: Look,
+  served: ServedParts,
+) {
   const listeners = served.listeners.map(({ host, port }) => ({ host, port }));
   const applications = listApplications(served).map((name) =>
     needsSockets && name.startsWith("/")
@@ -122,15 +129,12 @@ async function describeServer(agent: ResourceAgent, { context, needsSockets }: L
 async function findOld(
   agent: ResourceAgent,
   { context, unread, pass }: Look,
-  facts: readonly ComparedFact[],
-  listedAtWallMs: number,
+  listed: Pick<Running, "facts" | "listedAtWallMs" | "listeners">,
 ) {
   const loaded = (await agent.describeLoaded?.(context)) ?? null;
   if (loaded === null) return { findings: [] };
-  const listListeners = async () => (await agent.describeServed?.(context))?.listeners ?? [];
   const source = { resource: context.resource, standard: agent.metadata.standard };
-  const running = { ...source, loaded, facts, listedAtWallMs, listListeners };
-  return unread.find({ ...running, isAsked: pass === 0 });
+  return unread.find({ ...source, ...listed, loaded, isAsked: pass === 0 });
 }
 
 /** Somebody may have started it by hand, or added its address: a failover would collide with it. */
@@ -167,11 +171,11 @@ async function listFacts(
 ): Promise<readonly ComparedFact[]> {
   const items = (await agent.listCompared?.(context)) ?? [];
   const facts: ComparedFact[] = [];
-  const nameOf = items.some(({ kind }) => kind === "key") ? openOwnerNames() : undefined;
+  const describeReaders = items.some(({ kind }) => kind === "key") ? openReaderDescriber() : null;
   for (const item of items) {
     const { kind, name } = item;
     const value = kind === "file" ? await digests.of(name) : item.value;
-    const readers = kind === "key" ? describeReaders(name, nameOf) : null;
+    const readers = kind === "key" ? describeReaders?.(name) : null;
     const read = kind === "certificate" ? readCertificates(name) : null;
     const about = read?.kind === "read" && { about: describeCertificate(read.facts) };
     const isStock = kind === "certificate" || kind === "key" ? isPlaceholder(name) : null;

@@ -38,7 +38,7 @@ suite("a server that is older than", () => {
       loaded,
       facts,
       listedAtWallMs,
-      listListeners: async () => [],
+      listeners: [],
     };
     return (await unread.find(running)).findings.map(({ code }) => code);
   }
@@ -51,7 +51,7 @@ suite("a server that is older than", () => {
         loaded: { pid: 0, generation: "1", readAtOnce, readAtStart: [], ...times },
         facts: [{ kind: "certificate", name, value }],
         listedAtWallMs: Date.now() + 1000,
-        listListeners: async () => [],
+        listeners: [],
       });
       return findings;
     };

@@ -26,7 +26,7 @@ export interface Running {
   readonly facts: readonly ComparedFact[];
   /** When the listing of the facts began. */
   readonly listedAtWallMs: number;
-  readonly listListeners: () => Promise<readonly ServedListener[]>;
+  readonly listeners: readonly ServedListener[];
   /** True if somebody has asked for this inspection. */
   readonly isAsked?: boolean;
 }
@@ -71,8 +71,7 @@ export class UnreadFiles {
     return Object.keys(presented).length === 0 ? { findings } : { findings, presented };
   }
 
-  async #askPresented({ resource, loaded, facts, listListeners, isAsked = false }: Running) {
-    const [{ generation }, listeners] = [loaded, await listListeners()];
+  #askPresented({ resource, loaded: { generation }, facts, listeners, isAsked = false }: Running) {
     return this.#presented.find({ resource, generation, facts, listeners, isAsked });
   }
 
@@ -136,10 +135,10 @@ function readMaps(pid: number): Promise<string> {
 }
 
 /** The expiry of what clients get in the place of each certificate that has not been read. */
-async function askServed({ facts, listListeners }: Running, unread: readonly string[]) {
+async function askServed({ facts, listeners: all }: Running, unread: readonly string[]) {
   const files = facts.filter(({ kind, name }) => kind === "certificate" && unread.includes(name));
   if (files.length === 0) return [];
-  const listeners = (await listListeners()).filter(({ speaks }) => speaks === "https");
+  const listeners = all.filter(({ speaks }) => speaks === "https");
   const asked = files.slice(0, ASKED_MAX).map(async ({ name: file }) => {
     const read = readCertificates(file);
     if (read.kind !== "read") return [];
