@@ -120,18 +120,19 @@ export function holdFolder<Result>(folder: string, act: (handle: string, file: n
   return withOpen(folder, O_PATH | fs.constants.O_DIRECTORY, (file) => {
     const handle = `/proc/self/fd/${file}`;
     if (fs.readlinkSync(handle) !== folder) throw new Stopped("changed");
-    try {
-      return act(handle, file);
-    } catch (error) {
-      // The system's message names the handle, which means nothing to people.
-      const [code, words] = getSystemErrorMap().get(Object(error).errno) ?? [];
-      if (code === undefined) throw error;
-      throw Object.assign(new Error(`${folder}: ${words}`, { cause: error }), {
-        code,
-        path: folder,
-      });
-    }
+    return namingFolder(folder, () => act(handle, file));
   });
+}
+
+/** Gives errors of the system the name of a folder: that of a handle means nothing to people. */
+export function namingFolder<Result>(folder: string, act: () => Result): Result {
+  try {
+    return act();
+  } catch (error) {
+    const [code, words] = getSystemErrorMap().get(Object(error).errno) ?? [];
+    if (code === undefined) throw error;
+    throw Object.assign(new Error(`${folder}: ${words}`, { cause: error }), { code, path: folder });
+  }
 }
 
 /** Acts on a real place while its folder is held. `act` must not follow the last name. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setup, suite, teardown, test } from "mocha";
 import { SiteFolder } from "../../test/support/site/site-folder.ts";
-import { RevisionStore } from "./revision-store.ts";
+import { copyOut, RevisionStore } from "./revision-store.ts";
 import { toStop } from "./stopped.ts";
 
 suite("the store of revisions", () => {
@@ -20,9 +20,21 @@ suite("the store of revisions", () => {
     store.settle();
     assert.deepEqual(new RevisionStore(site.top).read(digest), ["plan"]);
   });
-});
 
-test("a full disk is named by the folder, and not by a temporary file", () => {
-  const error = Object.assign(new Error(), { code: "ENOSPC", syscall: "open", path: "/a/b.part" });
-  assert.deepEqual(toStop(error, "ip1"), { code: "diskFull", node: "ip1", subject: "/a" });
+  test("names its own folder if its disk is full, and not that of the original", () => {
+    site.put({ "www/page": "text", "store/part": "-> /dev/full" });
+    assert.throws(
+      () => copyOut(site.at("www/page"), site.at("store/part")),
+      (error) => toStop(error, "ip1").subject === site.at("store"),
+    );
+  });
+
+  test("names no temporary file if its disk is full", () => {
+    const error = Object.assign(new Error(), {
+      code: "ENOSPC",
+      syscall: "open",
+      path: "/a/b.part",
+    });
+    assert.deepEqual(toStop(error, "ip1"), { code: "diskFull", node: "ip1", subject: "/a" });
+  });
 });

@@ -25,7 +25,7 @@ import type { SiteSource } from "../inventory/index.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
 import { flush } from "./flush.ts";
 import { digestFile } from "./read-entry.ts";
-import { inFolder, placeOf, withOpen } from "./real-paths.ts";
+import { inFolder, namingFolder, placeOf, withOpen } from "./real-paths.ts";
 import { Stopped } from "./stopped.ts";
 
 /** The revisions of a resource, with the facts by which a backup finds its content. */
@@ -199,9 +199,10 @@ export function listContents(files: readonly FileEntry[]): readonly string[] {
 
 /** Copies a real place into a new file of the cluster's own folders, and gives the digest. */
 export function copyOut(place: string, copy: string): string {
-  return inFolder(place, (held) =>
-    withOpen(copy, "w", (file) => digestFile(held, (part) => fs.writeFileSync(file, part))),
-  );
+  return withOpen(copy, "w", (file) => {
+    const write = (part: Buffer) => namingFolder(dirname(copy), () => fs.writeFileSync(file, part));
+    return inFolder(place, (held) => digestFile(held, write));
+  });
 }
 
 function readRecord<Value>(path: string): Value | null {
