@@ -140,6 +140,12 @@ export function folderOf({ name, parameters }: Pick<ServerRecipe, "name" | "para
   return findTree(config);
 }
 
+/** The folders and files that a join copies for these servers. */
+export function listCopied(servers: readonly ServerRecipe[]): readonly string[] {
+  const folders = servers.flatMap((one) => [folderOf(one), ...listIncluded(one.parameters)]);
+  return [...folders, ...servers.flatMap((one) => one.certificates)];
+}
+
 /** The words of `deploy_include` that are no patterns, without a final slash. */
 export function listIncluded(parameters: NameValues): readonly string[] {
   return (

@@ -35,7 +35,7 @@ import {
   wrap,
 } from "./carry-out.ts";
 import { changeRecord, describeFiles, readRecord } from "./change-record.ts";
-import { noteUnitFiles, readHostNeeds } from "./host-needs.ts";
+import { namePaths, noteUnitFiles, readHostNeeds } from "./host-needs.ts";
 import {
   findLive,
   listAdopted,
@@ -72,7 +72,7 @@ import {
   WITNESS_CA,
 } from "./read-request.ts";
 import type { HostNeeds, RenewalNeeds } from "./recipe.ts";
-import { type AddressRecipe, encodeJoinLine, type Recipe } from "./recipe.ts";
+import { type AddressRecipe, encodeJoinLine, listCopied, type Recipe } from "./recipe.ts";
 
 const USAGE = "init ADDRESS... --peer HOST";
 const NO_WITNESS = "To prevent split brain, add a witness later: see docs/recipes/witness.md";
@@ -290,6 +290,7 @@ async function makePlan(call: Call, work: Work) {
     throw refused(`${pair.peer.name} is offline, and this change needs both hosts`);
   }
   const certbot = await planCertbot(work.servers, paths);
+  const copied = namePaths(listCopied(servers.filter(({ id }) => id === server?.id)));
   const steps = [
     ...planHost(look),
     ...planFirewall(look),
@@ -298,9 +299,10 @@ async function makePlan(call: Call, work: Work) {
     ...planOwnFiles(work.ownFiles, cib),
     ...(isAdding ? planServer(addition, cib) : []),
     ...planBoot(agent, look),
-    ...(server !== null && isWhole ? [planDeployment(server.id, pair)] : []),
+    ...(server !== null && isWhole ? [planDeployment(server.id, pair, copied)] : []),
     ...planAdoption(work.live),
     ...planAddresses(addition, cib),
+    ...(server !== null && !isWhole ? [planCopy(pair, copied)] : []),
     ...certbot.steps,
   ];
   const title = `Plan for ${pair.local.name}, with ${pair.peer.name} as the other host`;
@@ -351,9 +353,13 @@ function planCluster(
   return [...steps, ...ca, { text: `use ${hosts.join(", ")} as the witness`, run: [witness.add] }];
 }
 
-function planDeployment(id: string, { peer }: Pair): InitStep {
+function planCopy({ peer }: Pair, copied: string): InitStep {
+  return { text: `copy to ${peer.name} when it joins: ${copied}`, run: [] };
+}
+
+function planDeployment(id: string, { peer }: Pair, copied: string): InitStep {
   const run = [command("lbctl", "resource", "deploy", id, "--yes")];
-  return { text: `copy its configuration to ${peer.name}`, run };
+  return { text: `copy its configuration to ${peer.name}: ${copied}`, run };
 }
 
 /** The rest of the long way, for `--print-commands`. */

@@ -55,7 +55,7 @@ import {
 } from "./plan-steps.ts";
 import { type Pair, pairOf, readPair } from "./read-pair.ts";
 import { ownName, WITNESS_CA } from "./read-request.ts";
-import { folderOf, type HostNeeds, listIncluded, parseJoinLine, type Recipe } from "./recipe.ts";
+import { type HostNeeds, listCopied, parseJoinLine, type Recipe } from "./recipe.ts";
 import { planSelinux } from "./selinux-needs.ts";
 
 /** Longest waits: for the agents to meet, for the first host to begin, and for the verdict. */
@@ -110,9 +110,8 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   const joining = isMember ? [] : [{ text, run: [JOIN] }];
   const starting = planAgent(agent, false);
   const atBoot = planBoot(agent, look);
-  const folders = recipe.servers.flatMap((one) => [folderOf(one), ...listIncluded(one.parameters)]);
-  const certificates = recipe.servers.flatMap((one) => one.certificates);
-  const all = namePaths([...folders, ...certificates]);
+  const copied = listCopied(recipe.servers);
+  const all = namePaths(copied);
   const bringing: readonly InitStep[] =
     isWhole || all === "" ? [] : [{ text: `copy from ${first}, with a backup: ${all}`, run: [] }];
   const plan = {
@@ -146,7 +145,7 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   await carryOut(call, starting);
   const status = await awaitMember(call, pair);
   wakeDeployer(paths, recipe.servers);
-  const files = [...new Set([...folders, ...certificates, ...certbot.files].map(topOf))];
+  const files = [...new Set([...copied, ...certbot.files].map(topOf))];
   const reload = states.flatMap(({ unit }) => reloadIfRunning(unit));
   // Each change of a unit has systemd reload for a second, in which the first host can work.
   await takeFiles(call, status, { files, reload, needs }, () => carryOut(call, atBoot));

@@ -52,6 +52,7 @@ suite("pair: content and certificates do not go backwards", function () {
       ip1,
       `lbctl init ${VIRTUAL_IP} --peer 192.168.33.19 --server nginx --profile vm --yes`,
     );
+    assert.match(said, /when it joins: \/etc\/nginx,.*\/var\/www\/shop/s);
     assert.match(said, /rsync .*\/var\/www\/films/);
     await must(ip2, "lbctl join -", `${/^lbc2:\S+$/m.exec(said)}\n`);
     const pages = await Promise.all(["/uploads/old", ":81/", ":82/"].map(get));
