@@ -64,6 +64,22 @@ suite("init: the record of changes", () => {
     assert.equal(fs.statSync(join(site, "media/logo")).mtimeMs, 1_000_000);
   });
 
+  for (const [way, link] of [
+    ["a link that is named too", "site/current"],
+    ["a link in a folder that is named too", "site"],
+  ] as const) {
+    test(`an undo restores what was reached through ${way}`, async () => {
+      fs.mkdirSync(join(home, "release/web"), { recursive: true });
+      fs.writeFileSync(join(home, "release/web/page"), "old");
+      fs.symlinkSync(join(home, "release"), join(site, "current"));
+      const files = [join(site, "current/web"), join(home, link)];
+      const before = listFiles([site, join(home, "release")]);
+      await carryOut(session, [{ ...step("echo new >current/web/page; ln -sfn a current"), files }]);
+      await undoEntry(session, BROUGHT);
+      assert.deepEqual(listFiles([site, join(home, "release")]), before);
+    });
+  }
+
   test("a socket among the files stops nothing", async () => {
     const server = createServer().listen(join(site, "socket"));
     await carryOut(session, [step(CHANGE)]).finally(() => server.close());

@@ -21,6 +21,7 @@ import { parseJson, visibleLine } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
 import {
   copyFormer,
+  findTops,
   type Listing,
   listChanged,
   listFiles,
@@ -92,7 +93,8 @@ export function changeRecord(paths: Paths, change: (old: ChangeRecord) => Partia
 
 /** Writes a step down, with copies of its files. A repeated step keeps the first copies. */
 export function noteBegun(paths: Paths, step: Omit<InitStep, "text" | "run"> & { key: string }) {
-  const { key, files = [], undo = [], reload = [] } = step;
+  const { key, undo = [], reload = [] } = step;
+  const files = findTops(step.files ?? []);
   const known = readRecord(paths)?.entries.find((one) => one.key === key);
   const folder = copiesOf(paths, key);
   const isOutdated = known === undefined || (known.after !== "" && !isUntouched(known));

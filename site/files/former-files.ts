@@ -26,6 +26,11 @@ export interface Former {
   readonly folder: string;
 }
 
+/** The real places of these names. None lies in another, or is reached through a link. */
+export function findTops(names: readonly string[]): readonly string[] {
+  return listOutermost(names.flatMap((name) => unlessChanged(() => placeOfName(name)) ?? []));
+}
+
 /** Lists these files and folders, and all below them. */
 export function listFiles(tops: readonly string[], mounts = listSharedMounts()): Listing {
   const lines = tops.flatMap((top) => {
