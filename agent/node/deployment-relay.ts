@@ -58,6 +58,8 @@ export class DeploymentRelay {
   readonly #listener: Server;
   readonly #channel: SideChannel;
   #worker: { readonly child: ChildProcess; sent: number } | null = null;
+  /** Clients that are still waiting to be handed to the worker. */
+  readonly #handing = new Set<Socket>();
   #isDeaf = false;
   #onWhole = (): void => {};
 
@@ -186,6 +188,8 @@ export class DeploymentRelay {
   #noteEnd(child: ChildProcess): void {
     if (this.#worker?.child !== child) return;
     this.#worker = null;
+    for (const socket of this.#handing) socket.destroy();
+    this.#handing.clear();
     this.#ports.onProbing(false);
     this.#onWhole();
     this.#sendText(RESET);
@@ -216,8 +220,16 @@ export class DeploymentRelay {
   /** A process that cannot be told has ended, and that is noticed by itself. */
   #tell(message: ToDeployer, socket?: Socket): void {
     if (this.#worker?.child.connected !== true) return void socket?.destroy();
+    const { child } = this.#worker;
     this.#worker.sent += 1;
-    this.#worker.child.send(JSON.stringify(message), socket, () => {});
+    if (socket === undefined) return void child.send(JSON.stringify(message), () => {});
+    // Node.js would keep the socket open for ever if the process ended before it had taken it.
+    const release = (): void => {
+      this.#handing.delete(socket);
+      socket.destroy();
+    };
+    this.#handing.add(socket);
+    child.send(JSON.stringify(message), socket, { keepOpen: true }, release);
   }
 
   #complain(text: string): void {
