@@ -58,6 +58,8 @@ class DeploymentDriver {
   /** The client of the deployment that this host leads, if it is still there. */
   #led: { readonly client: Client; readonly leader: Leader } | null = null;
   #written = "";
+  /** Why the step under way has to be repeated, on either host. */
+  #obstacle: DeployStop | null = null;
   /** Clients and calls that are being served. */
   #open = 0;
 
@@ -136,6 +138,7 @@ class DeploymentDriver {
         if (request.kind !== "drafts") await this.#inspectAgain(true);
         tell(news);
       } else {
+        if (this.#obstacle !== null) tell({ kind: "retrying", stop: this.#obstacle });
         refuseSecond();
         // A server that is still starting could be neither asked nor reloaded.
         await until({ host, plan: request }, (now) => now.isSettled && !now.isBusy, SETTLE_MAX_MS);
@@ -203,6 +206,7 @@ class DeploymentDriver {
       return this.#post({ kind: "ordered", ...this.#withOutcome(call.deployment) });
     if (call.kind === "certificates") return this.#certificates.answer(Object(call.call));
     if (call.kind === "answer") return this.#post({ kind: "answered", answer: call.answer });
+    if (call.kind === "retrying" && deployment !== null) this.#obstacle = call.stop;
     if (call.kind === "note" || call.kind === "retrying") return this.#led?.client.tell(call);
     if (call.kind === "list" && deployment !== null) throw new Stopped("busy");
     return ask(this.#host, this.#host.node, call);
@@ -233,7 +237,10 @@ class DeploymentDriver {
       await this.#work(deployment);
     } catch (error) {
       stop = toStop(error, this.#host.node);
-      if (kind === "retry") this.#tellOperator(deployment, { kind: "retrying", stop });
+      if (kind === "retry") {
+        this.#obstacle = stop;
+        this.#tellOperator(deployment, { kind: "retrying", stop });
+      }
     }
     const [{ work, node } = { work: "undo", node: "" } as const] = deployment.ahead;
     const answer = { id: deployment.id, work, node, stop };
@@ -273,6 +280,7 @@ class DeploymentDriver {
     const { store, node } = this.#host;
     const led = this.#led;
     this.#led = null;
+    this.#obstacle = null;
     store.writeOpen(null);
     this.#host.link.tell({ kind: "filesWhole" });
     if (deployment.leader !== node) return;

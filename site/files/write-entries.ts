@@ -224,9 +224,12 @@ function writeLink(target: string, held: string, { uid, gid }: Pick<fs.Stats, "u
   }
 }
 
+/** It looks first, because a read-only file system also refuses to remove what is not there. */
 function remove(place: string, kind: FileEntry["kind"]): void {
   try {
-    inFolder(place, (held) => removeName(held, kind));
+    inFolder(place, (held) => {
+      if (fs.lstatSync(held, { throwIfNoEntry: false })) removeName(held, kind);
+    });
   } catch (error) {
     if (codeOf(error) !== "ENOENT") throw error;
   }
