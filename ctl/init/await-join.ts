@@ -88,9 +88,11 @@ export async function startWaiting(paths: Paths): Promise<void> {
   if (hasSystemd()) {
     const node = existsSync(PACKAGED_NODE) ? PACKAGED_NODE : process.execPath;
     const options = ["--quiet", "--collect", `--unit=${UNIT}`, "--description=lbctl init"];
+    // The other host waits for an answer, also if this process is killed during the deployment.
+    const again = ["--property=Restart=on-abnormal", "--property=RestartSec=5"];
     // Without a claim the unit is just starting or ending.
     await orError(runStep(command("systemctl", "stop", UNIT)));
-    await runStep(command("systemd-run", ...options, node, ...words));
+    await runStep(command("systemd-run", ...options, ...again, node, ...words));
   } else startNode(words, { cwd: "/" });
   if (await until(() => isWaiting(paths), WAIT_MAX_MS)) return;
   throw failed(`the wait for the other host has not begun; look at: journalctl --unit ${UNIT}`);

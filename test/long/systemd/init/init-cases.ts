@@ -57,6 +57,7 @@ export const INIT_CASES: readonly InitCase[] = [
   },
   { name: "long-way", promise: "the configuration is that of the single commands", run: compare },
   { name: "interrupted", promise: "killed at each step, the same commands go on", run: interrupt },
+  { name: "waiter", promise: "a join outlasts a kill of the first host's part", run: killWaiter },
   {
     name: "obstacles",
     promise: "join names what is in its way, and goes on after it",
@@ -269,6 +270,26 @@ async function interrupt(hosts: Hosts): Promise<string> {
   await assertAsBefore(hosts, before);
   assert.ok(kills >= 12, `only ${kills} kills`);
   return `${kills} kills, one reboot`;
+}
+
+async function killWaiter(hosts: Hosts): Promise<string> {
+  const { ip1, ip2 } = hosts;
+  await prepare(hosts, "nginx");
+  const line = secretOf(await must(hosts, ip1, INIT));
+  const isDeploying = async () =>
+    (await ip2.run(["sh", "-c", "ls /var/lib/lb-cluster/revisions/objects/*"])).status === 0;
+  const [first] = await Promise.all([
+    type(hosts, ip2, "lbctl join -", line),
+    until("the deployment", LIMIT_MS, isDeploying).then(() =>
+      ip1.must(["systemctl", "kill", "--signal=KILL", "lb-await-join.service"]),
+    ),
+  ]);
+  // On a busy machine the hosts may still be going back when the new process begins.
+  const last = /here again/.test(first.said) ? await must(hosts, ip2, "lbctl join -", line) : first;
+  assert.ok(last.said.includes(READY), last.said);
+  await assertServes(SECOND);
+  await destroy(hosts);
+  return last === first ? "at once" : "after a second join";
 }
 
 async function obstruct(hosts: Hosts): Promise<string> {
