@@ -27,6 +27,7 @@
 #   selinux               emulated hosts that enforce Debian's policy
 #   watchdogs             an emulated host with iTCO, then with i6300esb
 #   deploy                all deployments of the three servers, certbot, and large revisions
+#   interruptions         kill -9 and a full disk at each step of deploy, rollback, join and destroy
 #   documents             the commands of the recipes and the installation page, under systemd
 #   node-22, node-packaged  `npm test` and the drill on that Node.js
 #   npm-git               `npm install -g` of the last commit, from a git URL
@@ -54,6 +55,7 @@ case ${1:-}/$count in
     exec mocha --timeout 0 test/quick/hostile-*.test.ts "${@:2}"
     ;;
   sites/1) npm run -s build && mocha test/long/sites/sites.ts "${@:2}"; exit ;;
+  interruptions/1) npm run -s build && mocha test/long/interruptions/interruptions.ts "${@:2}"; exit ;;
   reference/1) npm run -s build && mocha test/lab/reference/sequences.ts "${@:2}"; exit ;;
   rolling/1) npm run -s build && ROLLING=all mocha test/lab/pair/{rolling,interrupted-changes}.test.ts "${@:2}"; exit ;;
   draining/1) npm run -s build && DRAINING=all mocha test/lab/pair/draining.test.ts "${@:2}"; exit ;;
@@ -76,7 +78,7 @@ case ${1:-}/$count in
     ;;
 esac
 shopt -s nullglob
-all=(sim sim-watch sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy
+all=(sim sim-watch sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
   ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites reference draining programs vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
