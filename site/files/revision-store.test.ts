@@ -21,6 +21,11 @@ suite("the store of revisions", () => {
     assert.deepEqual(new RevisionStore(site.top).read(digest), ["plan"]);
   });
 
+  test("names a record that is damaged", () => {
+    site.put({ "lists/web": "{" });
+    assert.throws(() => new RevisionStore(site.top).readList("web"), /lists\/web is damaged/);
+  });
+
   test("names its own folder if its disk is full, and not that of the original", () => {
     site.put({ "www/page": "text", "store/part": "-> /dev/full" });
     assert.throws(

@@ -206,7 +206,13 @@ export function copyOut(place: string, copy: string): string {
 }
 
 function readRecord<Value>(path: string): Value | null {
-  return fs.existsSync(path) ? JSON.parse(fs.readFileSync(path, "utf8")) : null;
+  if (!fs.existsSync(path)) return null;
+  const text = fs.readFileSync(path, "utf8");
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new SyntaxError(`${path} is damaged, expected JSON`, { cause });
+  }
 }
 
 function writeRecord(path: string, value: unknown): void {
