@@ -74,7 +74,8 @@ suite("init: the record of changes", () => {
       fs.symlinkSync(join(home, "release"), join(site, "current"));
       const files = [join(site, "current/web"), join(home, link)];
       const before = listFiles([site, join(home, "release")]);
-      await carryOut(session, [{ ...step("echo new >current/web/page; ln -sfn a current"), files }]);
+      const change = "echo new >current/web/page; ln -sfn a current";
+      await carryOut(session, [{ ...step(change), files }]);
       await undoEntry(session, BROUGHT);
       assert.deepEqual(listFiles([site, join(home, "release")]), before);
     });

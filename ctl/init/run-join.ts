@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
 import type { ClusterTexts } from "../../agent/wire/index.ts";
 import { digestText, isSameAddress } from "../../base/index.ts";
+import { isTooLargeToCopy } from "../../site/files/former-files.ts";
 import { Call, isRoot } from "../commands/call.ts";
 import { hasCommonKey, joinWith } from "../commands/cluster/join-cluster.ts";
 import { readSecretLine } from "../commands/cluster/read-secret-line.ts";
@@ -112,6 +113,7 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   const atBoot = planBoot(agent, look);
   const copied = listCopied(recipe.servers);
   const all = namePaths(copied);
+  const large = isWhole ? [] : copied.filter((path) => isTooLargeToCopy(path));
   const bringing: readonly InitStep[] =
     isWhole || all === "" ? [] : [{ text: `copy from ${first}, with a backup: ${all}`, run: [] }];
   const plan = {
@@ -122,6 +124,7 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
       ...listMissingApplications(needs, first),
       ...notes,
       ...ofNics,
+      ...noteLarge(large),
       ...certbot.notes,
       ...noteBoot(agent),
     ],
@@ -145,7 +148,8 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   await carryOut(call, starting);
   const status = await awaitMember(call, pair);
   wakeDeployer(paths, recipe.servers);
-  const files = [...new Set([...copied, ...certbot.files].map(topOf))];
+  const saved = [...copied.filter((path) => !large.includes(path)), ...certbot.files];
+  const files = [...new Set(saved.map(topOf))];
   const reload = states.flatMap(({ unit }) => reloadIfRunning(unit));
   // Each change of a unit has systemd reload for a second, in which the first host can work.
   await takeFiles(call, status, { files, reload, needs }, () => carryOut(call, atBoot));
@@ -155,6 +159,13 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
     await runStep(command("lbctl", "resource", "cleanup", `node=${localNode}`), call);
   }
   await reportPair(call, first, recipe);
+}
+
+function noteLarge(paths: readonly string[]): readonly Note[] {
+  const text =
+    `${namePaths(paths)}: too large for a backup on this host. Replaced files are kept, ` +
+    'but "lbctl cluster destroy" will not put them back';
+  return paths.length === 0 ? [] : [{ text, command: "" }];
 }
 
 /** Throws unless this host is the one that the line is for. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, truncateSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
 import { SiteFolder } from "../../test/support/site/site-folder.ts";
-import { copyFormer, listFiles, restoreFormer } from "./former-files.ts";
+import { copyFormer, isTooLargeToCopy, listFiles, restoreFormer } from "./former-files.ts";
 
 suite("the way back to the files before a join", () => {
   let site: SiteFolder;
@@ -27,6 +27,13 @@ suite("the way back to the files before a join", () => {
       "edited",
       "upload",
     ]);
+  });
+
+  test("is not kept for a root with many uploads, unless they lie on shared storage", () => {
+    assert.equal(isTooLargeToCopy(site.at("www")), false);
+    truncateSync(site.at("www/a/media/1"), 2 ** 31);
+    assert.equal(isTooLargeToCopy(site.at("www")), true);
+    assert.equal(isTooLargeToCopy(site.at("www"), [site.at("www/a/media")]), false);
   });
 
   test("leaves a file that was written while it was copied, and restores the others", () => {

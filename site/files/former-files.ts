@@ -6,6 +6,7 @@
 import { lstatSync, mkdirSync, rmSync } from "node:fs";
 import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
 import { compareText, findInnermost, isWithin } from "../../base/index.ts";
+import { COPIED_MAX } from "../inventory/inventory.ts";
 import { listSharedMounts } from "../inventory/shared-mounts.ts";
 import { listOutermost } from "../plan/content-layout.ts";
 import { flush } from "./flush.ts";
@@ -29,6 +30,26 @@ export interface Former {
 /** The real places of these names. None lies in another, or is reached through a link. */
 export function findTops(names: readonly string[]): readonly string[] {
   return listOutermost(names.flatMap((name) => unlessChanged(() => placeOfName(name)) ?? []));
+}
+
+/** True if a file or folder has more than a deployment copies, such as a root with its uploads. */
+export function isTooLargeToCopy(top: string, mounts = listSharedMounts()): boolean {
+  const place = unlessChanged(() => placeOfName(top));
+  if (place === null) return false;
+  let room = COPIED_MAX.bytes;
+  walk(place, {
+    entriesMax: COPIED_MAX.files,
+    visit: (path, held) => {
+      const stat = isShared(path, mounts) ? null : lstatOf(held);
+      room -= stat?.isFile() ? stat.size : 0;
+      return room < 0 ? "stop" : stat?.isDirectory() ? "enter" : "pass";
+    },
+    onUnread: () => {
+      room = -1;
+      return "stop";
+    },
+  });
+  return room < 0;
 }
 
 /** Lists these files and folders, and all below them. */
