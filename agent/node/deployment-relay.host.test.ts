@@ -1,3 +1,4 @@
+// It needs flock, which quick tests do not have.
 import assert from "node:assert/strict";
 import { setup, suite, teardown, test } from "mocha";
 import { askDeployer } from "../../proto/ask-deployer.ts";
@@ -22,7 +23,7 @@ suite("the relay to lb-deploy", () => {
     const state = initialAgent(EXAMPLE_START, 0, 0);
     relay = new DeploymentRelay({
       ...{ stateFolder: top, runFolder: top, configFolder: top, programFolder: top },
-      ...{ log: Object({ write() {} }), state: () => state, handle: () => assert.fail() },
+      ...{ log: Object({ write: assert.fail }), state: () => state, handle: () => assert.fail() },
       ...{ backends() {}, send() {}, onProbing() {} },
     });
   });
