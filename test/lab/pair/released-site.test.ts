@@ -58,6 +58,10 @@ suite("pair: what release 0.5.0 stored", function () {
     await untilStatus(pair.first, "the address runs", (status) => {
       return placeOf(resourceIn(status, "virtual_ip")) !== "" && status.pending.length === 0;
     });
+    if (await holds(pair.first)) return;
+    // The address goes to the host whose server is up first, and the tests need both on one host.
+    await must(pair.first, "lbctl resource move virtual_ip ip1 --wait=90");
+    await must(pair.first, "lbctl resource clear virtual_ip --wait=90");
   });
   suiteTeardown(async () => {
     backend?.kill();
