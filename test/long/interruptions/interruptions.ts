@@ -38,7 +38,7 @@ function filesOf(host: Host): Promise<string> {
 async function atEachStep(trial: (step: number) => Promise<boolean>): Promise<void> {
   let step = FIRST_STEP;
   while (await trial(step)) step += 1;
-  assert.ok(step > 1, "no fault has struck");
+  assert.ok(step > FIRST_STEP, "no fault has struck");
 }
 
 function report(step: number, what: string, found: Awaited<ReturnType<typeof interrupt>>): void {
