@@ -40,6 +40,15 @@ suite("init: the record of changes", () => {
   });
   teardown(() => fs.rmSync(home, { recursive: true }));
 
+  test("an undo names all the folders that it leaves after a later change", async () => {
+    const [root, said]: [string, string[]] = [join(home, "www"), []];
+    await carryOut(session, [{ ...step("mkdir ../www"), files: [site, root, join(home, "no")] }]);
+    fs.writeFileSync(join(root, "page"), "");
+    const terminal = { ...session.terminal, out: (line: string) => void said.push(line) };
+    await undoEntry({ ...session, terminal }, BROUGHT);
+    assert.deepEqual(said.join().match(/\/[^\s,]+/g), [site, root]);
+  });
+
   test("an undo restores contents, links and modes, and keeps what it removes", async () => {
     const before = listFiles([site]);
     await carryOut(session, [step(CHANGE)]);

@@ -35,6 +35,7 @@ import { replaceFile } from "../host/cluster-texts.ts";
 import type { Paths } from "../paths.ts";
 import { renderCause } from "../render/render-deployment.ts";
 import { openSession, type Session } from "../session.ts";
+import { namePaths } from "./host-needs.ts";
 import type { InitStep } from "./plan-steps.ts";
 
 /** The key of the entry for the files that a join or a restore brings. */
@@ -157,7 +158,8 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
       terminal.out(visibleLine(`Left in place, because its earlier copy is incomplete: ${path}`));
     await tryEach({ terminal }, entry.reload);
   } else if (entry.files.length > 0 && entry.undo.length === 0) {
-    terminal.out(`Left in place, because it has changed since: ${entry.files[0]}`);
+    const left = namePaths(entry.files.filter((path) => existsSync(path)));
+    if (left !== "") terminal.out(visibleLine(`Left in place, because of a later change: ${left}`));
   }
   changeRecord(paths, ({ entries }) => ({ entries: entries.filter((one) => one.key !== key) }));
   rmSync(folder, { recursive: true, force: true });
