@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync, symlinkSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
 import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
 import { SiteFolder } from "../../test/support/site/site-folder.ts";
@@ -104,6 +104,17 @@ suite("the content of a host", () => {
       assert.deepEqual(large, [site.at("www/up")]);
     } finally {
       execFileSync("rm", ["-r", site.at("www/up")]);
+    }
+  });
+
+  test("a link keeps the bytes of its target, in any encoding", () => {
+    for (const target of [Buffer.from("caf\u00e9", "latin1"), Buffer.from("\u{1f4a9}\ufffd")]) {
+      symlinkSync(target, site.at("www/link"));
+      const published = store.write([...take().values()]);
+      site.put({ "www/link": "a file" });
+      put(diffContent(take(), byPath(store.readFiles(published))));
+      assert.deepEqual(readlinkSync(site.at("www/link"), "buffer"), target);
+      site.put({ "www/link": null });
     }
   });
 

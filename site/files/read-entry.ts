@@ -1,4 +1,5 @@
 /** Reads one file, link or folder as an entry. */
+import { isUtf8 } from "node:buffer";
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
@@ -11,6 +12,9 @@ export const PART_BYTES = 256 * 1024;
 const PART = Buffer.allocUnsafe(PART_BYTES);
 /** Larger files are not looked into. */
 export const TEXT_BYTES_MAX = 1024 * 1024;
+
+/** The first of the code units that no UTF-8 text has on their own. */
+const LOW_SURROGATE = 0xdc00;
 
 /** Gives `user:group`; see `openOwnerNames`. */
 export type OwnerNames = (stat: Pick<fs.Stats, "uid" | "gid">) => string;
@@ -32,11 +36,24 @@ export function readEntry(
   if (kind === null) throw new Stopped("changed");
   return {
     kind,
-    content: kind === "file" ? digest(held) : kind === "link" ? fs.readlinkSync(held) : "",
+    content: kind === "file" ? digest(held) : kind === "link" ? readTarget(held) : "",
     mode: Number(stat.mode) & MODE_BITS,
     owner: nameOf({ uid: Number(stat.uid), gid: Number(stat.gid) }),
     label: "",
   };
+}
+
+/** If a link's target is not UTF-8, each byte above ASCII becomes a lone surrogate. */
+function readTarget(held: string): string {
+  const bytes = fs.readlinkSync(held, "buffer");
+  if (isUtf8(bytes)) return bytes.toString();
+  return String.fromCharCode(...[...bytes].map((one) => (one < 0x80 ? one : LOW_SURROGATE + one)));
+}
+
+/** The bytes of a link's target, from the content of its entry. */
+export function encodeTarget(content: string): Buffer {
+  // Latin-1 keeps the low byte of each code unit.
+  return Buffer.from(content, /\p{Surrogate}/u.test(content) ? "latin1" : "utf8");
 }
 
 /** The SHA-256 of a file that is no link. `take` gets its parts, each valid until the next one. */

@@ -13,7 +13,15 @@ import { readAccounts } from "../../resource-agents/host-checks/index.ts";
 import { checkReaders, type Readable } from "./check-readers.ts";
 import { flush } from "./flush.ts";
 import { listMissingParents } from "./parent-folders.ts";
-import { digestFile, hasLabels, kindOf, readEntry, readLabels, runForAll } from "./read-entry.ts";
+import {
+  digestFile,
+  encodeTarget,
+  hasLabels,
+  kindOf,
+  readEntry,
+  readLabels,
+  runForAll,
+} from "./read-entry.ts";
 import {
   holdFolder,
   ITSELF,
@@ -215,7 +223,7 @@ function writeLink(target: string, held: string, { uid, gid }: Pick<fs.Stats, "u
       const [stat, link] = [fs.fstatSync(folder), `/proc/self/fd/${folder}/link`];
       if (!isOwn(stat) || (stat.mode & 0o077) !== 0) throw new Stopped("changed");
       if (fs.lstatSync(link, { throwIfNoEntry: false })) fs.unlinkSync(link);
-      fs.symlinkSync(target, link);
+      fs.symlinkSync(encodeTarget(target), link);
       fs.lchownSync(link, uid, gid);
       fs.renameSync(link, held);
     });
@@ -256,7 +264,7 @@ function keepCopies(originals: Originals, { lost, known, keptFolder, locate }: R
     const part = join(keptFolder, TEMPORARY);
     try {
       fs.mkdirSync(keptFolder, { recursive: true, mode: 0o700 });
-      if (kind === "link") fs.writeFileSync(part, `${content}\n`, { mode: 0o600 });
+      if (kind === "link") fs.writeFileSync(part, encodeTarget(`${content}\n`), { mode: 0o600 });
       const digest = kind === "link" ? digestFile(part) : copyOut(locate(path), part);
       if (kind === "file") fs.chmodSync(part, (mode & 0o777) | 0o600);
       const name = join(dirname(path), basename(path).slice(0, NAME_MAX));
