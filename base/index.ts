@@ -71,7 +71,14 @@ export {
   OCF_STATUS,
   parseCommandError,
 } from "./outcomes.ts";
-export { coversPath, findInnermost, fitsPattern, isWithin, listParents } from "./path-patterns.ts";
+export {
+  coversPath,
+  findInnermost,
+  fitsPattern,
+  isLiteralWord,
+  isWithin,
+  listParents,
+} from "./path-patterns.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export { isSameJson, rememberByText, rememberFor, rememberRecent } from "./remember.ts";
 export { type ClosedFolder, type RsyncCopy, renderRsync } from "./rsync-line.ts";

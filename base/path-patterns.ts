@@ -11,8 +11,15 @@ export function isWithin(path: string, folder: string): boolean {
 
 /** The folders above a path, outermost first, without `/`. */
 export function listParents(path: string): readonly string[] {
-  const parent = path.slice(0, Math.max(0, path.lastIndexOf("/", path.length - 2)));
-  return parent === "" ? [] : [...listParents(parent), parent];
+  const parents: string[] = [];
+  for (let at = path.indexOf("/", 1); at > 0; at = path.indexOf("/", at + 1))
+    if (at < path.length - 1) parents.push(path.slice(0, at));
+  return parents;
+}
+
+/** False for a path that `deploy_include` would split, or take for a pattern. */
+export function isLiteralWord(path: string): boolean {
+  return !/[\s*]/.test(path);
 }
 
 /** True when the pattern matches the path or a folder above it. */

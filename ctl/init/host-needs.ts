@@ -15,7 +15,7 @@ import {
   readText,
   statOf,
 } from "../../resource-agents/host-checks/index.ts";
-import { lstatOf, openGateLister, openResolver } from "../../site/files/real-paths.ts";
+import { findWays, lstatOf } from "../../site/files/real-paths.ts";
 import { walk } from "../../site/files/walk.ts";
 import {
   isIncludable,
@@ -160,8 +160,8 @@ function listCopied({ source }: FoundServer): readonly string[] {
   return found;
 }
 
-function isSeeded({ files, bytes }: InventoryItem): boolean {
-  return files <= SEED_MAX.files && bytes <= SEED_MAX.bytes;
+function isSeeded({ files, bytes, isPastLimit }: InventoryItem): boolean {
+  return !isPastLimit && files <= SEED_MAX.files && bytes <= SEED_MAX.bytes;
 }
 
 function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
@@ -182,11 +182,7 @@ function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
       (one) => one.role === role && one.notCopied === "not-included" && one.compared === "yes",
     );
   const copy = (paths: readonly string[], why: string): readonly Note[] => {
-    const places = paths
-      .map(openResolver(() => false))
-      .flatMap(({ real, links }) => [real, ...links]);
-    const gates = places.flatMap(openGateLister());
-    const command = renderRsync({ paths: [...new Set(places)], gates, to: peer });
+    const command = renderRsync({ ...findWays(paths), to: peer });
     return note(paths, `${why}; to copy it`).map((one) => ({ ...one, command }));
   };
   return [

@@ -20,7 +20,8 @@ import { askingContext } from "./run-operation.ts";
 const ASK_MAX_MS = 60_000;
 
 /** One row. Runtime state has no path, and no deployment copies it. */
-export interface ListedItem extends Pick<InventoryItem, "path" | "compared" | "isMissing"> {
+export interface ListedItem
+  extends Pick<InventoryItem, "path" | "compared" | "isMissing" | "isPastLimit"> {
   readonly form: InventoryItem["form"] | "state";
   readonly kind: InventoryItem["kind"] | "runtime";
   readonly notCopied: InventoryItem["notCopied"] | "runtime" | "unit";
@@ -56,8 +57,19 @@ export async function listSite(
   const files = takeInventory(source)
     .items.filter(({ role, isMissing }) => !isMissing || (role !== "guessed" && role !== "state"))
     .map(
-      ({ path, form, kind, notCopied, compared, isMissing, files, bytes }): ListedItem => ({
+      ({
+        path,
+        form,
+        kind,
+        notCopied,
+        compared,
+        isMissing,
+        files,
+        bytes,
+        isPastLimit,
+      }): ListedItem => ({
         ...{ path, form, kind, compared, isMissing, files, bytes },
+        ...(isPastLimit && { isPastLimit }),
         notCopied: name.standard === "ocf" ? notCopied : "unit",
       }),
     );

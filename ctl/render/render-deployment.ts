@@ -105,9 +105,11 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
     `${node} has no "${subject}", which the new files need.`,
     "Create it there, or correct its name.",
   ],
-  lacksFile: ({ node, subject, detail = "" }, id) => [
+  lacksFile: ({ node, subject, detail = "", copy }, id) => [
     `${node} lacks "${subject}", which the new files need.`,
-    `To deploy it too: ${renderInclude(id, detail)}`,
+    copy === undefined
+      ? `To deploy it too: ${renderInclude(id, detail)}`
+      : `deploy_include cannot name a path with a blank or a *, so copy it first: ${copy}`,
   ],
   lacksModule: ({ node, subject, detail }) => [
     `${node} lacks "${subject}".`,
@@ -117,9 +119,11 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
     `${node} would go on reading "${subject}", because the package ${detail} owns it.`,
     "Install the package on both hosts, or remove the file from both.",
   ],
-  leftOut: ({ node, subject, detail = "" }, id) => [
+  leftOut: ({ node, subject, detail }, id) => [
     `"${subject}" has changed only on ${node}, and is not deployed.`,
-    `Run ${renderInclude(id, detail)}, then deploy on ${node}.`,
+    detail === undefined
+      ? "Copy it first. For the command, see: lbctl drift --now"
+      : `Run ${renderInclude(id, detail)}, then deploy on ${node}.`,
   ],
   otherEdit: ({ node, subject, detail }) => [
     `This would undo an edit on ${node}: "${subject}"` +

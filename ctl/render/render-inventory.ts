@@ -54,9 +54,10 @@ function toRow(item: ListedItem): readonly string[] {
   return [kind, copied, COMPARED[compared], `${visibleLine(path)}${renderEnding(item)}`];
 }
 
-function renderEnding({ path, form, isMissing, files, bytes }: ListedItem): string {
+function renderEnding({ path, form, isMissing, files, bytes, isPastLimit }: ListedItem): string {
   if (isMissing) return " (missing)";
   if (form === "link") return " (link)";
   if (form !== "tree" || path === "/") return "";
+  if (isPastLimit) return "/ (past the limit on files and folders)";
   return files === 0 ? "/" : `/ (${counted(files, "file")}, ${renderBytes(Math.max(bytes, 1024))})`;
 }

@@ -11,9 +11,10 @@ import {
   listUnseen,
   type Unseen,
 } from "../../agent/core/deployment/index.ts";
+import { isLiteralWord, renderRsync } from "../../base/index.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
 import { readText } from "../files/read-changes.ts";
-import { realOf } from "../files/real-paths.ts";
+import { findWays, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { ask, type Host, type Plan, type PlannedHost } from "./deploy-host.ts";
 import { listWithheld, mayRequest } from "./ejecting-pages.ts";
@@ -72,8 +73,8 @@ export function listObjections(
   return [...ownLines, ...nameWays(here, unmet)];
 }
 
-/** Adds the way to bring a file over: its package, or the new value of `deploy_include`. */
-export function nameWays(here: PlannedHost, stops: readonly DeployStop[]) {
+/** Adds the way to bring a file over: its package, the new value of `deploy_include`, or rsync. */
+export function nameWays(here: Pick<PlannedHost, "included">, stops: readonly DeployStop[]) {
   const isLacking = ({ code }: DeployStop) => /^(?:lacks(?:File|Module)|leftOut)$/.test(code);
   const paths = stops.filter(isLacking).map(({ subject }) => subject);
   if (paths.length === 0) return stops;
@@ -83,12 +84,18 @@ export function nameWays(here: PlannedHost, stops: readonly DeployStop[]) {
   );
   const loose = stops.filter((one) => isLacking(one) && one.code !== "lacksModule");
   const added = loose.map(({ subject }) => subject).filter((path) => packages[path] === undefined);
-  const include = [...new Set([...(here.included ?? []), ...added])].join(" ");
+  const include = [...new Set([...(here.included ?? []), ...added.filter(isLiteralWord)])].join(
+    " ",
+  );
   return stops.map((stop): DeployStop => {
     const owner = packages[stop.subject];
     if (!isLacking(stop) || (owner === undefined && stop.code === "lacksModule")) return stop;
-    if (owner === undefined || stop.code === "leftOut") return { ...stop, detail: include };
-    return { ...stop, code: "lacksModule", detail: owner };
+    if (owner !== undefined && stop.code !== "leftOut")
+      return { ...stop, code: "lacksModule", detail: owner };
+    if (isLiteralWord(stop.subject)) return { ...stop, detail: include };
+    // Such a file may have changed on the other host, whose folders are not known here.
+    if (stop.code === "leftOut") return stop;
+    return { ...stop, copy: renderRsync({ ...findWays([stop.subject]), to: stop.node }) };
   });
 }
 

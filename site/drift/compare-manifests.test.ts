@@ -54,6 +54,12 @@ suite("the comparison of two manifests", () => {
     );
   });
 
+  test("uploads that are nested too deeply are past the limit, also on one host alone", () => {
+    const here = scan({ "www/up": 0o777, [`www/up/${"d/".repeat(200)}a`]: "" });
+    const { uncompared } = compareManifests({ here, there: scan({ "www/up": 0o777 }) }, new Map());
+    assert.deepEqual(uncompared, [{ name: site.at("www/up"), reason: "too-many" }]);
+  });
+
   test("the common state of release 0.5.0 opens", () => {
     const state = "test/quick/released/kept/0.5.0/state/ip1/var/lib/lb-cluster";
     const entries = [...readCommonState(state, "webserver").values()];

@@ -79,11 +79,13 @@ class ManifestComparer {
     const unread = here.entry?.unread ?? there.entry?.unread;
     const isOnBoth = here.entry !== undefined && there.entry !== undefined;
     // No command can copy a name that is not UTF-8.
-    if (unread !== undefined && (isOnBoth || isUnnameable(path))) {
+    const isUnknown = isOnBoth || isUnnameable(path);
+    if (unread !== undefined && (isUnknown || unread === "too-many")) {
       const isWritable = [here, there].some(({ item }) => item.kind === "writable");
       const name = isWritable || unread === "pending" ? here.item.path : path;
       this.#uncompared.set(path, { name, reason: unread });
-      if (here.entry?.unread !== "too-large" || there.entry?.unread !== "too-large") return null;
+      const hasSamples = here.entry?.unread === "too-large" && there.entry?.unread === "too-large";
+      if (isUnknown && !hasSamples) return null;
     }
     const changed = whoChanged(
       { here: here.entry, there: there.entry, bases: [common] },

@@ -80,8 +80,8 @@ class SiteScanner {
     const own = new Set(items.map(({ path }) => path));
     const read = items.filter(({ compared, kind }) => compared !== "no" && kind !== "shared");
     // If the limit is reached, that leaves out uploads and the largest root.
-    const rankOf = ({ kind, files }: InventoryItem) =>
-      kind === "writable" ? Number.MAX_SAFE_INTEGER : files;
+    const rankOf = ({ kind, files, isPastLimit }: InventoryItem) =>
+      kind === "writable" ? Number.MAX_SAFE_INTEGER : files + (isPastLimit ? ENTRIES_MAX.site : 0);
     for (const item of read.sort((a, b) => rankOf(a) - rankOf(b))) this.#scanItem(item, own);
     for (const folder of searched) this.#stat(`${folder}/.`, "site");
     const manifest = {
@@ -111,6 +111,7 @@ class SiteScanner {
     this.#watched[group].set(item.path, null);
     walk(item.path, {
       entriesMax: room,
+      isData: group === "writable",
       visit: (path, held) => {
         if (path !== item.path && (items.has(path) || isSkipped(path))) return "pass";
         const entry = this.#read({ path, held, isConfig }, group);

@@ -76,7 +76,7 @@ export function scanContent(
       return "stop" as const;
     };
     const entriesMax = isData ? ENTRIES_MAX.writable : ENTRIES_MAX.site;
-    walk(top, { place: locate(top), entriesMax, visit, onUnread });
+    walk(top, { place: locate(top), entriesMax, isData, visit, onUnread });
     if (isLarge) {
       large.push(top);
       unlisted.push(top);

@@ -167,6 +167,12 @@ export function openGateLister(): (path: string) => readonly ClosedFolder[] {
   return listGates;
 }
 
+/** For a copy by hand: the real paths with the links to them, and the closed folders above. */
+export function findWays(names: readonly string[]) {
+  const places = names.map(openResolver()).flatMap(({ real, links }) => [real, ...links]);
+  return { paths: [...new Set(places)], gates: places.flatMap(openGateLister()) };
+}
+
 /** True for a folder with no link in its path. */
 export function isRealFolder(place: string): boolean {
   return [...listParents(place), place].every((path) => lstatOf(path)?.isDirectory());

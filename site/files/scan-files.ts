@@ -130,7 +130,7 @@ export function listSeeds(scope: FileScope): readonly string[] {
     const place = unlessChanged(() => locate(top));
     if (place === null) return [];
     walk(top, {
-      ...{ place, entriesMax: room.files },
+      ...{ place, entriesMax: room.files, isData: true },
       visit: (path, held) => {
         const stat = lstatOf(held);
         // A link may lead to the logs.

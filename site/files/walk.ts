@@ -9,6 +9,8 @@ import { Stopped } from "./stopped.ts";
 
 /** A folder up to this size is read at once, which takes a third of the time of a stream. */
 const SMALL_FOLDER_BYTES = 64 * 1024;
+/** Most levels of folders among uploads. The work for a path grows with the square of its depth. */
+const DATA_LEVELS_MAX = 32;
 
 type Name = Pick<Dirent, "name" | "isFile">;
 
@@ -23,6 +25,8 @@ export interface Walk {
    * folder that is opened counts once more, so a tree past the limit is left quickly.
    */
   readonly entriesMax?: number;
+  /** True if clients can write there. Very deep folders are then past the limit too. */
+  readonly isData?: boolean;
   /**
    * `held` reaches the path during the call. A folder comes before all that is in it. `isFile`: its
    * folder lists it as a plain file; not every file system does.
@@ -48,7 +52,9 @@ export function walk(top: string, given: Walk): void {
   };
   const enter = (folder: string): Unread | null => {
     if (isPastLimit && --room < 0) return "too-many";
-    return tryHolding(place + folder.slice(top.length), (handle, file) => {
+    const rest = folder.slice(top.length);
+    if (given.isData && rest.split("/").length > DATA_LEVELS_MAX) return "too-many";
+    return tryHolding(place + rest, (handle, file) => {
       const names = listNames(handle, file, room);
       if (typeof names === "string") return names;
       room -= names.length;

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { extname, join, resolve } from "node:path";
 import { VALUE_LENGTH_MAX } from "../../agent/core/configuration/index.ts";
-import { groupBy, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
+import { groupBy, isLiteralWord, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { findEdited, findPackages } from "../../resource-agents/find-packages.ts";
 import { listFolder, readLink, readText, statOf } from "../../resource-agents/host-checks/index.ts";
 import { expandGlob } from "../../resource-agents/server-process/expand-glob.ts";
@@ -47,7 +47,7 @@ export function chooseIncluded(
 
 /** False for a path that `deploy_include` cannot name, and for a folder that others use too. */
 export function isIncludable(path: string): boolean {
-  return !/[\s*]/.test(path) && !NOT_OF_A_SERVER.test(path);
+  return isLiteralWord(path) && !NOT_OF_A_SERVER.test(path);
 }
 
 /** Those of the paths that would be too large if all were included. */

@@ -40,9 +40,11 @@ export interface InventoryItem {
   readonly isNamed: boolean;
   /** For a root of which only parts are served: patterns of their paths below it. */
   readonly served?: readonly string[];
-  /** Its size without the items inside it. A lower bound for very large folders. */
+  /** Its size without the items inside it. */
   readonly files: number;
   readonly bytes: number;
+  /** True: it was not read to its end, so its size is a lower bound. */
+  readonly isPastLimit?: true;
 }
 
 /** The files that make up a site on this host. */

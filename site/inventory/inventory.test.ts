@@ -63,6 +63,20 @@ suite("the inventory of a site", () => {
     ]);
   });
 
+  test("a root that is past the limit leaves room for the next one", () => {
+    for (let at = 0; at < 30; at++) site.put({ [`a/${at}/empty`]: 0o755 });
+    site.put({ "b/css/main": "", "b/index": "" });
+    const source = site.source({ a: "root", b: "root" }, { included: ["a", "b"].map(site.at) });
+    const { items } = takeInventory(source, [], { entriesMax: { site: 40, writable: 10 } });
+    assert.deepEqual(
+      items.slice(0, 2).map(({ notCopied, files, isPastLimit }) => [notCopied, files, isPastLimit]),
+      [
+        ["too-large", 0, true],
+        [null, 2, undefined],
+      ],
+    );
+  });
+
   test("an included folder beside a log is copied", () => {
     site.put({ "app/lib/a.lua": "" });
     const found = list(site.source({ app: "folder" }, { included: [site.at("app/lib")] }));

@@ -65,9 +65,10 @@ const KINDS: Partial<Record<ItemRole, SiteKind>> = {
 export function takeInventory(
   source: SiteSource,
   mounts = listSharedMounts(),
-  { isQuick = false } = {},
+  { isQuick = false, entriesMax = ENTRIES_MAX } = {},
 ): Inventory {
-  return new InventoryReader(source, [...mounts, ...(source.clusterMounts ?? [])], isQuick).read();
+  const shared = [...mounts, ...(source.clusterMounts ?? [])];
+  return new InventoryReader(source, shared, isQuick, entriesMax).read();
 }
 
 class InventoryReader {
@@ -88,11 +89,19 @@ class InventoryReader {
   readonly #items = new Map<string, InventoryItem>();
   /** Links in document roots. Their targets are served too. */
   readonly #servedLinks: string[] = [];
-  #entriesLeft = ENTRIES_MAX.site;
+  readonly #entriesMax: typeof ENTRIES_MAX;
+  #entriesLeft: number;
 
-  constructor(source: SiteSource, mounts: readonly string[], isQuick: boolean) {
+  constructor(
+    source: SiteSource,
+    mounts: readonly string[],
+    isQuick: boolean,
+    entriesMax: typeof ENTRIES_MAX,
+  ) {
     this.#source = source;
     this.#isQuick = isQuick;
+    this.#entriesMax = entriesMax;
+    this.#entriesLeft = entriesMax.site;
     this.#mounts = mounts;
     this.#follow = openResolver((path) => this.#isShared(path));
     this.#found = findPlaces(source, this.#follow);
@@ -246,12 +255,15 @@ class InventoryReader {
   }
 
   /** Measures a tree, and adds the parts of it that are of another kind as items. */
-  #walk(tree: InventoryItem): Pick<InventoryItem, "files" | "bytes"> {
+  #walk(tree: InventoryItem): Pick<InventoryItem, "files" | "bytes" | "isPastLimit"> {
     const size = { files: 0, bytes: 0 };
     const isData = tree.kind === "writable";
+    // A huge root must not use up the room of the folders that are deployed.
+    const reserved = tree.notCopied === null ? this.#entriesMax.writable : 0;
     let isPastLimit = false;
     walk(tree.path, {
-      entriesMax: isData ? ENTRIES_MAX.writable : this.#entriesLeft,
+      entriesMax: isData ? this.#entriesMax.writable : Math.max(this.#entriesLeft, reserved),
+      isData,
       // Only kinds and sizes are read, so the plain path will do.
       visit: (path, _held, isFile) => {
         if (path === tree.path) return "enter";
@@ -272,7 +284,7 @@ class InventoryReader {
         return isPastLimit ? "stop" : "pass";
       },
     });
-    return isPastLimit ? { ...size, files: Math.max(size.files, COPIED_MAX.files + 1) } : size;
+    return isPastLimit ? { ...size, isPastLimit } : size;
   }
 
   /** Null for a path that is gone, or is an item of its own. `isUnmeasured`: it is a plain file. */
@@ -349,7 +361,7 @@ function withinCopyLimit(items: readonly InventoryItem[]): readonly InventoryIte
     .toSorted((a, b) => shareOf(a) - shareOf(b))
     .map((item): InventoryItem => {
       if (item.notCopied !== null) return item;
-      const fits = item.files <= left.files && item.bytes <= left.bytes;
+      const fits = !item.isPastLimit && item.files <= left.files && item.bytes <= left.bytes;
       if (!fits && isOptional(item)) return { ...item, notCopied: "too-large" };
       left.files -= item.files;
       left.bytes -= item.bytes;

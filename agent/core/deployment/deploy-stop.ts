@@ -47,6 +47,8 @@ export interface DeployStop {
   readonly subject: string;
   /** A package, the start of a line, a count, or a value for `deploy_include`. */
   readonly detail?: string;
+  /** The command that copies a path which `deploy_include` cannot name. */
+  readonly copy?: string;
   /** The answer of the host that serves, and that of the new revision. */
   readonly answers?: readonly [before: string, after: string];
 }
