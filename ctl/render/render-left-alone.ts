@@ -1,11 +1,21 @@
 /** What a deployment leaves as each host has it, with the command that would copy it. */
 
-import type { KeptContent, LeftAlone, SkippedContent } from "../../agent/core/deployment/index.ts";
-import { coversPath, groupBy, renderRsync, shellWord, visibleLine } from "../../base/index.ts";
+import {
+  isOfOneHost,
+  type KeptContent,
+  type LeftAlone,
+  type SkippedContent,
+} from "../../agent/core/deployment/index.ts";
+import {
+  coversPath,
+  groupBy,
+  isLiteralWord,
+  renderRsync,
+  shellWord,
+  visibleLine,
+} from "../../base/index.ts";
 
 const PATHS_SHOWN = 5;
-/** Writable folders that nobody wants on the other host. */
-const OF_ONE_HOST = /\/\.?(?:logs?|caches?|te?mp|sessions?|run)$/;
 
 /** The reason, and the way to end the difference. */
 const KEPT: Readonly<Record<KeptContent["why"], (node: string, id: string) => readonly string[]>> =
@@ -39,7 +49,9 @@ export function renderLeft(
   if (left === undefined) return [];
   const { kept, keptCount, renewals, edits = [], pages = [], unfollowed = [] } = left;
   const renderPaths = (paths: readonly string[]) => (isFull ? paths.join(", ") : namePaths(paths));
-  const skipped = left.skipped.filter((one) => isFull || isWorthALine(one));
+  const skipped = left.skipped.filter(
+    (one) => isFull || isWorthALine(one) || left.unmet?.includes(one.path),
+  );
   const groups = [...groupBy(kept, ({ node, why }) => `${node} ${why}`).values()];
   const keptLines = groups.flatMap((group) => {
     const [first] = group;
@@ -98,7 +110,7 @@ export function renderDropped(id: string, former: string, value: string): string
 
 function renderSkipped(
   { path, why, differing, gates, isRoot }: SkippedContent,
-  { peer, included }: LeftAlone,
+  { peer, included, unmet }: LeftAlone,
   id: string,
 ) {
   const line = renderRsync({ to: peer, paths: [path], gates });
@@ -113,9 +125,15 @@ function renderSkipped(
         ? [`Not copied until you rename it, because its name is not UTF-8: ${path}`]
         : [`Not copied, because of a link that must not be followed: ${path}`];
     case "writable": {
+      if (unmet?.includes(path)) {
+        return [
+          `Not copied, because the server can write there on ${peer}: ${path}`,
+          "  If it has no uploads, give it this host's owner and mode there, and deploy again",
+        ];
+      }
       const head = `Left alone, because the server can write there: ${path}`;
       const value = [...included.filter((word) => word !== path), `${path}/`].join(" ");
-      const mayOffer = isRoot === true && !/[\s*]/.test(path) && !OF_ONE_HOST.test(path);
+      const mayOffer = isRoot === true && isLiteralWord(path) && !isOfOneHost(path);
       return [
         head,
         ...(differing?.length ? [`  Differs between the hosts: ${namePaths(differing)}`] : []),
@@ -128,7 +146,7 @@ function renderSkipped(
 /** A writable folder is, if it is a root that may differ, or if uploads differ. */
 function isWorthALine({ path, why, differing, isRoot }: SkippedContent): boolean {
   if (why !== "writable") return true;
-  return !OF_ONE_HOST.test(path) && (isRoot ? differing?.length !== 0 : Boolean(differing?.length));
+  return !isOfOneHost(path) && (isRoot ? differing?.length !== 0 : Boolean(differing?.length));
 }
 
 /** The error of a command that has left something that it was about. */

@@ -7,6 +7,8 @@ export interface LeftContent {
   readonly path: string;
   /** `unsafe`: a link leads into a folder of the system. `other`: not worth a line in a plan. */
   readonly why: "too-large" | "writable" | "unsafe" | "other";
+  /** In a layout: only the host that is copied to has this reason. */
+  readonly isOfTarget?: true;
 }
 
 /** An included path on one host. */
@@ -71,7 +73,10 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
   const isServed = (other: IncludedPlace | undefined): boolean =>
     other?.isContent === true && target.served.some((root) => isWithin(root, other.real));
   const places = source.places.filter((one) => one.isContent || isServed(others.get(one.path)));
-  const left = [...source.left, ...target.left];
+  const left: readonly LeftContent[] = [
+    ...source.left,
+    ...target.left.map((one) => ({ ...one, isOfTarget: true }) as const),
+  ];
   const byName = places.filter((one) => {
     const other = others.get(one.path);
     if (other === undefined || other.real === one.real) return false;
@@ -84,8 +89,8 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
   });
   const renamed = byName.flatMap(({ path: name, real }) =>
     [real, others.get(name)?.real ?? real].flatMap((top) =>
-      left.flatMap(({ path, why }) =>
-        isWithin(path, top) ? { path: name + path.slice(top.length), why } : [],
+      left.flatMap(({ path, ...reason }) =>
+        isWithin(path, top) ? { path: name + path.slice(top.length), ...reason } : [],
       ),
     ),
   );
@@ -94,7 +99,8 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
   );
   const isTouched = ({ path }: LeftContent): boolean => tops.some((top) => isWithin(path, top));
   // The source's reason counts.
-  const reasons = [...left, ...renamed].filter(isTouched).toReversed();
+  const all = [...left, ...renamed].filter(isTouched).toReversed();
+  const reasons = [...all.filter((one) => one.isOfTarget), ...all.filter((one) => !one.isOfTarget)];
   return {
     included: [...new Set([...source.places.map(({ path }) => path), ...others.keys()])],
     content: places.map(({ path }) => path),

@@ -11,7 +11,7 @@ import {
 import { listParents } from "../../base/index.ts";
 import { Dice } from "../../test/sim/dice.ts";
 import { applyChanges, diffContent } from "./content-changes.ts";
-import type { ContentScan } from "./content-layout.ts";
+import { type ContentScan, joinLayouts } from "./content-layout.ts";
 import { type PairSurvey, planSite, type SiteRequest } from "./plan-site.ts";
 import { withoutComments } from "./same-meaning.ts";
 import { sumUpByFolder } from "./sum-up.ts";
@@ -46,6 +46,8 @@ interface Situation extends Partial<SiteRequest> {
   readonly common?: string;
   /** What a host could not list, by node. */
   readonly unread?: Record<string, Partial<ContentScan>>;
+  /** A folder, and the nodes on which the server can write to it. */
+  readonly writable?: readonly [path: string, ...nodes: string[]];
 }
 
 function plan(given: Situation) {
@@ -63,26 +65,28 @@ function plan(given: Situation) {
   const { revision = null } = given;
   const to = revision === null ? 0 : revision || states.length - 1;
   const facts = { isCurrent: true, isBroken: false, isRefused: false, isUnread: false };
+  const [path = "/none", ...writers] = given.writable ?? [];
   const host = (node: string, files: readonly FileEntry[]) => ({
     ...{ ...facts, node, identity: [node], files: under("/etc", files) },
     ...{
-      places: [],
+      places: [{ path: "/www", real: "/www", links: [], folder: "/www", isContent: true }],
       roots: ["/www"],
       served: ["/www"],
       links: [],
       switches: [],
-      left: [],
+      left: writers.includes(node) ? [{ path, why: "writable" } as const] : [],
       existing: [],
     },
     scan: {
-      files: under("/www", files),
-      data: [],
+      files: under("/www", files).filter((one) => !one.path.startsWith(path)),
+      data: under(path, files),
       unlisted: [],
       large: [],
       unsafe: [],
       ...given.unread?.[node],
     },
   });
+  const scope = { trees: ["/etc"], shared: [], excluded: [], content: ["/www"] };
   const survey: PairSurvey = {
     ...{ here: host("ip1", here), there: host("ip2", there), revisions },
     ...{
@@ -99,8 +103,12 @@ function plan(given: Situation) {
     ...{ isDeployed: () => true, texts: new Set(["/etc/a", "/etc/b"]) },
     readText: ({ content }) => content.replaceAll(",", "\n"),
     content: {
-      layout: { included: [], content: [], tops: ["/www"], followed: [], switches: [], left: [] },
-      ...{ source: host("ip1", here), target: host("ip2", there), list: { inForce: 1, revisions } },
+      layout: joinLayouts(host("ip1", here), host("ip2", there)),
+      ...{
+        source: host("ip1", here),
+        target: host("ip2", there),
+        list: { inForce: 1, revisions, scope },
+      },
       ...{ isUndeployed: false, writableRoots: [], moving: new Set() },
     },
     published: states.slice(to || states.length).map((next, at) => {
@@ -155,6 +163,20 @@ suite("the plan of a deployment", () => {
   ] as const) {
     test(rule, () => {
       assert.deepEqual(plan({ history: [""], here, there: "", unread }).content.unmet, unmet);
+    });
+  }
+
+  for (const [rule, writable, [ours, theirs], unmet] of [
+    ["a page in a folder that is writable only there is unmet", ["/www/d", "ip2"], "21", true],
+    ["the other host's own change in it is not", ["/www/d", "ip2"], "12", false],
+    ["nor is a change that both have", ["/www/d", "ip2"], "22", false],
+    ["nor an upload", ["/www/d", "ip1", "ip2"], "21", false],
+    ["nor a cache", ["/www/cache", "ip2"], "21", false],
+  ] as const) {
+    test(rule, () => {
+      const page = (text = "") => `${writable[0].slice(1)}/a=${text}`;
+      const made = plan({ history: [page("1")], here: page(ours), there: page(theirs), writable });
+      assert.deepEqual([made.content.unmet, made.content.patch], [unmet ? [writable[0]] : [], []]);
     });
   }
 

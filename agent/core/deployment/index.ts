@@ -78,6 +78,7 @@ export {
   isData,
   isExcluded,
   isInTree,
+  isOfOneHost,
   joinRevisions,
   type KeyedEntry,
   listChanges,

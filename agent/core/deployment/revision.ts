@@ -379,3 +379,8 @@ export function tellDraft({ revision, path, pathCount }: ShownDraft): string {
   const more = pathCount > 1 ? ` and ${pathCount - 1} more` : "";
   return `The edit of ${path}${more} was taken back with revision ${revision}`;
 }
+
+/** True for a writable folder that nobody wants on the other host, such as a cache. */
+export function isOfOneHost(folder: string): boolean {
+  return /\/\.?(?:logs?|caches?|te?mp|sessions?|run)$/.test(folder);
+}
