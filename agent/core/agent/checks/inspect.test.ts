@@ -14,7 +14,7 @@ import {
   type Inspection,
 } from "../../model/index.ts";
 import { acceptRequest, serve } from "../dispatch/requests.ts";
-import { inspectedResources, warnOfUnusedEntries } from "../queries/inspected.ts";
+import { compareNodes, inspectedResources, warnOfUnusedEntries } from "../queries/inspected.ts";
 import { type AgentState, type AgentStep, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 import { stepAgent } from "../step-agent.ts";
@@ -117,6 +117,14 @@ suite("what the nodes find out about themselves", () => {
       [first, second, third].map(({ effects }) => told(effects)),
       [["all"], ["looked"], ["all"]],
     );
+  });
+
+  test("an inspection that has not changed is not compared again", () => {
+    const met = acceptPeerInspection(member(), { inspection: inspection([], "2") }, NOW);
+    const { state } = inspected(met.state, inspection([]));
+    const comparison = compareNodes(state);
+    assert.equal(comparison?.differences.length, 1);
+    assert.equal(compareNodes(inspected(state, inspection([])).state), comparison);
   });
 
   test("alone it tells nobody, and a peer that comes gets all of it", () => {

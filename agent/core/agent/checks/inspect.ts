@@ -35,7 +35,8 @@ export function acceptInspection(
   const { here, isShared } = state.inspections;
   const hostHere = found.hostFacts ?? state.inspections.hostHere;
   const isSame = here !== null && isSameContent(here.inspection, inspection);
-  const known = { inspection, atWallMs: wallMs };
+  // The comparison of the nodes is repeated for each new object.
+  const known = { inspection: isSame ? here.inspection : inspection, atWallMs: wallMs };
   const noted = withInspections(state, { here: known, hostHere, isShared: isSame && isShared });
   return inTurn(noted, [
     (next) =>
