@@ -83,10 +83,10 @@ export function nameWays(here: Pick<PlannedHost, "included">, stops: readonly De
     paths.map((path) => [path, found[path] ?? found[realOf(path)]]),
   );
   const loose = stops.filter((one) => isLacking(one) && one.code !== "lacksModule");
-  const added = loose.map(({ subject }) => subject).filter((path) => packages[path] === undefined);
-  const include = [...new Set([...(here.included ?? []), ...added.filter(isLiteralWord)])].join(
-    " ",
-  );
+  const added = loose
+    .map(({ subject }) => subject)
+    .filter((path) => packages[path] === undefined && isLiteralWord(path));
+  const include = [...new Set([...(here.included ?? []), ...added])].join(" ");
   return stops.map((stop): DeployStop => {
     const owner = packages[stop.subject];
     if (!isLacking(stop) || (owner === undefined && stop.code === "lacksModule")) return stop;

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { symlinkSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
 import { type Files, SiteFolder } from "../../test/support/site/site-folder.ts";
 import { readCommonState, writeCommonState } from "./baseline.ts";
 import { compareManifests } from "./compare-manifests.ts";
 import { HostView } from "./host-view.ts";
+import { reportSite } from "./report-site.ts";
 import { scanSite } from "./scan-site.ts";
 import { siteFolder } from "./site-store.ts";
 
@@ -58,6 +60,16 @@ suite("the comparison of two manifests", () => {
     const here = scan({ "www/up": 0o777, [`www/up/${"d/".repeat(200)}a`]: "" });
     const { uncompared } = compareManifests({ here, there: scan({ "www/up": 0o777 }) }, new Map());
     assert.deepEqual(uncompared, [{ name: site.at("www/up"), reason: "too-many" }]);
+  });
+
+  test("a link target that is not UTF-8 is reported as valid text", () => {
+    const there = scan({ "conf/link": "-> cafe" });
+    const { common } = compareManifests({ here: there, there }, new Map());
+    site.put({ "conf/link": null });
+    symlinkSync(Buffer.from("caf\u00e9", "latin1"), site.at("conf/link"));
+    const hosts = { here: scan({}), there };
+    const report = reportSite(hosts, compareManifests(hosts, common), { before: [], nowWallMs: 0 });
+    assert.equal(report.differences[0]?.here, "link to caf\ufffd");
   });
 
   test("the common state of release 0.5.0 opens", () => {

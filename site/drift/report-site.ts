@@ -2,6 +2,7 @@
 import { dirname } from "node:path";
 import { groupBy, type Remark, type SiteDifference, type SiteReport } from "../../base/index.ts";
 import { LOADED_ROLES } from "../../resource-agents/server-process/site-path.ts";
+import { encodeTarget } from "../files/read-entry.ts";
 import type { ItemRole } from "../inventory/inventory-item.ts";
 import type { Hosts, ManifestComparison, PathDifference } from "./compare-manifests.ts";
 import { hasOtherLabel, isOfAccess } from "./harmless-differences.ts";
@@ -120,7 +121,8 @@ function renderEntry(entry: ManifestEntry | undefined, isAccess: boolean): strin
   if (entry === undefined) return "";
   const { kind, content, mode, owner, label } = entry;
   if (isAccess) return `mode ${mode.toString(8)}, owner ${owner}${label && `, type ${label}`}`;
-  if (kind === "link") return `link to ${content}`;
+  // The API carries only valid UTF-8.
+  if (kind === "link") return `link to ${encodeTarget(content).toString()}`;
   return content === "" ? kind : `sha256:${content.slice(0, DIGEST_CHARACTERS)}`;
 }
 
