@@ -80,6 +80,7 @@ class ManifestComparer {
     const isOnBoth = here.entry !== undefined && there.entry !== undefined;
     // No command can copy a name that is not UTF-8.
     const isUnknown = isOnBoth || isUnnameable(path);
+    // A folder past the limit that one host lacks is both: not compared, and a difference.
     if (unread !== undefined && (isUnknown || unread === "too-many")) {
       const isWritable = [here, there].some(({ item }) => item.kind === "writable");
       const name = isWritable || unread === "pending" ? here.item.path : path;

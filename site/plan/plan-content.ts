@@ -257,19 +257,22 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
   const rivals = [...merged.changes, ...unmet.map(toChange)].filter(
     (one) => one.from?.kind === "file" && one.to?.kind === "file" && who(one) === "both",
   );
-  const after = { ...target, data: new Map([...target.data, ...seeded]) };
-  const withheld = listWithheld(layout, { source, target: after }, common);
+  const withheld = listWithheld(layout, scans, { common, seeded });
   const paths = [...unmet.map(({ path }) => path), ...withheld];
   return { ...merged, node: target.node, unmet: paths, rivals };
 }
 
 /** Folders with new pages that are left alone only because the target's server can write there. */
-function listWithheld({ left }: ContentLayout, { source, target }: Scans, common: Files) {
+function listWithheld(
+  { left }: ContentLayout,
+  { source, target }: Scans,
+  { common, seeded }: Record<"common" | "seeded", Files>,
+) {
   const own = new Map(left.flatMap(({ path, isOfTarget }) => (isOfTarget ? [] : [[path, true]])));
   const pages = [...source.data.values()].filter((here) => {
     const { path, kind } = here;
-    if (kind === "folder" || isGenerated(path) || isChallenge(path) || findInnermost(own, path))
-      return false;
+    if (kind === "folder" || isGenerated(path) || isChallenge(path)) return false;
+    if (seeded.has(path) || findInnermost(own, path)) return false;
     const states = { here, there: target.data.get(path), bases: [common.get(path)] };
     // The owners differ in such a folder.
     return ["here", "both"].includes(whoChanged(states, (a, b) => a?.content === b?.content));
