@@ -9,8 +9,15 @@ export interface ApiDefinition {
   readonly problemList: MessageCodec;
 }
 
+let loaded: ApiDefinition | undefined;
+
+/** Once for all connections: from the sources, loading takes ten times as long as a call. */
 export function loadApiDefinition(): ApiDefinition {
-  const source = loadMessages();
+  loaded ??= defineApi(loadMessages());
+  return loaded;
+}
+
+function defineApi(source: MessageSource): ApiDefinition {
   const methods = source.calls.map((call) => [call.name, defineCall(source, call)]);
   return {
     service: Object.fromEntries(methods),
