@@ -1,5 +1,5 @@
 /** The only readers of cluster properties. Types and defaults come from the table. */
-import { assert, assertNever, parseBoolean, parseMs } from "../../../../base/index.ts";
+import { assert, assertNever, parseBoolean, parseMs, rememberFor } from "../../../../base/index.ts";
 import { PROPERTY_ROWS, type PropertyName, type PropertyRow } from "./cluster-properties.ts";
 import type { NameValues } from "./shape.ts";
 import { readLeadingScore, type ValueType } from "./value-definition.ts";
@@ -36,10 +36,15 @@ export function readProperty<Name extends PropertyName>(
 export function readProperty(properties: NameValues, name: PropertyName): Value {
   const row: PropertyRow = PROPERTY_ROWS[name];
   const text = readPropertyText(properties, name);
-  const value = (text === null ? null : parse(row.type, text)) ?? parse(row.type, row.default);
-  assert(value !== null, "the default of a property is not of its type");
-  return value;
+  return (text === null ? null : parse(row.type, text)) ?? readDefault(row).value;
 }
+
+/** Most properties are unset, and each step of the core reads many of them. */
+const readDefault = rememberFor((row: PropertyRow) => {
+  const value = parse(row.type, row.default);
+  assert(value !== null, "the default of a property is not of its type");
+  return { value };
+});
 
 /** A property as it was written; null: it is not set. As in Pacemaker, its newer names win. */
 export function readPropertyText(properties: NameValues, name: PropertyName): string | null {
