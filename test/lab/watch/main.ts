@@ -1,6 +1,6 @@
 // The watch process, in the client's network: asks the address every few ms and reads as often,
 // from outside, which hosts hold it. One line a record goes to standard output; a line on standard
-// input replaces the list of hosts; its end ends the process.
+// input replaces the hosts and the rate of requests; its end ends the process.
 import { setPriority } from "node:os";
 import { createInterface } from "node:readline";
 import { monotonicMs } from "../clock.ts";
@@ -10,7 +10,7 @@ import { probeOnce } from "./prober.ts";
 import { encodeOwners, encodeProbe, type WatchPlan } from "./records.ts";
 
 const FLUSH_INTERVAL_MS = 25;
-// A prober that waits for a core measures itself. It needs less than a tenth of one.
+// A prober that waits for a core measures itself.
 const NICENESS = -10;
 
 function main(): void {
@@ -18,17 +18,20 @@ function main(): void {
   // Only the machine's root may.
   if (process.getuid?.() === 0 && ordinaryUser() === undefined) setPriority(NICENESS);
   const holds = addressReader(plan.address);
-  const state = { hosts: plan.hosts, owners: "none yet", output: "" };
+  const state = { plan, beats: 0, owners: "none yet", output: "" };
   createInterface({ input: process.stdin })
     .on("line", (line) => {
-      state.hosts = parsePlan(line).hosts;
+      state.plan = parsePlan(line);
     })
     .on("close", () => process.exit(0));
   everyMs(plan.intervalMs, () => {
-    probeOnce(plan, (record, isLate) => {
-      state.output += encodeProbe(record, isLate);
-    });
-    const owners = sampleOwners(state.hosts, holds);
+    const { hosts, beatsPerRequest = 1 } = state.plan;
+    if (state.beats++ % beatsPerRequest === 0) {
+      probeOnce(plan, (record, isLate) => {
+        state.output += encodeProbe(record, isLate);
+      });
+    }
+    const owners = sampleOwners(hosts, holds);
     if (owners.join() === state.owners) return;
     state.owners = owners.join();
     state.output += encodeOwners({ at: monotonicMs(), owners });

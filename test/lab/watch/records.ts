@@ -18,6 +18,8 @@ export interface WatchPlan {
   readonly port: number;
   readonly intervalMs: number;
   readonly timeoutMs: number;
+  /** Only one beat in so many sends a request; absent: each. Lines on standard input replace it. */
+  readonly beatsPerRequest?: number;
   /** A request that has timed out stays open until this age, to see whether it only had to wait. */
   readonly patienceMs?: number;
   /** Host name and outer pid of PID 1, null while down. Lines on standard input replace it. */

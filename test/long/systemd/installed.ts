@@ -188,7 +188,7 @@ function fromReleased(prefix: string, file: PackageFile, next: PackageFile): rea
       name: `${prefix}pair`,
       promise: `${file.release} as it was released: a pair by the guide`,
       run: async (pair) => {
-        await Promise.all(pair.machines.map((machine) => install({ pair, machine }, file)));
+        await installFirst(pair, file);
         return found(pair);
       },
     },
@@ -216,12 +216,18 @@ export function fromCases(name: string): Step {
   return { name, promise: found.promise, run };
 }
 
+function installFirst(pair: Pair, file: PackageFile): Promise<unknown> {
+  return pair.recorder.unjudged(() =>
+    Promise.all(pair.machines.map((machine) => install({ pair, machine }, file))),
+  );
+}
+
 async function installOnBoth(pair: Pair, file: PackageFile): Promise<Outcome> {
   const at = monotonicMs();
   const before = await Promise.all(
     pair.machines.map((machine) => machine.run(["sh", "-c", "command -v node; command -v lbctl"])),
   );
-  await Promise.all(pair.machines.map((machine) => install({ pair, machine }, file)));
+  await installFirst(pair, file);
   const tookMs = Math.round(monotonicMs() - at);
   const complaints = pair.machines.map(async (machine) => [
     ...complain((await unit(machine)) !== "disabled inactive", `unit: ${await unit(machine)}`),
@@ -244,7 +250,7 @@ async function installOnBoth(pair: Pair, file: PackageFile): Promise<Outcome> {
 /** The guide's procedure, with systemd's own commands in the place of `lbctl cluster start`. */
 async function found(pair: Pair): Promise<Outcome> {
   const [first, second] = pair.machines;
-  await setUpCluster(pair);
+  await pair.recorder.unjudged(() => setUpCluster(pair));
   const startAt = monotonicMs();
   await show(pair, first, "systemctl enable --now lb-agent");
   const aloneMs = Math.round(monotonicMs() - startAt);
@@ -253,7 +259,9 @@ async function found(pair: Pair): Promise<Outcome> {
   await show(pair, second, "systemctl enable --now lb-agent");
   const joinedMs = Math.round(monotonicMs() - secondAt);
   const joined = await complainOfJoin(second);
-  for (const line of guideCommands(pair.form)) await show(pair, first, line);
+  await pair.recorder.unjudged(async () => {
+    for (const line of guideCommands(pair.form)) await show(pair, first, line);
+  });
   await untilReady(pair);
   const at = monotonicMs();
   await until("the status lines name the members", LIMIT_MS, async () => {

@@ -46,7 +46,8 @@ export async function useQuickStart({ machines, recorder, say }: Pair): Promise<
   const forget = "cp /etc/hosts /root/hosts; sed -i /192.168.33/d /etc/hosts";
   await Promise.all(machines.map((machine) => machine.must(["sh", "-c", forget])));
   const backend = startBackend();
-  const note = await adopt(hosts, "httpd");
+  // It has a client of its own.
+  const note = await recorder.unjudged(() => adopt(hosts, "httpd"));
   await endChild(backend);
   const restore = "cp /root/hosts /etc/hosts; systemctl disable --now apache2";
   await Promise.all(machines.map((machine) => machine.must(["sh", "-c", restore])));

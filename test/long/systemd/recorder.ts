@@ -14,6 +14,8 @@ import {
 } from "../../lab/watch/records.ts";
 import type { Machine } from "./machine.ts";
 
+const UNJUDGED_BEATS_PER_REQUEST = 20;
+
 /** What a client saw from an instant on. All in ms but the counts. */
 export interface Figures {
   /** Each outage as the client saw it: last success to the first that stays; null: not back. */
@@ -36,15 +38,15 @@ export interface Figures {
 export class Recorder {
   readonly #probes: ProbeRecord[] = [];
   readonly #owners: OwnerRecord[] = [];
-  readonly #plan: Omit<WatchPlan, "hosts">;
+  #plan: WatchPlan;
   readonly #process: ChildProcess;
 
   /** A request that has no answer after `patienceMs` has failed. */
   constructor(address: string, patienceMs: number) {
-    this.#plan = { address, port: 80, intervalMs: 5, timeoutMs: patienceMs };
+    this.#plan = { address, port: 80, intervalMs: 5, timeoutMs: patienceMs, hosts: [] };
     const root = repositoryRoot();
     const program = join(root, "test", "lab", "watch", "main.ts");
-    const plan = JSON.stringify({ ...this.#plan, hosts: [] });
+    const plan = JSON.stringify(this.#plan);
     const argv = [process.execPath, "--import=./scripts/typescript.mjs", program, plan];
     this.#process = startCommand(argv, { cwd: root, stdio: ["pipe", "pipe", "inherit"] });
     this.#process.stdin?.on("error", () => {}); // It ends with the drill.
@@ -61,8 +63,20 @@ export class Recorder {
 
   /** Tells the watch where the machines are now. */
   follow(machines: readonly Machine[]): void {
-    const hosts = machines.map(({ name, initPid }) => [name, initPid] as const);
-    this.#process.stdin?.write(`${JSON.stringify({ ...this.#plan, hosts })}\n`);
+    this.#update({ hosts: machines.map(({ name, initPid }) => [name, initPid]) });
+  }
+
+  /**
+   * For work whose requests no check counts: sends few of them meanwhile, because the full rate can
+   * take a third of a core. The owners are read as often as always.
+   */
+  async unjudged<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.#update({ beatsPerRequest: UNJUDGED_BEATS_PER_REQUEST });
+    try {
+      return await work();
+    } finally {
+      this.#update({ beatsPerRequest: 1 });
+    }
   }
 
   /** Forgets all but the last seconds. */
@@ -120,5 +134,10 @@ export class Recorder {
   /** Ends the watch. */
   close(): Promise<void> {
     return endChild(this.#process);
+  }
+
+  #update(change: Partial<WatchPlan>): void {
+    this.#plan = { ...this.#plan, ...change };
+    this.#process.stdin?.write(`${JSON.stringify(this.#plan)}\n`);
   }
 }

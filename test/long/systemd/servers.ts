@@ -62,7 +62,9 @@ export async function tryServers(pair: Pair): Promise<Outcome> {
   for (const one of SERVERS) {
     await replaceServer(pair, guideCommands("warm", one.server));
     found.push(await tryHabits(pair, one));
-    const notes = await tryTypos(pair, { unit: one.name, ip: VIRTUAL_IP, port: 80 });
+    const notes = await pair.recorder.unjudged(() =>
+      tryTypos(pair, { unit: one.name, ip: VIRTUAL_IP, port: 80 }),
+    );
     found.push({ notes, complaints: [] });
     for (let run = 0; run < (pair.runs ?? 1); run += 1) {
       await untilAtRest(pair);
@@ -105,7 +107,7 @@ export async function moveIntoUnits(pair: Pair): Promise<Outcome> {
 async function replaceServer(pair: Pair, commands: readonly string[]): Promise<void> {
   const lines = commands.filter((line) => line.includes("webserver"));
   for (const line of [`lbctl resource delete webserver ${WAIT}`, ...lines]) {
-    await show(pair, pair.machines[0], line);
+    await pair.recorder.unjudged(() => show(pair, pair.machines[0], line));
   }
 }
 

@@ -99,6 +99,12 @@ export const UNDER_LOAD = {
 /** Each server runs beside the pair's own, on one host; then the pair is as before. */
 async function tryUnderLoad(pair: Pair): Promise<Outcome> {
   const at = monotonicMs();
+  const found = await pair.recorder.unjudged(() => tryEachServer(pair));
+  await untilReady(pair);
+  return { figures: pair.recorder.figures(at), ...found };
+}
+
+async function tryEachServer(pair: Pair): Promise<Pick<Outcome, "notes" | "complaints">> {
   const [machine, other] = pair.machines;
   const [notes, complaints]: [string[], string[]] = [[], []];
   for (const server of SERVERS) {
@@ -126,8 +132,7 @@ async function tryUnderLoad(pair: Pair): Promise<Outcome> {
     await show(pair, machine, `lbctl resource delete slow ${WAIT}`);
     for (const each of pair.machines) await each.must(["cp", "/root/kept", file]);
   }
-  await untilReady(pair);
-  return { figures: pair.recorder.figures(at), notes, complaints };
+  return { notes, complaints };
 }
 
 async function askSlowly(machine: Machine, words: readonly (string | number)[]): Promise<number> {

@@ -1,4 +1,4 @@
-import { monotonicMs, pause } from "../../../lab/clock.ts";
+import { monotonicMs, pause, pollPauseMs } from "../../../lab/clock.ts";
 import { runCommand } from "../../../lab/run-command.ts";
 import { reboot } from "../init/two-hosts.ts";
 import { isOnly } from "../judge.ts";
@@ -64,7 +64,10 @@ export class DocumentRun {
       const { naming } = command;
       const found = places.get(naming) ?? (await this.#placesOf(command.place));
       places.set(naming, found);
-      for (const place of found) await this.#run(command, place);
+      for (const place of found) {
+        const run = () => this.#run(command, place);
+        await (keepsServing ? run() : recorder.unjudged(run));
+      }
     }
     if (!keepsServing) return;
     await pause(SERVED_FOR_MS);
@@ -96,8 +99,10 @@ export class DocumentRun {
     if (standIn === undefined) this.#commands += 1;
     else this.#standIns += 1;
     const text = standIn?.instead ?? command.text;
-    const end = monotonicMs() + (READING.test(text) ? LOOK_AGAIN_MS : 0);
+    const beganAt = monotonicMs();
+    const end = beganAt + (READING.test(text) ? LOOK_AGAIN_MS : 0);
     for (;;) {
+      const askedAt = monotonicMs();
       const said = await this.#runOnce(text, place);
       const complaint = complainOf(command, said);
       if (complaint === null) {
@@ -110,7 +115,7 @@ export class DocumentRun {
         this.#complain(`line ${command.line}, ${where}: ${complaint}: ${command.text}`);
         return;
       }
-      await pause(POLL_MS);
+      await pause(Math.max(POLL_MS, pollPauseMs({ beganAt, askedAt })));
     }
   }
 
