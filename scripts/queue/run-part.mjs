@@ -16,8 +16,9 @@ export const COUNTS = /^(\d+) passed, (\d+) failed$/;
 // With the trap, the shell outlives a signal until its command has cleaned up.
 const TIMED = 'trap : TERM; "$@"; status=$?; times >"$0"; exit $status';
 const COUNTED = '{ echo $$ >"$0"; } 2>/dev/null; exec "$@"';
-// Linux shares the processors among sessions first, so `nice` alone would change nothing.
-const IDLY = '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"';
+// Linux shares the processors among sessions first, so `nice` alone would change nothing. Only with
+// the policy `idle` does it count the processor as free when it places a process that wakes.
+const IDLY = '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 chrt --idle 0 "$@"';
 
 /**
  * Runs the part in a session of its own, with its output in `FOLDER/NAME.log`. Calls `onFailure`

@@ -18,7 +18,10 @@ const MS_IN_HOUR = 3_600_000;
  * state has hot functions compiled again, which is cheaper if little is inlined into them.
  */
 export const WORKER_FLAGS = [
-  "--max-semi-space-size=16",
+  "--min-semi-space-size=64",
+  "--max-semi-space-size=64",
+  // Node.js 20 does not know this flag.
+  ...(process.versions.v8.startsWith("11.") ? [] : ["--invocation-count-for-turbofan=30000"]),
   "--always-sparkplug",
   "--single-threaded-gc",
   "--max-inlined-bytecode-size-cumulative=200",
