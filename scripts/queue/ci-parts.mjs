@@ -46,7 +46,10 @@ export function ciParts(work) {
     ...part(name, seconds, INSTALLING_PAIR, long(`systemd ${options}`, ...built, ...more)),
     after: ["systemd-base"],
   });
-  const surface = (release) => ["node", join(release, "check-surface.mjs"), "bin/lbctl"];
+  const surface = (release) => [
+    ...["env", `LB_HELP_CACHE=${join(work, "help")}`],
+    ...["node", join(release, "check-surface.mjs"), "scripts/lbctl-cached-help.sh"],
+  ];
   const later = [
     // It counts as the longest, because the pairs with systemd wait for it, and keeps their room.
     part("systemd-base", 900, CALM_PAIR, long("systemd --only-build", ...built)),
