@@ -48,12 +48,11 @@ export const ROTA = [
   part(1, "sim-hours", SIMULATED),
   lab(1, "pair/mon", ["ctl/commands/mon-commands.ts", "ctl/commands/live-page.ts", "ctl/terminal"]),
   lab(1, "pair/cib", ["ctl/cib-xml"]),
-  lab(1, "pair/doctor", ["ctl/doctor", "ctl/host"]),
-  lab(1, "pair/names", [...TOOLS, "ctl/program-name.ts"]),
+  lab(1, "pair/other-host", ["ctl/other-host", "ctl/main.ts", "ctl/commands/cluster/on-nodes.ts"]),
+  ...["cluster-scripts", ...SITES].map((name) => lab(1, `examples/${name}`, EXAMPLES)),
 
   part(2, "upgrades/75a1bef8", FIRST_VERSION),
   lab(2, "pair/host-programs", [...HOST_TOOLS, "resource-agents/find-program.ts"]),
-  lab(2, "pair/fips", ["agent/wire/packets/seal.ts", "agent/wire/files/join-token.ts"]),
   lab(2, "pair/node-health", ["resource-agents/healthcpu", "resource-agents/sysinfo"]),
   lab(2, "pair/connectivity", ["resource-agents/ping"]),
   lab(2, "pair/alerts", [
@@ -65,12 +64,12 @@ export const ROTA = [
     "agent/shell/fault-boundary.ts",
     "agent/core/agent/checks/optional-parts.ts",
   ]),
+  lab(2, "pair/cockpit", ["cockpit"]),
 
   part(3, "upgrades/34cac994", OLDER_RELEASES),
   part(3, "oracle-A", SCHEDULER),
   part(3, "oracle-B", SCHEDULER),
   part(3, "cib-export", EXPORT),
-  lab(3, "pair/clones", ["agent/core/scheduler"]),
   lab(3, "pair/standards", ["resource-agents/external"]),
   lab(3, "pair/deep-checks", [
     "agent/core/agent/checks/deep-checks.ts",
@@ -78,6 +77,7 @@ export const ROTA = [
   ]),
   lab(3, "pair/metrics", ["ctl/render/render-metrics.ts", "agent/core/model/status"]),
   lab(3, "pair/timeline", ["agent/core/journal", "ctl/commands/timeline-commands.ts"]),
+  lab(3, "pair/drill", ["ctl/drill", "agent/core/agent/drill", "agent/shell/drill-faults.ts"]),
 
   part(4, "upgrades/f7565553", OLDER_RELEASES),
   part(4, "sim", SIMULATED),
@@ -90,12 +90,13 @@ export const ROTA = [
   lab(4, "pair/keepalived", KEEPALIVED),
   lab(4, "pair/import", [IMPORT]),
   lab(4, "pair/consumers/consumers", TOOLS),
-  lab(4, "pair/drill", ["ctl/drill", "agent/core/agent/drill", "agent/shell/drill-faults.ts"]),
+  lab(4, "pair/clones", ["agent/core/scheduler"]),
 
   part(5, "upgrades/95316526", OLDER_RELEASES),
-  lab(5, "pair/cockpit", ["cockpit"]),
   lab(5, "pair/network-api", [...PATHS, "resource-agents/ipaddr2/api-address.ts"]),
   lab(5, "pair/network-probe", PATHS),
   lab(5, "pair/network-routed", [...PATHS, "resource-agents/route"]),
-  ...["cluster-scripts", ...SITES].map((name) => lab(5, `examples/${name}`, EXAMPLES)),
+  lab(5, "pair/doctor", ["ctl/doctor", "ctl/host"]),
+  lab(5, "pair/names", [...TOOLS, "ctl/program-name.ts"]),
+  lab(5, "pair/fips", ["agent/wire/packets/seal.ts", "agent/wire/files/join-token.ts"]),
 ];

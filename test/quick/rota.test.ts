@@ -6,7 +6,8 @@ import { suite, suiteSetup, test } from "mocha";
 const PROGRAM = `
   import { readFileSync } from "node:fs";
   import { ciParts } from "./scripts/queue/ci-parts.mjs";
-  import { applyRota, digestSubjects, listTurns, RELEASED_FILE } from "./scripts/queue/rota.mjs";
+  import { applyRota, digestPage, digestSubjects, listTurns, RELEASED_FILE }
+    from "./scripts/queue/rota.mjs";
   import { TURN_COUNT } from "./scripts/queue/rota-table.mjs";
   const parts = ciParts(""), digests = digestSubjects(".");
   const running = (released, turn) => applyRota(parts, listTurns(digests, released), turn)
@@ -17,6 +18,7 @@ const PROGRAM = `
     rows: listTurns(digests, digests).map((row) => row.name),
     turns: Array.from({ length: TURN_COUNT }, (_, index) => running(digests, index + 1)),
     afterChange: running({ ...digests, cockpit: "other" }, 1),
+    pageDigests: ["[a](b.md) cp x", "[a](../c.md#d) cp x", "[a](b.md) cp y"].map(digestPage),
     missing: Object.keys(digests).filter((path) => digests[path] === null),
     unrecorded: Object.keys(digests).filter((path) => !(path in recorded)),
   }));`;
@@ -45,6 +47,7 @@ interface Found {
   readonly turns: readonly (readonly string[])[];
   /** Those of the first turn after a change of the Cockpit page. */
   readonly afterChange: readonly string[];
+  readonly pageDigests: readonly string[];
   readonly missing: readonly string[];
   readonly unrecorded: readonly string[];
 }
@@ -76,6 +79,11 @@ suite("the rota of continuous integration", () => {
     for (const turn of found.turns) {
       assert.deepEqual(without([...EVERY_TIME, lastUpgrade], turn), []);
     }
+  });
+
+  test("a page has changed with its commands, but not with its links to other pages", () => {
+    const [first, relinked, other] = found.pageDigests;
+    assert.deepEqual([relinked === first, other === first], [true, false]);
   });
 
   test("a part whose subject has changed runs out of turn", () => {
