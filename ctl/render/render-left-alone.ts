@@ -156,6 +156,13 @@ export function renderUnmet(paths: readonly string[]): string {
   );
 }
 
+/** Ends a deployment that cannot tell whether these paths, which it has not read, are the same. */
+export function renderUncompared(paths: readonly string[]): string {
+  return visibleLine(
+    `The hosts may differ at ${namePaths(paths)}: the comparison did not finish. See: lbctl drift`,
+  );
+}
+
 function namePaths(paths: readonly string[]): string {
   const more = paths.length > PATHS_SHOWN ? ` and ${paths.length - PATHS_SHOWN} more` : "";
   return `${paths.slice(0, PATHS_SHOWN).join(", ")}${more}`;

@@ -262,18 +262,21 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
   return { ...merged, node: target.node, unmet: paths, rivals };
 }
 
-/** Folders with new pages that are left alone only because the target's server can write there. */
+/** Folders whose changes are left alone only because the target's server can write there. */
 function listWithheld(
   { left }: ContentLayout,
   { source, target }: Scans,
   { common, seeded }: Record<"common" | "seeded", Files>,
 ) {
   const own = new Map(left.flatMap(({ path, isOfTarget }) => (isOfTarget ? [] : [[path, true]])));
-  const pages = [...source.data.values()].filter((here) => {
-    const { path, kind } = here;
+  const removed = [...target.data.values()].filter(
+    ({ path }) => !source.data.has(path) && !source.large.some((top) => isWithin(path, top)),
+  );
+  const pages = [...source.data.values(), ...removed].filter(({ path, kind }) => {
     if (kind === "folder" || isGenerated(path) || isChallenge(path)) return false;
     if (seeded.has(path) || findInnermost(own, path)) return false;
-    const states = { here, there: target.data.get(path), bases: [common.get(path)] };
+    const [here, there] = [source.data.get(path), target.data.get(path)];
+    const states = { here, there, bases: [common.get(path)] };
     // The owners differ in such a folder.
     return ["here", "both"].includes(whoChanged(states, (a, b) => a?.content === b?.content));
   });

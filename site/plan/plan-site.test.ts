@@ -168,13 +168,16 @@ suite("the plan of a deployment", () => {
 
   for (const [rule, writable, [ours, theirs], unmet] of [
     ["a page in a folder that is writable only there is unmet", ["/www/d", "ip2"], "21", true],
+    ["so is its removal", ["/www/d", "ip2"], "-1", true],
     ["the other host's own change in it is not", ["/www/d", "ip2"], "12", false],
+    ["nor is its own removal", ["/www/d", "ip2"], "1-", false],
     ["nor is a change that both have", ["/www/d", "ip2"], "22", false],
     ["nor an upload", ["/www/d", "ip1", "ip2"], "21", false],
     ["nor a cache", ["/www/cache", "ip2"], "21", false],
   ] as const) {
     test(rule, () => {
-      const page = (text = "") => `${writable[0].slice(1)}/a=${text}`;
+      const folder = writable[0].slice(1);
+      const page = (text = "") => `${folder}/b=1${text === "-" ? "" : ` ${folder}/a=${text}`}`;
       const made = plan({ history: [page("1")], here: page(ours), there: page(theirs), writable });
       assert.deepEqual([made.content.unmet, made.content.patch], [unmet ? [writable[0]] : [], []]);
     });

@@ -12,7 +12,7 @@ import {
   type PageRequest,
   type ShownPlan,
 } from "../../../agent/core/deployment/index.ts";
-import { coversPath, isWithin, visibleLine } from "../../../base/index.ts";
+import { coversPath, visibleLine } from "../../../base/index.ts";
 import { badUsage, CtlError, failed, refused, unreachable } from "../../ctl-error.ts";
 import { onSignals } from "../../host/own-process.ts";
 import {
@@ -27,7 +27,12 @@ import {
   renderUnseen,
   renderWorse,
 } from "../../render/render-deployment.ts";
-import { hasLeftDifferences, renderLeft, renderUnmet } from "../../render/render-left-alone.ts";
+import {
+  hasLeftDifferences,
+  renderLeft,
+  renderUncompared,
+  renderUnmet,
+} from "../../render/render-left-alone.ts";
 import { whoAsks } from "../../session.ts";
 import { expectResources } from "../../unknown-name.ts";
 import { type Call, isRoot } from "../call.ts";
@@ -36,6 +41,7 @@ import { warnOfReload } from "../runtime-notices.ts";
 import { DRAIN, parseDrain } from "../step-aside.ts";
 import { inspectNodes, listPageWarnings } from "./agent-commands.ts";
 import { listUnitServers, refuseUnit } from "./unit-advice.ts";
+import { listUnreadChanges } from "./unread-content.ts";
 
 /** Pages that are named in one question. */
 const PAGES_SHOWN = 10;
@@ -147,14 +153,18 @@ async function talk(call: Call, wanted: Wanted, agreed?: ShownPlan): Promise<voi
 }
 
 /** For content that the plan has not read, a fresh comparison tells if this host has changes. */
-async function listUnmet(call: Call, { unmet, unread }: Dialogue): Promise<readonly string[]> {
+async function listUnmet(call: Call, dialogue: Dialogue): Promise<readonly string[]> {
+  const { unmet, unread } = dialogue;
   if (call.isPlanned() || unmet.length + unread.length === 0) return [];
   if (await isOfJoin(call)) return [];
   if (unread.length === 0) return unmet;
-  await call.withAgent((agent) => inspectNodes(agent, call.terminal));
-  const { drift, localNode } = await call.getStatus();
-  const own = drift.differences.filter(({ changedOn }) => changedOn?.includes(localNode));
-  return [...unmet, ...unread.filter((place) => own.some(({ name }) => isWithin(name, place)))];
+  const changed = await listUnreadChanges(dialogue, {
+    compare: () => call.withAgent((agent) => inspectNodes(agent, call.terminal)),
+    getStatus: () => call.getStatus(),
+    onSlow: () => call.terminal.err("Waiting for the comparison of the content..."),
+  });
+  if (changed === null && unmet.length === 0) throw failed(renderUncompared(unread));
+  return [...unmet, ...(changed ?? [])];
 }
 
 /** A join compares files and pages by itself afterwards, and reports the differences. */
