@@ -10,8 +10,8 @@ export const RELEASED_FILE = new URL("released-subjects.json", import.meta.url);
 const DIGEST_LENGTH = 12;
 /** Pages and quick tests that lie in the folder of a subject. */
 const NO_SUBJECT = /\.(?:md|test\.ts)$/;
-/** No part follows a link from one page to another; the quick tests check those. */
-const LINK_TARGET = /\]\([\w./-]+\.md(?:#[\w-]+)?\)/g;
+/** No part follows a link or a "see" to the manual, whose pages move. */
+const PAGE_REFERENCE = /(?<=\]\(|see )[./]*docs\/[\w/-]+\.md(?:#[\w-]+)?/g;
 
 /** The digest of each path of the rota, in a tree of sources. */
 export function digestSubjects(root) {
@@ -24,16 +24,15 @@ function digestPath(path) {
   const found = lstatSync(path, { throwIfNoEntry: false });
   if (found === undefined) return null;
   if (found.isSymbolicLink()) return digest(readlinkSync(path));
-  if (path.endsWith(".md")) return digestPage(readFileSync(path, "utf8"));
-  if (!found.isDirectory()) return digest(readFileSync(path));
+  if (!found.isDirectory()) return digestFile(readFileSync(path, "latin1"));
   const names = readdirSync(path)
     .filter((name) => !NO_SUBJECT.test(name))
     .toSorted();
   return digest(JSON.stringify(names.map((name) => [name, digestPath(join(path, name))])));
 }
 
-export function digestPage(text) {
-  return digest(text.replace(LINK_TARGET, "]"));
+export function digestFile(text) {
+  return digest(text.replace(PAGE_REFERENCE, ""));
 }
 
 function digest(content) {

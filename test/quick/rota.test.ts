@@ -6,7 +6,7 @@ import { suite, suiteSetup, test } from "mocha";
 const PROGRAM = `
   import { readFileSync } from "node:fs";
   import { ciParts } from "./scripts/queue/ci-parts.mjs";
-  import { applyRota, digestPage, digestSubjects, listTurns, RELEASED_FILE }
+  import { applyRota, digestFile, digestSubjects, listTurns, RELEASED_FILE }
     from "./scripts/queue/rota.mjs";
   import { TURN_COUNT } from "./scripts/queue/rota-table.mjs";
   const parts = ciParts(""), digests = digestSubjects(".");
@@ -18,7 +18,11 @@ const PROGRAM = `
     rows: listTurns(digests, digests).map((row) => row.name),
     turns: Array.from({ length: TURN_COUNT }, (_, index) => running(digests, index + 1)),
     afterChange: running({ ...digests, cockpit: "other" }, 1),
-    pageDigests: ["[a](b.md) cp x", "[a](../c.md#d) cp x", "[a](b.md) cp y"].map(digestPage),
+    fileDigests: [
+      "[a](docs/b.md), see docs/b.md; cp docs/b.md",
+      "[a](../docs/c.md#d), see docs/c.md; cp docs/b.md",
+      "[a](docs/b.md), see docs/b.md; cp docs/c.md",
+    ].map(digestFile),
     missing: Object.keys(digests).filter((path) => digests[path] === null),
     unrecorded: Object.keys(digests).filter((path) => !(path in recorded)),
   }));`;
@@ -47,7 +51,7 @@ interface Found {
   readonly turns: readonly (readonly string[])[];
   /** Those of the first turn after a change of the Cockpit page. */
   readonly afterChange: readonly string[];
-  readonly pageDigests: readonly string[];
+  readonly fileDigests: readonly string[];
   readonly missing: readonly string[];
   readonly unrecorded: readonly string[];
 }
@@ -81,8 +85,8 @@ suite("the rota of continuous integration", () => {
     }
   });
 
-  test("a page has changed with its commands, but not with its links to other pages", () => {
-    const [first, relinked, other] = found.pageDigests;
+  test("a file has changed with its commands, but not with its references to the manual", () => {
+    const [first, relinked, other] = found.fileDigests;
     assert.deepEqual([relinked === first, other === first], [true, false]);
   });
 
