@@ -14,7 +14,7 @@ const ASK_AGAIN_MS = 500;
 /**
  * Calls `run` once for each part, and returns the results in the order in which the parts ended.
  * A part that comes after a failed one has the outcome "not run". `hasRoom` can hold back parts
- * that the budget allows.
+ * that the budget allows; it is given the number of parts that run at the lowest priority.
  */
 export async function runQueue(parts, budget, run, hasRoom = () => true) {
   const waiting = new Set(parts.toSorted((one, other) => other.seconds - one.seconds));
@@ -25,7 +25,7 @@ export async function runQueue(parts, budget, run, hasRoom = () => true) {
   for (;;) {
     const ready = [...waiting].filter(({ after = [] }) => after.every(isCleared));
     const idleCount = [...running.keys()].filter(({ uses }) => "idleCores" in uses).length;
-    const isCrowded = running.size - idleCount >= RUNNING_LEAST && !hasRoom();
+    const isCrowded = running.size - idleCount >= RUNNING_LEAST && !hasRoom(idleCount);
     const next = chooseNext(
       isCrowded ? ready.filter(ignoresCrowding) : ready,
       [...running.keys()],

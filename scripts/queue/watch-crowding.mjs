@@ -35,19 +35,25 @@ export function watchCrowding(cores) {
     noteEnd: () => {
       parts -= 1;
     },
-    hasRoom: () => sinceStart >= RECENT_SAMPLES && hasRoom(samples, { cores, parts }),
+    hasRoom: (idleParts) =>
+      sinceStart >= RECENT_SAMPLES && hasRoom(samples, { cores, parts, idleParts }),
   };
 }
 
-/** True if a part may start beside `parts` others. A sample has CPU ticks and a part count. */
-export function hasRoom(samples, { cores, parts }) {
+/**
+ * True if a part may start beside `parts` others and `idleParts` simulators. A sample has CPU ticks
+ * and a part count.
+ */
+export function hasRoom(samples, { cores, parts, idleParts = 0 }) {
   const sum = (some, of) => some.reduce((total, one) => total + of(one), 0);
   const recent = samples.slice(-RECENT_SAMPLES);
   const load = sum(recent, ({ busy }) => busy) / sum(recent, ({ all }) => all);
   const isLull = cores * (1 - load) >= SPARE_CORES_LEAST;
   const loadOfPart = sum(samples, ({ busy }) => busy) / sum(samples, (one) => one.all * one.parts);
   const usuallyFits = (parts + 1) * loadOfPart <= USUAL_LOAD_MAX;
-  return parts < PARTS_IN_LULL_MAX ? isLull || usuallyFits : isLull && usuallyFits;
+  if (parts >= PARTS_IN_LULL_MAX) return isLull && usuallyFits;
+  // Simulators make use of a lull, and unlike another pair they give way when it ends.
+  return usuallyFits || (isLull && idleParts === 0);
 }
 
 /** The time of the simulators counts as spare, because they give way. */

@@ -64,14 +64,15 @@ suite("the queue of tests", () => {
     assert.equal(last, "+a +b +e -a -b +c -e +d -c -d");
   });
 
-  test("a lull starts a third part, and a fourth only where parts are light", () => {
+  test("a lull starts a third part unless a simulator uses it, and a fourth only if light", () => {
     const { last } = evaluate(`import { hasRoom } from "./scripts/queue/watch-crowding.mjs";
-      const ask = (parts, usual, recent) => {
+      const ask = (parts, usual, recent, idleParts = 0) => {
         const sample = (_, at) => ({ busy: at < 400 ? usual : recent, all: 100, parts });
-        return hasRoom(Array.from({ length: 420 }, sample), { cores: 2, parts });
+        return hasRoom(Array.from({ length: 420 }, sample), { cores: 2, parts, idleParts });
       };
-      console.log([ask(2, 90, 90), ask(2, 90, 40), ask(3, 90, 40), ask(3, 50, 40)].join());`);
-    assert.equal(last, "false,true,false,true");
+      console.log([ask(2, 90, 90), ask(2, 90, 40), ask(3, 90, 40), ask(3, 50, 40),
+        ask(2, 90, 40, 1), ask(2, 40, 40, 1)].join());`);
+    assert.equal(last, "false,true,false,true,false,true");
   });
 
   test("a run that passes adds up its tests and leaves nothing", () => {
