@@ -11,7 +11,7 @@ export interface ApiDefinition {
 
 let loaded: ApiDefinition | undefined;
 
-/** Once for all connections: from the sources, loading takes ten times as long as a call. */
+/** Once for all connections: from the sources, loading takes longer than a call. */
 export function loadApiDefinition(): ApiDefinition {
   loaded ??= defineApi(loadMessages());
   return loaded;

@@ -10,7 +10,7 @@ esac
 kept=${LB_HELP_CACHE:?expected a folder}/$*
 if [ ! -e "$kept" ]; then
   mkdir -p "$LB_HELP_CACHE"
-  "$lbctl" "$@" >"$kept.$$" || exec "$lbctl" "$@"
+  "$lbctl" "$@" >"$kept.$$" || { status=$?; cat "$kept.$$"; exit $status; }
   mv "$kept.$$" "$kept"
 fi
 exec cat "$kept"
