@@ -235,6 +235,13 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "tokens-name-addresses",
   },
   {
+    name: "a slow start uses up the wait for the owner's agent",
+    file: "agent/takeover/fail-static.ts",
+    right: "state.meeting.beganAt + JOINT_START_MS;",
+    wrong: "state.identity.startedAt + JOINT_START_MS;",
+    scenario: "both-agents-return-slowly",
+  },
+  {
     name: "a standby that is not ready accepts an offer",
     file: "agent/takeover/fail-static.ts",
     right: "return explainNotReady(state);",

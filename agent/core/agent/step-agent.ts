@@ -39,7 +39,7 @@ import { greet, meetingDeadline, settleChannel, settleFacts, settleMeeting } fro
 import { settlePauses } from "./ring/node-pauses.ts";
 import type { AgentState, AgentStep } from "./state/agent-state.ts";
 import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.ts";
-import { settleOffer } from "./takeover/fail-static.ts";
+import { offerDeadline, settleOffer } from "./takeover/fail-static.ts";
 import { ownLinkDeadline, settleOwners, settleOwnLink } from "./takeover/give-way.ts";
 import { settleGrant } from "./takeover/grant-right.ts";
 import { settleTerms } from "./takeover/guard-terms.ts";
@@ -193,6 +193,7 @@ export function agentDeadline(state: AgentState, now: Instant): Instant | null {
     state.channel === null ? null : channelDeadline(state.channel),
     arbitrationDeadline(state.arbitration, now),
     countVotes(state, now).waitsUntilAt,
+    offerDeadline(state, now),
     fencingDeadline(state.fencing),
     planDeadline(state, now),
     state.surveyEndsAt,

@@ -27,6 +27,8 @@ const ANSWER_EVERY_MS = 900;
 const FENCING_MAX_MS = 15_000;
 /** Time until a failed takeover is tried again, if no probe shows that the peer serves. */
 const TAKEOVER_AGAIN_MS = 300_000;
+/** A new agent listens this long for the owner's: more than the longest delay of lb-backoff. */
+const JOINT_START_MS = 5000;
 
 const CANNOT_RUN = "not all of the addresses may run here";
 
@@ -38,6 +40,11 @@ export function settleOffer(state: AgentState, now: Instant): AgentStep {
   const isAsked = peerFacts?.signal === "asks" && state.heartbeat.linksUp.includes(true);
   if (isAsked) return withoutEffects(answerRequest(state, peerFacts, now));
   return withoutEffects(offer ? { ...state, offer: null, offeredService: null } : state);
+}
+
+/** The next time at which a refused offer may become acceptable; null: none is known. */
+export function offerDeadline(state: AgentState, now: Instant): Instant | null {
+  return state.offer === null ? null : jointStartEndsAt(state, now);
 }
 
 function answerOffer(state: AgentState, facts: TokenFacts, now: Instant): AgentStep {
@@ -102,9 +109,21 @@ function findWait(state: AgentState, now: Instant): string | null {
   if (mustFencePeer(state) && now < state.arbitration.lostUntilAt) {
     return "its agent gets time to restart before it is fenced";
   }
+  if (jointStartEndsAt(state, now) !== null) return "its agent may be starting too";
   return state.retries.length > 0 && isWorkUnderWay(state)
     ? "a failed start is being retried"
     : null;
+}
+
+/**
+ * Agents that failed together are usually repaired together. The wait for quorum does not cover
+ * that, because a busy host spends much of it before its first token. Null: there is no such wait.
+ */
+function jointStartEndsAt(state: AgentState, now: Instant): Instant | null {
+  if (state.ring?.reason !== "started" || state.wasUnblocked || isOfferedFailing(state))
+    return null;
+  const endsAt = state.meeting.beganAt + JOINT_START_MS;
+  return now < endsAt ? endsAt : null;
 }
 
 /** Why clients would fare worse here than on a host that serves them; null: nothing is known. */
