@@ -40,6 +40,8 @@ export interface Remark<Reason> {
   readonly name: string;
   readonly reason: Reason;
   readonly count: number;
+  /** In the status: the server whose files it leaves uncompared. */
+  readonly resource?: string;
 }
 
 /** A path that differs. A folder that one host lacks stands for all that is in it. */

@@ -21,6 +21,12 @@ export interface ComparerPorts extends Omit<SitePorts, "calls"> {
   readonly onCompared: (reports: readonly SiteReport[]) => void;
 }
 
+interface WaitingRound {
+  occasion: Occasion;
+  /** An operator has been told that it is pending. */
+  isOverdue: boolean;
+}
+
 /** Compares all servers in rounds, one round at a time. */
 export class SiteComparer {
   readonly #ports: ComparerPorts;
@@ -34,7 +40,7 @@ export class SiteComparer {
   #ring = 0;
   /** The last round that was queued, and its reason if it has not begun yet. */
   #round: Promise<void> = Promise.resolve();
-  #waiting: { occasion: Occasion } | null = null;
+  #waiting: WaitingRound | null = null;
   /** True: a round is wanted as soon as the node is not busy. */
   #isOwed = false;
 
@@ -73,7 +79,13 @@ export class SiteComparer {
   /** Compares for an operator. If that takes too long, the reports say so. */
   async compareNow(): Promise<void> {
     const ended = this.#queue("asked").then(() => true);
+    const round = this.#waiting;
     if ((await withinMs(ended, PATIENCE_MS)) !== null) return;
+    if (round !== null) round.isOverdue = true;
+    this.#reportPending();
+  }
+
+  #reportPending(): void {
     const servers = this.#ports.listServers();
     this.#report(servers.map((id) => this.#siteOf(id).describeUnfinished("pending")));
   }
@@ -86,7 +98,7 @@ export class SiteComparer {
         this.#waiting.occasion = occasion;
       return this.#round;
     }
-    const waiting = { occasion };
+    const waiting = { occasion, isOverdue: false };
     const begin = (): Promise<void> => {
       this.#waiting = null;
       return this.#compareAll(waiting.occasion);
@@ -103,7 +115,10 @@ export class SiteComparer {
     for (const id of this.#ports.listServers())
       reports.push(await this.#siteOf(id).compare(occasion));
     if (reports.some(isAmiss)) this.#dueAtMs = startedAtMs + AMISS_INTERVAL_MS;
-    if (ring === this.#ring) this.#report(reports);
+    if (ring !== this.#ring) return;
+    // This round may have read the files before the edit that the operator asks about.
+    if (this.#waiting?.isOverdue) this.#reportPending();
+    else this.#report(reports);
   }
 
   #report(reports: readonly SiteReport[]): void {

@@ -77,6 +77,22 @@ suite("inspections and site reports together", () => {
     assert.equal(compare([], null).uncompared[0]?.reason, "pending");
   });
 
+  test("an unfinished comparison names its server, and comes before all other remarks", () => {
+    const uncompared = [
+      { name: "/nfs", reason: "shared", count: 1 },
+      { name: "/www", reason: "pending", count: 1 },
+    ] as const;
+    const resources = ["web", "api"].map((resource) => {
+      return { resource, findings: [], facts: [], hasSite: true };
+    });
+    const sites = [{ ...REPORT, uncompared }];
+    const all = compareHosts({ here: { resources }, there: { resources }, sites, declared: "" });
+    assert.deepEqual(
+      all.uncompared.map(({ resource, reason }) => `${resource} ${reason}`),
+      ["web pending", "api pending", "web shared"],
+    );
+  });
+
   test("an unknown version counts as not compared, and a retired setting does not", () => {
     const facts: readonly ComparedFact[] = [
       { kind: "version", name: "nginx", value: "?" },

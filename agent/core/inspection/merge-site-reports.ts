@@ -66,8 +66,15 @@ function compareFiles(hosts: ComparedHosts): Comparison {
     listed: [...comparison.listed, ...listed, ...sites.flatMap((one) => one.listed)].filter(
       ({ name }) => !differing.has(name),
     ),
-    uncompared: [...comparison.uncompared, ...listUncomparedSites(hosts)],
+    uncompared: withUnfinishedFirst([...comparison.uncompared, ...listUncomparedSites(hosts)]),
   };
+}
+
+/** The status cuts the list, and a deployment has to see that a comparison has no result. */
+function withUnfinishedFirst(remarks: Comparison["uncompared"]): Comparison["uncompared"] {
+  const isUnfinished = ({ reason }: Remark<UncomparedReason>): boolean =>
+    reason === "pending" || reason === "failed";
+  return [...remarks.filter(isUnfinished), ...remarks.filter((one) => !isUnfinished(one))];
 }
 
 function toDifference(one: SiteDifference, known: Difference | undefined, resource: string) {
@@ -83,7 +90,8 @@ function listUncomparedSites({ here, there, sites }: ComparedHosts) {
     const isUnable = other !== undefined && other.hasSite !== true;
     const report = isUnable ? undefined : sites.find((one) => one.resource === resource);
     const reason = isUnable ? "older-peer" : "pending";
-    return report?.uncompared ?? [{ name: `the content of ${resource}`, reason, count: 1 }];
+    const whole = { name: `the content of ${resource}`, reason, count: 1 } as const;
+    return (report?.uncompared ?? [whole]).map((remark) => ({ ...remark, resource }));
   });
 }
 

@@ -14,8 +14,8 @@ function changedOn(node: string): DriftStatus {
   return { ...SAME, differences: [{ ...page, sinceWallMs: 1, changedOn: [node] }] };
 }
 
-function open(reason: UncomparedReason, name = "the files of web"): DriftStatus {
-  return { ...SAME, uncompared: [{ name, reason, count: 1 }] };
+function open(reason: UncomparedReason, name = "the files", resource = "web"): DriftStatus {
+  return { ...SAME, uncompared: [{ name, reason, count: 1, resource }] };
 }
 
 /** The last state stays. */
@@ -40,9 +40,9 @@ suite("changes in content that a plan has not read", () => {
     ["so are files that are not read yet", [open("pending", "/www"), changedOn("a")], ["/www"]],
     ["a slow comparison of equal hosts finds nothing", [open("pending"), SAME], []],
     ["another root is not waited for", [open("pending", "/www2")], []],
-    ["nor is another server", [open("pending", "the files of web2")], []],
+    ["nor is another server", [open("pending", "the files", "web2")], []],
     ["a comparison that does not end has no result", [open("pending")], null],
-    ["nor has one that fails", [open("failed", "the files of web (full disk)")], null],
+    ["nor has one that fails", [open("failed")], null],
     ["nor one whose peer is lost", [open("pending"), { ...SAME, comparedAtWallMs: 0 }], null],
   ] as const) {
     test(rule, async () => assert.deepEqual(await ask(states), expected));

@@ -1,4 +1,5 @@
 /** Whether this host has changes in content that is too large for the plan of a deployment. */
+import { isAbsolute } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterStatus, DriftStatus } from "../../../agent/core/model/index.ts";
 import { isWithin, type UncomparedReason } from "../../../base/index.ts";
@@ -41,14 +42,14 @@ export async function listUnreadChanges(
   return null;
 }
 
-/** A remark names a path, or all files of a server in words. */
+/** A remark that names no path may concern any file of its server. */
 function listReasons(
   { uncompared = [] }: DriftStatus,
   { resource, unread }: UnreadContent,
 ): readonly UncomparedReason[] {
   const isAbout = (name: string): boolean =>
-    name.startsWith("/")
-      ? unread.some((place) => isWithin(name, place) || isWithin(place, name))
-      : `${name} `.includes(` of ${resource} `);
-  return uncompared.flatMap(({ name, reason }) => (isAbout(name) ? reason : []));
+    !isAbsolute(name) || unread.some((place) => isWithin(name, place) || isWithin(place, name));
+  return uncompared
+    .filter((remark) => remark.resource === resource && isAbout(remark.name))
+    .map(({ reason }) => reason);
 }
