@@ -151,6 +151,7 @@ export {
   groupBy,
   isSameContent,
   messageOf,
+  nameFirst,
   oneLine,
   parseBoolean,
   parseMs,

@@ -209,3 +209,9 @@ function parseIsoDuration(text: string): number | null {
   if (found === null) return null;
   return ISO_UNITS_MS.reduce((sum, unit, index) => sum + unit * Number(found[index + 1] ?? 0), 0);
 }
+
+/** At most `count` names, and the number of the rest: `a, b and 4 more`. */
+export function nameFirst(names: readonly string[], count: number, separator = ", "): string {
+  const more = names.length > count ? ` and ${names.length - count} more` : "";
+  return `${names.slice(0, count).join(separator)}${more}`;
+}

@@ -2,7 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { asObject, isSameAddress, parseJson } from "../../base/index.ts";
+import { asObject, isSameAddress, nameFirst, parseJson } from "../../base/index.ts";
 import { findGuard, OWNERSHIP_FILE, readRunFile } from "../../proto/guard-files.ts";
 import type { Paths } from "../paths.ts";
 
@@ -29,8 +29,7 @@ function describeHeld({ run, pidFile }: Paths): string | null {
     const why = action === "release" ? `; lb-heartbeat has released it: ${reason}` : "";
     return existsSync(pidFile) ? `This host holds no virtual IP${why}` : null;
   }
-  const more = held.length > NAMED_MAX ? ` and ${held.length - NAMED_MAX} more` : "";
-  const names = `${held.slice(0, NAMED_MAX).join(", ")}${more}`;
+  const names = nameFirst(held, NAMED_MAX);
   const state = `This host still holds ${names}, and the service is unmonitored`;
   if (leased.length === 0 || findGuard(run) === null) return state;
   if (action === "keep") return `${state}; lb-heartbeat keeps it: ${reason}`;

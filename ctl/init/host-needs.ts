@@ -5,7 +5,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { listParents, NOT_OF_A_SERVER, renderRsync } from "../../base/index.ts";
+import { listParents, NOT_OF_A_SERVER, nameFirst, renderRsync } from "../../base/index.ts";
 import { findEdited, findPackages } from "../../resource-agents/find-packages.ts";
 import {
   listFolder,
@@ -220,8 +220,7 @@ function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
 
 /** The first paths, and the number of the others. */
 export function namePaths(paths: readonly string[]): string {
-  const more = paths.length > NAMED_MAX ? ` and ${paths.length - NAMED_MAX} more` : "";
-  return `${paths.slice(0, NAMED_MAX).join(", ")}${more}`;
+  return nameFirst(paths, NAMED_MAX);
 }
 
 function note(paths: readonly string[], what: string): readonly Note[] {

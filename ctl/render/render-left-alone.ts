@@ -10,6 +10,7 @@ import {
   coversPath,
   groupBy,
   isLiteralWord,
+  nameFirst,
   renderRsync,
   shellWord,
   visibleLine,
@@ -164,6 +165,5 @@ export function renderUncompared(paths: readonly string[]): string {
 }
 
 function namePaths(paths: readonly string[]): string {
-  const more = paths.length > PATHS_SHOWN ? ` and ${paths.length - PATHS_SHOWN} more` : "";
-  return `${paths.slice(0, PATHS_SHOWN).join(", ")}${more}`;
+  return nameFirst(paths, PATHS_SHOWN);
 }

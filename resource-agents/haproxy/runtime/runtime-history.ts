@@ -9,6 +9,7 @@ import { join } from "node:path";
 import {
   compareText,
   messageOf,
+  nameFirst,
   type RuntimeEntry,
   type RuntimeItem,
 } from "../../../base/index.ts";
@@ -45,8 +46,7 @@ export function digestEntries(entries: readonly RuntimeEntry[]): string {
 
 /** The first few names, such as `app/a, app/b, app/c and 4 more`. */
 export function nameSome(names: readonly string[]): string {
-  const more = names.length - NAMED_MAX;
-  return `${names.slice(0, NAMED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  return nameFirst(names, NAMED_MAX);
 }
 
 /** Judges the readings of one worker, and records them. */

@@ -1,5 +1,5 @@
 /** Runtime changes that a failover would undo, as people see them. */
-import { groupBy, shellWord } from "../../../../base/index.ts";
+import { groupBy, nameFirst, shellWord } from "../../../../base/index.ts";
 import { labelOfRuntime } from "../../inspection/index.ts";
 import { type Finding, findingOf, inSentences } from "../../model/index.ts";
 import { listConfirmedChanges, type ServerDifference } from "../queries/runtime-differences.ts";
@@ -28,8 +28,7 @@ function explainGroup(
   labels: readonly string[],
 ): Finding {
   const { resource, cause } = first;
-  const more = labels.length > NAMED_MAX ? ` and ${labels.length - NAMED_MAX} more` : "";
-  const what = `${labels.slice(0, NAMED_MAX).join("; ")}${more}`;
+  const what = nameFirst(labels, NAMED_MAX, "; ");
   const [ahead, behind] = cause === "here" ? [local.name, peer.name] : [peer.name, local.name];
   const problem =
     cause === "both"
