@@ -46,7 +46,8 @@ async function main(): Promise<void> {
   for (const part of settings.parts) {
     // One pair at a time: two would compete for the processors.
     const ours = await measure(part, repositoryRoot(), settings);
-    const theirs = older === null || part === "moves" ? null : await measure(part, older, settings);
+    const theirs =
+      older === null || part === "moves" ? null : await measureOlder(part, older, settings);
     for (const [name, values] of ours) {
       console.log(`${part}: ${name}: ${compare(values, theirs?.get(name))}`);
     }
@@ -71,6 +72,21 @@ async function measure(
   return figures;
 }
 
+/** A failure of the older release fails the run, but costs none of the other figures. */
+async function measureOlder(
+  part: Settings["parts"][number],
+  programs: string,
+  settings: Settings,
+): Promise<Figures | null> {
+  try {
+    return await measure(part, programs, settings);
+  } catch (error) {
+    process.stderr.write(`cost: ${part}, older release: ${messageOf(error)}\n`);
+    process.exitCode = 1;
+    return null;
+  }
+}
+
 function compare(ours: readonly number[], theirs: readonly number[] | undefined): string {
   if (theirs === undefined) return show(ours);
   const ratio = spreadOf(ours).median / spreadOf(theirs).median;
@@ -84,7 +100,7 @@ function show(values: readonly number[]): string {
 }
 
 await main().then(
-  () => process.exit(0),
+  () => process.exit(),
   (error: unknown) => {
     process.stderr.write(`cost: ${messageOf(error)}\n`);
     process.exit(1);
