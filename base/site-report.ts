@@ -40,7 +40,7 @@ export interface Remark<Reason> {
   readonly name: string;
   readonly reason: Reason;
   readonly count: number;
-  /** In the status: the server whose files it leaves uncompared. */
+  /** For files that were not compared, their server. Only the status has it. */
   readonly resource?: string;
 }
 

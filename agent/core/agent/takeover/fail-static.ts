@@ -27,7 +27,7 @@ const ANSWER_EVERY_MS = 900;
 const FENCING_MAX_MS = 15_000;
 /** Time until a failed takeover is tried again, if no probe shows that the peer serves. */
 const TAKEOVER_AGAIN_MS = 300_000;
-/** A new agent listens this long for the owner's: more than the longest delay of lb-backoff. */
+/** How long a new agent waits for the owner's agent. It must exceed any delay of lb-backoff. */
 const JOINT_START_MS = 5000;
 
 const CANNOT_RUN = "not all of the addresses may run here";
@@ -109,7 +109,7 @@ function findWait(state: AgentState, now: Instant): string | null {
   if (mustFencePeer(state) && now < state.arbitration.lostUntilAt) {
     return "its agent gets time to restart before it is fenced";
   }
-  if (jointStartEndsAt(state, now) !== null) return "its agent may be starting too";
+  if (jointStartEndsAt(state, now) !== null) return "the other agent gets time to start";
   return state.retries.length > 0 && isWorkUnderWay(state)
     ? "a failed start is being retried"
     : null;
