@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Sets the machine up (packages, build) and runs the drill; see `npm run drill -- --help`.
 # `faults` or `systemd` as the first word runs that drill instead.
-# An ordinary user runs it as the root of a user namespace. Exit 3: something needs the real root.
+# An ordinary user runs it as the root of a user namespace. Exit 3: it needs root, or Linux.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+bash scripts/require-linux.sh "npm run drill"
 case ${1:-} in
   faults) exec bash scripts/fault-drill.sh "${@:2}" ;;
   systemd) exec bash scripts/systemd-drill.sh "${@:2}" ;;
