@@ -22,8 +22,8 @@ const whole = {
   "lb-agent": "agent/main.ts",
   "lb-heartbeat": "agent/heartbeat.ts",
   "lb-alert": "agent/alert-program.ts",
-  "lb-deploy": "agent/deploy-program.ts",
-  "lb-site": "agent/site-program.ts",
+  "lb-deploy": "site/deploy-program.ts",
+  "lb-site": "site/site-program.ts",
   "lb-self-test": "agent/self-test-program.ts",
   "lb-ocf": "resource-agents/ocf.ts",
 };

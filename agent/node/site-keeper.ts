@@ -5,10 +5,7 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import type { SiteReport } from "../../base/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
-import { SiteComparer } from "../../site/drift/index.ts";
-import type { ScanInput } from "../../site/drift/scan-site.ts";
-import { listSharedMounts } from "../../site/inventory/shared-mounts.ts";
-import { describeSite } from "../../site/inventory/site-source.ts";
+import { describeSite, listSharedMounts, type ScanInput, SiteComparer } from "../../site/index.ts";
 import {
   type AgentState,
   isWorkUnderWay,

@@ -38,6 +38,7 @@ const CHALLENGES = "/.well-known/acme-challenge";
 /** Digests by path, each with the stamp that its file had. */
 export type DigestCache = readonly (readonly [string, FileDigest & { readonly stamp: string }])[];
 
+/** What the agent knows of a server, and a scan needs. */
 export interface ScanInput {
   readonly source: SiteSource;
   /** The mount points of network file systems. */

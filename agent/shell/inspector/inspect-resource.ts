@@ -23,7 +23,7 @@ import {
 } from "../../../resource-agents/host-checks/index.ts";
 import { listApplications } from "../../../resource-agents/server-process/local-applications.ts";
 import { listUnresolved } from "../../../resource-agents/server-process/site-path.ts";
-import { withNamedFile } from "../../../site/files/read-named.ts";
+import { withNamedFile } from "../../../site/index.ts";
 import {
   type ComparedFact,
   DOCTOR_FILE,

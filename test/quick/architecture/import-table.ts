@@ -27,6 +27,7 @@ const RECORDING = "agent/recording/";
 const AGENTS = "resource-agents/";
 const API = "proto/";
 const SITE = "site/";
+const SITE_INDEX = "site/index.ts";
 const SITE_PLAN = "site/plan/";
 const DEPLOYMENT = "agent/core/deployment/";
 const XML = "xml/";
@@ -173,20 +174,14 @@ const IMPORT_TABLE: readonly Row[] = [
   },
   {
     files: "agent/shell/inspector/",
-    mayImport: [
-      "agent/shell/",
-      "site/files/read-named.ts",
-      MODEL,
-      PORTS,
-      WIRE,
-      AGENTS,
-      API,
-      ...OUTSIDE,
-    ],
+    mayImport: ["agent/shell/", SITE_INDEX, MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE],
   },
   { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE] },
   // The composition roots give the resource agents to the ports that run them.
-  { files: "agent/", mayImport: ["agent/", AGENTS, SITE, "proto/ask-deployer.ts", ...OUTSIDE] },
+  {
+    files: "agent/",
+    mayImport: ["agent/", AGENTS, SITE_INDEX, "proto/ask-deployer.ts", ...OUTSIDE],
+  },
   // The definition of the API, and how both sides find it.
   { files: API, mayImport: OUTSIDE },
   // Lists and runs the agents of this host by itself, also while no daemon runs.

@@ -4,8 +4,10 @@
  * JSON on standard output and input.
  * A failure is a `DeployStop` on standard error.
  */
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { REVISIONS_FOLDER } from "../agent/core/deployment/index.ts";
+import { tuneEngine } from "../agent/shell/engine-settings.ts";
 import {
   RevisionStore,
   restoreRevisions,
@@ -13,11 +15,7 @@ import {
   serveDeployments,
   stageAndTest,
   toStop,
-} from "../site/deploy/index.ts";
-import { REVISIONS_FOLDER } from "./core/deployment/index.ts";
-import { tuneEngine } from "./shell/engine-settings.ts";
-
-const STANDARD_INPUT = 0;
+} from "./deploy/index.ts";
 
 const [mode, stateFolder = "", configFolder = "", runFolder = "", node = "", peer = ""] =
   process.argv.slice(2);
@@ -31,7 +29,8 @@ async function run(): Promise<void> {
   if (mode === "serve") return serveDeployments({ ...host, store, peer });
   if (mode === "save")
     return void process.stdout.write(JSON.stringify(saveRevisions(store, closed)));
-  const input = readFileSync(STANDARD_INPUT, "utf8");
+  // A synchronous read fails with EAGAIN once a library has made the descriptor non-blocking.
+  const input = await text(process.stdin);
   if (mode === "stage") process.stdout.write(await stageAndTest(store, host, JSON.parse(input)));
   else process.stdout.write(restoreRevisions(store, input, closed));
 }
