@@ -15,12 +15,14 @@ $| = 1; print "listening\\n";
 while (defined recv(S, $text, 4096, 0)) { $text =~ s/\\n/|/g; print "$text\\n"; }
 `;
 
+const isSign = (line: string): boolean => line.split("|").includes("WATCHDOG=1");
+
 suite("supervisor", () => {
   const rows = [
     [{}, null],
     [{ NOTIFY_SOCKET: "/x" }, null],
-    [{ NOTIFY_SOCKET: "/x", WATCHDOG_USEC: "10000000" }, 5000],
-    [{ NOTIFY_SOCKET: "/x", WATCHDOG_USEC: "10000000", WATCHDOG_PID: "7" }, 5000],
+    [{ NOTIFY_SOCKET: "/x", WATCHDOG_USEC: "10000000" }, 2000],
+    [{ NOTIFY_SOCKET: "/x", WATCHDOG_USEC: "10000000", WATCHDOG_PID: "7" }, 2000],
     [{ NOTIFY_SOCKET: "/x", WATCHDOG_USEC: "10000000", WATCHDOG_PID: "8" }, null],
     [{ NOTIFY_SOCKET: "", WATCHDOG_USEC: "10000000" }, null],
     [{ NOTIFY_SOCKET: "/x", WATCHDOG_USEC: "soon" }, null],
@@ -87,7 +89,7 @@ suite("supervisor", () => {
       supervisor.ready("all well");
       supervisor.status("all well");
       supervisor.status("peer\nlost");
-      const signs = () => heard.filter((line) => line === "WATCHDOG=1").length;
+      const signs = () => heard.filter(isSign).length;
       while (signs() < 3) await sleep(5);
       isWell = false;
       for (let before = -1; before !== signs(); await sleep(1000)) before = signs();
@@ -102,6 +104,45 @@ suite("supervisor", () => {
         "STOPPING=1|STATUS=stopping",
       ]);
     });
+
+    test("an overdue sign of life is sent as soon as the agent is well", async () => {
+      const asked: number[] = [];
+      supervisor = new Supervisor({
+        environment: { NOTIFY_SOCKET: join(folder, "notify"), WATCHDOG_USEC: "10000000" },
+        isWell: () => {
+          // Timers expire in their order, however busy the host is.
+          if (asked.length === 0) setTimeout(() => asked.push(-1), 900);
+          return asked.push(asked.length) > 1;
+        },
+        log: () => {},
+      });
+      supervisor.ready("up");
+      while (!heard.some(isSign)) await sleep(5);
+      assert.deepEqual(asked.slice(0, 2), [0, 1]);
+    }).timeout(600_000);
+
+    test("signs of life need no new process, and a lost status is sent later", async () => {
+      const logged: string[] = [];
+      supervisor = new Supervisor({
+        environment: { NOTIFY_SOCKET: join(folder, "notify"), WATCHDOG_USEC: "200000" },
+        isWell: () => true,
+        log: ({ event }) => logged.push(event),
+      });
+      supervisor.ready("up");
+      while (!heard.includes("READY=1|STATUS=up")) await sleep(5);
+      const path = process.env["PATH"];
+      process.env["PATH"] = folder; // No program can be started from here on.
+      try {
+        supervisor.status("peer lost");
+        while (logged.length === 0) await sleep(5);
+        heard.length = 0;
+        while (heard.filter(isSign).length < 3) await sleep(5);
+      } finally {
+        process.env["PATH"] = path;
+      }
+      while (!heard.includes("READY=1|STATUS=peer lost")) await sleep(5);
+      assert.deepEqual(logged, ["notifyFailed"]);
+    }).timeout(600_000);
 
     test("a socket that nobody listens on is said once", async function () {
       this.timeout(600_000);

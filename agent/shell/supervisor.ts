@@ -8,6 +8,7 @@ import { readText } from "../../resource-agents/host-checks/index.ts";
 import { makeUrgent, runCommand } from "../../resource-agents/index.ts";
 import { signalOne } from "../../resource-agents/server-process/processes/end-server.ts";
 import { isLiveId } from "../../resource-agents/server-process/processes/find-processes.ts";
+import { untilBeatMs } from "./clock.ts";
 import type { WriteLog } from "./event-log.ts";
 import { childrenOf } from "./host-lists.ts";
 
@@ -15,6 +16,15 @@ const NOTIFY_MAX_MS = 10_000;
 const STATUS_MAX_CHARACTERS = 256;
 /** Messages that wait while one is on its way. */
 const MESSAGES_WAITING_MAX = 8;
+/** Signs of life within systemd's limit. The agent survives a stall of the limit less one gap. */
+const SIGNS_PER_LIMIT = 5;
+/** While a sign of life is overdue, the agent checks this often whether it is well again. */
+const OVERDUE_POLL_MS = 50;
+/**
+ * `logger` sends each line of its input as one datagram, after a syslog header that contains this
+ * tag. systemd reads a datagram line by line, and ignores the lines that it does not know.
+ */
+const WATCHDOG_TAG = "lb-agent\nWATCHDOG=1\nX_SENDER=lb-agent";
 
 /** The environment as systemd sets it for a unit of `Type=notify`. */
 export type SupervisorEnvironment = Readonly<Record<string, string | undefined>>;
@@ -32,19 +42,22 @@ export function isSupervised(environment: SupervisorEnvironment): boolean {
 }
 
 /**
- * Time between two signs of life for systemd: half of its limit, in milliseconds; null: it wants
+ * Time between two signs of life for systemd: a fifth of its limit, in milliseconds; null: it wants
  * none, or wants them from another process.
  */
 export function watchdogIntervalMs(environment: SupervisorEnvironment, pid: number): number | null {
   const limitMs = Number(environment["WATCHDOG_USEC"] ?? "") / 1000;
   const forPid = environment["WATCHDOG_PID"];
-  if (!isSupervised(environment) || !(limitMs >= 2)) return null;
-  return forPid === undefined || forPid === String(pid) ? Math.floor(limitMs / 2) : null;
+  if (!isSupervised(environment) || !(limitMs >= SIGNS_PER_LIMIT)) return null;
+  const isMeant = forPid === undefined || forPid === String(pid);
+  return isMeant ? Math.floor(limitMs / SIGNS_PER_LIMIT) : null;
 }
 
 /**
- * The connection to systemd, through `systemd-notify`: the unit needs NotifyAccess=all. Without
- * systemd all calls do nothing.
+ * The connection to systemd. Node.js has no datagrams on unix sockets, so children send them, and
+ * the unit needs NotifyAccess=all. Signs of life go through one long-lived `logger`, which works on
+ * a host that cannot fork. The rare other messages use `systemd-notify`. Without systemd all calls
+ * do nothing.
  */
 export class Supervisor {
   readonly #ports: SupervisorPorts;
@@ -52,7 +65,10 @@ export class Supervisor {
   #last: Promise<void> = Promise.resolve();
   #waiting = 0;
   #timer: NodeJS.Timeout | null = null;
+  #sender: Helper | null = null;
   #told = "";
+  /** The agent's state in systemd's words. It is sent again after a message was lost. */
+  #phase: "READY=1" | "STOPPING=1" | null = null;
   #isFailing = false;
 
   constructor(ports: SupervisorPorts) {
@@ -63,13 +79,19 @@ export class Supervisor {
   /** The agent serves; signs of life begin. */
   ready(status: string): void {
     this.#told = statusLine(status);
-    void this.#send(["READY=1", `STATUS=${this.#told}`]);
+    this.#phase = "READY=1";
+    void this.#send([this.#phase, `STATUS=${this.#told}`]);
     const intervalMs = watchdogIntervalMs(this.#ports.environment, process.pid);
     if (intervalMs === null || this.#timer !== null) return;
-    this.#timer = setInterval(() => {
-      // A sign of life that is sent without a check would prove nothing.
-      if (this.#ports.isWell()) void this.#send(["WATCHDOG=1"]);
-    }, intervalMs);
+    this.#sender = this.#openSender();
+    const beat = (): void => {
+      // A sign of life that is sent without a check would prove nothing. Right after a stall the
+      // check fails, because timers run before input is read; the next beat could be too late.
+      const isWell = this.#ports.isWell();
+      if (isWell) this.#sendSignOfLife();
+      this.#timer = setTimeout(beat, isWell ? untilBeatMs(intervalMs) : OVERDUE_POLL_MS);
+    };
+    this.#timer = setTimeout(beat, untilBeatMs(intervalMs));
   }
 
   /** One line that `systemctl status` shows; the same one again is not sent. */
@@ -82,12 +104,45 @@ export class Supervisor {
 
   /** The agent is ending cleanly; signs of life go on until `close`. Resolves once it is sent. */
   stopping(status = "stopping"): Promise<void> {
-    return this.#send(["STOPPING=1", `STATUS=${status}`]);
+    this.#told = status;
+    this.#phase = "STOPPING=1";
+    return this.#send([this.#phase, `STATUS=${status}`]);
   }
 
   close(): void {
-    if (this.#timer !== null) clearInterval(this.#timer);
+    if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
+    this.#sender?.kill();
+    this.#sender = null;
+  }
+
+  #sendSignOfLife(): void {
+    if (this.#isFailing && this.#waiting === 0 && this.#phase !== null) {
+      void this.#send([this.#phase, `STATUS=${this.#told}`]);
+    }
+    if (this.#sender !== null) {
+      this.#sender.write("alive\n");
+      return;
+    }
+    // A new sender may fail as the last one did, so this sign does not depend on it.
+    void this.#send(["WATCHDOG=1"]);
+    this.#sender = this.#openSender();
+  }
+
+  /** Null for a socket in the abstract namespace, which `logger` cannot reach. */
+  #openSender(): Helper | null {
+    if (!this.#socket.startsWith("/")) return null;
+    const target = ["--udp", "--socket", this.#socket, "--socket-errors=on"];
+    const sender = new Helper(["logger", ...target, "--tag", WATCHDOG_TAG], {
+      // With TZ it does not look at /etc/localtime for each line, on a disk that may hang.
+      environment: { PATH: searchPath(), TZ: "UTC0" },
+      isUrgent: true,
+      onComplaint: (text) => sender.fail(text),
+      onEnd: () => {
+        this.#sender = null;
+      },
+    });
+    return sender;
   }
 
   /** Resolves when the message has left or failed. One child at a time keeps the order. */
@@ -115,7 +170,7 @@ export class Supervisor {
 }
 
 function notify(words: readonly string[], socket: string): Promise<string | null> {
-  const environment = { PATH: process.env["PATH"] ?? "/usr/bin:/bin", NOTIFY_SOCKET: socket };
+  const environment = { PATH: searchPath(), NOTIFY_SOCKET: socket };
   return new Promise((resolve) => {
     let said = "";
     const timer = setTimeout(() => helper.fail("no answer in time"), NOTIFY_MAX_MS);
@@ -132,6 +187,10 @@ function notify(words: readonly string[], socket: string): Promise<string | null
       },
     });
   });
+}
+
+function searchPath(): string {
+  return process.env["PATH"] ?? "/usr/bin:/bin";
 }
 
 function statusLine(text: string): string {
@@ -255,7 +314,7 @@ async function raiseOwnSession(): Promise<void> {
 // Ends the helper programs before the agent does: systemd complains of each that outlives it.
 
 /** They would end by themselves, but only once the agent's end has closed their pipes. */
-const HELPER = /^(?:ip|sh|pidwait|arping|ndptool|ping|conntrack)$/;
+const HELPER = /^(?:ip|sh|logger|pidwait|arping|ndptool|ping|conntrack)$/;
 /** Its process has the same name as the guard's, which has to stay. */
 const SELF_TEST = "/lb-self-test.cjs\0";
 const TOOLS_WAIT_MAX_MS = 500;
