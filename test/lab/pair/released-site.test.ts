@@ -1,36 +1,16 @@
 /** The state that release 0.5.0 wrote for a site with content and certificates, on real hosts. */
 import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
-import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { repositoryRoot, VIRTUAL_IP } from "../index.ts";
-import {
-  holds,
-  must,
-  openPair,
-  type Pair,
-  placeOf,
-  resourceIn,
-  startBoth,
-  untilStatus,
-  untilTrue,
-} from "./pair.ts";
+import { VIRTUAL_IP } from "../index.ts";
+import { holds, must, openPair, type Pair, untilStatus, untilTrue } from "./pair.ts";
+import { installStoredSite, startOnFirst } from "./stored-site.ts";
 
-const KEPT = join(repositoryRoot(), "test/quick/released/kept/0.5.0");
 const UNMANAGED_IP = "192.168.33.21";
 const NEWS = "/srv/blog/news.html";
 const NGINX_CONF = "/etc/nginx/nginx.conf";
 const BLOG_PEM = "/etc/ssl/blog/cert.pem";
 const RENEWAL = "/etc/letsencrypt/renewal/shop.test.conf";
-/** The client also plays the backend that the stored files name. */
-const BACKEND = 'http.createServer((_, answer) => answer.end("app")).listen(8080)';
-/** Git keeps neither owners nor modes. */
-const PERMISSIONS = `mkdir -p /var/log/nginx; chmod -R u=rwX,go=rX /srv /etc/nginx /etc/letsencrypt
-  chmod 400 /etc/lb-cluster/authkey /etc/letsencrypt/accounts/*/*/*/private_key.json
-  chmod 600 /etc/lb-cluster/init.json /etc/ssl/blog/key.pem /etc/letsencrypt/archive/*/privkey*
-  chmod 750 /var/lib/lb-cluster; chmod go= /var/lib/lb-cluster/* /etc/ssl/blog
-  cd /etc/letsencrypt; chmod go= live archive accounts accounts/* accounts/*/* accounts/*/*/*
-  chown -R www-data /srv/blog/uploads`;
 
 suite("pair: what release 0.5.0 stored", function () {
   this.timeout(300_000);
@@ -41,27 +21,11 @@ suite("pair: what release 0.5.0 stored", function () {
 
   suiteSetup(async () => {
     pair = await openPair();
-    backend = pair.lab.client.spawn(process.execPath, ["-e", BACKEND]);
-    await must(pair.first, "until curl -s http://192.168.33.1:8080/; do sleep 0.1; done");
-    for (const host of pair.lab.hosts) {
-      // Other pairs share this machine's /srv.
-      const empty = "mount -t tmpfs -o mode=755 none /srv; rm -rf /etc/nginx /etc/letsencrypt";
-      const state = `${KEPT}/state/${host.name}`;
-      const copy = `for to in etc srv var/lib; do cp -rP ${state}/$to/* /$to/; done`;
-      await must(host, `set -e; ${empty}; ${copy}; ${PERMISSIONS}`);
-    }
+    backend = await installStoredSite(pair, "0.5.0");
     newsOfSecond = pair.second.readFile(NEWS);
     blogPem = pair.first.readFile(BLOG_PEM);
     await must(pair.first, `ip address add ${UNMANAGED_IP}/32 dev eth0`);
-    // Its witness is not there, which a whole pair can do without.
-    await startBoth(pair);
-    await untilStatus(pair.first, "the address runs", (status) => {
-      return placeOf(resourceIn(status, "virtual_ip")) !== "" && status.pending.length === 0;
-    });
-    if (await holds(pair.first)) return;
-    // The address goes to the host whose server is up first, and the tests need both on one host.
-    await must(pair.first, "lbctl resource move virtual_ip ip1 --wait=90");
-    await must(pair.first, "lbctl resource clear virtual_ip --wait=90");
+    await startOnFirst(pair);
   });
   suiteTeardown(async () => {
     backend?.kill();

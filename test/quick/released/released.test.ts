@@ -1,17 +1,21 @@
 /** What people did with a release keeps working in this one: test/quick/released/README.md. */
 import assert from "node:assert/strict";
-import { chmodSync, cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { parseCib } from "../../../agent/core/configuration/index.ts";
 import { openDisk } from "../../../agent/shell/cluster-disk.ts";
+import { RecordFile } from "../../../agent/shell/heartbeat/index.ts";
 import { readClusterFiles } from "../../../agent/shell/read-cluster-files.ts";
 import { decodeEvent } from "../../../agent/wire/index.ts";
+import { asObject } from "../../../base/index.ts";
 import { readCibDocument } from "../../../ctl/cib-xml/read/read-cib-document.ts";
 import { writeCib } from "../../../ctl/cib-xml/write/write-cib.ts";
 import { flatten, readCommandTree } from "../../../packaging/generate/command-tree.ts";
+import { DrainStore } from "../../../resource-agents/drain-state/index.ts";
 import { listBuiltInResourceAgents, resourceAgentName } from "../../../resource-agents/index.ts";
+import { copyStoredState, KEPT } from "./stored-state.ts";
 
 interface Surface {
   readonly commands: readonly {
@@ -26,7 +30,6 @@ interface Surface {
   }[];
 }
 
-const KEPT = join(import.meta.dirname, "kept");
 const RELEASES = readdirSync(KEPT);
 const NODES = ["ip1", "ip2"];
 
@@ -56,7 +59,7 @@ for (const release of RELEASES) {
 
     suiteSetup(() => {
       folder = mkdtempSync(join(tmpdir(), "lb-released-"));
-      cpSync(join(KEPT, release, "state"), folder, { recursive: true, verbatimSymlinks: true });
+      copyStoredState(release, folder);
       for (const node of NODES) chmodSync(join(folder, node, "etc/lb-cluster/authkey"), 0o600);
     });
 
@@ -147,4 +150,29 @@ suite("journals of earlier releases", () => {
       [],
     );
   });
+});
+
+suite("records in /run of earlier releases, which an upgraded agent reads", () => {
+  const listNamed = (name: string) =>
+    readdirSync(KEPT, { recursive: true, encoding: "utf8" }).filter(
+      (path) => basename(path) === name,
+    );
+
+  for (const path of listNamed("ownership.json")) {
+    test(`${path} is read with its addresses`, () => {
+      const { found } = new RecordFile(join(KEPT, dirname(path)), assert.fail);
+      const { addresses, unmanaged, tookOver } = asObject(readJson(path));
+      assert.deepEqual(lost({ addresses, unmanaged, tookOver }, found), []);
+    });
+  }
+
+  for (const path of listNamed("drains.json")) {
+    test(`${path} is read whole`, () => {
+      const { format: _, ...stored } = asObject(readJson(path));
+      assert.deepEqual(
+        lost(stored, new DrainStore(join(KEPT, dirname(path)), assert.fail).record),
+        [],
+      );
+    });
+  }
 });

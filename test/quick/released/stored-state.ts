@@ -1,0 +1,20 @@
+/** The state that a release stored, as it was on the disks of its hosts. */
+import { cpSync, readdirSync, renameSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+
+export const KEPT = join(import.meta.dirname, "kept");
+/** Git for Windows refuses a checkout with a colon in a path, and certbot names a folder so. */
+const COLON = "%3A";
+
+/** Copies the state of both hosts to `FOLDER/ip1` and `FOLDER/ip2`, with its original names. */
+export function copyStoredState(release: string, folder: string): void {
+  cpSync(join(KEPT, release, "state"), folder, { recursive: true, verbatimSymlinks: true });
+  const escaped = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) =>
+    basename(path).includes(COLON),
+  );
+  // The deepest first, so that the parents of each path still have their stored names.
+  for (const path of escaped.toSorted().toReversed()) {
+    const name = basename(path).replaceAll(COLON, ":");
+    renameSync(join(folder, path), join(folder, dirname(path), name));
+  }
+}
