@@ -1,4 +1,4 @@
-// Everything that continuous integration runs. `run-queue.mjs` describes the members of a part.
+// Everything that `.ci/run --all` runs. `run-queue.mjs` describes the members of a part.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -16,9 +16,15 @@ const PURPOSES = ["test", "export", "sign", "systemd"];
 const setUp = (...options) => ["bash", "scripts/setup.sh", ...options, ...PURPOSES];
 const CORPUS = join(SHARED, "scheduler-corpus");
 /** The first release is in that folder itself, and each later one in a folder below it. */
-const RELEASES = ["32dc421", "75a1bef8", "34cac994", "f7565553", "95316526", "b419b3c2"].map(
-  (commit, index) => ({ commit, folder: join(SHARED, "released", index === 0 ? "" : commit) }),
-);
+export const RELEASES = [
+  "32dc421",
+  "75a1bef8",
+  "34cac994",
+  "f7565553",
+  "95316526",
+  "b419b3c2",
+  "7c47e93a",
+].map((commit, index) => ({ commit, folder: join(SHARED, "released", index === 0 ? "" : commit) }));
 
 /** Leaves room for one other part: the agent of 0.1.0 gives its address up on a crowded machine. */
 const CALM_PAIR = { ...INSTALLING_PAIR, cores: 1.4 };

@@ -1,11 +1,10 @@
 // Runs the parts that the arguments of `.ci/run` select.
 import { parseArgs } from "node:util";
 import { ciParts } from "./ci-parts.mjs";
-import { applyRota, readRota } from "./rota.mjs";
-import { TURN_COUNT } from "./rota-table.mjs";
+import { GATE } from "./gate.mjs";
 import { runAll } from "./run-all.mjs";
 
-const OPTIONS = { all: { type: "boolean" }, list: { type: "boolean" }, turn: { type: "string" } };
+const OPTIONS = { all: { type: "boolean" }, list: { type: "boolean" } };
 
 function refuse(text) {
   console.error(`.ci/run: ${text}`);
@@ -16,7 +15,7 @@ function readArguments() {
   try {
     return parseArgs({ options: OPTIONS, allowPositionals: true });
   } catch (error) {
-    return refuse(`${error.message.split(". ")[0]}: expected --all, --turn N, --list or parts`);
+    return refuse(`${error.message.split(". ")[0]}: expected --all, --list or parts`);
   }
 }
 
@@ -30,29 +29,16 @@ if (unknown !== undefined) {
   const known = [...new Set(names.map((name) => name.split("/")[0]))].join(" ");
   refuse(`part "${unknown}": expected one of ${known}, or such as lab/pair/status`);
 }
-const turns = Array.from({ length: TURN_COUNT }, (_, index) => String(index + 1));
-if (values.turn !== undefined && !turns.includes(values.turn)) {
-  refuse(`--turn "${values.turn}": expected 1 to ${TURN_COUNT}`);
-}
-if (values.turn !== undefined && values.all) refuse("--all with --turn: expected one of them");
 // The other parts install and build what they need themselves.
 if (words.some((word) => /^(host(?!\/sim)|lab|commands)/.test(word))) words.push("setup");
-const isSelected = ({ name }) => words.length === 0 || words.some((word) => selects(word, name));
 
-let thinOut = (parts) => parts;
-// Parts that are named run in any case, unless a turn is named too.
-if (values.turn !== undefined || (words.length === 0 && !values.all)) {
-  const { release, rows, turn: turnOfCommit } = readRota();
-  const turn = Number(values.turn ?? turnOfCommit);
-  console.log(`rota: turn ${turn} of ${TURN_COUNT}; \`.ci/run --all\` leaves nothing out`);
-  for (const { name, changed } of rows.filter((row) => row.changed && row.turn !== turn)) {
-    console.log(`rota: ${name} runs too: ${changed} has changed since ${release}`);
-  }
-  thinOut = (parts) => applyRota(parts, rows, turn);
+function listParts(work) {
+  const parts = ciParts(work);
+  if (words.length === 0) return parts.filter(({ name }) => values.all || GATE.includes(name));
+  return parts
+    .filter(({ name }) => words.some((word) => selects(word, name)))
+    .map((part) => ({ ...part, isRequired: true }));
 }
-const listParts = (work) => thinOut(ciParts(work).filter(isSelected));
-if (values.list) {
-  for (const { name, leftOut } of listParts("")) {
-    console.log(leftOut === undefined ? name : `${name}: left out: ${leftOut}`);
-  }
-} else await runAll(listParts);
+
+if (values.list) for (const { name } of listParts("")) console.log(name);
+else await runAll(listParts);

@@ -25,7 +25,7 @@ export function renderSummary(results, totalSeconds) {
     // The earliest failure comes last, where the end of a long log shows it.
     ...failed.toReversed().flatMap(({ name, lines }) => [`\n== ${name}`, ...quote(excerpt(lines))]),
     ...failed.flatMap(({ name, why, log, failures }) => [
-      `\n== ${name}: FAILED, ${why}; see ${log}`,
+      `\n== ${name}: FAILED, ${why}${log === undefined ? "" : `; see ${log}`}`,
       ...[...new Set(failures)].slice(0, FAILURES_SHOWN_MAX),
     ]),
     ...(notRun.length > 0 ? [`parts not run: ${notRun.length}`] : []),

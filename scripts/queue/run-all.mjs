@@ -23,8 +23,8 @@ export const SHARED = resolve(process.env.LB_SHARED || "../shared");
 
 /**
  * Runs the parts that `listParts` returns; it is given a folder for temporary files. A part whose
- * `needs` is a missing path is left out, and so is one with a reason in `leftOut`. Logs and
- * evidence stay on disk if anything fails.
+ * `needs` is a missing path is left out, or fails if it `isRequired`. Logs and evidence stay on disk
+ * if anything fails.
  */
 export async function runAll(listParts) {
   const parent = resolve(process.env.LB_EVIDENCE || process.env.TMPDIR || "/var/tmp");
@@ -36,33 +36,35 @@ export async function runAll(listParts) {
   if (existsSync(SHARED)) process.env.LB_SHARED = SHARED;
   const signal = listenForInterrupts();
   console.log(`logs: ${folder}`);
-  const crowding = watchCrowding(BUDGET.cores);
+  const listed = listParts(work);
+  const parts = listed.filter(({ needs = "." }) => existsSync(needs));
+  // Only live pairs suffer from a crowd.
+  const crowding = parts.some(({ uses }) => "pairs" in uses) ? watchCrowding(BUDGET.cores) : null;
   const run = async (part) => {
     const { name } = part;
     if (signal.aborted) return { name, outcome: "not run" };
     console.log(`== ${name}: started at ${Math.round(process.uptime())} s`);
     const isCounted = !("idleCores" in part.uses);
-    if (isCounted) crowding.noteStart();
+    if (isCounted) crowding?.noteStart();
     const onFailure = (line) => console.log(`== ${name}: ${line}`);
     const result = await runPart(part, { folder, signal, onFailure });
-    if (isCounted) crowding.noteEnd();
+    if (isCounted) crowding?.noteEnd();
     console.log(renderPart(result));
     return result;
   };
-  const listed = listParts(work).map((part) =>
-    existsSync(part.needs ?? ".") ? part : { ...part, leftOut: `no ${part.needs}` },
-  );
-  const parts = listed.filter(({ leftOut }) => leftOut === undefined);
-  const left = listed
-    .filter((part) => !parts.includes(part))
-    .map(({ name, leftOut }) => ({ name: `${name}: ${leftOut}`, outcome: "left out" }));
-  // Only live pairs suffer from a crowd.
-  const hasPairs = parts.some(({ uses }) => "pairs" in uses);
-  const results = await runQueue(parts, BUDGET, run, hasPairs ? crowding.hasRoom : undefined);
-  console.log(renderSummary([...results, ...left], process.uptime()));
-  const isGood = results.every(({ outcome }) => outcome === "passed");
+  const results = [
+    ...(await runQueue(parts, BUDGET, run, crowding?.hasRoom)),
+    ...listed.filter((part) => !parts.includes(part)).map(resultWithoutRun),
+  ];
+  console.log(renderSummary(results, process.uptime()));
+  const isGood = results.every(({ outcome }) => outcome === "passed" || outcome === "left out");
   if (isGood) rmSync(folder, { recursive: true });
   else process.exitCode = signal.aborted ? 130 : 1;
+}
+
+function resultWithoutRun({ name, needs, isRequired }) {
+  if (!isRequired) return { name: `${name}: no ${needs}`, outcome: "left out" };
+  return { name, outcome: "FAILED", why: `it needs ${needs}`, failed: 1, lines: [], failures: [] };
 }
 
 function listenForInterrupts() {

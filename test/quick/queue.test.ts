@@ -80,10 +80,9 @@ suite("the queue of tests", () => {
       part("tests", "echo 7 passed, 0 failed", { hasTests: true }),
       part("other", "echo 5 passed, 0 failed", { after: ["tests", "not selected"] }),
       part("absent", "false", { needs: join(folder, "missing") }),
-      part("resting", "false", { leftOut: "not its turn" }),
     );
     assert.deepEqual([status, last, readdirSync(folder)], [0, "8 passed, 0 failed", []]);
-    assert.match(stdout, /^left out .* absent: no .*\nleft out .* resting: not its turn$/m);
+    assert.match(stdout, /^left out .* absent: no .*missing$/m);
   });
 
   test("a failed part stops those after it, keeps its log, and ends the output", () => {

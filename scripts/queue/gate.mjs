@@ -1,0 +1,23 @@
+// The parts that `.ci/run` runs for every commit. They have to fit into 35 minutes on two cores, so
+// a new part displaces another. `.ci/run --all` runs the rest too.
+import { RELEASES } from "./ci-parts.mjs";
+
+const pair = (...names) => names.map((name) => `lab/pair/${name}`);
+
+export const GATE = [
+  // What the others wait for.
+  ...["quick", "setup/system", "setup/build", "node", "systemd-base"],
+  // Ownership.
+  ...["host/sim", "sim-cuts"],
+  ...pair("one-owner", "witness", "fencing", "quorum", "maintenance", "addresses"),
+  // The guards of files and keys.
+  "host/others",
+  ...pair("access", "certificates", "deploy-content", "deploy-edits"),
+  // Daily work.
+  ...["guide", "corpus", "host/conformance", "lab/reference/short"],
+  ...pair("start", "status", "draining", "rolling", "service-watch"),
+  // What is released. `quick` opens the stored state of every release.
+  `upgrades/${RELEASES.at(-1).commit}`,
+  `commands-${RELEASES.length}`,
+  ...pair("released-backup", "released-site", "released-pages"),
+];
