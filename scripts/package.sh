@@ -2,15 +2,16 @@
 # Makes the packages of lb-cluster: packages/*.rpm for Enterprise Linux 8, 9 and 10, and
 # packages/*.deb for Debian. From the same commit come the same bytes, on any host.
 # Usage: scripts/package.sh [--output DIR] [--without-node] [--sign KEY] [rpm|deb]...
-#   rpm, deb        only this format; without a word both
+#   rpm, deb        only this format; without a word, each one that this machine has the tool for
 #   --sign KEY      signs with this key of gpg, and makes DIR/repository for dnf and apt
 #   --without-node  not lb-cluster-node, the Node.js for hosts whose own is too old: it is large,
 #                   and the same until packaging/node/source names another version. It is also
 #                   left out where micromamba is missing, which it is made with
-# Needs root only where a tool is missing: scripts/setup.sh package installs it. SOURCE_DATE_EPOCH
-# is the time in all files; without it the time of the commit counts.
+# As root it installs the tools that the distribution has. SOURCE_DATE_EPOCH is the time in all
+# files; without it the time of the commit counts. exit 3: a tool is missing.
 set -euo pipefail
-cd "$(dirname "$(readlink -f "$0")")/.."
+cd "$(dirname "$0")/.."
+bash scripts/require-linux.sh "npm run package"
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
 umask 022
 export LC_ALL=C TZ=UTC
@@ -31,9 +32,33 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-if [ "${#families[@]}" -eq 0 ]; then families=(rpm deb); fi
 
-bash scripts/setup.sh package
+# Prints why this format cannot be built here, or nothing.
+find_obstacle() {
+  local tool=dpkg-deb cure="on Enterprise Linux it is in EPEL's package dpkg"
+  if [ "$1" = rpm ]; then
+    tool=rpmbuild cure="install it with: sudo dnf install rpm-build"
+    if command -v apt-get >/dev/null; then cure="install it with: sudo apt-get install rpm"; fi
+  fi
+  command -v "$tool" >/dev/null || echo "$tool is missing; $cure"
+}
+
+# A tool that cannot be installed costs only its own format.
+if [ "$(id -u)" -eq 0 ]; then bash scripts/setup.sh --only-system package || true; fi
+asked=${#families[@]}
+if [ "$asked" -eq 0 ]; then families=(rpm deb); fi
+possible=() left_out=()
+for family in "${families[@]}"; do
+  obstacle=$(find_obstacle "$family")
+  if [ -z "$obstacle" ]; then possible+=("$family"); else left_out+=("no .$family: $obstacle"); fi
+done
+if [ "${#possible[@]}" -eq 0 ] || [ "${#possible[@]}" -lt "$asked" ]; then
+  printf 'package: %s\n' "${left_out[@]}" >&2
+  exit 3
+fi
+families=("${possible[@]}")
+
+bash scripts/setup.sh --no-system package
 if [ -n "$key" ]; then
   bash scripts/setup.sh sign
   bash scripts/package-repository.sh "$key"
@@ -139,3 +164,4 @@ for file in "$output"/lb-cluster{,-cockpit,-pacemaker-tools}[-_]"$version"-* \
   "$output"/lb-cluster-node[-_]*; do
   [ ! -e "$file" ] || printf 'package: %s %s\n' "$(sha256sum "$file" | cut -d' ' -f1)" "${file##*/}"
 done
+if [ "${#left_out[@]}" -gt 0 ]; then printf 'package: %s\n' "${left_out[@]}"; fi

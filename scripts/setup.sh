@@ -14,14 +14,19 @@
 #   systemd   two hosts with systemd as PID 1, made of Debian's packages
 #   guest     one emulated machine beside them
 #   vagrant   hosts of the Vagrantfile under emulation, with a box made from Debian's packages
-# Usage: scripts/setup.sh [--only-system] [PURPOSE [SERVER...]]; `export`, `sign` and `systemd` may
-# also follow a purpose. --only-system installs the system packages, and nothing else.
+# Usage: scripts/setup.sh [--only-system | --no-system] [PURPOSE [SERVER...]]; `export`, `sign` and
+# `systemd` may also follow a purpose. --only-system installs the system packages and nothing else,
+# --no-system everything else.
 # No unit is enabled afterwards that was not before. Without root, missing packages are only named.
 # exit 1: something failed, 3: root is needed.
 set -euo pipefail
+bash "$(dirname "$0")/require-linux.sh" "npm run setup"
 cd "$(dirname "$(readlink -f "$0")")/.."
-only_system=no
-if [ "${1:-}" = --only-system ]; then only_system=yes && shift; fi
+only_system=no no_system=no
+case ${1:-} in
+  --only-system) only_system=yes && shift ;;
+  --no-system) no_system=yes && shift ;;
+esac
 purpose=${1:-test}
 servers=("${@:2}")
 node_least=20.19
@@ -120,6 +125,7 @@ test                              /usr/lib/nginx/modules/ngx_stream_module.so  l
 test,haproxy                      haproxy             haproxy                haproxy
 test,certbot                      certbot             certbot                -
 test,certbot,systemd              pebble              pebble                 -
+test                              php-cgi             php-cgi                php-cli
 test                              dehydrated          dehydrated             -
 test                              spin                spin                   -
 test                              gcc                 gcc                    gcc
@@ -139,11 +145,11 @@ test                              cockpit-bridge      cockpit-bridge         coc
 test                              /usr/lib/cockpit/cockpit-ws  cockpit-ws    -
 test                              /usr/libexec/cockpit-ws      -             cockpit-ws
 test,package                      rpmbuild            rpm                    rpm-build
-test,package                      dpkg-deb            dpkg                   dpkg
+test,package                      dpkg-deb            dpkg                   -
 sign                              gpg                 gnupg                  gnupg2
 sign                              rpmsign             rpm                    rpm-sign
 sign                              createrepo_c        createrepo-c           createrepo_c
-sign                              dpkg-scanpackages   dpkg-dev               dpkg-dev
+sign                              dpkg-scanpackages   dpkg-dev               -
 test                              rpmlint             rpmlint                rpmlint
 test                              lintian             lintian                -
 test                              mandoc              mandoc                 mandoc
@@ -290,7 +296,7 @@ build_programs() {
 check_node
 if [ "$purpose" = sim ] && ! lacks_npm_packages; then exit 0; fi
 # Two calls in one checkout take turns, at the system packages and at the rest.
-if [ "$purpose" != sim ]; then
+if [ "$purpose" != sim ] && [ "$no_system" = no ]; then
   exec 9<scripts
   flock 9 2>/dev/null || true
   install_packages

@@ -8,7 +8,8 @@
 #   lab    makes hosts of namespaces: test/lab
 # The last line is `N passed, N failed`.
 set -uo pipefail
-cd "$(dirname "$(readlink -f "$0")")/.."
+cd "$(dirname "$0")/.."
+bash scripts/require-linux.sh "npm test" || exit
 
 tiers=" "
 if [ "${1:-}" = all ]; then set -- quick host lab "${@:2}"; fi

@@ -15,7 +15,7 @@
 
 Name:           lb-cluster-node
 Version:        %{node_version}
-Release:        1%{?dist}
+Release:        1
 Summary:        Node.js for lb-cluster on hosts whose own is too old
 # Node.js itself; LICENSE has those of its libraries too.
 License:        MIT

@@ -13,7 +13,8 @@
 
 Name:           lb-cluster
 Version:        0.6.0
-Release:        1%{?dist}
+# No dist tag: one file serves all these releases, wherever it was built.
+Release:        1
 Summary:        Two-node failover manager for HTTP load balancers
 # The second half are packages in the bundles; THIRD-PARTY names them.
 License:        Apache-2.0 AND BSD-3-Clause AND ISC AND MIT
