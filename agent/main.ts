@@ -1,7 +1,8 @@
 /** lb-agent: reads its files, opens the ports, and runs the core on them until it leaves. */
 
-import { readFileSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { text as readToEnd } from "node:stream/consumers";
 import { messageOf, visibleLine } from "../base/index.ts";
 import type { AgentStart } from "./core/agent/index.ts";
 import { firstCib, parseCib } from "./core/configuration/index.ts";
@@ -45,13 +46,16 @@ function main(): void {
   const [command, ...words] = process.argv.slice(2);
   if (command === "replay") {
     const { status, lines, problem } = replayFile(words);
-    if (lines.length > 0) process.stdout.write(`${lines.join("\n")}\n`);
-    end(status, problem === undefined ? [] : [`lb-agent: ${problem}`]);
+    // An exit before the callback would drop what does not fit into a pipe.
+    process.stdout.write(lines.map((line) => `${line}\n`).join(""), () =>
+      end(status, problem === undefined ? [] : [`lb-agent: ${problem}`]),
+    );
+    return;
   }
   if (command === "try-witness") {
-    void tryWitness(readFileSync(0, "utf8")).then((why) =>
-      why === "" ? end(0, []) : end(1, [why]),
-    );
+    void readToEnd(process.stdin)
+      .then(tryWitness)
+      .then((why) => (why === "" ? end(0, []) : end(1, [why])));
     return;
   }
   if (process.getuid?.() !== 0) {
@@ -59,6 +63,8 @@ function main(): void {
       "lb-agent: must run as root: it changes addresses and starts servers",
     ]);
   }
+  // As in the unit. Without systemd the agent would inherit the umask of whoever started it.
+  process.umask(0o022);
   tuneEngine("agentStart");
   const folders = readFolders(process.env);
   const read = readClusterFiles(folders.configFolder);
@@ -79,7 +85,9 @@ function main(): void {
   const events = openEvents(journal, files, boundary);
   const log: EventLog = openLog({
     file: join(folders.logFolder, "agent.log"),
-    ...(isSupervised(process.env) ? { tellJournal } : {}),
+    ...(isSupervised(process.env)
+      ? { tellJournal: (event) => tellJournal(event, files.localNode) }
+      : {}),
     node: files.localNode,
     onWritten: (event) => {
       events.note(event);

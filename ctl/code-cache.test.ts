@@ -122,6 +122,23 @@ suite("code cache of the parts of a program", () => {
     assert.equal(kept().length, 1);
   });
 
+  test("a strict umask does not close the cache to other users", () => {
+    const umask = process.umask(0o077);
+    try {
+      start();
+    } finally {
+      process.umask(umask);
+    }
+    const modes = [cache, keptOf("first")].map((path) => statSync(path).mode & 0o777);
+    assert.deepEqual(modes, [0o755, 0o644]);
+  });
+
+  test("a cache that can be neither read nor written is ignored in silence", () => {
+    // Unlike a closed folder, a file in its place is an obstacle for root too.
+    writeFileSync(cache, "", { mode: 0o644 });
+    assert.equal(start(), "1/");
+  });
+
   test("without a place to keep anything, all is loaded as it is", () => {
     cache = join(folder, "missing", "cache");
     assert.equal(start(), "1/");

@@ -107,23 +107,25 @@ function digestOf(code: Buffer): Buffer {
 
 function keep({ programs, cache }: CodeCache, compiled: ReadonlyMap<string, Script>): void {
   if (compiled.size === 0) return;
+  // All users share the cache, whatever the umask of the first one.
+  const umask = process.umask(0o022);
   try {
     if (!existsSync(cache)) mkdirSync(cache, { mode: 0o755 });
+    if (!isOwn(cache)) return;
     removeOld(programs, cache);
+    for (const [path, script] of compiled) writeChecked(path, script.createCachedData());
   } catch {
-    // The folder exists, or cannot be made because no agent has run here.
+    // No agent has run here, the disk is full, or the cache is root's. The command has done its
+    // work, and the next one compiles again. `removeOld` takes away a half-written file.
+  } finally {
+    process.umask(umask);
   }
-  if (!isOwn(cache)) return;
-  for (const [path, script] of compiled) {
-    const beside = `${path}.${process.pid}`;
-    try {
-      const code = script.createCachedData();
-      writeFileSync(beside, Buffer.concat([digestOf(code), code]), { mode: 0o644 });
-      renameSync(beside, path);
-    } catch {
-      rmSync(beside, { force: true });
-    }
-  }
+}
+
+function writeChecked(path: string, code: Buffer): void {
+  const beside = `${path}.${process.pid}`;
+  writeFileSync(beside, Buffer.concat([digestOf(code), code]), { mode: 0o644 });
+  renameSync(beside, path);
 }
 
 /** Removes compiled code that is left over from another release. */

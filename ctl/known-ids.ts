@@ -3,7 +3,7 @@
  * loads neither gRPC nor the model, and reads the configuration from this host's disk. The agent is
  * asked only for users who may not read that file. After any failure nothing is printed.
  */
-import { readFileSync, writeSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Cib, Resource } from "../agent/core/model/index.ts";
 import { systemCode } from "./ctl-error.ts";
@@ -21,7 +21,7 @@ const LISTS: ReadonlyMap<string, (cib: Cib) => readonly string[]> = new Map([
 export async function printKnownIds(
   kinds: readonly string[],
   folder = readPaths(process.env).lib,
-  write: (text: string) => unknown = (text) => writeSync(1, text),
+  write: (text: string) => unknown = (text) => process.stdout.on("error", () => {}).write(text),
 ): Promise<void> {
   try {
     const cib = await readCib(folder);

@@ -223,12 +223,12 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
 /** Fields that are sentences themselves. */
 const TOLD = ["reason", "problem", "line", "text"];
 
-/** The sentence for an event; null: a harmless detail, which only the log file has. */
-export function tellJournal({ level, event: code, fields }: LogEvent): string | null {
+/** The sentence for an event of this node; null: a harmless detail, which only the log file has. */
+export function tellJournal({ level, event: code, fields }: LogEvent, node: string): string | null {
   const given = Object.entries(fields).filter(([, value]) => value !== "");
   if (isEventCode(code)) {
     const texts = Object.fromEntries(given.map(([name, value]) => [name, String(value)]));
-    const words = wordsOf({ id: "", node: "", code, atWallMs: 0, atMonotonicMs: 0, fields: texts });
+    const words = wordsOf({ id: "", node, code, atWallMs: 0, atMonotonicMs: 0, fields: texts });
     if (words !== null || level === "info") return words;
   }
   const subject = isEventCode(code) ? code.replace(/[A-Z]/g, " $&").toLowerCase() : WORDS[code];

@@ -18,6 +18,7 @@ import { CtlError, EXIT, failed, orError, systemCode, unreachable } from "../ctl
 import type { Paths } from "../paths.ts";
 import { startNode } from "./own-process.ts";
 import { runHost, runHostMeanwhile } from "./run-host.ts";
+import { makeSharedFolder } from "./shared-folder.ts";
 
 const UNIT = "lb-agent.service";
 /** A slow host needs its time; an agent that has ended is noticed at once. */
@@ -66,7 +67,7 @@ type AskIsUp = () => Promise<boolean>;
 export async function startAgent(paths: Paths, isUp: AskIsUp): Promise<void> {
   if (hasUnit()) return startUnit(paths, isUp);
   const program = findProgram();
-  mkdirSync(paths.run, { recursive: true, mode: 0o755 });
+  makeSharedFolder(paths.run);
   mkdirSync(paths.log, { recursive: true, mode: 0o750 });
   const from = sizeOf(paths.agentLog);
   const log = openSync(paths.agentLog, "a", 0o640);

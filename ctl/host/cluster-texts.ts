@@ -176,6 +176,7 @@ function makeFolder(folder: string): void {
   for (const path of missing) {
     try {
       mkdirSync(path, { mode: FOLDER_MODE });
+      chmodSync(path, FOLDER_MODE); // Regardless of the umask.
     } catch (error) {
       if (systemCode(error) !== "ENOENT") throw error;
       throw failed(`${folder} cannot be created: ${nearest} does not allow new folders`);

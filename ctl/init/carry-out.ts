@@ -1,5 +1,5 @@
 /** Shows a plan of `init` or `join`, asks, and carries it out. */
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
@@ -7,6 +7,7 @@ import { readText } from "../../resource-agents/host-checks/index.ts";
 import type { Call } from "../commands/call.ts";
 import { CtlError, failed, orError, refused } from "../ctl-error.ts";
 import { renderStep } from "../doctor/doctor-finding.ts";
+import { makeSharedFolder } from "../host/shared-folder.ts";
 import type { Paths } from "../paths.ts";
 import type { Session } from "../session.ts";
 import { changeRecord, noteBegun, noteEnded, runStep, undoEntry } from "./change-record.ts";
@@ -159,7 +160,7 @@ export async function withClaim(paths: Paths, job: string, work: () => Promise<v
   if (other !== null)
     throw refused(`another lbctl init or join (process ${other}) is at work here`);
   const path = join(paths.run, `${job}.pid`);
-  mkdirSync(paths.run, { recursive: true, mode: 0o755 });
+  makeSharedFolder(paths.run);
   writeFileSync(path, `${process.pid} ${startOf(String(process.pid))}`);
   await work().finally(() => rmSync(path, { force: true }));
 }

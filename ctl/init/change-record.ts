@@ -32,6 +32,7 @@ import { commandLine } from "../command-line.ts";
 import { BACKUP_ENDING, REMOVED_FOLDER } from "../commands/cluster/join-cluster.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import { replaceFile } from "../host/cluster-texts.ts";
+import { makeSharedFolder } from "../host/shared-folder.ts";
 import type { Paths } from "../paths.ts";
 import { renderCause } from "../render/render-deployment.ts";
 import { openSession, type Session } from "../session.ts";
@@ -88,7 +89,7 @@ export function changeRecord(paths: Paths, change: (old: ChangeRecord) => Partia
   const next = { ...old, ...change(old) };
   const text = `${JSON.stringify({ ...next, entries: [FORMAT, ...next.entries] }, null, 1)}\n`;
   if (text === readText(recordPath(paths))) return;
-  mkdirSync(paths.etc, { recursive: true, mode: 0o755 });
+  makeSharedFolder(paths.etc);
   replaceFile(recordPath(paths), text, 0o600);
 }
 

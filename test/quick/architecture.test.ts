@@ -20,6 +20,7 @@ import { checkOwnershipReaders } from "./architecture/ownership-readers.ts";
 import { checkPropertyReaders } from "./architecture/property-readers.ts";
 import { checkSiteFiles } from "./architecture/site-files.ts";
 import { readSources } from "./architecture/source.ts";
+import { checkStandardStreams } from "./architecture/standard-streams.ts";
 import { checkStateParts } from "./architecture/state-parts.ts";
 
 const RULES = [
@@ -37,6 +38,7 @@ const RULES = [
   { sentence: "safety decisions read only the ownership record", check: checkOwnershipReaders },
   { sentence: "no cluster property is read by a bare string", check: checkPropertyReaders },
   { sentence: "the site's files are read, compared and written in one way", check: checkSiteFiles },
+  { sentence: "no standard stream is used synchronously", check: checkStandardStreams },
 ] as const;
 
 suite("architecture", () => {

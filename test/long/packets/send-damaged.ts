@@ -1,7 +1,7 @@
 // Sends damaged datagrams to a pair; runs in the network of the lab's client. One line of JSON on
 // standard input says what.
 import { createSocket } from "node:dgram";
-import { readFileSync } from "node:fs";
+import { text } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
 import { DamagedPackets, type Target } from "./damaged-packets.ts";
 
@@ -19,7 +19,7 @@ const AT_ONCE = 25;
 const PAUSE_MS = 5;
 
 async function main(): Promise<void> {
-  const flood: Flood = JSON.parse(readFileSync(0, "utf8"));
+  const flood: Flood = JSON.parse(await text(process.stdin));
   const socket = createSocket("udp4");
   const kinds = (["token", "message"] as const).map((kind, index) => ({
     packets: new DamagedPackets(flood.seed, kind, flood),
