@@ -22,6 +22,7 @@ import { type ClusterFiles, readClusterFiles } from "./shell/read-cluster-files.
 import { isSupervised } from "./shell/supervisor.ts";
 import { tryWitness } from "./shell/try-witness.ts";
 import { readUnmanagedMark } from "./shell/unmanaged-mark.ts";
+import { encodeWitnessTrial } from "./wire/index.ts";
 
 const EXIT_REFUSED = 2;
 const EXIT_NO_PERMISSION = 3;
@@ -55,7 +56,7 @@ function main(): void {
   if (command === "try-witness") {
     void readToEnd(process.stdin)
       .then(tryWitness)
-      .then((why) => (why === "" ? end(0, []) : end(1, [why])));
+      .then((trial) => end(encodeWitnessTrial(trial), trial.text === "" ? [] : [trial.text]));
     return;
   }
   if (process.getuid?.() !== 0) {

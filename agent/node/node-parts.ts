@@ -18,6 +18,7 @@ import type { ClusterFiles } from "../shell/read-cluster-files.ts";
 import type { RunningProbes } from "../shell/service-probes/index.ts";
 import type { SignsOfLife, Supervisor } from "../shell/supervisor.ts";
 import type { UnitStops } from "../shell/unit-stops.ts";
+import type { OpenWitness } from "../shell/witnesses.ts";
 import type { BackendKeeper } from "./backend-keeper.ts";
 import type { ConnectionKeeper } from "./connection-keeper.ts";
 import type { DeploymentRelay } from "./deployment-relay.ts";
@@ -69,6 +70,7 @@ export interface NodeParts {
   drains: Drains | null;
   sites: SiteKeeper | null;
   paths: PathKeeper | null;
+  witness: OpenWitness | null;
   readonly signs: SignsOfLife;
   /** For clients that watch the status. */
   readonly noteChanges: (state: AgentState) => void;

@@ -141,9 +141,7 @@ export function openCore(
     }),
     strays: addresses,
     inspector: { inspectNow: (askId) => parts.inspector?.use((one) => one.inspectNow(askId)) },
-    witness: openWitness(settings.start, (askId, answer) =>
-      post(parts, { kind: "witnessAnswered", askId, answer }),
-    ),
+    witness: openWitnessOf(parts),
     files: openFileReader(
       (askId, files) => post(parts, { kind: "filesRead", askId, files }),
       openReportParts({ ...given, ...settings, flush: () => recorder.flush() }),
@@ -221,6 +219,7 @@ function prepareChecks(
       ports: { ...shared, compareSites, listNotes: (resource) => listNotes(parts, resource) },
       driver,
       operationsEnded: () => parts.operationsEnded,
+      listWitnessFaults: () => parts.witness?.listFaults?.() ?? [],
       onInspected: (event) => {
         post(parts, event);
         // An address that appeared while the node was busy has not been checked for being a stray.
@@ -481,4 +480,12 @@ function openProbes(parts: NodeParts, { driver, given, link }: ProbeParts) {
     onOffered: (isServed) => post(parts, { kind: "offeredProbed", isServed }),
     onNews: (news) => post(parts, { kind: "serviceAnswered", ...news }),
   });
+}
+
+function openWitnessOf(parts: NodeParts) {
+  const { start, stateFolder } = parts.settings;
+  parts.witness = openWitness({ ...start, stateFolder }, (askId, answer) =>
+    post(parts, { kind: "witnessAnswered", askId, answer }),
+  );
+  return parts.witness;
 }

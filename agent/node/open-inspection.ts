@@ -13,6 +13,7 @@ import {
   type HostInspection,
   renderCibVersion,
   renderProblem,
+  type WitnessFault,
 } from "../core/model/index.ts";
 import type { Driver } from "../driver/index.ts";
 import { openCibCheck } from "../shell/cluster-disk.ts";
@@ -51,12 +52,13 @@ export interface InspectionParts {
   readonly driver: Driver;
   /** Grows with each operation that has ended. */
   readonly operationsEnded: () => number;
+  readonly listWitnessFaults: () => readonly WitnessFault[];
   readonly onInspected: (event: AgentEvent) => void;
 }
 
 /** Starts the inspections. Call it after the core is running, so that they do not delay it. */
 export function openInspection(parts: InspectionParts): Inspector {
-  const { settings, ports, driver, operationsEnded, onInspected } = parts;
+  const { settings, ports, driver, operationsEnded, listWitnessFaults, onInspected } = parts;
   const { configFolder, stateFolder, logFolder, start, files } = settings;
   const { nodes } = start.config;
   const checkCib = openCibCheck(stateFolder);
@@ -94,6 +96,7 @@ export function openInspection(parts: InspectionParts): Inspector {
       listFaults: (folders) => ({
         selfTest: selfTest.results(),
         malfunctions: settings.malfunctions.list(folders),
+        ...(start.config.witness && { witnessFaults: listWitnessFaults() }),
       }),
       nodes: nodes.map(({ name }) => name),
       ownAddresses: nodes.find(({ name }) => name === start.localNode)?.addresses ?? [],
@@ -105,7 +108,8 @@ export function openInspection(parts: InspectionParts): Inspector {
       const { cib, wallAheadMs } = state;
       const news =
         operationsEnded() + selfTestNews + settings.malfunctions.news + runtimeNews(state);
-      return `${renderCibVersion(cib.version)} ${news} ${wallAheadMs} ${changed}`;
+      const faults = JSON.stringify(listWitnessFaults());
+      return `${renderCibVersion(cib.version)} ${news} ${wallAheadMs} ${changed} ${faults}`;
     },
     onInspected: (inspection, askId, hostFacts) => {
       const facts = hostFacts === undefined ? {} : { hostFacts };

@@ -49,6 +49,7 @@ export function runNode(settings: NodeSettings): void {
     drains: null,
     sites: null,
     paths: null,
+    witness: null,
     signs: new SignsOfLife(() => performance.now()),
     noteChanges: openChangeNotes(watch, settings.events.count),
     unopened: new Set(["tokens", "messages"]),

@@ -4,7 +4,6 @@ import { chmod, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { canonicalJson, digestText, messageOf } from "../../base/index.ts";
-import { isDone } from "../../resource-agents/contract.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import { describeResult } from "../../resource-agents/node-attributes.ts";
 import { type AgentEffect, type ClusterConfig, renderProblem } from "../core/model/index.ts";
@@ -17,6 +16,7 @@ import {
   encodeKeyOffer,
   KeyRotation,
   parseKeyStep,
+  parseWitnessTrial,
 } from "../wire/index.ts";
 import { restartItself } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";
@@ -109,9 +109,12 @@ async function prepareWitness(
     timeoutMs: WITNESS_MAX_MS,
   });
   if (isBrought) await rm(caFile);
-  if (isDone(result)) return;
-  const why = result.kind === "exited" ? result.stderr.trim() : describeResult(result);
-  throw new Error(`the witness is unreachable: ${why}`);
+  const { outcome, text: why } =
+    result.kind === "exited"
+      ? parseWitnessTrial(result.status, result.stderr)
+      : parseWitnessTrial(undefined, describeResult(result));
+  if (outcome === "works") return;
+  throw new Error(outcome === "separate" ? why : `the witness is unreachable: ${why}`);
 }
 
 async function write(file: string, text: string, mode: number, isTrial: boolean): Promise<void> {

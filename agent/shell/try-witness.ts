@@ -1,35 +1,28 @@
-/** `lb-agent try-witness`: one query by the agent's own client, before a witness is in use. */
+/** `lb-agent try-witness`: one test by the agent's own client, before a witness is in use. */
 import { renderProblem } from "../core/model/index.ts";
-import { CLUSTER_FILE_NAMES } from "../wire/index.ts";
+import { CLUSTER_FILE_NAMES, type WitnessTrial } from "../wire/index.ts";
+import { tryMembers } from "./etcd/index.ts";
 import { parseClusterText } from "./read-cluster-files.ts";
-import { openWitness } from "./witnesses.ts";
+import { keysOf, openWitness } from "./witnesses.ts";
 
-const ANSWER_MAX_MS = 4000;
+const PING_MAX_MS = 4000;
 
-/** The reason why the witness of this cluster.yaml does not answer; "": it does. */
-export async function tryWitness(text: string): Promise<string> {
+/** Tests the witness of this cluster.yaml. */
+export async function tryWitness(text: string): Promise<WitnessTrial> {
   const read = parseClusterText(CLUSTER_FILE_NAMES.config, text);
-  if (read.kind === "refused") return read.problems.map(renderProblem).join("; ");
-  const { config } = read;
-  const { witness, nodes } = config;
-  // One member that answers is enough, so all are asked at once.
-  const answers = (witness?.hosts ?? []).map(
-    (host) =>
-      new Promise<string>((resolve) => {
-        const one = { ...config, ...(witness && { witness: { ...witness, hosts: [host] } }) };
-        const store = openWitness({ config: one, localNode: nodes[0]?.name ?? "" }, (_id, answer) =>
-          resolve(answer.kind === "failed" ? answer.problem : ""),
-        );
-        store.ask({
-          kind: "askWitness",
-          askId: 1,
-          query: { expected: {}, write: {} },
-          limitMs: ANSWER_MAX_MS,
-        });
-      }),
-  );
-  // The clients keep no process alive by themselves.
-  const alive = setInterval(() => {}, ANSWER_MAX_MS);
-  const problems = await Promise.all(answers).finally(() => clearInterval(alive));
-  return problems.includes("") ? "" : problems.join("; ");
+  if (read.kind === "refused") {
+    return { outcome: "silent", text: read.problems.map(renderProblem).join("; ") };
+  }
+  const { witness, nodes } = read.config;
+  if (witness === undefined) return { outcome: "works", text: "" };
+  const node = { config: read.config, localNode: nodes[0]?.name ?? "" };
+  if (witness.model === "etcd") return tryMembers(witness, keysOf(node));
+  return new Promise((resolve) => {
+    const gateway = openWitness(node, (_id, answer) => {
+      const problem = answer.kind === "failed" ? answer.problem : "";
+      resolve({ outcome: problem === "" ? "works" : "silent", text: problem });
+    });
+    const query = { expected: {}, write: {} };
+    gateway.ask({ kind: "askWitness", askId: 1, query, limitMs: PING_MAX_MS });
+  });
 }

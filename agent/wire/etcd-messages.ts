@@ -41,7 +41,7 @@ export function encodeEtcdQuery({ expected, write }: WitnessQuery, keys: Witness
         : { target: "VALUE", value: toBase64(encodeRecord(record)) };
     return [{ key, result: "EQUAL", ...is }];
   });
-  const read = SIDES.map((side) => ({ request_range: { key: toBase64(keys[side]) } }));
+  const read = readBoth(keys);
   const puts = SIDES.flatMap((side) => {
     const record = write[side];
     if (record === undefined) return [];
@@ -51,13 +51,17 @@ export function encodeEtcdQuery({ expected, write }: WitnessQuery, keys: Witness
 }
 
 /**
- * The body of a write that is never carried out, because no key has a negative version. etcd
- * refuses it as it would a real one: without permission, or under an alarm.
+ * The body of a read that also tests a write. The write is never carried out, because no key has a
+ * negative version. etcd refuses it as it would a real one: without permission, or under an alarm.
  */
-export function encodeEtcdTrialWrite(keys: WitnessKeys): string {
-  const [own, peer] = SIDES.map((side) => toBase64(keys[side]));
-  const compare = [{ key: own, result: "LESS", target: "VERSION", version: "0" }];
-  return JSON.stringify({ compare, success: [own, peer].map((key) => ({ request_put: { key } })) });
+export function encodeEtcdRead(keys: WitnessKeys): string {
+  const compare = [{ key: toBase64(keys.own), result: "LESS", target: "VERSION", version: "0" }];
+  const success = SIDES.map((side) => ({ request_put: { key: toBase64(keys[side]) } }));
+  return JSON.stringify({ compare, success, failure: readBoth(keys) });
+}
+
+function readBoth(keys: WitnessKeys) {
+  return SIDES.map((side) => ({ request_range: { key: toBase64(keys[side]) } }));
 }
 
 /** Reads size and quota from the text of `/metrics`; null: it lacks them, or there is no quota. */
@@ -95,6 +99,32 @@ export function readEtcdRefusal(text: string): string {
   const { message, error } = asObject(parseJson(text));
   const said = [message, error].find((each) => typeof each === "string") ?? text;
   return oneLine(said.trim(), REFUSAL_MAX_CHARACTERS);
+}
+
+/**
+ * What a client does after a refusal. `logIn`: get a new token. `askAnother`: this member cannot
+ * answer now, but another one may, or this one soon. `giveUp`: every member would say the same.
+ */
+export type EtcdRemedy = "logIn" | "askAnother" | "giveUp";
+
+/** etcd's errors have no codes of their own, so its clients match these texts too. */
+const ETCD_ERRORS = {
+  staleToken: /invalid auth token|revision of auth store is old|user name is empty/,
+  noUsers: /authentication is not enabled/,
+  noLease: /requested lease not found/,
+  everywhere:
+    /permission denied|authentication failed|database space exceeded|corrupt cluster|CommonName/,
+} as const;
+
+/** True if the text of a refusal is this error of etcd. */
+export function isEtcdError(name: keyof typeof ETCD_ERRORS, text: string): boolean {
+  return ETCD_ERRORS[name].test(readEtcdRefusal(text));
+}
+
+/** Classifies the text of a refusal (docs/decisions/0073). */
+export function findEtcdRemedy(text: string): EtcdRemedy {
+  if (isEtcdError("staleToken", text)) return "logIn";
+  return isEtcdError("everywhere", text) ? "giveUp" : "askAnother";
 }
 
 /** The token of an answer to `/v3/auth/authenticate`; null: there is none in it. */

@@ -24,8 +24,11 @@ export {
   spokenProtocols,
 } from "./api-messages.ts";
 export {
+  type EtcdRemedy,
   encodeEtcdQuery,
-  encodeEtcdTrialWrite,
+  encodeEtcdRead,
+  findEtcdRemedy,
+  isEtcdError,
   parseEtcdAnswer,
   readEtcdRefusal,
   readEtcdSpace,
@@ -113,3 +116,4 @@ export {
   type TokenCodec,
 } from "./packets/token-packet.ts";
 export { GraphReader, GraphWriter } from "./value-graph.ts";
+export { encodeWitnessTrial, parseWitnessTrial, type WitnessTrial } from "./witness-trial.ts";

@@ -12,6 +12,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseWitnessTrial, type WitnessTrial } from "../../agent/wire/index.ts";
 import { v8Settings } from "../../base/index.ts";
 import { probeSocket } from "../../proto/sockets.ts";
 import { CtlError, EXIT, failed, orError, systemCode, unreachable } from "../ctl-error.ts";
@@ -201,14 +202,21 @@ function readFrom(path: string, from: number): string {
   return buffer.toString();
 }
 
-/** Why the witness of this cluster.yaml does not answer this host; "": it does. */
-export async function tryWitness(input: string): Promise<string> {
+/** Tests from this host the witness of this cluster.yaml. */
+export async function tryWitness(input: string): Promise<WitnessTrial> {
   const { execa } = await import("execa");
   const options = { input, reject: false, timeout: START_LIMIT_MS };
   const ask = async () => execa(process.execPath, [findProgram(), "try-witness"], options);
   const ended = await orError(ask());
-  if (ended instanceof CtlError) return ended.message;
-  return ended.failed ? ended.stderr || "no answer" : "";
+  if (ended instanceof CtlError) return parseWitnessTrial(undefined, ended.message);
+  return parseWitnessTrial(ended.exitCode, ended.stderr);
+}
+
+/** The problem that a test of a new witness has found. */
+export function renderWitnessTrial({ outcome, text }: WitnessTrial): string {
+  if (outcome === "separate") return text;
+  const what = outcome === "works" ? "a member of the witness" : "the witness";
+  return `${what} does not answer this host: ${text}`;
 }
 
 /** The built agent lies beside the built lbctl; in a checkout it is in dist/. */

@@ -43,6 +43,10 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "failed-fencing": "the last attempt to fence a node failed",
   "witness-silent": "the witness does not answer: if a node is lost now, the service stops",
   "witness-nearly-full": "the witness's etcd has used 80 % of its quota or more",
+  "witness-check-failed": "a new connection to a member of the witness, or a write there, fails",
+  "witness-certificate": "a certificate that is needed to reach the witness expires soon",
+  "witness-stores-differ":
+    "the witness's hosts are separate etcd clusters; only one of them is used",
   "watchdog-trouble": "the watchdog of a host cannot be used, or not as `cluster.yaml` says",
   "peer-away": "the other node is not a member",
   "part-failed": "an optional part of the agent had an internal error, and is restarted",

@@ -362,6 +362,7 @@ export {
   renderBytes,
   type ShownFile,
   splitDriftEntries,
+  type WitnessFault,
 } from "./status/inspection.ts";
 export {
   type PlanCause,

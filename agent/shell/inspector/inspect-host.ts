@@ -45,7 +45,7 @@ export interface HostPlan {
   /** Gives the results of the self-test, and the failures that these folders do not explain. */
   readonly listFaults?: (
     folders: Pick<HostInspection, "stateFolder" | "logFolder">,
-  ) => Pick<HostInspection, "selfTest" | "malfunctions">;
+  ) => Pick<HostInspection, "selfTest" | "malfunctions" | "witnessFaults">;
   readonly nodes: readonly NodeName[];
   /** The addresses of this node that tokens are sent from. */
   readonly ownAddresses: readonly string[];

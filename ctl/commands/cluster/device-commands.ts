@@ -2,10 +2,10 @@
 
 import { constants } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import type { WitnessConfig } from "../../../agent/core/model/index.ts";
+import type { FindingCode, WitnessConfig } from "../../../agent/core/model/index.ts";
 import { checkDevice, DEVICE_FIELDS } from "../../../agent/wire/index.ts";
 import { badUsage, refuseAll, refused, refusedBy } from "../../ctl-error.ts";
-import { tryWitness } from "../../host/agent-process.ts";
+import { renderWitnessTrial, tryWitness } from "../../host/agent-process.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
 import { mayAccess } from "../../host/own-process.ts";
 import { renderDevice, renderDeviceConfig } from "../../render/status/render-quorum.ts";
@@ -21,6 +21,13 @@ const USAGE =
   "quorum device add model etcd host=https://ADDRESS[:PORT]... [cafile=PATH] " +
   "[certfile=PATH keyfile=PATH] [user=NAME passwordfile=PATH], or model gateway host=ADDRESS...";
 const NONE = "no quorum device is defined in this cluster";
+/** Findings about the witness that its state does not show. */
+const CHECK_CODES: readonly string[] = [
+  "witness-check-failed",
+  "witness-certificate",
+  "witness-stores-differ",
+  "witness-nearly-full",
+] satisfies FindingCode[];
 
 export const DEVICE_COMMAND: CommandSpec = {
   name: "device",
@@ -61,9 +68,13 @@ export const DEVICE_COMMAND: CommandSpec = {
 };
 
 async function showStatus(call: Call): Promise<void> {
-  const { device } = (await call.getStatus()).quorum;
+  const { quorum, findings } = await call.getStatus();
+  const { device } = quorum;
   if (device === null) throw refused(await whyNone(call));
-  call.show(device, renderDevice);
+  const warnings = findings
+    .filter(({ code }) => CHECK_CODES.includes(code))
+    .map(({ text }) => `Warning: ${text}`);
+  call.show(device, () => [renderDevice(device), ...warnings].join("\n"));
 }
 
 /** Explains why the agent has no witness. It reads a new one from cluster.yaml only on restart. */
@@ -83,14 +94,18 @@ async function add(call: Call, words: readonly string[]): Promise<void> {
   if (config.witness !== undefined && !isResumed) throw refused("quorum device is already defined");
   refuseMissingFiles(witness);
   const text = await editSection(readConfigText(call), "witness", witness);
+  const trial = await tryWitness(text);
+  if (trial.outcome === "separate") throw refused(trial.text);
+  // With `--all`, both agents test the witness too, and refuse one that does not answer.
   await writeClusterFile(call, text);
-  // With `--all`, both agents have tried it.
-  const problem = call.has("all") ? "" : await tryWitness(text);
-  if (problem === "") return;
-  call.terminal.err(
-    `Warning: the witness does not answer this host: ${problem}. ` +
-      'Fix that before you restart lb-agent, or run "lbctl quorum device remove"',
-  );
+  if (trial.text === "") return;
+  const warning = `Warning: ${renderWitnessTrial(trial)}`;
+  if (trial.outcome === "works") call.terminal.err(warning);
+  else if (!call.has("all")) {
+    call.terminal.err(
+      `${warning}. Fix that before you restart lb-agent, or run "lbctl quorum device remove"`,
+    );
+  }
 }
 
 async function remove(call: Call): Promise<void> {

@@ -41,6 +41,11 @@ const UNSEEN = [alone("started", "lost"), set({ wereBothSeen: false }), STOPPED]
 const ANSWER = { ip: "192.0.2.10", answeredBy: "02:00:00:00:00:09", couldAsk: true };
 const SILENCE = { isProbing: true, silentProbes: 99, halfSilentAt: 0 };
 const NO_WITNESS = { trouble: { problem: "connection refused", since: 0 } };
+const WITNESS_FAULTS = [
+  { kind: "member", subject: "https://192.0.2.31:2379", detail: "certificate has expired" },
+  { kind: "certificate", subject: 'CA certificate "witness"', detail: "2027-01-05 at 10:00 UTC" },
+  { kind: "stores", subject: "https://192.0.2.32:2379", detail: "https://192.0.2.31:2379" },
+] as const;
 const ENFORCING = { kind: "sysctl", name: "SELinux mode", value: "enforcing" } as const;
 const MAP = { name: "/etc/sites.map", label: "map /etc/sites.map", isCopyable: true };
 const NO_KEY = 'key "/etc/pki/tls/private/www.key": no such file';
@@ -323,6 +328,7 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   "the witness is silent": [witness(NO_WITNESS)],
   "the witness is nearly full": [witness({ space: { usedBytes: 9, quotaBytes: 10 } })],
+  "the checks of the witness find faults": [inspected("here", { witnessFaults: WITNESS_FAULTS })],
   "without the other node and the witness": [
     GONE,
     STOPPED,

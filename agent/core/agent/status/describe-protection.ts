@@ -42,6 +42,7 @@ import {
   WAIT_PROPERTY,
   witnessInForce,
 } from "../queries/fencing-due.ts";
+import { isServing } from "../queries/ownership.ts";
 import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
 import { hasOtherFiles, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import { usesShortWait } from "../queries/short-wait.ts";
@@ -178,12 +179,24 @@ export function explainWitness(state: AgentState, now: Instant): readonly Findin
     ];
   }
   const { trouble } = witness;
-  if (trouble === null) return [];
+  if (trouble === null) return explainSilenceAtOwner(state, witness);
   const text = inSentences(
     `The witness does not answer (${trouble.problem})`,
     ...explainSilence(state, witness, now),
   );
   const lookAt = "lbctl quorum device status";
+  return [findingOf("witness-silent", { summary: "the witness does not answer", text, lookAt })];
+}
+
+/** Readiness reports a standby that has lost the witness, but says nothing about the owner. */
+function explainSilenceAtOwner(state: AgentState, witness: Witness): readonly Finding[] {
+  const { node, peer, isPeerAnswered } = witness;
+  if (!hasPeer(state) || isPeerAnswered !== false || !isServing(state, "peer")) return [];
+  const text = inSentences(
+    `The witness does not answer ${peer}`,
+    mustFencePeer(state) ? "" : `If ${node} is lost now, ${peer} stops serving`,
+  );
+  const lookAt = `on ${peer}: lbctl quorum device status`;
   return [findingOf("witness-silent", { summary: "the witness does not answer", text, lookAt })];
 }
 

@@ -57,6 +57,7 @@ import { explainRuntime } from "./describe-runtime.ts";
 import { explainSelinux } from "./describe-selinux.ts";
 import { explainService } from "./describe-service.ts";
 import { explainUnfinished } from "./describe-unfinished.ts";
+import { explainWitnessChecks } from "./describe-witness-checks.ts";
 
 /** Finds the troubles that only the agent's own state shows; empty when all is well. */
 export function findTroubles(state: AgentState, now: Instant): readonly Finding[] {
@@ -66,6 +67,7 @@ export function findTroubles(state: AgentState, now: Instant): readonly Finding[
     ...explainQuorum(state, now),
     ...explainWitness(state, now),
     ...explainWitnessSpace(state),
+    ...explainWitnessChecks(state),
     ...explainWatchdogs(state),
     ...explainPaths(state, true),
     ...explainDeclinedMoves(state),

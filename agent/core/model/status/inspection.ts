@@ -112,6 +112,16 @@ export interface Malfunction {
   readonly at: string;
 }
 
+/** A problem that the periodic check of an etcd witness has found. */
+export interface WitnessFault {
+  /** `member`: a new connection or a write fails. `stores`: the members are separate stores. */
+  readonly kind: "member" | "certificate" | "stores";
+  /** The member, the certificate, or the members that are not used. */
+  readonly subject: string;
+  /** The error, the time of expiry, or the members that are used. */
+  readonly detail: string;
+}
+
 /** A node's findings about its host, independent of resources. */
 export interface HostInspection {
   /** Problem with the folder that holds the configuration; "": none. */
@@ -134,6 +144,7 @@ export interface HostInspection {
   /** Results for the mechanisms that the configuration needs. Absent: an older release. */
   readonly selfTest?: readonly MechanismResult[];
   readonly malfunctions?: readonly Malfunction[];
+  readonly witnessFaults?: readonly WitnessFault[];
   /** The state of lb-agent's unit, if systemd would not start it at boot. */
   readonly bootGap?: "disabled" | "masked" | "absent";
   /** True: cluster.conf was edited after the cluster had been made from it. */

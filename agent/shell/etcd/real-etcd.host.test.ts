@@ -15,13 +15,15 @@ import type {
   WitnessConfig,
   WitnessQuery,
   WitnessRecord,
-} from "../core/model/index.ts";
-import { openEtcdWitness } from "./witnesses.ts";
+} from "../../core/model/index.ts";
+import { EtcdWitness } from "./etcd-witness.ts";
+import { tryMembers } from "./try-members.ts";
 
 const KEYS = { own: "/lb-cluster/web/ip1", peer: "/lb-cluster/web/ip2" };
 const RECORD: WitnessRecord = { by: "ip1", life: "a1", count: 1, ring: 7, right: "lease" };
 const READ: WitnessQuery = { expected: {}, write: {} };
 const WRITE: WitnessQuery = { expected: {}, write: { own: RECORD } };
+const LIMIT_MS = 20_000;
 const QUOTA_BYTES = 256 * 1024;
 
 interface Member {
@@ -52,7 +54,8 @@ const problemOf = (answer: WitnessAnswer): string =>
 
 suite("the witness on a real etcd", () => {
   let folder = "";
-  let members: Member[] = [];
+  const members: Member[] = [];
+  const stores: EtcdWitness[] = [];
   const run = async (program: string, ...words: readonly string[]): Promise<string> =>
     (await promisify(execFile)(program, words, { cwd: folder })).stdout;
 
@@ -63,7 +66,10 @@ suite("the witness on a real etcd", () => {
     await run("openssl", "req", "-x509", ...key, ...own, "-keyout", "key", "-out", "ca");
     writeFileSync(join(folder, "password"), "word\n");
   });
-  teardown(() => Promise.all(members.map(kill)));
+  teardown(async () => {
+    for (const store of stores.splice(0)) store.close();
+    await Promise.all(members.splice(0).map(kill));
+  });
   suiteTeardown(() => rmSync(folder, { recursive: true, force: true }));
 
   async function kill({ child }: Member): Promise<void> {
@@ -73,7 +79,6 @@ suite("the witness on a real etcd", () => {
   async function start(count: number, ...more: readonly string[]): Promise<void> {
     const peers = await Promise.all(Array.from({ length: count }, () => freeUrl("http")));
     const cluster = peers.map((url, index) => `m${index}=${url}`).join();
-    members = [];
     for (const [index, peer] of peers.entries()) {
       const host = await freeUrl("https");
       const words = [
@@ -106,24 +111,24 @@ suite("the witness on a real etcd", () => {
     return { revision: header.revision, isLeader: leader === header.member_id };
   }
 
-  function open(change: Partial<WitnessConfig> = {}) {
+  function configOf(change: Partial<WitnessConfig> = {}): WitnessConfig {
     const none = { certFile: null, keyFile: null, user: null, passwordFile: null };
     const hosts = members.map(({ host }) => host);
-    const config = {
-      model: "etcd",
-      hosts,
-      caFile: join(folder, "ca"),
-      ...none,
-      ...change,
-    } as const;
+    return { model: "etcd", hosts, caFile: join(folder, "ca"), ...none, ...change };
+  }
+
+  function open(change: Partial<WitnessConfig> = {}) {
     let tell = (_answer: WitnessAnswer): void => {};
     const onAnswered = (_askId: number, answer: WitnessAnswer) => tell(answer);
-    const store = openEtcdWitness({ config, keys: KEYS, onAnswered, checkEveryMs: 0 });
-    return (query = READ): Promise<WitnessAnswer> =>
+    const config = configOf(change);
+    const store = new EtcdWitness({ config, keys: KEYS, stateFolder: null, onAnswered });
+    stores.push(store);
+    const ask = (query = READ): Promise<WitnessAnswer> =>
       new Promise((resolve) => {
         tell = resolve;
-        store.ask({ kind: "askWitness", askId: 1, query, limitMs: 20_000 });
+        store.ask({ kind: "askWitness", askId: 1, query, limitMs: LIMIT_MS });
       });
+    return Object.assign(ask, { store });
   }
 
   const base64 = (text: string): string => Buffer.from(text).toString("base64");
@@ -135,10 +140,8 @@ suite("the witness on a real etcd", () => {
     const { revision } = await statusOf();
     for (let left = 50; left > 0; left--) await ask({ expected: { own: RECORD }, write: {} });
     assert.equal((await statusOf()).revision, revision);
-    const { records, space } = await until(
-      async () => ({ records: null, space: null, ...(await ask()) }),
-      (answer) => answer.space !== null,
-    );
+    await ask.store.check(LIMIT_MS);
+    const { records, space } = { records: null, space: null, ...(await ask()) };
     assert.deepEqual([records, space?.quotaBytes], [{ own: RECORD, peer: null }, QUOTA_BYTES]);
     const other = { key: base64("/other"), value: base64("x".repeat(40_000)) };
     await until(
@@ -163,7 +166,8 @@ suite("the witness on a real etcd", () => {
     const as = (user: string) => open({ user, passwordFile: join(folder, "password") });
     const ask = as("web");
     assert.equal(problemOf(await ask(WRITE)), "");
-    await until(ask, (answer) => answer.kind === "answered" && answer.space !== undefined);
+    await ask.store.check(LIMIT_MS);
+    assert.ok("space" in (await ask()));
     assert.match(problemOf(await as("r")()), /permission denied/);
     assert.match(problemOf(await as("nobody")()), /user "nobody" is refused: .*invalid user/);
   });
@@ -189,6 +193,9 @@ suite("the witness on a real etcd", () => {
     const others = members.filter((member) => member !== leader);
     const ask = open({ hosts: [leader, ...others].map(({ host }) => host) });
     await until(() => ask(WRITE), isAnswered);
+    const { revision } = await statusOf();
+    await ask.store.check(LIMIT_MS);
+    assert.deepEqual([ask.store.listFaults(), (await statusOf()).revision], [[], revision]);
     await kill(leader);
     const next = { ...RECORD, count: 2 };
     const answer = await until(
@@ -196,5 +203,30 @@ suite("the witness on a real etcd", () => {
       isAnswered,
     );
     assert.deepEqual(answer.kind === "answered" && answer.records, { own: next, peer: null });
+    const trial = await until(
+      () => tryMembers(configOf(), KEYS),
+      ({ outcome }) => outcome !== "silent",
+    );
+    assert.equal(trial.outcome, "works");
+    assert.ok(trial.text.includes(leader.host), trial.text);
+  });
+
+  test("separate clusters are refused, and of those in use only the first is asked", async () => {
+    await start(1);
+    await start(1);
+    const [first = assert.fail(), second = assert.fail()] = members;
+    for (const { host } of members) await until(open({ hosts: [host] }), isAnswered);
+    const trial = await until(
+      () => tryMembers(configOf(), KEYS),
+      ({ text }) => !text.includes("no answer"),
+    );
+    assert.equal(trial.outcome, "separate");
+    const ask = open();
+    await ask.store.check(LIMIT_MS);
+    const fault = { kind: "stores", subject: second.host, detail: first.host };
+    assert.deepEqual(ask.store.listFaults(), [fault]);
+    await kill(first);
+    await ask.store.check(LIMIT_MS);
+    assert.deepEqual([(await ask()).kind, (await ask()).kind], ["failed", "failed"]);
   });
 });

@@ -1,0 +1,2 @@
+export { EtcdWitness } from "./etcd-witness.ts";
+export { tryMembers } from "./try-members.ts";
