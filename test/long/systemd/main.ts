@@ -99,8 +99,9 @@ async function main(): Promise<void> {
   const { base, programs, packages, work, group, form } = options;
   const installs = packages === "" ? { programs } : { packages };
   const room = { base, ...installs, work, groupPrefix: group };
-  const { machines, recorder } = makeMachines(room, packages === "" ? undefined : PATIENCE_MS);
-  const pair: Pair = { machines, recorder, form, say, runs: options.runs ?? 1 };
+  const made = makeMachines(room, packages === "" ? undefined : PATIENCE_MS);
+  const { machines, recorder } = made;
+  const pair: Pair = { ...made, form, say, runs: options.runs ?? 1 };
   let isGood = false;
   try {
     await Promise.all(machines.map((machine) => machine.boot()));

@@ -13,6 +13,8 @@ export type Form = "ordered" | "warm";
 export interface Pair {
   readonly machines: readonly [Machine, Machine];
   readonly recorder: Recorder;
+  /** See `TwoMachines`. */
+  readonly makeThird?: () => Machine;
   readonly form: Form;
   readonly say: (line: string) => void;
   /** How often a step repeats what it times. Absent: once. */

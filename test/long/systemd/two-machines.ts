@@ -12,6 +12,7 @@ export const NAMES = [
   { name: "ip1", address: "192.168.33.18" },
   { name: "ip2", address: "192.168.33.19" },
 ] as const;
+export const THIRD = { name: "ip3", address: "192.168.33.30" } as const;
 
 /** Where outages are measured. */
 export const PATIENCE_MS = 100;
@@ -28,6 +29,8 @@ export const ROOM_OPTIONS = {
 export interface TwoMachines {
   readonly machines: readonly [Machine, Machine];
   readonly recorder: Recorder;
+  /** Makes the machine of a witness, which is not booted yet. The caller closes it. */
+  readonly makeThird: () => Machine;
 }
 
 /** Makes the network of hosts and client in the namespaces of this process. */
@@ -48,5 +51,6 @@ export function makeMachines(
   const whole = { ...room, bridge: BRIDGE, names: NAMES };
   const make = (name: string): Machine => new Machine(name, whole, () => recorder.follow(machines));
   const machines: TwoMachines["machines"] = [make(NAMES[0].name), make(NAMES[1].name)];
-  return { machines, recorder };
+  const makeThird = () => new Machine(THIRD.name, { ...whole, names: [THIRD] }, () => {});
+  return { machines, recorder, makeThird };
 }

@@ -26,6 +26,8 @@ const WANTS_TOKEN = /^lbctl (?:join|cluster join|cluster authkey add) -(?:\s|$)/
 /** The machines, what the client sees, and where to say what is done. */
 export interface Hosts {
   readonly machines: readonly [Machine, Machine];
+  /** The machine of a witness. */
+  readonly third?: Machine;
   readonly recorder: Recorder;
   readonly say: (line: string) => void;
 }
@@ -156,6 +158,9 @@ export class DocumentRun {
         return [first, second];
       case "client":
         return [null];
+      case "third":
+        if (this.#hosts.third === undefined) throw new Error("there is no third machine");
+        return [this.#hosts.third];
       case "active":
         return [await this.#owner()];
       case "passive":

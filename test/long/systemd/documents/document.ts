@@ -6,7 +6,7 @@
  */
 
 /** Where a command is run; the active host is the one that has the address then. */
-export type Place = "ip1" | "ip2" | "both" | "active" | "passive" | "client";
+export type Place = "ip1" | "ip2" | "both" | "active" | "passive" | "client" | "third";
 
 /** One command as it is printed, with its line continuations and here-documents. */
 export interface DocumentCommand {
@@ -35,6 +35,7 @@ const PLACES: ReadonlyMap<string, Place> = new Map([
   ["the active host", "active"],
   ["the standby host", "passive"],
   ["another machine", "client"],
+  ["the third machine", "third"],
 ]);
 const NAMED = new RegExp(`\\bon (${[...PLACES.keys()].join("|")})\\b`, "gi");
 const SERVED = "<!-- client: served -->";

@@ -14,6 +14,7 @@ import { ON_ACTIVE, ON_BOTH, reactivate, tryQueries } from "./network-steps.ts";
 import { NEW_HOST } from "./new-host.ts";
 import { removeAndReturn, upgrade } from "./package-steps.ts";
 import { useHabits } from "./server-steps.ts";
+import { typeWitnessRecipe } from "./witness-step.ts";
 
 /** A container has no SELinux. */
 const WITHOUT_SELINUX = STAND_INS.filter(({ printed }) => printed.startsWith("setsebool"));
@@ -52,6 +53,11 @@ export const EL_STEPS: readonly Step[] = [
     name: "nmcli",
     promise: "reactivations leave no failure",
     run: (pair) => reactivate(pair, ON_ACTIVE),
+  },
+  {
+    name: "witness",
+    promise: "its recipe works, and admits only the hosts",
+    run: typeWitnessRecipe,
   },
   { name: "other-form", promise: "section 11, and no auto-recovery", run: useOtherForm },
   { name: "nmcli-other-form", promise: "the same", run: (pair) => reactivate(pair, ON_BOTH) },
