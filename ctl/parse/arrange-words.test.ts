@@ -38,4 +38,10 @@ suite("order of words and options", () => {
     const arranged = arrangeWords(["resource", "create", "--force", "--", "x", "--y"], ["--group"]);
     assert.deepEqual(arranged.map(unguard), ["resource", "create", "x", "--y", "--force"]);
   });
+
+  test("an option with several values takes each word that has their form", () => {
+    const line = "cluster import --addr a=192.0.2.1 b=192.0.2.2 cib.xml";
+    const arranged = arrangeWords(line.split(" "), ["--addr"]).join(" ");
+    assert.equal(arranged, "cluster import cib.xml --addr=a=192.0.2.1 --addr=b=192.0.2.2");
+  });
 });

@@ -232,6 +232,14 @@ const WITH_FLAG = ["--wait-for-all"];
 /** Prefix for a word that begins with `-` but is not an option. No real argument contains it. */
 const GUARD = "\u0000";
 
+const PAIR = /^\w[\w.-]*=[^/]*$/;
+/** Options with several values, and the form that tells a further value from a file or an id. */
+const FURTHER_VALUES: ReadonlyMap<string, RegExp> = new Map([
+  ["--map", PAIR],
+  ["--addr", PAIR],
+  ["--check", /^(?:\/|https?:\/\/)/],
+]);
+
 const NEGATIVE = /^-(?:\d|INFINITY$)/i;
 
 /**
@@ -263,6 +271,9 @@ export function arrangeWords(args: readonly string[], withValue: readonly string
       // One argument, so that a value that begins with `-` stays a value.
       options[options.length - 1] = `${arg}=${next}`;
       index += 1;
+    }
+    for (; FURTHER_VALUES.get(arg)?.test(args[index + 1] ?? "") === true; index += 1) {
+      options.push(`${arg}=${args[index + 1]}`);
     }
   }
   return [...words, ...options];

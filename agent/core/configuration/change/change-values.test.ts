@@ -47,3 +47,13 @@ test("roles of other releases are stored under the names of this one", () => {
   assert.equal(database?.meta["target-role"], "Unpromoted");
   assert.equal(database?.operations[0]?.options["role"], "Promoted");
 });
+
+test("a drain-timeout above the limit is stored, with a warning", () => {
+  const warningsOf = (value: string) => {
+    const change: Change = { kind: "setProperties", values: { "drain-timeout": value } };
+    const result = applyChanges(emptyCib(CONTEXT.nodes), [change], CONTEXT);
+    if (result.kind !== "changed") return result.kind;
+    return result.notes.filter((note) => note.includes("1h")).length;
+  };
+  assert.deepEqual(["60min", "61min", "", "soon"].map(warningsOf), [0, 1, 0, "refused"]);
+});

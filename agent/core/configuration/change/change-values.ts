@@ -8,6 +8,7 @@ import {
   type Cib,
   type CibNode,
   type DefaultsOwner,
+  DRAIN_MAX_MS,
   explainDriftEntry,
   type FencingLevel,
   type NameValues,
@@ -50,7 +51,10 @@ const DEFAULTS_WARNING =
 export function setProperties(cib: Cib, { values }: ChangeOf<"setProperties">): Edit {
   const edit = assign("property", TABLES.property, cib.properties, values);
   const problems = [...edit.problems, ...checkDriftEntries(values)];
-  return { problems, cib: { ...cib, properties: edit.values }, notes: [] };
+  // Scripts of earlier releases may set a longer time, so it is not refused.
+  const isTooLong = readProperty(values, "drain-timeout") > DRAIN_MAX_MS;
+  const notes = isTooLong ? ["Warning: drain-timeout: a drain ends after 1h at the latest"] : [];
+  return { problems, cib: { ...cib, properties: edit.values }, notes };
 }
 
 /**
