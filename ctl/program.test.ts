@@ -248,7 +248,7 @@ Ticket Constraints:
       ["create resource x", /'lbctl create'; did you mean 'lbctl resource create'\?\n$/],
       [
         "enable",
-        /; did you mean 'lbctl cluster enable', 'lbctl resource enable' or 'lbctl stonith/,
+        /; did you mean 'lbctl resource enable', 'lbctl cluster enable' or 'lbctl stonith/,
       ],
       ["property stonith-enabled=false", /did you mean 'lbctl property set stonith-enabled=false'/],
       [

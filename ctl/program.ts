@@ -51,7 +51,6 @@ import { printError, type Session } from "./session.ts";
 
 /** The commands of the first word, under their headings in the help. */
 const GROUPS: Readonly<Record<string, readonly CommandSpec[]>> = {
-  "Set up a pair:": [INIT_COMMAND, JOIN_COMMAND, CLUSTER_COMMAND],
   "Monitor:": [STATUS_COMMAND, MON_COMMAND, METRICS_COMMAND, ALERT_COMMAND],
   "Change and maintain:": [
     RESOURCE_COMMAND,
@@ -63,6 +62,7 @@ const GROUPS: Readonly<Record<string, readonly CommandSpec[]>> = {
     TAG_COMMAND,
     CIB_COMMAND,
   ],
+  "Set up a pair:": [INIT_COMMAND, JOIN_COMMAND, CLUSTER_COMMAND],
   "Prevent split brain:": [QUORUM_COMMAND, STONITH_COMMAND],
   "Check and test:": [
     DOCTOR_COMMAND,

@@ -8,6 +8,7 @@ import { wordsOf } from "../help/help-layout.ts";
 import { unguard } from "../parse/old-words.ts";
 import type { Place } from "../parse/parse-resource.ts";
 import { PROGRAM } from "../program-name.ts";
+import { withProgress } from "../terminal/progress.ts";
 import type { Call, Options } from "./call.ts";
 
 export type Run = (call: Call, words: readonly string[]) => Promise<void> | void;
@@ -24,6 +25,10 @@ export interface CommandSpec {
   readonly aliases?: readonly string[];
   /** The commands of a family. */
   readonly commands?: readonly CommandSpec[];
+  /** For a large family: the names of its commands in the order of the help, under headings. */
+  readonly headings?: Readonly<Record<string, readonly string[]>>;
+  /** For a command that may take long: the progress line, until the command names a step. */
+  readonly progress?: string;
 }
 
 /** The option of every command that shows something. */
@@ -90,10 +95,25 @@ export function addCommand(
       throw unknownCommand(command, given);
     }
     if (spec.run === undefined) throw refused(`which command? ${knownCommands(command)}`);
+    const { run, progress } = spec;
     // If the family has the same option, the parser stores the value there.
-    await spec.run(open(command.optsWithGlobals()), given);
+    const work = async () => run(open(command.optsWithGlobals()), given);
+    await (progress === undefined ? work() : withProgress(progress, work));
   });
-  for (const each of spec.commands ?? []) addCommand(command, each, open);
+  for (const [heading, specs] of groupCommands(spec)) {
+    command.commandsGroup(heading);
+    for (const each of specs) addCommand(command, each, open);
+  }
+}
+
+/** The commands of a family under their headings. Those without one come last. */
+function groupCommands({ commands = [], headings = {} }: CommandSpec) {
+  const named = (name: string) => commands.filter((each) => each.name.split(" ")[0] === name);
+  const groups = Object.entries(headings).map(
+    ([heading, names]) => [heading, names.flatMap(named)] as const,
+  );
+  const others = commands.filter((each) => groups.every(([, specs]) => !specs.includes(each)));
+  return [...groups, ["Commands:", others] as const];
 }
 
 /** Refuses arguments to a command that takes none: the user may have meant the other host. */

@@ -52,6 +52,9 @@ suite("words of pcs", () => {
     ["resource relations web", "use 'lbctl explain ID' and 'lbctl constraint ref ID'"],
     ["stonith sbd enable", "there is no fencing by a shared disk"],
     ["node fence ip1", "use 'lbctl stonith fence NODE'"],
+    ["switchover --candidate ip2", "use 'lbctl resource move ID'"],
+    ["cluster failover", "use 'lbctl resource move ID'"],
+    ["reload", "use 'lbctl resource deploy ID'"],
   ] as const;
   for (const [line, says] of rows) {
     test(`${line}: says what there is instead`, async () => {
@@ -76,6 +79,12 @@ suite("words of pcs", () => {
       }
     };
     check(describedProgram(), []);
+  });
+
+  test("the help of resource begins with the daily commands, and all have a heading", async () => {
+    const [, help] = await run("resource --help");
+    assert.match(help, /^Daily work:\n {2}status .*\n {2}deploy /m);
+    assert.doesNotMatch(help, /^Commands:/m);
   });
 
   test("properties and their defaults are described without an agent", async () => {

@@ -1,4 +1,4 @@
-/** Commands of pcs and crmsh that have another name here, or none, with a hint for each. */
+/** Commands of pcs and other tools that have another name here, or none, with a hint for each. */
 import { refused } from "../ctl-error.ts";
 import { firstWords } from "../parse/old-words.ts";
 import { PROGRAM } from "../program-name.ts";
@@ -10,9 +10,35 @@ const NO_DESCRIPTIONS = "resources have no descriptions";
 const NO_SHARED_DISK = "there is no fencing by a shared disk";
 const REWRITE = `'${PROGRAM} cluster setup --force' rewrites the files`;
 const JOINING = `use '${PROGRAM} cluster token' and '${PROGRAM} cluster join'`;
+const SWITCHING =
+  `to move the VIP, use '${PROGRAM} resource move ID'; ` +
+  `to empty a host, '${PROGRAM} node standby NODE'`;
+const SYNCING = `use '${PROGRAM} resource deploy ID'; '${PROGRAM} drift' shows the differences`;
 
-/** Hints, keyed by the words after `pcs` or `crm`. */
+/** Words from Patroni, keepalived, web servers and service managers. */
+const FOREIGN_WORDS: readonly (readonly [words: readonly string[], instead: string])[] = [
+  [["switchover", "failover", "failback", "takeover", "switch", "promote", "demote"], SWITCHING],
+  [["drain", "cordon", "evacuate"], `use '${PROGRAM} node standby NODE'`],
+  [["undrain", "uncordon"], `use '${PROGRAM} node unstandby NODE'`],
+  [["pause", "freeze"], `use '${PROGRAM} property set maintenance-mode=true'`],
+  [["resume", "unfreeze"], `use '${PROGRAM} property set maintenance-mode=false'`],
+  [["sync", "apply", "push", "publish"], SYNCING],
+  [["configtest"], `use '${PROGRAM} resource check', or '${PROGRAM} resource deploy ID --plan'`],
+  [["log", "logs", "events"], `use '${PROGRAM} timeline'`],
+  [["health", "members", "topology"], `use '${PROGRAM} status'`],
+];
+
+/** Hints, keyed by the words after `pcs`, `crm` or another tool. */
 const ELSEWHERE: ReadonlyMap<string, string> = new Map([
+  ...FOREIGN_WORDS.flatMap(([words, instead]) => words.map((word) => [word, instead] as const)),
+  ...["resource", "cluster", "node"].flatMap((family) =>
+    ["switchover", "failover", "failback"].map((word) => [`${family} ${word}`, SWITCHING] as const),
+  ),
+  [
+    "reload",
+    `after an edit, use '${PROGRAM} resource deploy ID'; ` +
+      `'${PROGRAM} resource reload ID' reloads without copying`,
+  ],
   ["cluster cib-upgrade", "the stored configuration needs no upgrade"],
   ["cluster edit", `use '${PROGRAM} cib export', an editor and '${PROGRAM} cib import FILE'`],
   ["client", `nothing to do: ${PROGRAM} talks to this host's agent as the current user`],

@@ -47,6 +47,7 @@ import {
 } from "./manage-resources.ts";
 import { PLACEMENT_COMMANDS, RELOCATE_COMMAND } from "./placement-commands.ts";
 import { PULL_RUNTIME_COMMAND } from "./pull-runtime.ts";
+import { RESOURCE_HEADINGS } from "./resource-headings.ts";
 import { defaultsCommand, UTILIZATION_COMMAND } from "./value-commands.ts";
 
 const ACTIVE = ["--hide-inactive", "show only active resources"] as const;
@@ -66,7 +67,8 @@ const HARMFUL: readonly string[] = ["stop", "demote"];
 
 export const RESOURCE_COMMAND: CommandSpec = {
   name: "resource",
-  summary: "create, change, move and repair resources",
+  summary: "deploy, move, repair, create and change resources",
+  headings: RESOURCE_HEADINGS,
   options: [ACTIVE, FORMAT],
   run: showList,
   commands: [
