@@ -5,6 +5,7 @@ import { RELEASE } from "../agent/core/model/index.ts";
 import { EXIT } from "./ctl-error.ts";
 import { openSession, type Session } from "./session.ts";
 import { finishWhenUnread } from "./terminal/finish-unread.ts";
+import { enableProgress, withProgress } from "./terminal/progress.ts";
 import { openTerminal } from "./terminal/terminal.ts";
 
 /** For shell completion. It bypasses the tree of commands, which is slow to load. */
@@ -29,6 +30,9 @@ function main(): void {
   const terminal = openTerminal(process.stdout, process.stderr);
   const session = openSession({ ...terminal, ...(canAnswer ? { ask } : {}) });
   finishWhenUnread();
+  // Behind a pipe, another program writes to the same terminal at times of its own.
+  const isForPerson = terminal.isDrawable === true && !args.some((word) => /(^|=)json$/.test(word));
+  if (isForPerson && process.stderr.isTTY) enableProgress(process.stderr);
   run(session).then(
     (exitCode) => {
       process.exitCode = exitCode;
@@ -43,7 +47,7 @@ function main(): void {
 
 async function ask(question: string): Promise<boolean> {
   const { askPerson } = await import("./terminal/terminal.ts");
-  return askPerson(question, process.stdin, process.stderr);
+  return withProgress("", () => askPerson(question, process.stdin, process.stderr));
 }
 
 async function run(session: Session): Promise<number> {

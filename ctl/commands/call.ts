@@ -13,6 +13,7 @@ import { refused, unreachable } from "../ctl-error.ts";
 import { type ShownLine, wholeLine } from "../render/shown-line.ts";
 import type { Session } from "../session.ts";
 import { inLines, renderJson } from "../shown-facts.ts";
+import { withProgress } from "../terminal/progress.ts";
 import { parseWait, waitAndReport } from "./wait-until-stable.ts";
 
 /** Options of one call, by their camelCase names. */
@@ -160,7 +161,7 @@ export class Call implements Session {
     const limitMs = this.waitMs();
     if (limitMs === null) return act();
     const before = await agent.getStatus();
-    await act();
+    await withProgress("Waiting for the cluster", act);
     const outlastsDrain = this.options["wait"] === true;
     await waitAndReport(agent, this.terminal, { before, limitMs, outlastsDrain });
   }

@@ -45,6 +45,7 @@ export const CERTIFICATE_COMMAND: CommandSpec = {
         FORCE,
         ["--renewed", "only those of an adopted certbot; its hook uses this"],
       ],
+      progress: "Exchanging the certificates",
       run: (call) =>
         change(call, {
           cause: call.has("renewed") ? "renewal" : "command",
@@ -55,6 +56,7 @@ export const CERTIFICATE_COMMAND: CommandSpec = {
       name: "rollback NAME",
       summary: "go back to the earlier certificate of a host name or path, on both hosts",
       options: [PLAN, ["--to <fingerprint>", 'another one of "certificate list"'], FORCE],
+      progress: "Exchanging the certificates",
       run: (call, [name, ...more]) => {
         if (name === undefined || more.length > 0) throw badUsage("certificate rollback NAME");
         const to = call.text("to");

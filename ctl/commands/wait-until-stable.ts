@@ -6,6 +6,7 @@ import { onSignals } from "../host/own-process.ts";
 import { tellHappened } from "../render/transition/render-explanation.ts";
 import type { Session, Terminal } from "../session.ts";
 import { endWhenUnread } from "../terminal/end-unread.ts";
+import { showProgress, withProgress } from "../terminal/progress.ts";
 import { openDrainProgress } from "./drain-progress.ts";
 import { askKeepers } from "./step-aside.ts";
 
@@ -16,6 +17,7 @@ const SILENCE_MAX_MS = 5000;
 const INTERRUPTS = ["SIGINT", "SIGTERM"] as const;
 /** Limit of a `--wait` without a number, in seconds. */
 const WAIT_DEFAULT_S = 60;
+const WAITING = "Waiting for the cluster";
 
 /** Milliseconds of `--wait[=SECONDS]`; null when it was not given. */
 export function parseWait(value: unknown): number | null {
@@ -30,7 +32,11 @@ export function parseWait(value: unknown): number | null {
  * Returns the status once nothing is under way. Throws at the limit, with what is still left.
  * `prolongs` sees each status with work left; if it returns true, the limit starts again.
  */
-export async function waitUntilStable(
+export function waitUntilStable(...words: Parameters<typeof untilStable>): Promise<ClusterStatus> {
+  return withProgress(WAITING, () => untilStable(...words));
+}
+
+async function untilStable(
   agent: AgentClient,
   limitMs: number,
   signal?: AbortSignal,
@@ -42,6 +48,7 @@ export async function waitUntilStable(
   try {
     for (let { status, isQuiet } = await next(); ; ) {
       const left = listUnderWay(status);
+      showProgress(WAITING, left.join("; "));
       const isIdle = left.length === 0;
       if (isIdle && isQuiet) return status;
       if (!isIdle && prolongs?.(status)) end = Date.now() + limitMs;

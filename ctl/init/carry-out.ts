@@ -10,6 +10,7 @@ import { renderStep } from "../doctor/doctor-finding.ts";
 import { makeSharedFolder } from "../host/shared-folder.ts";
 import type { Paths } from "../paths.ts";
 import type { Session } from "../session.ts";
+import { showProgress, withProgress } from "../terminal/progress.ts";
 import { changeRecord, noteBegun, noteEnded, runStep, undoEntry } from "./change-record.ts";
 import { explainFailing } from "./look-at-servers.ts";
 import type { InitStep, Note, ServerState } from "./plan-steps.ts";
@@ -50,6 +51,7 @@ export async function offerPlan(call: Call, plan: Plan, isAgreed: boolean): Prom
   );
   showNotes(call, notes);
   if (call.has("plan")) return false;
+  showProgress("Setting up this host");
   if (isAgreed || lines.length === 0 || (await terminal.ask?.("Continue? [y/N] "))) return true;
   throw refused(
     `nothing was changed${terminal.ask ? "" : "; to continue without a prompt, add --yes"}`,
@@ -76,7 +78,10 @@ export async function carryOut(session: Session, steps: readonly InitStep[]): Pr
   for (const step of steps) {
     const { key } = step;
     if (key !== undefined) noteBegun(session.paths, { ...step, key });
-    const error = await orError(perform(session, step));
+    const work = () => perform(session, step);
+    const error = await orError(
+      step.text === "" ? work() : withProgress(`Step: ${step.text}`, work),
+    );
     if (error instanceof CtlError) {
       if (key !== undefined) await undoEntry(session, key);
       throw failed(`${error.message} (repeat the command to resume)`);

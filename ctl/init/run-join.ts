@@ -11,6 +11,7 @@ import { Call, isRoot } from "../commands/call.ts";
 import { hasCommonKey, joinWith } from "../commands/cluster/join-cluster.ts";
 import { readSecretLine } from "../commands/cluster/read-secret-line.ts";
 import { inspectNodes } from "../commands/resources/agent-commands.ts";
+import { followTransfer } from "../commands/transfer-progress.ts";
 import { failed, refused, unreachable } from "../ctl-error.ts";
 import { askRoute } from "../doctor/check-network.ts";
 import { checkSites, renderSites, wakeDeployer } from "../doctor/check-sites.ts";
@@ -23,6 +24,7 @@ import {
 } from "../host/cluster-texts.ts";
 import { judgeStatus } from "../render/status/render-verdict.ts";
 import { openSession, type Session } from "../session.ts";
+import { showProgress, withProgress } from "../terminal/progress.ts";
 import { planJoinedCertbot } from "./adopt-certbot.ts";
 import { listMissingApplications } from "./application-needs.ts";
 import { listHolds, readAttributes, tellPeer } from "./await-join.ts";
@@ -77,7 +79,7 @@ export async function runJoin(call: Call, words: readonly string[]): Promise<voi
   if (process.stdin.isTTY)
     call.terminal.err('Paste the join secret that "lbctl init" printed (it is not echoed):');
   const line = parseJoinLine(await readSecretLine(process.stdin));
-  const work = () => joinPair(call, line);
+  const work = () => withProgress("Examining this host", () => joinPair(call, line));
   return call.has("plan") || call.has("printCommands")
     ? work()
     : withClaim(call.paths, "init", work);
@@ -210,6 +212,7 @@ async function greet(
   texts: ClusterTexts,
   meanwhile: () => Promise<void>,
 ) {
+  showProgress(`Waiting for ${peer.name} to answer`);
   const [link = { local: "", peer: "" }] = links;
   const keyHex = requireAuthkeys(texts.authkey).authkeyHex;
   const joining = { link, port: config.port, keyHex, first: peer.name, name: ownName() };
@@ -227,6 +230,7 @@ export async function awaitMember(
   session: Pick<Session, "withAgent">,
   { config, peer, links }: Pair,
 ): Promise<ClusterStatus> {
+  showProgress(`Waiting for the agent of ${peer.name}`);
   const isMet = async (status: ClusterStatus): Promise<boolean> =>
     status.dc !== "" &&
     !isAlone(status) &&
@@ -251,10 +255,12 @@ async function takeFiles(
   const isHeld = async (): Promise<boolean> => listHolds(await call.getCib()).length > 0;
   let answer = "";
   if (await isHeld()) {
+    showProgress("Making a backup of this host's files");
     noteBegun(paths, { key: BROUGHT, ...undo });
     const id = randomUUID();
     await tellPeer(call, status, call.has("force") ? `${id} force` : id);
     await meanwhile();
+    const endTransfer = followTransfer(paths.run, `Copying the files from ${first}`);
     const hears = (isEnough: () => boolean) => async (): Promise<boolean> => {
       const now = await call.getStatus();
       if (isAlone(now)) throw failed(`contact with ${first} was lost; ${notWaiting(first)}`);
@@ -273,8 +279,10 @@ async function takeFiles(
         DEPLOYMENT_MAX_MS,
       );
     }
+    endTransfer();
   } else await meanwhile();
   if (readAttributes(await call.getStatus()).own !== "") await tellPeer(call, status, "");
+  showProgress("Recording the changed files");
   const changed = noteEnded(paths, BROUGHT);
   if (await isHeld()) {
     if (answer === "" || answer === "working") throw failed(notWaiting(first));
@@ -305,6 +313,7 @@ export async function reportPair(
     drift.comparedAtWallMs !== 0 &&
     readiness.every(({ state }) => state === "ready" || state === "active") &&
     findings.every(({ affects }) => affects !== "service");
+  showProgress("Checking both hosts, and comparing their pages");
   let status = await call.getStatus();
   const isSettled = async (): Promise<boolean> => {
     // The hosts are known to be equal only after an inspection of the new files.

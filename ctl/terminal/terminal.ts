@@ -5,6 +5,7 @@ import { styleText } from "node:util";
 import { visibleText } from "../../base/index.ts";
 import { type ShownLine, type Tone, wrapLine } from "../render/shown-line.ts";
 import type { Terminal } from "../session.ts";
+import { besideProgress } from "./progress.ts";
 
 /** The width that every terminal has; longer lines are wrapped on a screen. */
 const COLUMNS_MAX = 80;
@@ -31,11 +32,15 @@ export interface Outlet {
 export function openTerminal(output: Outlet, errors: Outlet): Terminal {
   const isScreen = output.isTTY === true;
   return {
-    out: (text) => void output.write(`${visibleText(text)}\n`),
-    data: (text) => void output.write(`${isScreen ? visibleText(text) : text}\n`),
-    err: (text) => void errors.write(`${visibleText(text)}\n`),
+    out: (text) => writeLine(output, visibleText(text)),
+    data: (text) => writeLine(output, isScreen ? visibleText(text) : text),
+    err: (text) => writeLine(errors, visibleText(text)),
     ...(isScreen ? screenOf(output) : {}),
   };
+}
+
+function writeLine(outlet: Outlet, text: string): void {
+  besideProgress(() => outlet.write(`${text}\n`));
 }
 
 function screenOf(output: Outlet): Pick<Terminal, "isDrawable" | "page"> {
@@ -43,7 +48,7 @@ function screenOf(output: Outlet): Pick<Terminal, "isDrawable" | "page"> {
     isDrawable: process.env["TERM"] !== "dumb",
     page: (lines) => {
       const shown = lines.flatMap((line) => onScreen(line, output));
-      output.write(`${shown.join("\n")}\n`);
+      writeLine(output, shown.join("\n"));
     },
   };
 }

@@ -19,6 +19,7 @@ import { pageOf } from "../../render/shown-line.ts";
 import { type Comparisons, renderDriftReport } from "../../render/status/render-drift.ts";
 import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
+import { showProgress } from "../../terminal/progress.ts";
 import { type Call, isRoot } from "../call.ts";
 import { type CommandSpec, FORMAT } from "../command-kit.ts";
 import { inspectNodes, inspectWithPages } from "../resources/agent-commands.ts";
@@ -50,6 +51,7 @@ export const DOCTOR_COMMAND: CommandSpec = {
     ["--yes", "with --fix: do not ask"],
     FORMAT,
   ],
+  progress: "Examining this host",
   run: examine,
 };
 
@@ -109,6 +111,7 @@ async function examine(call: Call): Promise<void> {
 }
 
 async function examineSites(call: Call) {
+  showProgress("Comparing the pages of both hosts");
   const { checkSites } = await import("../../doctor/check-sites.ts");
   const { listServers } = await import("../../init/read-pair.ts");
   const { drift } = await call.withAgent((agent) => agent.getStatus());
@@ -158,6 +161,7 @@ async function examinePair(session: Session, known: Known): Promise<Beside> {
   const { examineByAgent, examineByMeeting } = await import("../../doctor/examine-pair.ts");
   const alone = { hosts: [own.report.name], ways: [], roundTrips: [], findings: [] };
   if (request.isAlone) return alone;
+  showProgress("Examining the other host and the links");
   if (isAgentHere) {
     return session.withAgent(async (agent) => {
       // The last inspection may be a minute old. A node that cannot repeat it is a finding itself.
@@ -212,6 +216,7 @@ export const DRIFT_COMMAND: CommandSpec = {
     ["--now", "make both nodes check again first"],
     FORMAT,
   ],
+  progress: "Comparing the hosts",
   run: showDrift,
 };
 

@@ -110,6 +110,7 @@ export const CLUSTER_COMMAND: CommandSpec = {
         ALL,
         ["--wait [seconds]", "wait until the cluster is stable (60 s, or --wait=SECONDS)"],
       ],
+      progress: "Starting lb-agent",
       run: (call, words) => onNodes(call, words, "start", start),
     },
     {
@@ -123,6 +124,7 @@ export const CLUSTER_COMMAND: CommandSpec = {
         YES,
         PLAN_FORMAT,
       ],
+      progress: "Moving the resources and stopping lb-agent",
       run: (call, words) => onNodes(call, words, "stop", stop),
     },
     AUTHKEY_COMMAND,
@@ -159,6 +161,7 @@ export const CLUSTER_COMMAND: CommandSpec = {
     {
       name: "leave",
       summary: "stop and disable lb-agent, give the servers back to systemd, and keep all files",
+      progress: "Leaving the cluster",
       run: leave,
     },
     {
@@ -170,6 +173,7 @@ export const CLUSTER_COMMAND: CommandSpec = {
         ["--yes", "do not ask for confirmation, even if resources would stop"],
         ["--plan", "show what would be stopped, undone and removed, and change nothing"],
       ],
+      progress: "Removing the cluster from this host",
       run: destroy,
     },
   ],

@@ -32,6 +32,7 @@ export const INIT_COMMAND: CommandSpec = {
     ...SHOWING,
     ["--await-join", "only wait for the second host; init runs this in the background"],
   ],
+  progress: "Examining this host and its servers",
   run: async (call, words) => (await import("../../init/run-init.ts")).runInit(call, words),
 };
 

@@ -45,6 +45,7 @@ export const REPORT_COMMAND: CommandSpec = {
     ["--until <time>", "leave out newer ones"],
     ["--here", "cover only this host, without asking its agent, which may hang"],
   ],
+  progress: "Collecting logs and state",
   run: (call) => {
     const { since, until } = call.options;
     return writeReport(call, {

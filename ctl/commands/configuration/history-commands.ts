@@ -33,12 +33,14 @@ export const HISTORY_COMMANDS: readonly CommandSpec[] = [
       ["--files-only", "for a backup: neither start nor enable lb-agent"],
       WAIT,
     ],
+    progress: "Restoring",
     run: restore,
   },
   {
     name: "backup [FILE]",
     summary: "write the files and the configuration of the cluster into one file",
     options: [["--force", "overwrite an existing file"]],
+    progress: "Writing the backup",
     run: (call, words) => {
       const file = optionalWord(words, "config backup [FILE] [--force]");
       return writeBackup(call, file, call.has("force"));

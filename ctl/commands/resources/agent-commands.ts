@@ -214,6 +214,7 @@ export const CHECK_COMMAND: CommandSpec = {
     "check now whether each node could run the resources; starts and stops nothing; exits " +
     `with ${EXIT.amiss} when something would keep one from starting`,
   options: [FORMAT],
+  progress: "Checking both hosts",
   run: check,
 };
 

@@ -35,17 +35,20 @@ export const FAILURE_COMMANDS: readonly CommandSpec[] = [
     name: "restart ID [NODE]",
     summary: "stop and start a resource, or its copy on one node; servers on both nodes take turns",
     options: [WAIT, DRAIN],
+    progress: "Restarting",
     run: restart,
   },
   {
     name: "use-units",
     summary: "move httpd, nginx and HAProxy into their systemd units, by a restart of each",
     options: [WAIT],
+    progress: "Restarting the servers",
     run: useUnits,
   },
   {
     name: "reload ID [NODE]",
     summary: "make a running server read its configuration again, on the active node last",
+    progress: "Reloading",
     run: reload,
   },
   {

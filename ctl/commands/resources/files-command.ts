@@ -13,6 +13,7 @@ export const FILES_COMMAND: CommandSpec = {
   name: "files [ID...]",
   summary: "list the files of a server on this host, and whether each is copied and compared",
   options: [FORMAT],
+  progress: "Listing the files",
   run: showFiles,
 };
 
