@@ -77,6 +77,8 @@ export interface HeartbeatPorts {
     readonly found: OwnershipRecord | null;
     /** Called when it may have changed. `read` is for the port to call, once for many changes. */
     readonly store: (read: () => OwnershipRecord) => void;
+    /** Afterwards the stored record is the latest one, or there is none. */
+    readonly flush: () => void;
   };
   /** Called when the farewell begins. The process must end even if the farewell cannot be sent. */
   readonly beginFarewell: () => void;
@@ -449,6 +451,7 @@ export class HeartbeatDriver {
 
   #report(report: HeartbeatReport): void {
     if (report.kind === "paused") this.#pauses += 1;
+    if (report.kind === "rightRecorded") this.#ports.record.flush();
     this.#ports.report(report);
   }
 

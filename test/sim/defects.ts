@@ -920,6 +920,20 @@ export const DEFECTS: readonly Defect[] = [
     scenario: "fast-takeover-outwaits-the-kernel",
   },
   {
+    name: "an owner resumes a lease although the store has lost its record",
+    file: "witness/step-witness.ts",
+    right: 'records?.own?.by !== node || records.own.right !== "lease"',
+    wrong: "records?.own?.by === state.peer",
+    scenario: "witness-passed-owner-does-not-resume",
+  },
+  {
+    name: "a new agent inherits sole without an address",
+    file: "witness/inherit-right.ts",
+    right: "hasFoundAddress ? {} : { how, won: null }",
+    wrong: "{}",
+    scenario: "sole-is-not-inherited-without-address",
+  },
+  {
     name: "the record sole never times out",
     file: "agent/takeover/witness-events.ts",
     right: "return !hasUnmanaged && promiseTimeoutMs",

@@ -125,9 +125,9 @@ export function adoptRight(state: Guard, record: OwnershipRecord, now: Instant):
   return withGranted(state, { reason: "adopted", limit: { ...right.limit, removesAt } });
 }
 
-/** Releases up to 0.5.0 stored only whether the right had an end. */
+/** Releases up to 0.5.0 stored only whether the right had an end, so no agent inherits it. */
 function readOlderRight({ gate }: Guard, { keeping }: OwnershipRecord): HoldRight {
-  if (keeping === "whileApart") return { reason: "sole", limit: null };
+  if (keeping === "whileApart") return { reason: "peerOff", limit: null };
   return keeping === "always" ? gate.granted : NO_RIGHT;
 }
 

@@ -1,6 +1,6 @@
 /** The ownership record of the guard: what it leaves to its successor, and how that goes on. */
 import type { Instant } from "../../../base/index.ts";
-import type { OwnershipRecord } from "../model/index.ts";
+import { isInheritedRight, type OwnershipRecord } from "../model/index.ts";
 import { adoptRight, describeKeeping } from "./gate.ts";
 import {
   type Guard,
@@ -67,6 +67,9 @@ export function adopt(state: Guard, record: OwnershipRecord, now: Instant): Guar
   if (adopted.length === 0) return removed;
   const report = { kind: "adopted", places: adopted.map(({ name }) => name) } as const;
   const told: GuardEffect[] = [{ kind: "report", report }];
+  const right = next.gate.granted.reason;
+  if (isInheritedRight(right))
+    told.push({ kind: "report", report: { kind: "rightInherited", right } });
   if (next.custody.wasRestored) told.push({ kind: "report", report: { kind: "rightsLost" } });
   return { ...removed, effects: [...told, ...removed.effects] };
 }

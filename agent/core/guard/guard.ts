@@ -142,6 +142,8 @@ export type GuardReport = Extract<
       | "ping"
       | "adopted"
       | "decided"
+      | "rightInherited"
+      | "rightRecorded"
       | "rightsLost"
       | "rightExpired"
       | "staying"

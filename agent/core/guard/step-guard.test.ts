@@ -151,6 +151,8 @@ function textOf(report: Extract<GuardEffect, { readonly kind: "report" }>["repor
     case "ping":
     case "adopted":
     case "decided":
+    case "rightInherited":
+    case "rightRecorded":
     case "rightsLost":
     case "rightExpired":
     case "staying":

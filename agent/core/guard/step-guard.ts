@@ -16,7 +16,7 @@ import {
   inTurn,
   unchanged,
 } from "../../../base/index.ts";
-import { FOREVER_SEC, leaseLifetimeSec } from "../model/index.ts";
+import { FOREVER_SEC, type Grant, leaseLifetimeSec } from "../model/index.ts";
 import { lookAtAgent, lookDueAt, noteAnswer } from "./agent-watch.ts";
 import {
   acceptTerms,
@@ -163,7 +163,7 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
     case "keptChanged":
       return renewKept({ ...state, kept: event.addresses }, now);
     case "granted":
-      return unchanged(acceptGrant(state, event.grant, event.at));
+      return confirmGrant(acceptGrant(state, event.grant, event.at), event.grant);
     case "echoed":
       return unchanged(noteEcho(state, event.echo));
     case "watchdogTold":
@@ -171,6 +171,12 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
     default:
       return reactToCustody(state, event, now);
   }
+}
+
+/** A guard that is leaving no longer writes its record. */
+function confirmGrant(state: Guard, { needsReceipt }: Grant): GuardStep {
+  if (needsReceipt !== true || state.isLeaving) return unchanged(state);
+  return { state, effects: [{ kind: "report", report: { kind: "rightRecorded" } }] };
 }
 
 function reactToCustody(state: Guard, event: CustodyEvent, now: Instant): GuardStep {

@@ -220,6 +220,8 @@ export {
   echoMs,
   type Grant,
   type HoldRight,
+  type InheritedRight,
+  isInheritedRight,
   RESTART_GRACE_MS,
   shortEchoMs,
 } from "./heartbeat/hold-right.ts";

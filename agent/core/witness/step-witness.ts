@@ -7,8 +7,10 @@ import type {
   WitnessRecords,
   WitnessRight,
 } from "../model/index.ts";
+import { awaitsGuard } from "./inherit-right.ts";
 import {
   isPeerGone,
+  keepsUntil,
   liftPromise,
   mayKeep,
   peerPassesAt,
@@ -22,6 +24,12 @@ import {
 /** After this many unexpected answers in a row, the next query waits for its regular time. */
 const SURPRISES_MAX = 3;
 
+/**
+ * A lease that ran out longer ago than this is not resumed, in milliseconds. By then an operator
+ * may have unblocked the peer, or restored a backup of the store that hides its victory.
+ */
+const RESUMES_WITHIN_MS = 30_000;
+
 /** Asks the store if a query is due. One query is open at a time. */
 export function stepWitness(
   state: Witness,
@@ -30,9 +38,8 @@ export function stepWitness(
 ): { readonly state: Witness; readonly order: WitnessOrder | null } {
   const { life } = facts;
   const dueAt = askDueAt(state, facts);
-  if (life === null || state.open !== null || (dueAt !== null && now < dueAt)) {
-    return { state, order: null };
-  }
+  const isBusy = state.open !== null || awaitsGuard(state);
+  if (life === null || isBusy || (dueAt !== null && now < dueAt)) return { state, order: null };
   const count = state.count + 1;
   const write = (right: WitnessRight, ring = facts.ringSeq): WitnessRecord => {
     const canExpire = right === "sole" && facts.canSoleExpire?.() === true;
@@ -43,6 +50,7 @@ export function stepWitness(
   const apartSince = state.separation?.beganAt ?? null;
   const open = { askId, sentAt: now, query, apartSince };
   const asking = yieldBefore(state, query);
+  if (awaitsGuard(asking)) return { state: asking, order: null };
   return {
     state: { ...asking, open, nextAskId: askId + 1, count, askedAt: now },
     order: { kind: "askWitness", askId, query, limitMs: state.times.requestMs },
@@ -79,7 +87,7 @@ export function acceptAnswer(
     surprises: 0,
     askedAt: hasPeerMovedOn(state, records) ? null : state.askedAt,
   };
-  if (wasWritten) return noteWritten(heard, open);
+  if (wasWritten) return noteWritten(noteResumed(heard, open.query, now), open);
   // The peer wrote meanwhile, or an answer got lost: the current records are known now, so ask
   // again.
   const surprises = state.surprises + 1;
@@ -92,7 +100,8 @@ export function witnessDeadline(state: Witness, facts: WitnessFacts, now: Instan
   const { separation, heldUntilAt, open } = state;
   const ends = separation === null ? [] : [separation.keepsUntilAt, heldUntilAt];
   const later = [...ends, state.promises.retryAt].filter((at) => at !== null && at > now);
-  return earliest([open === null ? (askDueAt(state, facts) ?? now) : null, ...later]);
+  const isBusy = open !== null || awaitsGuard(state);
+  return earliest([isBusy ? null : (askDueAt(state, facts) ?? now), ...later]);
 }
 
 /**
@@ -155,6 +164,13 @@ function withoutGoodbye(separation: Separation): Separation {
   return separation.how === "goodbye" ? { ...separation, how: "lost" } : separation;
 }
 
+function noteResumed(state: Witness, { write }: WitnessQuery, now: Instant): Witness {
+  const { separation } = state;
+  const isRenewal = write.own?.right === "lease" && write.peer === undefined;
+  if (separation === null || !isRenewal || mayKeep(state, now)) return state;
+  return { ...state, separation: { ...separation, resumedAt: now } };
+}
+
 function noteWritten(state: Witness, open: NonNullable<Witness["open"]>): Witness {
   const { own, peer } = open.query.write;
   const holds = own !== undefined && own.right !== "none";
@@ -196,13 +212,13 @@ function decideQuery(
     const right = state.keepsRecords && isPeerGone(state, now) ? "sole" : "lease";
     return { expected: records, write: { own: write(right), peer: write("none") } };
   }
-  const { how, won = null, afterRing } = state.separation ?? {};
+  const { how, won = null, afterRing = 0 } = state.separation ?? {};
   if (won !== null && mayKeep(state, now) && isUnaware(state, records)) {
     return { expected: records, write: { own: write(won), peer: write("none") } };
   }
   const { own } = records;
   // This node would go on if that record ran out, so the peer must not take it for a later one.
-  const ring = how === "goodbye" && won === null ? afterRing : facts.ringSeq;
+  const ring = how === "goodbye" && won === null ? Math.max(0, afterRing) : facts.ringSeq;
   const next = write(rightToRenew(state, facts, now), ring);
   return { expected: { own }, write: isStillGood(state, facts, next) ? {} : { own: next } };
 }
@@ -248,8 +264,23 @@ function rightToRenew(state: Witness, facts: WitnessFacts, now: Instant): Witnes
   // A peer that shows life at the store again must be able to win when this node fails. The right
   // without a limit is given up only after a renewal, which lasts until the next one is answered.
   if (separation.won === "sole") return records?.peer?.by === peer && isHeld ? "lease" : "sole";
+  if (facts.wouldResume === true && mayResume(state, now)) return "lease";
   // A missing record may have said that the peer has won.
   return records?.own !== null || isHeld ? rightOf(facts) : "none";
+}
+
+/**
+ * True when a node that has let go asks for its lease again. A peer that takes over replaces this
+ * node's record, so the conditional write succeeds only if it has not.
+ */
+function mayResume(state: Witness, now: Instant): boolean {
+  const { keepsRecords, records, separation, node, peerSeenAt } = state;
+  if (!keepsRecords || records?.own?.by !== node || records.own.right !== "lease") return false;
+  const resumedAt = separation?.resumedAt ?? now;
+  // The plan that starts the resources again is made later in the step that resumes the lease.
+  if (mayKeep(state, now)) return separation?.resumedAt === now;
+  // A host that keeps losing the store leaves the service to a peer that reaches it.
+  return peerSeenAt <= resumedAt && now < (keepsUntil(state) ?? now) + RESUMES_WITHIN_MS;
 }
 
 /**

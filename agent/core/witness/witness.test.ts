@@ -437,3 +437,55 @@ test("a former winner notices the victory of a peer that has lost its ring numbe
   pair.run(2000);
   assert.deepEqual([pair.nodes.a.separation?.isPassed, pair.keeps("a")], [true, false]);
 });
+
+suite("witness: an owner that has let go", () => {
+  /** Host a loses the store for so long, beside a peer that takes nothing over. */
+  function keepsAfterGap(pair: Pair, gapMs: number): boolean {
+    pair.cut.add("a");
+    pair.run(2000);
+    pair.facts.a = { ...SERVES, hasOwn: false, wouldResume: true };
+    pair.run(gapMs - 2000);
+    assert.equal(pair.keeps("a"), false);
+    pair.cut.delete("a");
+    for (let ms = 0; ms < 400 && !pair.keeps("a"); ms += 10) pair.run(10);
+    pair.facts.a = { ...SERVES, hasOwn: pair.keeps("a") };
+    pair.run(1000);
+    return pair.keeps("a");
+  }
+
+  function apart(): Pair {
+    const pair = whole();
+    pair.part("tokenLost");
+    pair.run(1000);
+    return pair;
+  }
+
+  test("resumes within 30 s of the end of its lease, and no later", () => {
+    assert.deepEqual(
+      [keepsAfterGap(apart(), 29_000), keepsAfterGap(apart(), 33_000)],
+      [true, false],
+    );
+  });
+
+  test("resumes a second time only if the peer has not written meanwhile", () => {
+    const [alone, rivalled] = [apart(), apart()];
+    alone.cut.add("b");
+    const twice = (pair: Pair) => [keepsAfterGap(pair, 3000), keepsAfterGap(pair, 3000)];
+    assert.deepEqual([...twice(alone), ...twice(rivalled)], [true, true, true, false]);
+  });
+});
+
+test("the store keeps sole until the guard has recorded its end", () => {
+  const pair = whole();
+  pair.cut.add("b");
+  pair.part("tokenLost");
+  pair.facts.a = { ...SERVES, ringSeq: 5, isPeerSilent: true };
+  pair.run(10_000);
+  pair.change("a", (witness) => ({ ...witness, isInheritable: true }));
+  pair.cut.clear();
+  pair.run(3000);
+  assert.deepEqual([pair.nodes.a.separation?.won, pair.rights()[0]], ["lease", "sole"]);
+  pair.change("a", (witness) => ({ ...witness, isInheritable: false }));
+  pair.run(10);
+  assert.equal(pair.rights()[0], "lease");
+});

@@ -74,6 +74,10 @@ export interface Separation {
   readonly isOverruled: boolean;
   /** Time at which this node let go of what it had; null: it has not had to. */
   readonly letGoAt: Instant | null;
+  /** Time at which it last renewed a lease that had run out; absent: it has not. */
+  readonly resumedAt?: Instant;
+  /** The right comes from the previous agent, and the probes have yet to find an address. */
+  readonly isInherited?: boolean;
 }
 
 /** The `afterRing` of an agent that has been in no ring of two. */
@@ -99,6 +103,8 @@ export interface Witness {
    * nodes have met since. The peer then needs no lease, even if it cannot write that down.
    */
   readonly leftRing?: number | null;
+  /** The guard's record may still name a right that the next agent would inherit. */
+  readonly isInheritable?: boolean;
   readonly promises: Promises;
   /**
    * The promise of this node ends when the owner has been silent everywhere for `afterMs`. It has
@@ -145,6 +151,8 @@ export interface WitnessFacts {
   readonly ringSeq: number;
   /** Something runs here, or is being started, that must not run twice. */
   readonly hasOwn: boolean;
+  /** What this node has let go of would start here again as soon as it has a lease. */
+  readonly wouldResume?: boolean;
   /** The peer's tokens are overdue. */
   readonly isPeerSuspected: boolean;
   /** All other evidence allows a takeover. */
@@ -318,7 +326,8 @@ function part(
   const passesAt = Math.max(before.passesAt, separation.passesAt);
   const { keepsUntilAt } = hasLapsed(state, before, now) ? before : separation;
   const same = { ...separation, passesAt, afterRing: since, won, isPassed, isOverruled };
-  return { ...state, separation: { ...same, keepsUntilAt }, askedAt: null };
+  const inherited = before.isInherited === true && { isInherited: true };
+  return { ...state, separation: { ...same, ...inherited, keepsUntilAt }, askedAt: null };
 }
 
 /** The peer may have won since this node's right ran out, so only the store can give it back. */
@@ -357,7 +366,7 @@ function passLater(state: Witness, waitMs: number, now: Instant): Witness {
  */
 export function noteProbing(state: Witness, now: Instant): Witness {
   const { separation, times } = state;
-  if (separation?.how !== "started") return state;
+  if (separation?.how !== "started" && separation?.isInherited !== true) return state;
   const keepsUntilAt = now + PROBING_MS + times.holdMs;
   return { ...state, separation: { ...separation, keepsUntilAt } };
 }

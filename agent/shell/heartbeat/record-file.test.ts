@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -37,6 +37,21 @@ suite("the file of the ownership record", () => {
     assert.equal(new RecordFile(folder, (text) => warnings.push(text)).found, null);
     assert.match(warnings.join(), /ownership\.json is damaged/);
     rmSync(join(folder, OWNERSHIP_FILE));
+  });
+
+  test("a flush leaves no outdated record, even if it cannot write", async () => {
+    const file = new RecordFile(folder, () => {});
+    const flushed = (reason: "sole" | "none") => {
+      file.store(() => ({ ...RECORD, right: { reason, limit: null } }));
+      file.flush();
+      return new RecordFile(folder, assert.fail).found?.right?.reason;
+    };
+    assert.equal(flushed("sole"), "sole");
+    const obstacle = join(folder, `${OWNERSHIP_FILE}.new`);
+    mkdirSync(obstacle);
+    assert.equal(flushed("none"), undefined);
+    await setImmediate();
+    rmSync(obstacle, { recursive: true });
   });
 
   test("a record of 0.4.0 has no limit", async () => {

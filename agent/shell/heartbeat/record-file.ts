@@ -1,5 +1,5 @@
 /** The ownership record in the run folder: it outlives processes, and ends with the boot. */
-import { renameSync, writeFileSync } from "node:fs";
+import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { asObject, messageOf, parseJson } from "../../../base/index.ts";
 import { GUARD_PID_FILE, markOf, OWNERSHIP_FILE, readRunFile } from "../../../proto/guard-files.ts";
@@ -56,15 +56,18 @@ export class RecordFile {
     this.#isDue = true;
     setImmediate(() => {
       this.#isDue = false;
-      const { serverPorts } = this;
-      const text = JSON.stringify({
-        format: FORMAT,
-        ...(this.#read && shiftTimes(this.#read(), STARTED_AT_HOST_MS)),
-        serverPorts,
-        unlogged: this.#unlogged,
-      });
-      if (text !== this.#written) this.#written = this.#write(OWNERSHIP_FILE, text) ? text : "";
+      this.#writeRecord();
     });
+  }
+
+  /** Writes the record at once. If that fails, it removes the outdated one. */
+  flush(): void {
+    if (this.#folder === undefined || this.#read === null || this.#writeRecord()) return;
+    try {
+      rmSync(join(this.#folder, OWNERSHIP_FILE), { force: true });
+    } catch (error) {
+      this.#onWarning(`an outdated ${OWNERSHIP_FILE} cannot be removed: ${messageOf(error)}`);
+    }
   }
 
   /** Keeps a decision until the next guard passes it to its agent. */
@@ -80,6 +83,17 @@ export class RecordFile {
     if (readRunFile(this.#folder, GUARD_PID_FILE) === mark) return true;
     this.#written = ""; // Whoever has removed the one file may have removed both.
     return this.#write(GUARD_PID_FILE, mark);
+  }
+
+  #writeRecord(): boolean {
+    const text = JSON.stringify({
+      format: FORMAT,
+      ...(this.#read && shiftTimes(this.#read(), STARTED_AT_HOST_MS)),
+      serverPorts: this.serverPorts,
+      unlogged: this.#unlogged,
+    });
+    if (text !== this.#written) this.#written = this.#write(OWNERSHIP_FILE, text) ? text : "";
+    return text === this.#written;
   }
 
   #write(name: string, text: string): boolean {

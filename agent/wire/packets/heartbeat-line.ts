@@ -27,6 +27,8 @@ const REPORTS: readonly HeartbeatReport["kind"][] = [
   "ready",
   "ping",
   "adopted",
+  "rightInherited",
+  "rightRecorded",
   "rightsLost",
   "rightExpired",
   "decided",

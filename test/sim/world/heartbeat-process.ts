@@ -142,6 +142,7 @@ export class HeartbeatProcess {
         store: (read) => {
           host.readRecord = read;
         },
+        flush: () => {},
       },
       link: {
         probe: (order) =>

@@ -85,6 +85,7 @@ import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { type RingChange, SYNC_COMMIT_ID } from "../state/ring-part.ts";
 import { announceRemaining, repeatAnnouncements } from "../takeover/announce-again.ts";
 import { acceptOwners, reprobeAfterFailure } from "../takeover/give-way.ts";
+import { noteRightInherited, noteRightRecorded } from "../takeover/grant-right.ts";
 import {
   acceptProbe,
   notePeerHeard,
@@ -310,6 +311,10 @@ export function acceptHeartbeat(
       const { action, reason, decidedAt = "" } = report;
       return perform(state, log("warning", "guardDecided", { action, reason, decidedAt }));
     }
+    case "rightInherited":
+      return noteRightInherited(state, report.right);
+    case "rightRecorded":
+      return noteRightRecorded(state);
     case "rightsLost":
       return noteRightsLost(state);
     case "rightExpired":

@@ -1,8 +1,19 @@
 /** Passes to the guard what binds the peer: the store, or a record on the peer's disk. */
 
 import type { Instant } from "../../../../base/index.ts";
-import { type Grant, isSameRing } from "../../model/index.ts";
-import { FENCING_FIRST_MS, findUnlimited, isUntried, type Witness } from "../../witness/index.ts";
+import {
+  type Grant,
+  type InheritedRight,
+  isInheritedRight,
+  isSameRing,
+} from "../../model/index.ts";
+import {
+  FENCING_FIRST_MS,
+  findUnlimited,
+  inheritRight,
+  isUntried,
+  type Witness,
+} from "../../witness/index.ts";
 import { isFencingBacked, reliedFencing, witnessInForce } from "../queries/fencing-due.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -29,7 +40,24 @@ export function settleGrant(state: AgentState, now: Instant): AgentStep {
   const forMs = reason === "grace" ? witness.times.holdMs : leftMs;
   const toldGrant = { ring: ring.ring, reason, endsAt, fencingMs, shortIn };
   const grant = { reason, forMs, fencingMs, shortIn };
-  return perform({ ...state, toldGrant }, { kind: "grantRight", grant });
+  if (witness.keepsRecords && isInheritedRight(reason)) {
+    const told = { ...state, toldGrant, witness: { ...witness, isInheritable: true } };
+    return perform(told, { kind: "grantRight", grant });
+  }
+  const receipt = witness.isInheritable === true && ({ needsReceipt: true } as const);
+  return perform({ ...state, toldGrant }, { kind: "grantRight", grant: { ...grant, ...receipt } });
+}
+
+/** The guard has adopted addresses, and the right by which the previous agent held them. */
+export function noteRightInherited(state: AgentState, right: InheritedRight): AgentStep {
+  return withoutEffects({ ...state, witness: state.witness && inheritRight(state.witness, right) });
+}
+
+/** The guard's record no longer names a right that the next agent would inherit. */
+export function noteRightRecorded(state: AgentState): AgentStep {
+  const { witness, toldGrant } = state;
+  if (witness === null || isInheritedRight(toldGrant?.reason ?? null)) return withoutEffects(state);
+  return withoutEffects({ ...state, witness: { ...witness, isInheritable: false } });
 }
 
 function findGranted(state: AgentState, witness: Witness): Pick<ToldGrant, "reason" | "endsAt"> {

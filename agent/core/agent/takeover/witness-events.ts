@@ -158,12 +158,19 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
     life: state.heartbeat.incarnation,
     ringSeq: state.ring?.ring.seq ?? 0,
     hasOwn: listLeased(state, "local").length > 0 || isActing(state) || isAboutToTake(state, now),
+    wouldResume: wouldResume(state),
     isPeerSuspected: state.arbitration.isProbing,
     isPeerSilent: !hasPeer(state) && isTakeoverReady(state, now),
     wouldTakeOver: () => wouldTakeOver(state, now),
     needsSole: !hasPeer(state) && listUnmarked(state).length > 0,
     canSoleExpire: () => canSoleExpire(state, now),
   };
+}
+
+/** After an eviction, or a lost link, nothing is surely this node's own. */
+function wouldResume({ witness, ownAtLoss }: AgentState): boolean {
+  const { letGoAt = null, won = null } = witness?.separation ?? {};
+  return letGoAt !== null && (won !== null || ownAtLoss.started.length > 0);
 }
 
 /** This node decides that, because the peer's configuration may be out of date. */

@@ -4,6 +4,7 @@ import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, noteElsewhere, noteFenced } from "../../arbitration/index.ts";
 import { listPrimitives, type ResourceId } from "../../model/index.ts";
 import {
+  confirmInherited,
   forgetGoodbye,
   noteFound,
   noteProbing,
@@ -65,9 +66,10 @@ export function noteOwnFound(state: AgentState, now: Instant): AgentState {
     (id) => !active.includes(id),
   );
   const peerMark = hasPeer(state) ? stored : { ...stored, ids };
-  const found = state.witness && noteFound(state.witness, now);
+  const hasAddress = hasFoundAddress(state);
+  const found = state.witness && noteFound(confirmInherited(state.witness, hasAddress), now);
   // If the addresses are gone, this host may have released them or been fenced since the promise.
-  const witness = found && (hasFoundAddress(state) ? found : stopRelying(found));
+  const witness = found && (hasAddress ? found : stopRelying(found));
   return { ...state, peerMark, witness };
 }
 

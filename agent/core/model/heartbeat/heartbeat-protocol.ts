@@ -2,7 +2,7 @@ import type { Instant } from "../../../../base/index.ts";
 import type { CibVersion } from "../configuration/cib.ts";
 import type { ClusterConfig } from "../configuration/cluster-config.ts";
 import type { NodeName } from "../names.ts";
-import type { Grant, HoldRight } from "./hold-right.ts";
+import type { Grant, HoldRight, InheritedRight } from "./hold-right.ts";
 import type { RingId, RingReason } from "./ring.ts";
 import type { WatchdogFacts, WatchdogFeeding } from "./watchdog.ts";
 
@@ -304,6 +304,10 @@ export type HeartbeatReport =
   | { readonly kind: "ping"; readonly ping: number }
   /** These addresses of the previous guard are renewed, by `AddressPlace.name`. */
   | { readonly kind: "adopted"; readonly places: readonly string[] }
+  /** The previous guard held them by this right. Comes before the first ring. */
+  | { readonly kind: "rightInherited"; readonly right: InheritedRight }
+  /** The ownership record no longer names such a right. */
+  | { readonly kind: "rightRecorded" }
   /** They had been released and were put back, so a promise of the peer no longer covers them. */
   | { readonly kind: "rightsLost" }
   /** The witness's time ran out while the agent hung. Earlier reports are that old. */

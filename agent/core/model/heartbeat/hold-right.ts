@@ -32,6 +32,14 @@ export type RightReason =
   | "adopted"
   | "none";
 
+/** The rights that a new agent takes over from the guard's record (docs/decisions/0075). */
+export type InheritedRight = Extract<RightReason, "sole" | "goodbye">;
+
+/** True for such a right. */
+export function isInheritedRight(reason: RightReason | null): reason is InheritedRight {
+  return reason === "sole" || reason === "goodbye";
+}
+
 /** Until when, and why, a host may hold its addresses. */
 export interface HoldRight {
   readonly reason: RightReason;
@@ -48,6 +56,8 @@ export interface Grant {
   readonly fencingMs: number;
   /** The ring in which the peer may use the short wait; null: none. */
   readonly shortIn: RingId | null;
+  /** It replaces an `InheritedRight`, so the guard answers with `rightRecorded`. */
+  readonly needsReceipt?: true;
 }
 
 /** A token of this host that the peer has echoed without claiming a takeover. */
