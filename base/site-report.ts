@@ -11,6 +11,7 @@ export type ListedReason =
   | "unused"
   | "host-name"
   | "comments"
+  | "time-of-writing"
   | "placeholder"
   | "access"
   | "same-files"
@@ -86,7 +87,7 @@ export interface SiteReport {
   readonly moreCount: number;
   readonly listed: readonly Remark<ListedReason>[];
   readonly uncompared: readonly Remark<UncomparedReason>[];
-  /** All names of the files that are listed for their comments. An inspection compares them too. */
+  /** All names of the files listed for comments or times. An inspection compares them too. */
   readonly commented?: readonly string[];
   /** The folders and other paths of the site that the server does not load at its start. */
   readonly places: readonly string[];

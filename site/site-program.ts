@@ -6,7 +6,7 @@ import { getPriority, setPriority } from "node:os";
 import { text } from "node:stream/consumers";
 import { setFlagsFromString } from "node:v8";
 import { messageOf } from "../base/index.ts";
-import { type CompareJob, runCompare, runScan, type ScanJob } from "./drift/site-jobs.ts";
+import { runJob, type SiteJob } from "./drift/site-jobs.ts";
 
 /** The server goes first, but an operator may be waiting for the result. */
 const NICENESS = 5;
@@ -14,9 +14,8 @@ const NICENESS = 5;
 async function run(): Promise<void> {
   setFlagsFromString("--semi-space-growth-factor=1");
   setPriority(Math.max(NICENESS, getPriority()));
-  const job: ScanJob | CompareJob = JSON.parse(await text(process.stdin));
-  const result = job.kind === "scan" ? runScan(job) : runCompare(job, Date.now());
-  process.stdout.write(JSON.stringify(result));
+  const job: SiteJob = JSON.parse(await text(process.stdin));
+  process.stdout.write(JSON.stringify(runJob(job, Date.now())));
 }
 
 run().catch((error: unknown) => {

@@ -194,6 +194,7 @@ const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
   restored: () => "rolled back to its previous files",
   kept: (folder) => `the files that were replaced are kept in ${folder}`,
   skipped: (path) => `not replaced, because it has changed meanwhile: ${path}`,
+  packaged: (path) => `not removed, because a package owns it. Remove it there by hand: ${path}`,
   stuck: (why) => `has its previous files again, but could not load them: ${why}`,
 };
 

@@ -30,6 +30,11 @@ const KEPT: Readonly<Record<KeptContent["why"], (node: string, id: string) => re
       `On the host with the right content: lbctl resource deploy ${id} --overwrite-content`,
     ],
     "no-target": () => ["a document root or its link would be lost otherwise"],
+    emptied: (node, id) => [
+      "its document root is empty or missing on this host",
+      `If that is intended, remove it on ${node} too. ` +
+        `To get it back, run there: lbctl resource deploy ${id}`,
+    ],
     later: () => ["it has changed since that deployment"],
   };
 

@@ -26,6 +26,7 @@ import { listFolder, readText as readFile } from "../../resource-agents/host-che
 import { readText } from "../files/read-changes.ts";
 import { realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
+import { readUndated } from "../files/time-of-writing.ts";
 import { diffContent, toFileChange } from "../plan/content-changes.ts";
 import { openScans } from "../plan/plan-content.ts";
 import { ask, fetchObjects, type Host, type Outline, type Survey } from "./deploy-host.ts";
@@ -93,7 +94,7 @@ export async function compareSites(
     triesOnStandby: hasStandby && surveyed !== null,
   });
   const at = first.node === host.node ? 0 : 1;
-  const found = compared.flatMap(({ page, difference, bodies, namesHost }) => {
+  const differing = compared.flatMap(({ page, difference, bodies, namesHost }) => {
     if (difference === null) return [];
     const source = findStartPage({ ...sides[at], body: bodies[at] }, masked);
     const scope = surveyed?.sides[0].scope;
@@ -101,6 +102,8 @@ export async function compareSites(
     if (difference.what === "body" && isDeclared) return [];
     return { page, difference, source, counts: isOwn(page) && !namesHost };
   });
+  const dated = first.ip === undefined ? await listDated(host, differing) : [];
+  const found = differing.filter((one) => !dated.includes(one));
   // While a copy of the server is stopped, nothing new is known about its pages.
   if (first.ip === undefined && !(isCloned && chosen.why?.why === "notRunning")) {
     const counted = found.filter((one) => one.counts && one.difference.what !== "certificate");
@@ -122,6 +125,23 @@ export async function compareSites(
     }),
     files: changes.filter(({ path }) => places.some((place) => isWithin(path, place))),
   };
+}
+
+/** The start pages whose files differ only in their own time of writing. */
+async function listDated<Page extends { source: string | undefined; difference: PageDifference }>(
+  host: Host,
+  pages: readonly Page[],
+): Promise<readonly Page[]> {
+  const own = pages.flatMap((page) => {
+    const path = page.difference.what === "body" ? page.source : undefined;
+    const undated = path && readUndated(path);
+    return path && undated ? { page, path, undated } : [];
+  });
+  if (own.length === 0) return [];
+  const files = own.map(({ path }) => ({ path }));
+  // Release 0.6.0 refuses this call, and the pages then count as different.
+  const other = await ask(host, host.peer, { kind: "undated", files }).catch(() => null);
+  return own.flatMap(({ page, undated }, at) => (other?.[at] === undated ? page : []));
 }
 
 function nameOf({ ip, node }: Place): string {

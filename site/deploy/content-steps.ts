@@ -1,14 +1,24 @@
 /** The part of a host's steps that concerns content, and the state that both hosts have. */
 
-import { type FileEntry, isData, listChanges } from "../../agent/core/deployment/index.ts";
+import {
+  byPath,
+  type Deployment,
+  type FileEntry,
+  hasReached,
+  isData,
+  type LeftPath,
+  listChanges,
+  type Revision,
+} from "../../agent/core/deployment/index.ts";
 import { recordCommonState } from "../drift/baseline.ts";
 import { checkContent, locateContent, putContent } from "../files/content-files.ts";
 import { listContents } from "../files/revision-store.ts";
 import { checkWriting } from "../files/write-entries.ts";
-import type { ContentChange } from "../plan/content-changes.ts";
+import { type ContentChange, diffContent } from "../plan/content-changes.ts";
 import { type ContentPlan, NO_CONTENT } from "../plan/plan-content.ts";
+import { listAgreed, withoutLeft } from "../plan/record-outcome.ts";
 import { fetchObjects, type Host, type Plan } from "./deploy-host.ts";
-import { readCommon } from "./survey-hosts.ts";
+import { readShared } from "./survey-hosts.ts";
 
 /** Gets all that the changes and their undo need. Gives the entries that this host will write. */
 export async function prepareContent(host: Host, plan: Plan): Promise<readonly FileEntry[]> {
@@ -27,20 +37,19 @@ export async function prepareContent(host: Host, plan: Plan): Promise<readonly F
   return written;
 }
 
-/**
- * `isKept`: there are copies of files that only this host had. `skipped` have changed meanwhile.
- */
+/** `isKept`: there are copies of files that only this host had. */
 export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putContent> {
   const changes = listOwn(host, plan);
-  if (plan.content === undefined || changes.length === 0) return { isKept: false, skipped: [] };
-  const known = [...readCommon(host, plan.resource).values()];
+  if (plan.content === undefined || changes.length === 0) return { isKept: false, left: [] };
+  const known = [...readShared(host, plan.resource).common.values()];
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
   const keeping = {
     known,
     keptFolder,
     folders: listFolders(host, plan),
     mayExpose: plan.wish.isForced,
-  };
+    onLateEdit: "leave",
+  } as const;
   return putContent(host.store, plan.content.layout, changes, keeping);
 }
 
@@ -60,11 +69,37 @@ export function forgetContent(host: Host, plan: Plan): void {
   if (paths.length > 0) recordCommonState(host.stateFolder, plan.resource, former, paths);
 }
 
+/** An undo that takes back an edit which both hosts had is no edit of that host. */
+export function forgetEdits(host: Host, { hosts, resource }: Plan, deployment: Deployment): void {
+  const { store } = host;
+  const loaded = hosts.filter(({ node }) => hasReached(deployment, "load", node));
+  const undone = loaded.filter(({ files, fallback }) => files !== fallback);
+  // A host has its own files and those of the revision, which are the leader's.
+  const isAtHand = (digest: string): boolean => digest !== "" && store.has(digest);
+  if (undone.length === 0 || !hosts.every(({ files }) => isAtHand(files))) return;
+  const [ours = [], theirs = []] = hosts.map(({ files }) => store.readFiles(files));
+  const differing = new Set(diffContent(byPath(ours), byPath(theirs)).map(({ path }) => path));
+  for (const { fallback } of undone.filter((one) => isAtHand(one.fallback))) {
+    const former = byPath(store.readFiles(fallback));
+    const changes = listChanges(ours, [...former.values()]);
+    const paths = changes.flatMap(({ path }) => (differing.has(path) ? [] : path));
+    const entries = paths.flatMap((path) => former.get(path) ?? []);
+    if (paths.length > 0) recordCommonState(host.stateFolder, resource, entries, paths);
+  }
+}
+
+/** The revision with the changes that the hosts have really made. */
+export function describeMade(host: Host, plan: Plan, left: readonly LeftPath[]): Revision {
+  if (left.length === 0) return plan.revision;
+  const store = (patch: object): string => host.store.write(patch);
+  return withoutLeft(plan.revision, readContentPlan(host, plan), left, store);
+}
+
 /** Records all that the deployment has made the same on both hosts. */
-export function commitContent(host: Host, plan: Plan): void {
+export function commitContent(host: Host, plan: Plan, left: readonly LeftPath[]): void {
   const { store } = host;
   const { hosts, revision, inForce, gone } = plan;
-  const { common, removed } = readContentPlan(host, plan);
+  const { entries, removed } = listAgreed(readContentPlan(host, plan), left);
   const files = store.readFiles(revision.files);
   const dropped = listChanges(store.readFiles(inForce), files, gone).filter(
     ({ how }) => how === "removed",
@@ -72,7 +107,7 @@ export function commitContent(host: Host, plan: Plan): void {
   recordCommonState(
     host.stateFolder,
     plan.resource,
-    [...files.filter(({ path }) => !hosts.some(({ scope }) => isData(scope, path))), ...common],
+    [...files.filter(({ path }) => !hosts.some(({ scope }) => isData(scope, path))), ...entries],
     [...dropped.map(({ path }) => path), ...removed],
   );
 }

@@ -19,18 +19,21 @@ import {
   type Wanted,
 } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
+import { countTransfer } from "../../proto/transfer-file.ts";
 import type { BackendStates } from "../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../resource-agents/contract.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
 import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
 import type { ServerNeeds } from "../../resource-agents/server-process/server-files.ts";
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
-import { recordCommonState } from "../drift/baseline.ts";
+import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
+import { readMarks } from "../drift/reverted-host.ts";
 import { checkContent, scanContent, storeContent } from "../files/content-files.ts";
 import { digestFile } from "../files/read-entry.ts";
 import { inFolder, placeOf, withOpen } from "../files/real-paths.ts";
 import { listContents, type RevisionStore } from "../files/revision-store.ts";
 import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
+import { readUndated } from "../files/time-of-writing.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import type { ContentLayout, HostContent } from "../plan/content-layout.ts";
 import type { AgentLink } from "./agent-link.ts";
@@ -40,7 +43,7 @@ import {
   type Backend,
   type HostPlaces,
   listIdentity,
-  openServer,
+  type openServer,
   probeBackends,
   probePages,
   resolveNames,
@@ -56,7 +59,11 @@ const READ_OBJECTS_MAX = 200;
 export interface Host extends HostPlaces {
   readonly peer: string;
   readonly store: RevisionStore;
-  readonly link: AgentLink<PeerCall>;
+  readonly link: Pick<
+    AgentLink<PeerCall>,
+    "call" | "describe" | "request" | "tell" | "whileProbing"
+  >;
+  readonly openServer: typeof openServer;
 }
 
 /** The files and the server of a host before a deployment. */
@@ -125,11 +132,24 @@ export interface Plan {
     readonly mayDiffer: boolean;
     /** True: the leader wants the note `skipped`, which release 0.5.0 does not know. */
     readonly reportsSkipped?: boolean;
+    /** The same for the note `packaged`, which release 0.6.0 does not know. */
+    readonly reportsPackaged?: boolean;
   };
 }
 
 interface Requests {
-  readonly list: [{ readonly resource: string }, RevisionList & { readonly hasLayouts?: true }];
+  /** Only a host that sends `marks`, as releases after 0.6.0 do, answers `common` and `undated`. */
+  readonly list: [
+    { readonly resource: string },
+    RevisionList & { readonly hasLayouts?: true; readonly marks?: readonly number[] },
+  ];
+  /** The digest of its `StoredCommon`. */
+  readonly common: [{ readonly resource: string }, string];
+  /** For each of these files, its digest without its time of writing. */
+  readonly undated: [
+    { readonly files: readonly { readonly path: string; readonly content?: string }[] },
+    readonly (string | null)[],
+  ];
   /** The hints come from the host that was asked first. */
   readonly layout: [
     { readonly resource: string } & Readonly<
@@ -212,10 +232,15 @@ const ANSWERS: {
     request: Requests[Kind][0],
   ) => Promise<Requests[Kind][1]>;
 } = {
-  list: async ({ store, link }, { resource }) => ({
-    ...store.readList((await link.describe(resource)).order.resource),
-    hasLayouts: true,
-  }),
+  list: async ({ store, link, stateFolder }, asked) => {
+    const { resource } = (await link.describe(asked.resource)).order;
+    const marks = readMarks(stateFolder, resource);
+    return { ...store.readList(resource), hasLayouts: true, marks };
+  },
+  common: async ({ store, stateFolder }, { resource }) =>
+    store.write(toStored(readCommonState(stateFolder, resource))),
+  undated: async (_host, { files }) =>
+    files.map(({ path, content }) => readUndated(path, content) ?? null),
   layout: async (host, { resource, roots, included, adopted }) => {
     const own = await (await serverOf(host, resource)).readSource();
     const source = {
@@ -260,7 +285,7 @@ const ANSWERS: {
   needs: async (host, { resource }) => (await serverOf(host, resource)).readNeeds(),
   outline: async (host, { resource }) => {
     const described = await host.link.describe(resource);
-    const server = await openServer(described, host);
+    const server = await host.openServer(described, host);
     const served = await server.readServed();
     const [pid, needs] = [await server.findPid(), await server.readNeeds()];
     const identity = listIdentity(host.node, described.addresses);
@@ -272,7 +297,7 @@ const ANSWERS: {
   checks: async (host, { resource }) => (await serverOf(host, resource)).readChecks(),
   names: (_host, { names }) => resolveNames(names),
   members: (_host, { members }) => probeBackends(members),
-  read: async ({ store }, { digests, from }) => {
+  read: async ({ store, runFolder }, { digests, from }) => {
     const bytes = Buffer.allocUnsafe(READ_BYTES_MAX);
     const parts: string[] = [];
     let room = READ_BYTES_MAX;
@@ -284,7 +309,9 @@ const ANSWERS: {
       room -= size;
       if (room === 0) break;
     }
-    return { parts, isCut: room === 0 };
+    const isCut = room === 0;
+    countTransfer(runFolder, { files: parts.length - Number(isCut), bytes: READ_BYTES_MAX - room });
+    return { parts, isCut };
   },
 };
 
@@ -300,7 +327,7 @@ export function ask<Kind extends keyof Requests>(
 
 /** The server of a resource on this host, by this host's copy of its definition. */
 export async function serverOf(host: Host, resource: string) {
-  return openServer(await host.link.describe(resource), host);
+  return host.openServer(await host.link.describe(resource), host);
 }
 
 /** Lists the files of this host and stores them. Gives the digest of the list. */
@@ -326,6 +353,8 @@ export async function fetchObjects(host: Host, wanted: readonly string[]): Promi
   while (at < missing.length) {
     const digests = missing.slice(at, at + READ_OBJECTS_MAX);
     const { parts, isCut } = await ask(host, peer, { kind: "read", digests, from });
+    const size = parts.reduce((sum, text) => sum + Buffer.byteLength(text, "base64"), 0);
+    countTransfer(host.runFolder, { files: parts.length - Number(isCut), bytes: size });
     for (const [index, text] of parts.entries()) {
       const bytes = Buffer.from(text, "base64");
       part ||= store.newPart();

@@ -8,6 +8,7 @@ import {
   type Deployment,
   decideUndo,
   hasReached,
+  type LeftPath,
   listChanges,
   type StepNote,
 } from "../../agent/core/deployment/index.ts";
@@ -21,7 +22,9 @@ import { Stopped, toStop, unlessFull } from "../files/stopped.ts";
 import { isGenerated } from "../plan/by-products.ts";
 import {
   commitContent,
+  describeMade,
   forgetContent,
+  forgetEdits,
   prepareContent,
   putOwnContent,
   undoContent,
@@ -76,16 +79,24 @@ export async function prepare(context: StepContext): Promise<void> {
   store.writeList(plan.resource, { ...list, revisions: plan.revisions });
 }
 
-/** Puts the files in place, and has the server test them. */
-export async function put(context: StepContext): Promise<void> {
+/** Puts the files in place, and has the server test them. Gives the paths that it has left. */
+export async function put(context: StepContext): Promise<readonly LeftPath[]> {
   const { host, plan, note } = context;
-  const { isKept, skipped } = putOwnContent(host, plan);
-  const unmet = plan.content?.reportsSkipped ? skipped.filter((path) => !isGenerated(path)) : [];
-  for (const path of unmet.slice(0, SKIPPED_MAX)) note("skipped", path);
+  const { isKept, left } = putOwnContent(host, plan);
+  const { reportsSkipped, reportsPackaged } = plan.content ?? {};
+  // A folder stays for the files in it, which are this host's own or are reported themselves.
+  const unmet = left.filter(
+    ({ path, why }) =>
+      !isGenerated(path) &&
+      { changed: reportsSkipped, packaged: reportsPackaged, filled: false }[why],
+  );
+  for (const { path, why } of unmet.slice(0, SKIPPED_MAX))
+    note(why === "packaged" ? why : "skipped", path);
   replaceFiles(context, plan.revision.files, plan.gone, isKept);
   const problem = await (await serverOf(host, plan.resource)).test();
   if (problem !== "") throw new Stopped("testFailed", problem);
   note("tested");
+  return left.map(({ path }) => ({ node: host.node, path }));
 }
 
 /** Makes the server use the files. One that should run here, and could not, gets a new try. */
@@ -98,12 +109,17 @@ export async function load(context: StepContext): Promise<void> {
 
 /** Notes that the revision is in force on this host. */
 export function commit(context: StepContext): void {
-  const { resource, revision, revisions, content } = context.plan;
+  const { resource, revisions, content } = context.plan;
+  const { left = [] } = context.deployment;
+  let { revision } = context.plan;
+  unlessFull(() => {
+    revision = describeMade(context.host, context.plan, left);
+  });
   const marked = revisions.map((one) =>
-    one.number === revision.number ? ({ ...one, state: "deployed" } as const) : one,
+    one.number === revision.number ? ({ ...revision, state: "deployed" } as const) : one,
   );
   const list = { inForce: revision.number, revisions: marked, scope: ownPart(context).scope };
-  unlessFull(() => commitContent(context.host, context.plan));
+  unlessFull(() => commitContent(context.host, context.plan, left));
   closeDrafts(context.host, resource, revision);
   context.host.store.writeList(resource, { ...list, ...(content && { site: content.site }) });
 }
@@ -119,6 +135,7 @@ export async function undo(context: StepContext): Promise<void> {
   const read = (digest: string) => host.store.readFiles(host.store.has(digest) ? digest : "");
   if (hasReached(deployment, "put", host.node)) undoContent(host, plan);
   unlessFull(() => forgetContent(host, plan));
+  unlessFull(() => forgetEdits(host, plan, deployment));
   // All that a deployment changes on its leader is a certificate that the peer has renewed.
   const isSource = host.node === deployment.leader && revision.restores === 0;
   const isReplaced = !isSource && listChanges(read(own.files), read(revision.files)).length > 0;

@@ -9,6 +9,7 @@ import {
   findStepBack,
   isContent,
   isExcluded,
+  isInTree,
   joinRevisions,
   listChanges,
   type PageRequest,
@@ -48,6 +49,7 @@ import {
   listPublished,
   scanHosts,
   secureContent,
+  withUndated,
 } from "./survey-content.ts";
 import { type Known, type Surveyed, surveyHosts } from "./survey-hosts.ts";
 
@@ -129,8 +131,13 @@ async function readSites(host: Host, cluster: DeployedServer, request: DeployReq
     (one) => here.outside[one] !== there.outside[one],
   );
   const asked = { ...request, protectsEdits: cluster.protectsEdits === true };
-  const pair = agreed ? await surveyContent(host, request, found, agreed) : found.pair;
+  let pair = agreed ? await surveyContent(host, request, found, agreed) : found.pair;
   let site = planSite(pair, common, asked);
+  const contested = [...site.conflicts, ...site.content.rivals].map(({ path }) => path);
+  if (contested.length > 0 && other.marks !== undefined && other.inForce !== 0) {
+    pair = await withUndated(host, pair, new Set(contested));
+    site = planSite(pair, common, asked);
+  }
   if (agreed && pair.content) {
     const moving = await secureContent(host, agreed, site.content);
     // The plan looks into pages that both hosts have changed, which are at hand only now.
@@ -188,17 +195,27 @@ function describeContent(
   const planned = agreed && {
     ...{ layout: agreed.layout, site: agreed.site, plan: store.write(plan), nodes, mayDiffer },
     reportsSkipped: isReversible,
+    reportsPackaged: isReversible,
   };
   return { ...plan, patch, planned, isReversible };
 }
 
-/** Content that another tool has brought to both hosts is the base of the next change. */
-async function recordEqual(host: Host, resource: string, { content, common }: Found) {
-  const isKnown =
-    content.removed.length === 0 &&
-    content.common.every((one) => isSameEntry(one, common.get(one.path)));
-  if (content.planned === undefined || isKnown) return;
-  const { plan } = content.planned;
+/** What another tool has brought to both hosts is the base of the next change. */
+async function recordEqual(host: Host, resource: string, { content, common, pair, scope }: Found) {
+  const theirs = byPath(pair.there.files);
+  const ours = byPath(pair.here.files);
+  const entries = [
+    ...[...ours.values()].filter(
+      (one) => pair.isDeployed(one.path) && isSameEntry(one, theirs.get(one.path)),
+    ),
+    ...content.common,
+  ];
+  const isGone = (path: string): boolean =>
+    isInTree(scope, path) && pair.isDeployed(path) && !ours.has(path) && !theirs.has(path);
+  const removed = [...[...common.keys()].filter(isGone), ...content.removed];
+  const isKnown = entries.every((one) => isSameEntry(one, common.get(one.path)));
+  if (content.planned === undefined || (isKnown && removed.length === 0)) return;
+  const plan = host.store.write({ common: entries, removed });
   for (const node of [host.node, host.peer])
     await ask(host, node, { kind: "agree", resource, plan });
 }

@@ -15,6 +15,7 @@ import {
   type DeployStop,
   type EditFate,
   hasReached,
+  type LeftPath,
   listSteps,
   stepDeployment,
 } from "../../agent/core/deployment/index.ts";
@@ -27,6 +28,7 @@ import { ask, fetchObjects, type Host, type PeerCall, type Plan, serverOf } from
 import { noteRefused, serveDraft } from "./drafts.ts";
 import { commit, load, prepare, put, type StepContext, undo, until } from "./host-steps.ts";
 import { Leader } from "./leader-steps.ts";
+import { openServer } from "./local-server.ts";
 import { isRunningAlready, listOwnChanges, makePlan } from "./make-plan.ts";
 
 /** The process ends when it has had nothing to do for this long. */
@@ -40,6 +42,8 @@ const SETTLE_MAX_MS = 20_000;
 /** Longest wait at the end for the hosts to be compared again. */
 const INSPECTION_MAX_MS = 10_000;
 
+type LinkedHost = Omit<Host, "link"> & { readonly link: AgentLink<PeerCall> };
+
 interface Client {
   readonly tell: (news: DeployNews) => void;
   readonly agrees: (news: DeployNews) => Promise<boolean>;
@@ -47,12 +51,12 @@ interface Client {
 }
 
 /** Serves until the agent ends this process. */
-export function serveDeployments(given: Omit<Host, "link">): void {
-  new DeploymentDriver({ ...given, link: new AgentLink(given.peer) }).begin();
+export function serveDeployments(given: Omit<Host, "link" | "openServer">): void {
+  new DeploymentDriver({ ...given, openServer, link: new AgentLink(given.peer) }).begin();
 }
 
 class DeploymentDriver {
-  readonly #host: Host;
+  readonly #host: LinkedHost;
   readonly #certificates: CertificateService;
   #state: Deployer;
   /** The client of the deployment that this host leads, if it is still there. */
@@ -63,7 +67,7 @@ class DeploymentDriver {
   /** Clients and calls that are being served. */
   #open = 0;
 
-  constructor(host: Host) {
+  constructor(host: LinkedHost) {
     const { node, peer } = host;
     this.#host = host;
     this.#certificates = new CertificateService(host, () => this.#state.deployment !== null);
@@ -231,10 +235,11 @@ class DeploymentDriver {
     if (kind === "close") return this.#close(deployment);
     if (kind === "retry") await sleep(RETRY_MS);
     let stop: DeployStop | null = null;
+    let left: readonly LeftPath[] | undefined;
     try {
       this.#writeDown(deployment);
       if (kind === "order") return this.#tellPeer({ kind, deployment });
-      await this.#work(deployment);
+      left = await this.#work(deployment);
     } catch (error) {
       stop = toStop(error, this.#host.node);
       if (kind === "retry") {
@@ -244,7 +249,7 @@ class DeploymentDriver {
     }
     const [{ work, node } = { work: "undo", node: "" } as const] = deployment.ahead;
     const answer = { id: deployment.id, work, node, stop };
-    this.#post(kind === "order" ? { kind: "answered", answer } : { kind: "worked", stop });
+    this.#post(kind === "order" ? { kind: "answered", answer } : { kind: "worked", stop, left });
   }
 
   #writeDown(deployment: Deployment): void {
@@ -258,12 +263,12 @@ class DeploymentDriver {
     }
   }
 
-  async #work(deployment: Deployment): Promise<void> {
+  async #work(deployment: Deployment): Promise<readonly LeftPath[] | undefined> {
     const host = this.#host;
     const [{ work, node } = { work: "undo", node: "" } as const] = deployment.ahead;
     if (work === "prepare") await fetchObjects(host, [deployment.plan]);
     // A follower may be interrupted before it has the plan, and so before it has changed anything.
-    if (!host.store.has(deployment.plan)) return;
+    if (!host.store.has(deployment.plan)) return undefined;
     const plan = host.store.read<Plan>(deployment.plan);
     const note: StepContext["note"] = (code, value = "", at = host.node) =>
       this.#tellOperator(deployment, { kind: "note", note: { code, node: at, value: `${value}` } });
@@ -272,8 +277,10 @@ class DeploymentDriver {
       this.#log("deploymentBegun", plan, null);
       note("sent", "", host.peer);
     }
+    if (work === "put") return put(context);
     if (work === "leave" || work === "compare") await this.#led?.leader[work](context, node);
-    else await { prepare, put, load, commit, undo }[work](context);
+    else await { prepare, load, commit, undo }[work](context);
+    return undefined;
   }
 
   async #close(deployment: Deployment): Promise<void> {

@@ -19,7 +19,7 @@ import {
   joinLayouts,
 } from "../plan/content-layout.ts";
 import type { ContentPlan, ScannedHost } from "../plan/plan-content.ts";
-import type { PublishedPages } from "../plan/plan-site.ts";
+import type { PairSurvey, PublishedPages } from "../plan/plan-site.ts";
 import { ask, fetchObjects, fetchRevision, type Host } from "./deploy-host.ts";
 
 /** Pages that both hosts have changed, and that are looked into. */
@@ -82,6 +82,38 @@ export async function scanHosts(
   );
   // One after the other: the peer's process ends when idle, and drops what it has stored.
   return { layout, writableRoots, target: await scan(target), source: await scan(source) };
+}
+
+/** Has both hosts look for their own times of writing in these files. */
+export async function withUndated(
+  host: Host,
+  pair: PairSurvey,
+  paths: ReadonlySet<string>,
+): Promise<PairSurvey> {
+  const mark = async (node: string, all: readonly FileEntry[]): Promise<readonly FileEntry[]> => {
+    const due = all.filter(({ path, kind }) => kind === "file" && paths.has(path));
+    const files = due.map(({ path, content }) => ({ path, content }));
+    const found = due.length === 0 ? [] : await ask(host, node, { kind: "undated", files });
+    const marked = due.flatMap((one, at) => (found[at] ? { ...one, undated: found[at] } : []));
+    return [...byPath([...all, ...marked]).values()];
+  };
+  const markScan = async (one: ScannedHost): Promise<ScannedHost> => ({
+    ...one,
+    scan: { ...one.scan, files: await mark(one.node, one.scan.files) },
+  });
+  const { here, there, content } = pair;
+  return {
+    ...pair,
+    here: { ...here, files: await mark(here.node, here.files) },
+    there: { ...there, files: await mark(there.node, there.files) },
+    ...(content && {
+      content: {
+        ...content,
+        source: await markScan(content.source),
+        target: await markScan(content.target),
+      },
+    }),
+  };
 }
 
 /** Stores the files of the changes and of their undo. Gives those that have changed meanwhile. */

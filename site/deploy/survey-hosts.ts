@@ -23,7 +23,8 @@ import {
   type Rivalry,
   targetOf,
 } from "../certificates/renewals.ts";
-import { readCommonState } from "../drift/baseline.ts";
+import { fromStored, readCommonState } from "../drift/baseline.ts";
+import { type HostHistory, isReverted, readPeerMark } from "../drift/reverted-host.ts";
 import type { Files } from "../files/read-changes.ts";
 import { readText } from "../files/read-changes.ts";
 import { openResolver } from "../files/real-paths.ts";
@@ -31,12 +32,19 @@ import type { RevisionStore } from "../files/revision-store.ts";
 import { Stopped } from "../files/stopped.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import { TEXT_ROLES } from "../inventory/inventory-item.ts";
-import { diffContent } from "../plan/content-changes.ts";
+import { applyChanges, diffContent } from "../plan/content-changes.ts";
 import type { ContentLayout } from "../plan/content-layout.ts";
 import type { PairSurvey } from "../plan/plan-site.ts";
 import { COMMENTED_BYTES_MAX } from "../plan/same-meaning.ts";
 import { isSameEntry } from "../plan/three-way.ts";
-import { ask, fetchRevision, type Host, type Survey, serverOf } from "./deploy-host.ts";
+import {
+  ask,
+  fetchObjects,
+  fetchRevision,
+  type Host,
+  type Survey,
+  serverOf,
+} from "./deploy-host.ts";
 
 /** An older survey is repeated: the peer's process ends when idle, and drops what it has stored. */
 const SURVEY_FRESH_MS = 1500;
@@ -45,7 +53,10 @@ const SURVEY_FRESH_MS = 1500;
 export interface Known {
   readonly current: Revision | undefined;
   readonly restored: Revision | undefined;
-  readonly lists: readonly [other: RevisionList, own: RevisionList];
+  readonly lists: readonly [
+    other: RevisionList & Partial<Pick<HostHistory, "marks">>,
+    own: RevisionList,
+  ];
 }
 
 export type Surveyed = Awaited<ReturnType<typeof surveyHosts>>;
@@ -83,10 +94,11 @@ export async function surveyHosts(
       if (!isContent(scope, one.path) || isSingleOf(revision, one)) return one;
       return present.has(one.path) ? { ...one, isSingle: true } : [];
     });
-  const common = readCommon(
+  const { common, removed } = readShared(
     host,
     request.resource,
     readAll(current?.files).filter(({ path }) => isContent(scope, path)),
+    await fetchRevertedRecord(host, request.resource, known),
   );
   const deployed = withoutContent(current);
   const chosen = chooseFiles(store, known, {
@@ -116,7 +128,7 @@ export async function surveyHosts(
   const pair: PairSurvey = {
     here: describeHost(here, sides.here, known.lists[1].inForce === (current?.number ?? 0)),
     there: describeHost(there, sides.there, known.lists[0].inForce === (current?.number ?? 0)),
-    ...{ revisions: joinRevisions(known.lists), current, restored, gone, isDeployed },
+    ...{ revisions: joinRevisions(known.lists), current, restored, gone, removed, isDeployed },
     ...{ deployed: renewed.files, wanted: chosen.files, included: here.included ?? [] },
     renewed: new Set([...diffContent(before, wanted).map(({ path }) => path), ...chosen.outdated]),
     texts: listTexts(await server.readSource()),
@@ -125,7 +137,9 @@ export async function surveyHosts(
     published: [],
   };
   const { renewals } = chosen;
-  return { pair, renewals, server, scope, here, there, read, owned, inForce, common };
+  // Both hosts have got the renewals, also if no comparison has seen that yet.
+  const shared = applyChanges(common, diffContent(byPath(deployed), byPath(renewed.files)));
+  return { pair, renewals, server, scope, here, there, read, owned, inForce, common: shared };
 }
 
 type NamedSurvey = Survey & { readonly node: string };
@@ -158,13 +172,24 @@ async function findOwned(
 }
 
 /** The last common state, over the entries of a revision that stand in where none is recorded. */
-export function readCommon(
+export function readShared(
   { stateFolder }: Host,
   resource: string,
   older: readonly FileEntry[] = [],
-): Files {
-  const recorded = [...readCommonState(stateFolder, resource)];
-  return byPath([...older, ...recorded.map(([path, state]) => ({ ...state, path }))]);
+  { common, removed } = readCommonState(stateFolder, resource),
+) {
+  const recorded = [...common].map(([path, state]) => ({ ...state, path }));
+  return { common: byPath([...older, ...recorded]), removed };
+}
+
+/** The record of a peer that has gone back in time. It has the last state that both hosts share. */
+async function fetchRevertedRecord(host: Host, resource: string, { lists: [other, own] }: Known) {
+  const { marks, inForce } = other;
+  const seen = { mark: readPeerMark(host.stateFolder, resource), inForce: own.inForce };
+  if (marks === undefined || !isReverted({ marks, inForce }, seen)) return undefined;
+  const digest = await ask(host, host.peer, { kind: "common", resource });
+  await fetchObjects(host, [digest]);
+  return fromStored(host.store.read(digest));
 }
 
 /** Both hosts work at once. The peer is asked again if that fails or has missed files. */

@@ -5,7 +5,11 @@
 
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { FileEntry, KeyedEntry } from "../../agent/core/deployment/index.ts";
+import {
+  type FileEntry,
+  type KeyedEntry,
+  REVISION_FILES_MAX,
+} from "../../agent/core/deployment/index.ts";
 import { listFolder } from "../../resource-agents/host-checks/index.ts";
 import { PATCH_NAME, readStored, siteFolder, writeStored } from "./site-store.ts";
 
@@ -13,32 +17,54 @@ const COMMON_FILE = "common";
 /** Nothing merges them while the peer runs an older release. */
 const PATCHES_MAX = 30;
 
-interface Stored {
+/** What both hosts have had, by real path; see `Shared`. */
+export interface CommonState {
+  readonly common: ReadonlyMap<string, KeyedEntry>;
+  readonly removed: ReadonlySet<string>;
+}
+
+/** The same as JSON. Releases up to 0.6.0 have no `removed`. */
+export interface StoredCommon {
+  readonly files: readonly (readonly [string, KeyedEntry])[];
+  readonly removed?: readonly string[];
+}
+
+interface Stored extends StoredCommon {
   /** The installation on the other host. A replaced host has lost files, and not removed them. */
   readonly peerId: string;
-  readonly files: readonly (readonly [string, KeyedEntry])[];
 }
 
 type Patch = readonly (readonly [string, KeyedEntry | null])[];
 
-/** By real path; empty if nothing is known. With `peerId`, only what that installation had. */
+/** Empty if nothing is known. With `peerId`, only what that installation had. */
 export function readCommonState(
   stateFolder: string,
   resource: string,
   peerId?: string,
-): Map<string, KeyedEntry> {
+): CommonState {
   const folder = siteFolder(stateFolder, resource);
   // The patches come first: one that is removed meanwhile has been merged.
   const patches = listPatches(folder).flatMap(
     (name) => readStored<Patch>(join(folder, name)) ?? [],
   );
   const stored = readStored<Stored>(join(folder, COMMON_FILE));
-  const files = new Map(peerId === undefined || peerId === stored?.peerId ? stored?.files : []);
+  const { common, removed } = fromStored(
+    peerId === undefined || peerId === stored?.peerId ? stored : null,
+  );
   for (const [path, state] of patches) {
-    if (state === null) files.delete(path);
-    else files.set(path, state);
+    removed.delete(path);
+    if (state === null) common.delete(path);
+    else common.set(path, toCommon(state, common.get(path)));
   }
-  return files;
+  return { common, removed };
+}
+
+export function fromStored(stored: StoredCommon | null) {
+  return { common: new Map(stored?.files), removed: new Set(stored?.removed) };
+}
+
+export function toStored({ common, removed }: CommonState): StoredCommon {
+  return { files: [...common], removed: [...removed].slice(-REVISION_FILES_MAX) };
 }
 
 /** Notes the files that a deployment has made the same on both hosts. */
@@ -71,9 +97,11 @@ function listPatches(folder: string): readonly string[] {
   return names.sort((a, b) => numberOf(a) - numberOf(b));
 }
 
-/** Drops all other members. */
-export function toCommon({ kind, content, mode, owner, label }: KeyedEntry): KeyedEntry {
-  return { kind, content, mode, owner, label };
+/** Drops all other members. A copy has lost its time of writing, so the `former` state tells. */
+export function toCommon(entry: KeyedEntry, former?: KeyedEntry): KeyedEntry {
+  const { kind, content, mode, owner, label } = entry;
+  const undated = entry.undated ?? (former?.content === content ? former.undated : undefined);
+  return { kind, content, mode, owner, label, ...(undated && { undated }) };
 }
 
 function numberOf(name: string): number {

@@ -2,12 +2,15 @@ import assert from "node:assert/strict";
 import { symlinkSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
 import { type Files, SiteFolder } from "../../test/support/site/site-folder.ts";
+import type { Shared } from "../plan/three-way.ts";
 import { readCommonState, writeCommonState } from "./baseline.ts";
 import { compareManifests } from "./compare-manifests.ts";
 import { HostView } from "./host-view.ts";
 import { reportSite } from "./report-site.ts";
 import { scanSite } from "./scan-site.ts";
 import { siteFolder } from "./site-store.ts";
+
+const NOTHING = { common: new Map() };
 
 suite("the comparison of two manifests", () => {
   let site: SiteFolder;
@@ -16,8 +19,8 @@ suite("the comparison of two manifests", () => {
     const input = { source: site.source({ www: "root" }), mounts: [], hostNames: ["ip1", "ip2"] };
     return new HostView(scanSite(input, []).manifest);
   };
-  const readEqual = () => compareManifests({ here: scan({}), there: scan({}) }, new Map()).common;
-  const compare = (here: Files, there: Files, common = readEqual()) =>
+  const readEqual = () => compareManifests({ here: scan({}), there: scan({}) }, NOTHING);
+  const compare = (here: Files, there: Files, common: Shared = readEqual()) =>
     compareManifests({ here: scan(here), there: scan(there) }, common).differences.map(
       ({ path, changedOn, excuse }) => `${site.short(path)} ${excuse ?? changedOn}`,
     );
@@ -33,7 +36,11 @@ suite("the comparison of two manifests", () => {
 
   test("a replaced host has lost files, and not removed them", () => {
     const state = site.at("state");
-    writeCommonState(siteFolder(state, "web"), { peerId: "old", files: [...readEqual()] }, []);
+    writeCommonState(
+      siteFolder(state, "web"),
+      { peerId: "old", files: [...readEqual().common] },
+      [],
+    );
     const other = { "www/index": null, "www/welcome": "hello" };
     const verdicts = ["old", "new"].map(
       (id) => compare({}, other, readCommonState(state, "web", id))[0],
@@ -58,13 +65,13 @@ suite("the comparison of two manifests", () => {
 
   test("uploads that are nested too deeply are past the limit, also on one host alone", () => {
     const here = scan({ "www/up": 0o777, [`www/up/${"d/".repeat(200)}a`]: "" });
-    const { uncompared } = compareManifests({ here, there: scan({ "www/up": 0o777 }) }, new Map());
+    const { uncompared } = compareManifests({ here, there: scan({ "www/up": 0o777 }) }, NOTHING);
     assert.deepEqual(uncompared, [{ name: site.at("www/up"), reason: "too-many" }]);
   });
 
   test("a link target that is not UTF-8 is reported as valid text", () => {
     const there = scan({ "conf/link": "-> cafe" });
-    const { common } = compareManifests({ here: there, there }, new Map());
+    const common = compareManifests({ here: there, there }, NOTHING);
     site.put({ "conf/link": null });
     symlinkSync(Buffer.from("caf\u00e9", "latin1"), site.at("conf/link"));
     const hosts = { here: scan({}), there };
@@ -74,7 +81,7 @@ suite("the comparison of two manifests", () => {
 
   test("the common state of release 0.5.0 opens", () => {
     const state = "test/quick/released/kept/0.5.0/state/ip1/var/lib/lb-cluster";
-    const entries = [...readCommonState(state, "webserver").values()];
+    const entries = [...readCommonState(state, "webserver").common.values()];
     assert.ok(entries.some(({ kind, content }) => kind === "file" && content.length === 64));
   });
 });

@@ -10,8 +10,8 @@ import {
   type UncomparedReason,
 } from "../../base/index.ts";
 import { isUnnameable } from "../plan/content-layout.ts";
-import { isSameEntry, whoChanged } from "../plan/three-way.ts";
-import { toCommon } from "./baseline.ts";
+import { chooseBase, isSameEntry, type Shared, whoChangedPath } from "../plan/three-way.ts";
+import { type CommonState, toCommon } from "./baseline.ts";
 import { excuseDifference, type Mismatch } from "./harmless-differences.ts";
 import type { Found, HostView } from "./host-view.ts";
 
@@ -27,30 +27,26 @@ export interface PathDifference extends Mismatch {
   readonly excuse: ListedReason | null;
 }
 
-export interface ManifestComparison {
+/** It includes the common state from now on. */
+export interface ManifestComparison extends CommonState {
   /** Sorted by path. */
   readonly differences: readonly PathDifference[];
   /** One entry for each path that was not compared, with the name under which it is counted. */
   readonly uncompared: readonly { readonly name: string; readonly reason: UncomparedReason }[];
-  /** The common state from now on. */
-  readonly common: ReadonlyMap<string, KeyedEntry>;
 }
 
-export function compareManifests(
-  hosts: Hosts,
-  common: ReadonlyMap<string, KeyedEntry>,
-): ManifestComparison {
-  return new ManifestComparer(hosts, common).compare();
+export function compareManifests(hosts: Hosts, before: Shared): ManifestComparison {
+  return new ManifestComparer(hosts, before).compare();
 }
 
 class ManifestComparer {
   readonly #hosts: Hosts;
-  readonly #before: ReadonlyMap<string, KeyedEntry>;
+  readonly #before: Shared;
   readonly #common = new Map<string, KeyedEntry>();
   readonly #differences = new Map<string, PathDifference>();
   readonly #uncompared = new Map<string, ManifestComparison["uncompared"][number]>();
 
-  constructor(hosts: Hosts, before: ReadonlyMap<string, KeyedEntry>) {
+  constructor(hosts: Hosts, before: Shared) {
     this.#hosts = hosts;
     this.#before = before;
   }
@@ -69,11 +65,27 @@ class ManifestComparer {
       differences: [...this.#differences.values()].sort((a, b) => compareText(a.path, b.path)),
       uncompared: [...this.#uncompared.values()],
       common: this.#common,
+      removed: this.#listRemoved(),
     };
   }
 
+  /** The revision in force still has these paths, and must not be taken for their base. */
+  #listRemoved(): ReadonlySet<string> {
+    const { common, removed = [] } = this.#before;
+    const isOfRevision = (host: HostView, path: string): boolean => {
+      const item = host.find(path)?.item;
+      return item !== undefined && (item.isNamed || !["content", "writable"].includes(item.kind));
+    };
+    const isDropped = (path: string): boolean => !this.#common.has(path);
+    const fresh = [...common.keys()].filter(
+      (path) =>
+        isDropped(path) && Object.values(this.#hosts).every((one) => isOfRevision(one, path)),
+    );
+    return new Set([...[...removed].filter(isDropped), ...fresh]);
+  }
+
   #comparePath(path: string, here: Found | null, there: Found | null): PathDifference | null {
-    const common = this.#before.get(path);
+    const common = chooseBase(path, this.#before);
     if (common !== undefined) this.#common.set(path, common);
     if (here === null || there === null) return null;
     const unread = here.entry?.unread ?? there.entry?.unread;
@@ -88,15 +100,18 @@ class ManifestComparer {
       const hasSamples = here.entry?.unread === "too-large" && there.entry?.unread === "too-large";
       if (isUnknown && !hasSamples) return null;
     }
-    const changed = whoChanged(
-      { here: here.entry, there: there.entry, bases: [common] },
-      isSameEntry,
-    );
-    if (changed === "neither") {
-      if (here.entry !== undefined) this.#common.set(path, toCommon(here.entry));
+    if (isSameEntry(here.entry, there.entry)) {
+      const entry = there.entry?.undated === undefined ? here.entry : there.entry;
+      if (entry !== undefined) this.#common.set(path, toCommon(entry, common));
       return null;
     }
-    const mismatch = { here, there, common };
+    const who = whoChangedPath(path, { here: here.entry, there: there.entry }, this.#before);
+    const undated = who === "neither" ? here.entry?.undated : undefined;
+    // The hosts have agreed on all but the time, so the next change is one against this text.
+    if (here.entry !== undefined && undated !== undefined)
+      this.#common.set(path, toCommon({ ...here.entry, content: undated }));
+    const changed = who === "neither" ? "both" : who;
+    const mismatch = { here, there, common, who };
     const changedOn = this.#findSurvivor(mismatch) ?? changed;
     return {
       ...mismatch,

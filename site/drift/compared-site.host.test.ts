@@ -55,7 +55,7 @@ suite("comparing a site on two hosts", () => {
 
   test("a deployment counts as common even if no comparison has seen it", async () => {
     const path = pair.site.at("www/index.html");
-    const before = readCommonState(pair.stateFolder("ip1"), "web").get(path);
+    const before = readCommonState(pair.stateFolder("ip1"), "web").common.get(path);
     assert.ok(before);
     const content = createHash("sha256").update("two").digest("hex");
     pair.put("both", { "www/index.html": "two" });

@@ -4,8 +4,9 @@ import { join } from "node:path";
 import { messageOf, type SiteDifference, type SiteReport } from "../../base/index.ts";
 import { type JobPorts, LocalSite, SiteError } from "./local-site.ts";
 import type { Occasion, PeerCalls, SiteCall } from "./peer-calls.ts";
+import { isReverted, readInForce, readPeerMark } from "./reverted-host.ts";
 import type { ManifestVersion } from "./site-jobs.ts";
-import { MANIFESTS, PATCH_NAME, siteFolder } from "./site-store.ts";
+import { MANIFESTS, PATCH_NAME, RECORDS, siteFolder } from "./site-store.ts";
 
 /** A publication has this long to reach both hosts. */
 export const GRACE_MS = 60_000;
@@ -75,8 +76,10 @@ export class ComparedSite {
     return this.#withGrace({ ...(this.#last?.report ?? none), uncompared });
   }
 
-  async serve(call: SiteCall): Promise<ManifestVersion | string | null> {
+  async serve(call: SiteCall): Promise<ManifestVersion | string | number | null> {
     const local = this.#local;
+    if (call.kind === "inForce") return readInForce(this.#ports.stateFolder, this.#resource);
+    if (call.kind === "record") return local.offerRecord(call.peerId);
     if (call.kind === "part") return local.inTurn(() => this.#readPart(call));
     const known = call.occasion === "routine" ? local.scan : null;
     return versionOf(known ?? (await local.refresh(call.occasion === "asked")));
@@ -97,6 +100,7 @@ export class ComparedSite {
     if (last?.peer === keyOf(peer)) return last.report;
     const isSame = peer.digest === digest;
     if (!isSame && !(await this.#fetch(peer.digest))) return null;
+    const isPeerReverted = !isSame && (await this.#fetchRevertedRecord(own, peer));
     return this.#local.inTurn(async () => {
       const { scan } = this.#local;
       if (scan === null || (isSame && scan.digest !== digest)) return null;
@@ -106,30 +110,51 @@ export class ComparedSite {
         isSame,
         isProvisional,
         patches,
+        peerMark: peer.marks?.at(-1) ?? 0,
+        isPeerReverted,
       });
       this.#last = { own: keyOf(scan), peer: keyOf(peer), report };
       return report;
     });
   }
 
-  async #fetch(digest: string): Promise<boolean> {
-    if (digest === this.#fetched) return true;
-    const path = join(this.#folder, MANIFESTS.there);
-    this.#fetched = "";
-    await writeFile(path, "", { mode: 0o600 });
-    for (let offset = 0; this.#fetched === ""; offset += PART_BYTES) {
-      const call = { kind: "part", resource: this.#resource, digest, offset } as const;
-      const part = await this.#ports.calls.call<string | null>(call);
-      if (part === null) return false;
-      if (part === "") this.#fetched = digest;
-      else await appendFile(path, part, "base64");
-    }
-    return true;
+  /** Fetches the peer's common state if the peer has gone back in time, and says whether it has. */
+  async #fetchRevertedRecord(own: ManifestVersion, peer: ManifestVersion): Promise<boolean> {
+    const [{ calls, stateFolder }, resource, { marks }] = [this.#ports, this.#resource, peer];
+    // During a deployment, one host has the new revision before the other.
+    if (marks === undefined || own.isProvisional || peer.isProvisional) return false;
+    const seen = {
+      mark: readPeerMark(stateFolder, resource),
+      inForce: readInForce(stateFolder, resource),
+    };
+    const inForce = await calls.call<number>({ kind: "inForce", resource });
+    if (!isReverted({ marks, inForce }, seen)) return false;
+    await calls.call({ kind: "record", resource, peerId: own.hostId });
+    return this.#fetchParts(RECORDS.there, { digest: "", isOfRecord: true });
   }
 
-  async #readPart({ digest, offset }: SiteCall & { kind: "part" }): Promise<string | null> {
-    if (this.#local.scan?.digest !== digest) return null;
-    const file = await open(join(this.#folder, MANIFESTS.here));
+  async #fetch(digest: string): Promise<boolean> {
+    if (digest === this.#fetched) return true;
+    this.#fetched = "";
+    if (await this.#fetchParts(MANIFESTS.there, { digest })) this.#fetched = digest;
+    return this.#fetched === digest;
+  }
+
+  async #fetchParts(name: string, which: { digest: string; isOfRecord?: true }): Promise<boolean> {
+    const path = join(this.#folder, name);
+    await writeFile(path, "", { mode: 0o600 });
+    for (let offset = 0; ; offset += PART_BYTES) {
+      const call = { kind: "part", resource: this.#resource, offset, ...which } as const;
+      const part = await this.#ports.calls.call<string | null>(call);
+      if (part === null || part === "") return part === "";
+      await appendFile(path, part, "base64");
+    }
+  }
+
+  async #readPart(call: SiteCall & { kind: "part" }): Promise<string | null> {
+    const { digest, offset, isOfRecord } = call;
+    if (!isOfRecord && this.#local.scan?.digest !== digest) return null;
+    const file = await open(join(this.#folder, (isOfRecord ? RECORDS : MANIFESTS).here));
     try {
       const { buffer, bytesRead } = await file.read(
         Buffer.alloc(PART_BYTES),
@@ -151,8 +176,9 @@ export class ComparedSite {
   }
 }
 
-function versionOf({ hostId, digest, isProvisional = false }: ManifestVersion): ManifestVersion {
-  return { hostId, digest, isProvisional };
+function versionOf(version: ManifestVersion): ManifestVersion {
+  const { hostId, digest, isProvisional = false, marks } = version;
+  return { hostId, digest, isProvisional, marks };
 }
 
 function keyOf(version: ManifestVersion): string {

@@ -1,9 +1,14 @@
 /** Digests of a site's files. */
 
 import { createHash } from "node:crypto";
-import { StringDecoder } from "node:string_decoder";
 import { readText } from "../../resource-agents/host-checks/read-files.ts";
 import { digestFile, digestSamples, PART_BYTES } from "../files/read-entry.ts";
+import {
+  DATED_BYTES_MAX,
+  digestUndated,
+  digestUndatedBytes,
+  GENERATED_TEXT,
+} from "../files/time-of-writing.ts";
 import { COMMENTED_BYTES_MAX, openNameRemover, withoutComments } from "../plan/same-meaning.ts";
 import { type ManifestEntry, PLACEHOLDER } from "./manifest.ts";
 
@@ -15,7 +20,10 @@ export const WELCOME_PAGES = [
 /** A larger file is not there to show which host serves. */
 const ANONYMOUS_MAX_BYTES = 16 * 1024;
 
-export type FileDigest = Pick<ManifestEntry, "content" | "anonymous" | "bare" | "unread">;
+export type FileDigest = Pick<
+  ManifestEntry,
+  "content" | "anonymous" | "bare" | "undated" | "unread"
+>;
 
 export interface HeldFile {
   readonly path: string;
@@ -23,6 +31,7 @@ export interface HeldFile {
   readonly held: string;
   /** True: the server reads it as text, so it may have comments. */
   readonly isConfig: boolean;
+  readonly writtenAtMs: number;
 }
 
 /**
@@ -30,21 +39,30 @@ export interface HeldFile {
  * the end count. `hostNames` are the names and addresses of the hosts.
  */
 export function openDigester(hostNames: readonly string[]) {
-  const [anonymize, decoder] = [openAnonymizer(hostNames), new StringDecoder()];
-  return ({ path, held, isConfig }: HeldFile, size: number, wholeMaxBytes: number): FileDigest => {
+  const anonymize = openAnonymizer(hostNames);
+  return (file: HeldFile, size: number, wholeMaxBytes: number): FileDigest => {
+    const { path, held, isConfig, writtenAtMs } = file;
     try {
       if (size > Math.max(wholeMaxBytes, 2 * PART_BYTES))
         return { content: digestSamples(held, size), unread: "too-large" };
       const isSmall = size <= ANONYMOUS_MAX_BYTES;
-      if (!isSmall && !(isConfig && size <= COMMENTED_BYTES_MAX))
+      const isText = isSmall || (isConfig && size <= COMMENTED_BYTES_MAX);
+      if (!isText && !(GENERATED_TEXT.test(path) && size <= DATED_BYTES_MAX))
         return { content: digestFile(held) };
-      let text = "";
-      const content = digestFile(held, (part) => {
-        text += decoder.write(part);
-      });
-      text += decoder.end();
+      const parts: Buffer[] = [];
+      const content = digestFile(held, (part) => parts.push(Buffer.from(part)));
+      const bytes = Buffer.concat(parts);
+      const text = isText ? bytes.toString() : "";
+      const undated =
+        isText && !path.endsWith(".gz")
+          ? digestUndated(text, writtenAtMs)
+          : digestUndatedBytes(path, bytes, writtenAtMs);
       const bare = isConfig ? withoutComments(path, text) : null;
-      const digest = { content, ...(isSmall && anonymize(path, text)) };
+      const digest = {
+        content,
+        ...(undated && { undated }),
+        ...(isSmall && anonymize(path, text)),
+      };
       if (bare === null) return digest;
       return { ...digest, bare: createHash("sha256").update(bare).digest("hex") };
     } catch {

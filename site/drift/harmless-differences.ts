@@ -3,7 +3,7 @@
 import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import { fitsPattern, type ListedReason } from "../../base/index.ts";
 import { isByProduct, isChallenge, isGenerated } from "../plan/by-products.ts";
-import { isSameEntry, whoChanged } from "../plan/three-way.ts";
+import { type Changer, isSameEntry } from "../plan/three-way.ts";
 import type { Found } from "./host-view.ts";
 import { PLACEHOLDER } from "./manifest.ts";
 
@@ -15,6 +15,8 @@ export interface Mismatch {
   readonly here: Found;
   readonly there: Found;
   readonly common: KeyedEntry | undefined;
+  /** `neither`: only the times of writing differ. */
+  readonly who: Changer;
 }
 
 /** True if only owner, mode or label differ. */
@@ -46,6 +48,7 @@ export function excuseDifference(mismatch: Mismatch): ListedReason | null {
   }
   if (isOfAccess(mismatch)) return mattersToServer(mismatch) ? null : "access";
   if (differsInComments(mismatch)) return "comments";
+  if (mismatch.who === "neither") return "time-of-writing";
   const isPage = here.item.kind === "content" || /\.html?$/.test(here.path);
   return isPage && onlyNamesHost(mismatch) ? "host-name" : null;
 }
@@ -62,20 +65,19 @@ function isUnused({ path, item }: Found, common: KeyedEntry | undefined): boolea
 }
 
 /** Hosts that were set up by hand may never have had the same owners and modes. */
-function mattersToServer({ here, there, common }: Mismatch): boolean {
+function mattersToServer(mismatch: Mismatch): boolean {
+  const { here, there, common } = mismatch;
   const [a, b] = [here.entry, there.entry];
   if (a === undefined || b === undefined || common !== undefined) return true;
   // The other files are read by root.
   if (here.item.kind !== "content" && here.item.role !== "data") return false;
-  return (
-    hasOtherLabel({ here, there, common }) || (a.mode & OPEN_TO_ALL) !== (b.mode & OPEN_TO_ALL)
-  );
+  return hasOtherLabel(mismatch) || (a.mode & OPEN_TO_ALL) !== (b.mode & OPEN_TO_ALL);
 }
 
 /** A comment that one host has got may be somebody's note, and is a change like any other. */
-function differsInComments({ here: { entry: a }, there: { entry: b }, common }: Mismatch): boolean {
+function differsInComments({ here: { entry: a }, there: { entry: b }, who }: Mismatch): boolean {
   if (a?.bare === undefined || a.bare !== b?.bare) return false;
-  const isRewritten = whoChanged({ here: a, there: b, bases: [common] }, isSameEntry) === "both";
+  const isRewritten = who === "both" || who === "neither";
   return isRewritten && isSameEntry(a, { ...b, content: a.content });
 }
 

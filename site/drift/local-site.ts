@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { oneLine, type SiteReport } from "../../base/index.ts";
 import { type CommandResult, isDone, type RunOptions } from "../../resource-agents/contract.ts";
 import type { ScanInput } from "./scan-site.ts";
-import type { CompareJob, ScanJob, ScanResult } from "./site-jobs.ts";
+import type { CompareJob, ScanResult, SiteJob } from "./site-jobs.ts";
 import type { Watch } from "./watch-paths.ts";
 
 /** Time between two looks at writable folders, whose differences raise no warning. */
@@ -58,11 +58,15 @@ export class LocalSite {
   }
 
   /** Call it in turn. */
-  compare(
-    job: Pick<CompareJob, "peerId" | "isSame" | "isProvisional" | "patches">,
-  ): Promise<SiteReport> {
+  compare(job: Omit<CompareJob, "kind" | "stateFolder" | "resource">): Promise<SiteReport> {
     const { stateFolder } = this.#ports;
     return this.#runJob({ ...job, kind: "compare", stateFolder, resource: this.#resource });
+  }
+
+  /** Writes the common state with this peer into the file that it may fetch. */
+  offerRecord(peerId: string): Promise<null> {
+    const about = { stateFolder: this.#ports.stateFolder, resource: this.#resource };
+    return this.inTurn(() => this.#runJob({ ...about, kind: "record", peerId }));
   }
 
   /** Runs work that needs the manifest to stay as it is. */
@@ -97,7 +101,7 @@ export class LocalSite {
     return watch === null || (await this.#run(watch.words, {})).startsWith(watch.expected);
   }
 
-  async #runJob<Result>(job: ScanJob | CompareJob): Promise<Result> {
+  async #runJob<Result>(job: SiteJob): Promise<Result> {
     const options = { input: JSON.stringify(job), outputBytesMax: OUTPUT_MAX_BYTES };
     return JSON.parse(await this.#run(this.#ports.program, options));
   }

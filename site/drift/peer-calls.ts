@@ -22,7 +22,13 @@ export type SiteCall =
       readonly resource: string;
       readonly digest: string;
       readonly offset: number;
-    };
+      /** True: a part of the common state that the call `record` has prepared. */
+      readonly isOfRecord?: true;
+    }
+  /** Answered with the number of the revision in force. */
+  | { readonly kind: "inForce"; readonly resource: string }
+  /** Prepares the common state that the peer has with the host `peerId`. */
+  | { readonly kind: "record"; readonly resource: string; readonly peerId: string };
 
 type Reply = { readonly json: string } | { readonly problem: string };
 type Line = { readonly id: number } & ({ readonly call: SiteCall } | Reply);

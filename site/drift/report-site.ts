@@ -40,7 +40,7 @@ export function reportSite(
     one.excuse === null ? [] : { name: listedName(one), reason: one.excuse },
   );
   const commented = differences.flatMap(({ path, here, excuse }) =>
-    excuse === "comments" ? [path, ...namesOf(here)] : [],
+    excuse === "comments" || excuse === "time-of-writing" ? [path, ...namesOf(here)] : [],
   );
   const places = [...hosts.here.items, ...hosts.there.items]
     .filter(({ role }) => !LOADED.includes(role) && role !== "module" && role !== "folder")

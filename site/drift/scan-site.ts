@@ -128,13 +128,14 @@ class SiteScanner {
   }
 
   /** Null for a path that is absent, or is a socket, a pipe or a device. */
-  #read(file: HeldFile, group: keyof WatchedPaths): ManifestEntry | null {
-    const { path, held } = file;
+  #read(named: Omit<HeldFile, "writtenAtMs">, group: keyof WatchedPaths): ManifestEntry | null {
+    const { path, held, isConfig } = named;
     const stat = this.#stat(path, group, held);
     if (stat === "absent") return null;
     if (stat === "unreadable") return { ...UNREADABLE };
     const entry = unlessChanged(() => readEntry(held, stat, this.#nameOwner, () => ""));
     if (entry === null) return null;
+    const file = { path, held, isConfig, writtenAtMs: Number(stat.mtimeMs) };
     const digest = entry.kind === "file" && this.#readContent(file, Number(stat.size), group);
     return Object.assign(entry, digest, { mode: entry.mode | (Number(stat.mode) & SET_ID_BITS) });
   }

@@ -1,17 +1,25 @@
-/** The two jobs of `lb-site`, which keep their large results in the site's folder. */
+/** The jobs of `lb-site`, which keep their large results in the site's folder. */
 import { createHash, randomUUID } from "node:crypto";
 import { dirname, join } from "node:path";
 import { COPY_LISTS, type SiteDifference, type SiteReport } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/read-files.ts";
 import { listAdoptedRoots } from "../inventory/adopted-roots.ts";
-import { readCommonState, writeCommonState } from "./baseline.ts";
+import { fromStored, readCommonState, toStored, writeCommonState } from "./baseline.ts";
 import { compareManifests } from "./compare-manifests.ts";
 import { HostView } from "./host-view.ts";
 import { remarkOnHtaccess } from "./htaccess-files.ts";
 import type { Manifest } from "./manifest.ts";
 import { reportSite } from "./report-site.ts";
+import { markManifest, writePeerMark } from "./reverted-host.ts";
 import { type DigestCache, type ScanInput, scanSite } from "./scan-site.ts";
-import { MANIFESTS, readStored, replaceFile, siteFolder, writeStored } from "./site-store.ts";
+import {
+  MANIFESTS,
+  RECORDS,
+  readStored,
+  replaceFile,
+  siteFolder,
+  writeStored,
+} from "./site-store.ts";
 import { type Watch, writeWatch } from "./watch-paths.ts";
 
 interface Job {
@@ -30,6 +38,8 @@ export interface ManifestVersion {
   readonly digest: string;
   /** True: it was read during a deployment, which may yet be undone. */
   readonly isProvisional?: boolean;
+  /** See `HostHistory`. Release 0.6.0 has none, and lacks the calls `inForce` and `record`. */
+  readonly marks?: readonly number[] | undefined;
 }
 
 export interface ScanResult extends ManifestVersion {
@@ -45,10 +55,32 @@ export interface CompareJob extends Job {
   readonly isProvisional: boolean;
   /** The patches of the common state that are older than both scans. */
   readonly patches: readonly string[];
+  /** The mark of the peer's manifest; 0: it has none. */
+  readonly peerMark: number;
+  /** True: the peer has gone back in time, and its common state was fetched to replace this one. */
+  readonly isPeerReverted: boolean;
+}
+
+/** Writes the common state into one file, which the peer then fetches. */
+export interface RecordJob extends Job {
+  readonly kind: "record";
+  readonly peerId: string;
+}
+
+export type SiteJob = ScanJob | CompareJob | RecordJob;
+
+/** Gives the result of any job. */
+export function runJob(job: SiteJob, nowWallMs: number): ScanResult | SiteReport | null {
+  if (job.kind === "scan") return runScan(job);
+  if (job.kind === "compare") return runCompare(job, nowWallMs);
+  const { stateFolder, resource, peerId } = job;
+  const state = toStored(readCommonState(stateFolder, resource, peerId));
+  writeStored(join(siteFolder(stateFolder, resource), RECORDS.here), state);
+  return null;
 }
 
 /** Writes this host's manifest. */
-export function runScan(job: ScanJob): ScanResult {
+function runScan(job: ScanJob): ScanResult {
   const folder = siteFolder(job.stateFolder, job.resource);
   const [idFile, cacheFile] = [join(folder, "host-id"), join(folder, "digests")];
   if (readText(idFile) === "") replaceFile(idFile, randomUUID());
@@ -59,9 +91,11 @@ export function runScan(job: ScanJob): ScanResult {
   );
   writeStored(cacheFile, cache);
   const stored = writeStored(join(folder, MANIFESTS.here), manifest);
+  const digest = createHash("sha256").update(stored).digest("hex");
   return {
     hostId: readText(idFile),
-    digest: createHash("sha256").update(stored).digest("hex"),
+    digest,
+    marks: markManifest(folder, digest),
     watches: {
       site: writeWatch(folder, watched, "site"),
       writable: writeWatch(folder, watched, "writable"),
@@ -70,16 +104,21 @@ export function runScan(job: ScanJob): ScanResult {
 }
 
 /** Compares the stored manifests, and brings the common state up to date. */
-export function runCompare(job: CompareJob, nowWallMs: number): SiteReport {
+function runCompare(job: CompareJob, nowWallMs: number): SiteReport {
   const { stateFolder, resource, peerId } = job;
   const folder = siteFolder(stateFolder, resource);
   const own = readManifest(join(folder, MANIFESTS.here));
   const other = job.isSame ? own : readManifest(join(folder, MANIFESTS.there));
   const here = new HostView(own);
   const hosts = { here, there: job.isSame ? here : new HostView(other) };
-  const comparison = compareManifests(hosts, readCommonState(stateFolder, resource, peerId));
-  if (!job.isProvisional)
-    writeCommonState(folder, { peerId, files: [...comparison.common] }, job.patches);
+  const shared = job.isPeerReverted
+    ? fromStored(readStored(join(folder, RECORDS.there)))
+    : readCommonState(stateFolder, resource, peerId);
+  const comparison = compareManifests(hosts, shared);
+  if (!job.isProvisional) {
+    writeCommonState(folder, { peerId, ...toStored(comparison) }, job.patches);
+    writePeerMark(folder, job.peerMark);
+  }
   const isFolder = (path: string): boolean => here.entries.get(path)?.kind === "folder";
   for (const side of ["here", "both"] as const) {
     // The links to roots are copied last, by a command of their own.

@@ -10,6 +10,8 @@ import { gunzipSync, gzipSync } from "node:zlib";
 const SITES_FOLDER = "site";
 /** The manifests of both hosts. */
 export const MANIFESTS = { here: "manifest", there: "peer-manifest" } as const;
+/** The common state that a reverted host passes to its peer: on that host, and on the peer. */
+export const RECORDS = { here: "offered-common", there: "peer-common" } as const;
 /** The files in which deployments record changes of the common state. */
 export const PATCH_NAME = /^deployed-(\d+)$/;
 

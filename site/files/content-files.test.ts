@@ -88,6 +88,24 @@ suite("the content of a host", () => {
       assert.equal(readFileSync(site.at("kept") + site.at(name), "utf8"), "late");
   });
 
+  test("a deployment leaves such a page, and says so", () => {
+    const before = take();
+    site.put({ "www/b": "2", "www/c": "2" });
+    const changes = diffContent(before, take());
+    site.put({ "www/b": "1", "www/c": null });
+    const slow = new (class extends RevisionStore {
+      override placeOf(entry: FileEntry): string {
+        site.put({ "www/b": "late" });
+        return super.placeOf(entry);
+      }
+    })(site.at("revisions"));
+    const keeping = { known: [], keptFolder: null, onLateEdit: "leave" } as const;
+    const { left } = putContent(slow, layout(), changes, keeping);
+    assert.deepEqual(left, [{ path: site.at("www/b"), why: "changed" }]);
+    const texts = ["www/b", "www/c"].map((name) => readFileSync(site.at(name), "utf8"));
+    assert.deepEqual(texts, ["late", "2"]);
+  });
+
   test("a pipe in the place of a listed file is not copied", () => {
     site.put({ "www/b": "" });
     const { files } = scanContent(layout(), { excluded: [], closed: [] });

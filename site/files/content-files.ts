@@ -38,6 +38,12 @@ import {
 } from "./write-entries.ts";
 
 type Size = typeof SEED_MAX;
+/** A change that was not made, and the reason. */
+export interface LeftChange {
+  readonly path: string;
+  readonly why: "changed" | "filled" | "packaged";
+}
+
 type Places = Pick<ContentLayout, "tops" | "followed">;
 
 /** Lists the content. `closed`: the cluster's own folders. */
@@ -149,17 +155,18 @@ export function readContent(
 
 /**
  * Makes the changes, except where a path is no longer as they expect: somebody has published
- * meanwhile. It may be repeated, and reversed, after a crash. `skipped` are those paths.
+ * meanwhile. A package's file is removed only if it is `known`, so that both hosts had it. It may
+ * be repeated, and reversed, after a crash.
  */
 export function putContent(
   store: RevisionStore,
   layout: Places,
   changes: readonly ContentChange[],
-  keeping: Pick<Replacing, "known" | "keptFolder" | "mayExpose"> & {
+  keeping: Pick<Replacing, "known" | "keptFolder" | "mayExpose" | "onLateEdit"> & {
     /** Folders of the source host above the changes. */
     readonly folders?: readonly FileEntry[];
   },
-): { readonly isKept: boolean; readonly skipped: readonly string[] } {
+): { readonly isKept: boolean; readonly left: readonly LeftChange[] } {
   const locate = locateContent(layout);
   const present = byPath(
     readEntries(
@@ -167,7 +174,10 @@ export function putContent(
       changes.map(({ path }) => path),
     ),
   );
-  const owned = findPackages(changes.flatMap(({ path, to }) => (to === null ? path : [])));
+  const known = byPath(keeping.known);
+  const owned = findPackages(
+    changes.flatMap(({ path, from, to }) => (to || isSameEntry(known.get(path), from) ? [] : path)),
+  );
   const created = new Set<string>();
   const places = new Set(changes.map(({ path }) => locate(path)));
   const hasFolder = (path: string): boolean =>
@@ -190,7 +200,7 @@ export function putContent(
     from?.kind === to?.kind && from?.content === to?.content ? [] : (present.get(path) ?? []),
   );
   const files = [...(keeping.folders ?? []), ...written];
-  const isKept = replaceEntries(store, {
+  const { isKept, outcomes } = replaceEntries(store, {
     ...keeping,
     files,
     written,
@@ -198,11 +208,15 @@ export function putContent(
     locate,
     isServed: true,
   });
-  const done = new Set(due);
-  const skipped = changes.filter(
-    (one) => !done.has(one) && !(one.path in owned) && !isSameEntry(present.get(one.path), one.to),
-  );
-  return { isKept, skipped: skipped.map(({ path }) => path) };
+  const atPlace = new Map(once.map(({ path }) => [locate(path), outcomes.get(path)]));
+  const left = changes.flatMap(({ path, from, to }): readonly LeftChange[] => {
+    const outcome = atPlace.get(locate(path));
+    if (outcome === "changed" || outcome === "filled") return [{ path, why: outcome }];
+    if (outcome !== undefined || isSameEntry(present.get(path), to)) return [];
+    if (!(path in owned)) return [{ path, why: "changed" }];
+    return [{ path, why: from?.kind === "folder" ? "filled" : "packaged" }];
+  });
+  return { isKept, left };
 }
 
 /** The links above a top are followed, and the top itself only if the layout says so. */

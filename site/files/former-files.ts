@@ -157,7 +157,7 @@ export function restoreFormer(
   const lost = changed
     .flatMap((path) => toEntry(path, now))
     .filter(({ path, kind }) => kind !== "folder" || next.get(path)?.kind !== "folder");
-  const isKept = replaceEntries(
+  const { isKept } = replaceEntries(
     { placeOf: ({ path }) => folder + path, has: () => false, hasAttributes: true },
     { files: written, written, lost, locate, mayExpose: true, known: [], keptFolder },
   );

@@ -33,7 +33,7 @@ export interface Putting extends Pick<Replacing, "known" | "keptFolder" | "mayEx
   readonly gone: readonly string[];
   /** True for a host's first files: it also gets the data that it lacks. */
   readonly isFirst?: boolean;
-  /** The states that the plan knows. Another one is a later edit, which stops it or is left. */
+  /** The files before and after the plan. Another state is a later edit: it stops, or stays. */
   readonly surveyed?: { readonly files: readonly FileEntry[]; readonly onEdit: "stop" | "leave" };
 }
 
@@ -76,12 +76,14 @@ export function putFiles(store: RevisionStore, putting: Putting): boolean {
   );
   const owned = findPackages(all.flatMap(({ path, how }) => (how === "removed" ? path : [])));
   const isEdited = openEditTest(putting, next);
-  const edits = new Set(all.filter(({ path }) => isEdited(old.get(path))));
+  const edits = new Set(all.filter(({ path }) => isEdited(path, old.get(path))));
   if (edits.size > 0 && putting.surveyed?.onEdit === "stop") throw new Stopped("changed");
   const changes = all.filter((one) => owned[one.path] === undefined && !edits.has(one));
   const lost = changes.flatMap(({ path, how }) => (how === "access" ? [] : (old.get(path) ?? [])));
   const written = changes.flatMap(({ path }) => next.get(path) ?? []);
-  return replaceEntries(store, { ...putting, files, written, lost, locate: locateIn(scope) });
+  const onLateEdit = putting.surveyed?.onEdit === "stop" ? "stop" : undefined;
+  const locate = locateIn(scope);
+  return replaceEntries(store, { ...putting, files, written, lost, locate, onLateEdit }).isKept;
 }
 
 /** Throws for all that would stop `putFiles` on a host that has `present`. Gives what it writes. */
@@ -96,13 +98,18 @@ export function checkPutting(
   return written;
 }
 
-/** Returns a test for a present entry that somebody has written since the survey. */
+/** Returns a test for a path that somebody has written or removed since the survey. */
 function openEditTest({ surveyed }: Putting, next: ReadonlyMap<string, FileEntry>) {
   const states = groupBy(surveyed?.files ?? [], ({ path }) => path);
   const isFolder = (path: string): boolean => (next.get(path)?.kind ?? "folder") === "folder";
-  return (entry: FileEntry | undefined): boolean => {
-    if (surveyed === undefined || entry === undefined) return false;
-    const { path, kind, content, isSingle } = entry;
+  return (path: string, entry: FileEntry | undefined): boolean => {
+    if (surveyed === undefined) return false;
+    if (entry === undefined) {
+      // A deployment never removes what the host has both before and after it.
+      const [before, after] = states.get(path) ?? [];
+      return after?.kind === "file" && before?.kind === "file" && !isByProduct(path);
+    }
+    const { kind, content, isSingle } = entry;
     // Among other programs' files, the survey has looked only for those that this host uses.
     if (isTemporary(path) || isByProduct(path) || (isSingle && !states.has(path))) return false;
     if (states.get(path)?.some((one) => one.kind === kind && one.content === content)) return false;

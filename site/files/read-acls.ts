@@ -1,8 +1,7 @@
 /** Reads POSIX ACLs with `getfacl`. A host without that program is taken to have none. */
-import { existsSync } from "node:fs";
+import { findProgram } from "../../resource-agents/find-program.ts";
 import { runForAll } from "./read-entry.ts";
 
-const PROGRAMS = ["/usr/bin/getfacl", "/bin/getfacl"];
 const OPTIONS = ["--skip-base", "--absolute-names", "--no-effective"];
 const NAMED = /^(?:user|group):[^:]/;
 
@@ -11,9 +10,9 @@ export type Acls = Readonly<Record<"own" | "inherited", readonly string[]>>;
 
 /** The ACLs of those paths that have one. */
 export function readAcls(paths: readonly string[]): ReadonlyMap<string, Acls> {
-  const program = PROGRAMS.find((one) => existsSync(one));
+  const program = findProgram("getfacl");
   // A path that has gone meanwhile is an error for getfacl, which goes on with the others.
-  return parseAcls(program === undefined ? "" : runForAll([program, ...OPTIONS], paths).output);
+  return parseAcls(program === null ? "" : runForAll([program, ...OPTIONS], paths).output);
 }
 
 function parseAcls(text: string): ReadonlyMap<string, Acls> {

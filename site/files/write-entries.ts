@@ -10,6 +10,7 @@ import { basename, dirname, join } from "node:path";
 import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
 import { codeOf, groupBy, listParents } from "../../base/index.ts";
 import { readAccounts } from "../../resource-agents/host-checks/index.ts";
+import { isByProduct } from "../plan/by-products.ts";
 import { checkReaders, type Readable } from "./check-readers.ts";
 import { flush } from "./flush.ts";
 import { listMissingParents } from "./parent-folders.ts";
@@ -64,6 +65,18 @@ export interface Replacing extends Writing {
   readonly keptFolder: string | null;
   /** True: clients read these files now, so a folder is moved aside before it is emptied. */
   readonly isServed?: true;
+  /** For a path that somebody writes meanwhile. By default it is replaced, and a copy is kept. */
+  readonly onLateEdit?: "stop" | "leave" | undefined;
+}
+
+/** `changed`: somebody else has written it meanwhile. `filled`: the folder has other files. */
+export type Outcome = "written" | "removed" | "changed" | "filled";
+
+export interface Replaced {
+  /** What has happened to each written or lost path. */
+  readonly outcomes: ReadonlyMap<string, Outcome>;
+  /** True when copies were kept. */
+  readonly isKept: boolean;
 }
 
 /** Throws for all that the writer would refuse. Gives the numbers of the owners. */
@@ -87,16 +100,16 @@ export function findOwners(files: readonly FileEntry[]) {
 
 /**
  * Writes all new files beside the old ones first, so that a full disk changes none. Then come the
- * files, the links that may lead to them, and last the removals, so that clients miss nothing. True
- * when copies were kept.
+ * files, the links that may lead to them, and last the removals, so that clients miss nothing.
  */
-export function replaceEntries(originals: Originals, replacing: Replacing): boolean {
+export function replaceEntries(originals: Originals, replacing: Replacing): Replaced {
   const { files, written, lost, locate } = replacing;
   const owners = checkWriting(replacing);
   let isKept = keepCopies(originals, replacing);
   const newPlace = ({ path, kind }: FileEntry): string =>
     kind === "folder" ? locate(path) : temporaryOf(locate(path));
   const made = new Set<string>();
+  const outcomes = new Map<string, Outcome>();
   createFolders(originals, listMissingParents(originals, { files, written }));
   try {
     // A folder comes before its files.
@@ -107,15 +120,22 @@ export function replaceEntries(originals: Originals, replacing: Replacing): bool
     }
     if (hasLabels()) setLabels(written.map((one) => ({ ...one, path: newPlace(one) })));
     flush(written.filter(({ kind }) => kind === "file").map(newPlace));
-    isKept = keepCopies(originals, { ...replacing, lost: listLateEdits(replacing) }) || isKept;
-    switchEntries(replacing);
+    const late = listLateEdits(replacing);
+    for (const path of chooseLeft(late, replacing)) {
+      outcomes.set(path, "changed");
+      unlessChanged(() => removeTemporary(locate(path)));
+    }
+    const isDue = ({ path }: FileEntry): boolean => !outcomes.has(path);
+    isKept = keepCopies(originals, { ...replacing, lost: late.filter(isDue) }) || isKept;
+    const due = { ...replacing, written: written.filter(isDue), lost: lost.filter(isDue) };
+    for (const [path, outcome] of switchEntries(due)) outcomes.set(path, outcome);
   } catch (error) {
     for (const place of made) unlessChanged(() => remove(place, "file"));
     throw error;
   }
   const folders = new Set([...written, ...lost].map(({ path }) => dirname(locate(path))));
   flush([...folders].filter(isRealFolder));
-  return isKept;
+  return { outcomes, isKept };
 }
 
 /** True for what an interrupted write has left. */
@@ -132,6 +152,22 @@ function listLateEdits({ written, lost, locate }: Replacing): readonly FileEntry
   });
 }
 
+/** The late edits that stay. A folder cannot stay in the way, because its files depend on it. */
+function chooseLeft(late: readonly FileEntry[], { written, lost, onLateEdit }: Replacing) {
+  if (late.length === 0 || onLateEdit === undefined) return [];
+  const [former, next] = [byPath(lost), byPath(written)];
+  // The new folders are in place already.
+  const edits = late.filter(
+    ({ path }) =>
+      next.get(path)?.kind !== "folder" && (onLateEdit === "leave" || !isByProduct(path)),
+  );
+  if (onLateEdit === "stop" && edits.length > 0) throw new Stopped("changed");
+  const isFolder = (path: string) => (next.get(path)?.kind ?? "folder") === "folder";
+  return edits
+    .filter(({ path }) => former.get(path)?.kind !== "folder")
+    .flatMap(({ path }) => (listParents(path).every(isFolder) ? path : []));
+}
+
 /** Most new files inherit the right label. `chcon` would follow a link in the place of a folder. */
 function setLabels(places: readonly FileEntry[]): void {
   const present = readLabels(places.map(({ path }) => path));
@@ -145,15 +181,16 @@ function setLabels(places: readonly FileEntry[]): void {
 }
 
 /** Gives the written files and links their names, and removes the lost ones. */
-function switchEntries({ written, lost, locate, isServed }: Replacing): void {
+function switchEntries({ written, lost, locate, isServed }: Replacing) {
   const next = byPath(written);
+  const outcomes = new Map<string, Outcome>();
   const removed = lost
     .filter(({ path, kind }) => kind === "folder" || !next.has(path))
     .toReversed();
   const isInTheWay = (path: string): boolean =>
     [...listParents(path), path].some((one) => (next.get(one)?.kind ?? "folder") !== "folder");
   const early = new Set(removed.filter(({ path }) => !isServed && isInTheWay(path)));
-  for (const { path, kind } of early) remove(locate(path), kind);
+  for (const { path, kind } of early) outcomes.set(path, remove(locate(path), kind));
   const aside = new Map<string, string>();
   // The link to a release lies above the links inside of it.
   const links = written
@@ -172,8 +209,11 @@ function switchEntries({ written, lost, locate, isServed }: Replacing): void {
   }
   for (const { path, kind } of removed.filter((one) => !early.has(one))) {
     const top = [...listParents(path), path].find((one) => aside.has(one));
-    remove(top === undefined ? locate(path) : `${aside.get(top)}${path.slice(top.length)}`, kind);
+    const place = top === undefined ? locate(path) : `${aside.get(top)}${path.slice(top.length)}`;
+    outcomes.set(path, remove(place, kind));
   }
+  for (const { path } of written) outcomes.set(path, "written");
+  return outcomes;
 }
 
 /** A folder gets its name last, so that a crash leaves none with the wrong owner or mode. */
@@ -233,23 +273,26 @@ function writeLink(target: string, held: string, { uid, gid }: Pick<fs.Stats, "u
 }
 
 /** It looks first, because a read-only file system also refuses to remove what is not there. */
-function remove(place: string, kind: FileEntry["kind"]): void {
+function remove(place: string, kind: FileEntry["kind"]): Outcome {
   try {
-    inFolder(place, (held) => {
-      if (fs.lstatSync(held, { throwIfNoEntry: false })) removeName(held, kind);
-    });
+    return inFolder(place, (held) =>
+      fs.lstatSync(held, { throwIfNoEntry: false }) ? removeName(held, kind) : "removed",
+    );
   } catch (error) {
     if (codeOf(error) !== "ENOENT") throw error;
+    return "removed";
   }
 }
 
 /** A folder stays if it has files that belong to this host. */
-function removeName(held: string, kind: FileEntry["kind"]): void {
+function removeName(held: string, kind: FileEntry["kind"]): Outcome {
   try {
     if (kind === "folder") fs.rmdirSync(held);
     else fs.unlinkSync(held);
+    return "removed";
   } catch (error) {
     if (codeOf(error) !== "ENOTEMPTY") throw error;
+    return "filled";
   }
 }
 

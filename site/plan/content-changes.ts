@@ -11,7 +11,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { compareText, isWithin, listParents } from "../../base/index.ts";
 import type { HostContent } from "./content-layout.ts";
-import { isSameEntry, whoChanged } from "./three-way.ts";
+import { type Changer, isSameEntry, type Shared, whoChangedPath } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
 
@@ -46,18 +46,25 @@ export function diffContent(from: Files, to: Files): readonly ContentChange[] {
     .map((path) => ({ path, from: from.get(path) ?? null, to: to.get(path) ?? null }));
 }
 
+/** The host that has caused the difference which this change of the target would end. */
+export function whoCaused({ path, from, to }: ContentChange, shared: Shared): Changer {
+  return whoChangedPath(path, { here: to, there: from }, shared);
+}
+
 /** The changes that bring the source's edits to the target, and the differences that stay. */
 export function mergeContent(sides: ContentSides) {
-  const { source, target, common, served } = sides;
-  const all = diffContent(target, source);
+  const { source, target, served } = sides;
+  const all = diffContent(target, source).filter(
+    (one) => whoCaused(one, sides) !== "neither" || sides.isOverwritten(one.path),
+  );
   const kept = new Map<string, KeptContent["why"]>();
   const keep = (folder: string, why: KeptContent["why"]): void => {
     for (const { path } of all) if (isWithin(path, folder) && !kept.has(path)) kept.set(path, why);
   };
-  for (const { path, from, to } of all) {
-    const who = whoChanged({ here: to, there: from, bases: [common.get(path)] }, isSameEntry);
-    if (who === "here" || sides.isOverwritten(path)) continue;
-    kept.set(path, who === "both" ? who : "theirs");
+  for (const change of all) {
+    const who = whoCaused(change, sides);
+    if (who === "here" || sides.isOverwritten(change.path)) continue;
+    kept.set(change.path, who === "both" ? who : "theirs");
   }
   const won = all.filter((one) => kept.get(one.path) !== "theirs" && sides.winsConflict?.(one));
   for (const { path, to } of won) {
@@ -70,7 +77,7 @@ export function mergeContent(sides: ContentSides) {
   const [ours, theirs] = [listFilled(source), listFilled(target)];
   for (const root of served.source) {
     if (!source.has(root) || (!ours.has(root) && theirs.has(root) && !sides.isOverwritten(root)))
-      keep(root, "no-target");
+      keep(root, "emptied");
     if (!ours.has(root) || theirs.has(root) || target.get(root)?.kind === "link") continue;
     for (const path of [...kept.keys()]) if (isWithin(path, root)) kept.delete(path);
   }

@@ -3,22 +3,33 @@
 import {
   byPath,
   type FileEntry,
+  type KeyedEntry,
   listChanges,
   type Revision,
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
 import { listParents } from "../../base/index.ts";
 import { isByProduct } from "./by-products.ts";
+import { hasEdit } from "./has-edit.ts";
 import { withoutComments } from "./same-meaning.ts";
-import { isSameEntry, whoChanged } from "./three-way.ts";
+import {
+  chooseBase,
+  hasBase,
+  isSameButForTime,
+  isSameEntry,
+  type Shared,
+  whoChangedPath,
+} from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
 type State = FileEntry | undefined;
 
-/** The revision in force, the last state that both hosts had, and the texts of files. */
-export interface Bases {
+/** The SHA-256 of no bytes. */
+const EMPTY = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
+/** What both hosts have had, and the texts of files. */
+export interface Bases extends Shared<FileEntry> {
   readonly revision: Files;
-  readonly common: Files;
   /** "" if it is not at hand. */
   readonly readText: (entry: FileEntry) => string;
 }
@@ -29,18 +40,21 @@ export function listLostEdits(
   next: readonly FileEntry[],
   known: Bases,
 ) {
-  const { revision, common, readText } = known;
   const [theirs, ours] = [byPath(present), byPath(next)];
+  const read = (entry: State): string | null => {
+    if (entry === undefined || entry.content === EMPTY) return "";
+    return (entry.kind === "file" && known.readText(entry)) || null;
+  };
   const isLost = (path: string): boolean => {
-    const [their, our] = [theirs.get(path), ours.get(path)];
-    const bases = listBases(path, { revision, common });
-    if (bases.length === 0 || (their?.kind === "folder" && their.isSingle)) return false;
-    if (["here", "neither"].includes(whoChanged({ here: our, there: their, bases }, isUnedited)))
-      return false;
+    const [their, our, base] = [theirs.get(path), ours.get(path), chooseBase(path, known)];
+    if (!hasBase(path, known) || (their?.kind === "folder" && their.isSingle)) return false;
+    const who = whoChangedPath(path, { here: our, there: their }, known, isUnedited);
+    if (who === "here" || who === "neither" || isSameButForTime(their, base)) return false;
     if (their?.kind !== "file" || our?.kind !== "file") return true;
     if (their.mode !== our.mode || their.owner !== our.owner) return true;
-    const base = revision.get(path);
-    return !hasEdit(readText(our), { from: base ? readText(base) : "", to: readText(their) });
+    // No copy exists of a base that another tool has put on both hosts, so the edit is unknown.
+    const [from = null, to = null, text = null] = [base, their, our].map(read);
+    return from === null || to === null || text === null || !hasEdit(text, { from, to });
   };
   return listChanges(present, next)
     .map(({ path }) => path)
@@ -55,12 +69,10 @@ export function differInComments(a: State, b: State, readText: Bases["readText"]
   return one !== null && one === other;
 }
 
-/** True if both hosts have changed a path, each in its own way. */
-export function isRewritten(path: string, hosts: Record<"here" | "there", Files>, known: Bases) {
-  const [here, there] = [hosts.here.get(path), hosts.there.get(path)];
-  // The revision may be older than a change that both hosts have had.
-  const bases = known.common.has(path) ? [known.common.get(path)] : listBases(path, known);
-  return whoChanged({ here, there, bases }, isUnedited) === "both";
+/** Which host has edited a path of the configuration. */
+export function whoEdited(path: string, hosts: Record<"here" | "there", Files>, known: Bases) {
+  const states = { here: hosts.here.get(path), there: hosts.there.get(path) };
+  return whoChangedPath(path, states, known, isUnedited);
 }
 
 /**
@@ -96,7 +108,7 @@ export function keepLaterEdits(
   const next = new Map(restored);
   for (const path of paths) {
     const [here, there] = [hosts.here.get(path), hosts.there.get(path)];
-    const who = whoChanged({ here, there, bases: listBases(path, known) }, isUnedited);
+    const who = whoEdited(path, hosts, known);
     const state = { neither: here, here: there, there: here, both: restored.get(path) }[who];
     if (state === undefined) next.delete(path);
     else next.set(path, state);
@@ -111,29 +123,7 @@ export function keepLaterEdits(
   return sortEntries(next.values());
 }
 
-function listBases(path: string, { revision, common }: Pick<Bases, "revision" | "common">) {
-  const isWhole = (one: string): boolean => revision.has(one) && !revision.get(one)?.isSingle;
-  const isDeployed = revision.has(path) || listParents(path).some(isWhole);
-  return [
-    ...(isDeployed ? [revision.get(path)] : []),
-    ...(common.has(path) ? [common.get(path)] : []),
-  ];
-}
-
 /** A relabeling is no edit. */
-function isUnedited(a: State, b: State): boolean {
+function isUnedited(a: KeyedEntry | null | undefined, b: typeof a): boolean {
   return isSameEntry(a && { ...a, label: "" }, b);
-}
-
-/** True if a text has all lines that an edit has added, and none that it has removed. */
-function hasEdit(text: string, edit: { readonly from: string; readonly to: string }): boolean {
-  const [own, from, to] = [countLines(text), countLines(edit.from), countLines(edit.to)];
-  const edited = [...from.keys(), ...to.keys()].filter((line) => from.get(line) !== to.get(line));
-  return edited.length > 0 && edited.every((line) => own.get(line) === to.get(line));
-}
-
-function countLines(text: string): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const line of text.split("\n")) counts.set(line, (counts.get(line) ?? 0) + 1);
-  return counts;
 }

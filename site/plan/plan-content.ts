@@ -18,6 +18,7 @@ import {
   diffContent,
   mergeContent,
   revertContent,
+  whoCaused,
 } from "./content-changes.ts";
 import {
   type ContentLayout,
@@ -28,7 +29,7 @@ import {
   targetOfLink,
 } from "./content-layout.ts";
 import { isOpenToAll } from "./new-readers.ts";
-import { isSameEntry, whoChanged } from "./three-way.ts";
+import { isSameEntry, whoChangedPath } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
 
@@ -245,14 +246,13 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
     from: target.files.get(path) ?? null,
     to: source.files.get(path) ?? null,
   });
-  const who = ({ path, from, to }: ContentChange) =>
-    whoChanged({ here: to, there: from, bases: [common.get(path)] }, isSameEntry);
+  const who = (change: ContentChange) => whoCaused(change, request);
   const unmet = merged.kept.filter((kept) => {
     const change = toChange(kept);
-    // A root that this host has lost is no publication, and a folder stays for the other's files.
     if (kept.why === "no-target") return change.to?.kind === "link";
+    // A folder stays for the other host's files.
     const isEmptied = change.to === null && change.from?.kind === "folder";
-    return kept.why === "both" && who(change) !== "there" && !isEmptied && !isOfHost(change);
+    return kept.why !== "theirs" && who(change) !== "there" && !isEmptied && !isOfHost(change);
   });
   const rivals = [...merged.changes, ...unmet.map(toChange)].filter(
     (one) => one.from?.kind === "file" && one.to?.kind === "file" && who(one) === "both",
@@ -276,9 +276,14 @@ function listWithheld(
     if (kind === "folder" || isGenerated(path) || isChallenge(path)) return false;
     if (seeded.has(path) || findInnermost(own, path)) return false;
     const [here, there] = [source.data.get(path), target.data.get(path)];
-    const states = { here, there, bases: [common.get(path)] };
     // The owners differ in such a folder.
-    return ["here", "both"].includes(whoChanged(states, (a, b) => a?.content === b?.content));
+    const who = whoChangedPath(
+      path,
+      { here, there },
+      { common },
+      (a, b) => a?.content === b?.content,
+    );
+    return who === "here" || who === "both";
   });
   return listOutermost(left.map(({ path }) => path)).filter(
     (folder) => !isOfOneHost(folder) && pages.some(({ path }) => isWithin(path, folder)),

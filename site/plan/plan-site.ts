@@ -17,14 +17,15 @@ import type { ContentChange } from "./content-changes.ts";
 import {
   type Bases,
   differInComments,
-  isRewritten,
   keepLaterEdits,
   listLostEdits,
   listTouched,
+  whoEdited,
 } from "./other-edits.ts";
 import { type ContentSurvey, NO_CONTENT, planContent } from "./plan-content.ts";
+import { listPatch } from "./record-outcome.ts";
 import { openNameRemover } from "./same-meaning.ts";
-import { isSameEntry } from "./three-way.ts";
+import { isSameButForTime, isSameEntry } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
 
@@ -66,6 +67,8 @@ export interface PairSurvey {
   readonly wanted: readonly FileEntry[];
   /** The paths that the choice of certificates has settled. */
   readonly renewed: ReadonlySet<string>;
+  /** See `Shared`. */
+  readonly removed?: ReadonlySet<string>;
   /** Single files that the revision is to remove. */
   readonly gone: readonly string[];
   /** False for a path that stays as each host has it: excluded, written to, or of a package. */
@@ -92,7 +95,8 @@ export type SitePlan = ReturnType<typeof planSite>;
 export function planSite(surveyed: PairSurvey, common: Files, request: SiteRequest) {
   const own = (files: readonly FileEntry[]) =>
     files.filter(({ path }) => surveyed.isDeployed(path));
-  const known = { revision: byPath(own(surveyed.deployed)), common, readText: surveyed.readText };
+  const { removed, readText } = surveyed;
+  const known = { revision: byPath(own(surveyed.deployed)), common, removed, readText };
   const survey = withoutCommentConflicts(
     {
       ...surveyed,
@@ -141,13 +145,17 @@ export function planSite(surveyed: PairSurvey, common: Files, request: SiteReque
   };
 }
 
-/** Where both hosts have rewritten a file and only comments differ, both count as having ours. */
+/** Where both hosts have rewritten a file and only comments or times differ, ours counts. */
 function withoutCommentConflicts(survey: PairSurvey, known: Bases): PairSurvey {
   const hosts = { here: byPath(survey.here.files), there: byPath(survey.there.files) };
   const files = survey.there.files.map((theirs) => {
     const ours = hosts.here.get(theirs.path);
-    const isRival = survey.texts.has(theirs.path) && isRewritten(theirs.path, hosts, known);
-    return ours && isRival && differInComments(ours, theirs, known.readText) ? ours : theirs;
+    const who = whoEdited(theirs.path, hosts, known);
+    const isRival = survey.texts.has(theirs.path) && who === "both";
+    const isAlike = isRival
+      ? differInComments(ours, theirs, known.readText)
+      : who === "neither" && isSameButForTime(ours, theirs);
+    return ours && isAlike ? ours : theirs;
   });
   return { ...survey, there: { ...survey.there, files } };
 }
@@ -186,7 +194,8 @@ function listConflicts(survey: PairSurvey, next: readonly FileEntry[], known: Ba
     !here.isRefused;
   const hosts = [there, ...(isOwnKept ? [here] : [])].filter(({ isCurrent }) => isCurrent);
   // To a rollback, a change that both hosts have got since the revision is an edit too.
-  const bases = restored === undefined ? known : { ...known, common: new Map() };
+  const { revision, readText } = known;
+  const records = restored ? [known, { revision, readText, common: new Map() }] : [known];
   const isHarmless = (path: string): boolean => {
     if (restored === undefined) return false;
     const [own, other] = [states.here.get(path), states.there.get(path)];
@@ -197,7 +206,7 @@ function listConflicts(survey: PairSurvey, next: readonly FileEntry[], known: Ba
   return hosts.flatMap(({ node, files, isBroken }) => {
     const present = byPath(files);
     return (
-      listLostEdits(files, next, bases)
+      [...new Set(records.flatMap((one) => listLostEdits(files, next, one)))]
         .filter((path) => !survey.renewed.has(path) && !named.some((one) => coversPath(one, path)))
         // A file without which a server cannot start was lost, and not removed on purpose.
         .filter((path) => (!isBroken || present.has(path)) && !isHarmless(path))
@@ -250,8 +259,7 @@ function planPages(
       },
       ...(undone && { undone: undone.map(({ changes }) => changes) }),
     });
-    const all = Object.values(made.plan.changes).flat();
-    return { ...made, patch: [...new Map(all.map((one) => [one.path, one])).values()] };
+    return { ...made, patch: listPatch(made.plan) };
   };
   // A new host fetches the site with a rollback.
   if (restored === undefined || content.list.inForce === 0) return { ...plan(), pages };

@@ -187,6 +187,11 @@ export interface ShownPlan {
   readonly unseen: readonly Unseen[];
 }
 
+/** True for a note about a path that the command was to change, so that it fails in the end. */
+export function isUnmetNote({ code }: StepNote): boolean {
+  return code === "skipped" || code === "packaged";
+}
+
 /** Facts about a step. */
 export interface StepNote {
   readonly code:
@@ -202,6 +207,7 @@ export interface StepNote {
     | "restored"
     | "kept"
     | "skipped"
+    | "packaged"
     | "stuck";
   readonly node: DeployStep["node"];
   /** A number, a folder or a cause, as the code needs it. */
@@ -261,6 +267,9 @@ export type FromDeployer =
 /** A difference that a deployment does not end. */
 export interface KeptContent {
   readonly path: string;
-  /** `later`: it has changed since the deployment that is rolled back. */
-  readonly why: "theirs" | "both" | "no-target" | "later";
+  /**
+   * `later`: it has changed since the deployment that is rolled back. `emptied`: its root is empty
+   * or missing on the source host.
+   */
+  readonly why: "theirs" | "both" | "no-target" | "later" | "emptied";
 }

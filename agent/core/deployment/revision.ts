@@ -32,6 +32,8 @@ export interface FileEntry {
    * compared nor copied. Absent where it could change no reader, and up to release 0.5.0.
    */
   readonly acl?: readonly string[];
+  /** The SHA-256 of a file without its own time of writing, if it has one. No revision has it. */
+  readonly undated?: string;
   /** Taken alone, out of a folder that others use too. Nothing beside it is removed. */
   readonly isSingle?: true;
   /** For an outermost entry: the folders above it, from the top. Release 0.3.0 stores none. */

@@ -20,6 +20,12 @@ export interface DeployStep {
   readonly node: NodeName;
 }
 
+/** A path of the plan that a host has not changed. */
+export interface LeftPath {
+  readonly node: NodeName;
+  readonly path: string;
+}
+
 /** A deployment, as it is written down and ordered. */
 export interface Deployment {
   readonly id: string;
@@ -32,6 +38,8 @@ export interface Deployment {
   readonly reached: readonly DeployStep[];
   /** Not null: it is being taken back. */
   readonly stop: DeployStop | null;
+  /** What the steps so far have left undone. Releases up to 0.6.0 do not pass it on. */
+  readonly left?: readonly LeftPath[];
 }
 
 /** The state of one host. */
@@ -46,9 +54,14 @@ export interface Deployer {
 }
 
 /** The end of an ordered step. */
-export interface StepAnswer extends DeployStep {
+export interface StepAnswer extends DeployStep, StepEnd {
   readonly id: string;
+}
+
+/** The result of a step. */
+interface StepEnd {
   readonly stop: DeployStop | null;
+  readonly left?: readonly LeftPath[] | undefined;
 }
 
 /** Events of a host. `isCommitted`: its list of revisions has this deployment in force. */
@@ -59,7 +72,7 @@ export type DeployEvent =
       readonly deployment: Deployment;
       readonly isCommitted: boolean;
     }
-  | { readonly kind: "worked"; readonly stop: DeployStop | null }
+  | ({ readonly kind: "worked" } & StepEnd)
   | { readonly kind: "answered"; readonly answer: StepAnswer }
   | { readonly kind: "peerLost" | "peerMet" | "cancelled" };
 
@@ -120,12 +133,13 @@ export function stepDeployment(state: Deployer, event: DeployEvent): DeployerSte
     case "worked":
       if (deployment === null) return unchanged(state);
       return deployment.leader === node
-        ? lead({ ...state, isWorking: false }, deployment, event.stop)
-        : follow({ ...state, isWorking: false }, deployment, event.stop);
+        ? lead({ ...state, isWorking: false }, withLeft(deployment, event), event.stop)
+        : follow({ ...state, isWorking: false }, deployment, event);
     case "answered": {
       const { id, work, stop } = event.answer;
       const isAwaited = deployment?.id === id && deployment.ahead[0]?.work === work;
-      return isAwaited && !state.isWorking ? lead(state, deployment, stop) : unchanged(state);
+      if (!isAwaited || state.isWorking) return unchanged(state);
+      return lead(state, withLeft(deployment, event.answer), stop);
     }
     case "peerLost":
       return interrupt({ ...state, hasPeer: false }, { code: "peerLost", node: peer, subject: "" });
@@ -165,14 +179,17 @@ function lead(state: Deployer, deployment: Deployment, stop: DeployStop | null):
 }
 
 /** A step has ended at the follower. It answers, and goes back at once if it has to. */
-function follow(state: Deployer, deployment: Deployment, stop: DeployStop | null): DeployerStep {
+function follow(state: Deployer, deployment: Deployment, { stop, left }: StepEnd): DeployerStep {
   const work = deployment.ahead[0]?.work ?? "undo";
   if (work === "undo" && stop !== null) return retry(state, deployment);
   const isOver = stop === null && (work === "commit" || work === "undo");
   const reason = isOver ? null : (stop ?? state.pending);
   const waiting = isOver ? begin(state, { ...deployment, ahead: [] }) : unchanged(state);
   const next = reason === null ? waiting : goBack(state, deployment, reason);
-  return { ...next, effects: [...answer(state, deployment, reason).effects, ...next.effects] };
+  return {
+    ...next,
+    effects: [...answer(state, deployment, reason, left).effects, ...next.effects],
+  };
 }
 
 function acceptOrder(state: Deployer, order: Deployment, isCommitted: boolean): DeployerStep {
@@ -221,9 +238,25 @@ function retry(state: Deployer, deployment: Deployment): DeployerStep {
   return { state: { ...state, isWorking: true }, effects: [{ kind: "retry", deployment }] };
 }
 
-function answer(state: Deployer, { id, ahead }: Deployment, stop: DeployStop | null): DeployerStep {
-  const ended = { id, work: ahead[0]?.work ?? "undo", node: state.node, stop };
+function answer(
+  state: Deployer,
+  { id, ahead }: Deployment,
+  stop: DeployStop | null,
+  left?: StepEnd["left"],
+): DeployerStep {
+  const ended = {
+    id,
+    work: ahead[0]?.work ?? "undo",
+    node: state.node,
+    stop,
+    ...(left && { left }),
+  };
   return { state, effects: [{ kind: "answer", answer: ended }] };
+}
+
+function withLeft(deployment: Deployment, { left = [] }: StepEnd): Deployment {
+  if (left.length === 0) return deployment;
+  return { ...deployment, left: [...(deployment.left ?? []), ...left] };
 }
 
 function withPending(state: Deployer, stop: DeployStop): Deployer {

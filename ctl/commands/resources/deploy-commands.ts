@@ -8,6 +8,7 @@ import {
   DEPLOY_SOCKET,
   type DeployNews,
   type DeployRequest,
+  isUnmetNote,
   type LeftAlone,
   type PageRequest,
   type ShownPlan,
@@ -272,7 +273,7 @@ async function take(
       return takePlan(call, news.plan, dialogue);
     case "note":
       terminal.out(renderNote(news.note));
-      if (news.note.code === "skipped") dialogue.unmet.push(news.note.value);
+      if (isUnmetNote(news.note)) dialogue.unmet.push(news.note.value);
       return null;
     case "doubt": {
       for (const page of news.pages.slice(0, PAGES_SHOWN)) terminal.out(renderWorse(page));

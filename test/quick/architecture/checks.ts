@@ -48,6 +48,8 @@ export function checkCoreIsPure(files: readonly SourceFile[]): readonly Finding[
       ),
       ...importsOf(file)
         .filter(({ target }) => /^(?:node|library):/.test(target))
+        // It only computes, as long as it is given no timeout.
+        .filter(({ target }) => !(file.path.startsWith("site/") && target === "library:diff"))
         .map(({ target, offset }) =>
           findingAt(file, offset, { rule: "core", message: `the core may not import ${target}` }),
         ),

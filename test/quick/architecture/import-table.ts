@@ -153,7 +153,7 @@ const IMPORT_TABLE: readonly Row[] = [
     mayImport: ["agent/core/service-watch/", "agent/shell/", MODEL, PORTS, AGENTS, ...OUTSIDE],
   },
   // The site's files. Plans are pure; the other folders survey the hosts and carry plans out.
-  { files: SITE_PLAN, mayImport: [DEPLOYMENT, MODEL] },
+  { files: SITE_PLAN, mayImport: [DEPLOYMENT, MODEL, "library:diff"] },
   { files: "site/files/", mayImport: [DEPLOYMENT, SITE, AGENTS, ...OUTSIDE] },
   {
     files: "site/inventory/",

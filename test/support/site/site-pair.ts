@@ -4,15 +4,15 @@
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { adviseCopies, compareHosts } from "../../../agent/core/inspection/index.ts";
 import { ComparedSite, type Occasion } from "../../../site/drift/index.ts";
 import type { ScanInput } from "../../../site/drift/scan-site.ts";
-import { runCompare, runScan } from "../../../site/drift/site-jobs.ts";
+import { runJob } from "../../../site/drift/site-jobs.ts";
 import { type Files, SiteFolder } from "./site-folder.ts";
 
-type Host = "ip1" | "ip2";
+export type Host = "ip1" | "ip2";
 const INSPECTION = { resources: [{ resource: "web", findings: [], facts: [], hasSite: true }] };
 
 export class SitePair {
@@ -23,6 +23,9 @@ export class SitePair {
   jobCount = 0;
   /** What each host's server names; by default the root `www`. */
   input: (host: Host) => Partial<ScanInput> = () => ({});
+  /** False: each comparison scans again, which saves the process that looks for changes. */
+  isWatching = true;
+  #current: Host | null = null;
   readonly #disks = new SiteFolder();
   readonly #hosts = { ip1: this.#open("ip1"), ip2: this.#open("ip2") };
 
@@ -36,14 +39,40 @@ export class SitePair {
   }
 
   on<Result>(host: Host, work: () => Result): Result {
-    const stored = join(this.#disks.at(host), this.site.top);
-    mkdirSync(stored, { recursive: true });
-    renameSync(stored, this.site.top);
+    const former = this.switchTo(host);
     try {
       return work();
     } finally {
-      renameSync(this.site.top, stored);
+      this.switchTo(former);
     }
+  }
+
+  /** Puts a host's files at the common path. Returns the host whose files were there. */
+  switchTo(host: Host | null): Host | null {
+    const former = this.#current;
+    if (former !== null) renameSync(this.site.top, this.#diskOf(former));
+    if (host !== null) {
+      mkdirSync(this.#diskOf(host), { recursive: true });
+      renameSync(this.#diskOf(host), this.site.top);
+    }
+    this.#current = host;
+    return former;
+  }
+
+  /** Copies a host's files and state. The result reverts the host to that copy. */
+  takeSnapshot(host: Host): () => void {
+    const folders = [this.#diskOf(host), this.stateFolder(host)];
+    for (const folder of folders) {
+      rmSync(`${folder}.snapshot`, { recursive: true, force: true });
+      cpSync(folder, `${folder}.snapshot`, { recursive: true, verbatimSymlinks: true });
+    }
+    return () => {
+      for (const folder of folders) {
+        rmSync(folder, { recursive: true });
+        renameSync(`${folder}.snapshot`, folder);
+      }
+      this.restart(host);
+    };
   }
 
   stateFolder(host: Host): string {
@@ -55,9 +84,9 @@ export class SitePair {
     this.#hosts[host] = this.#open(host);
   }
 
-  /** Compares on both hosts, and returns what ip1 says, with short paths. */
+  /** Compares on both hosts, and returns what ip1 says, with short paths, and ip2's report. */
   async compare(occasion: Occasion = "asked") {
-    await this.#hosts.ip2.compare(occasion);
+    const peerReport = await this.#hosts.ip2.compare(occasion);
     const report = await this.#hosts.ip1.compare(occasion);
     const all = compareHosts({
       here: INSPECTION,
@@ -69,7 +98,7 @@ export class SitePair {
     const remedies = adviseCopies(all.differences, facts);
     const { short } = this.site;
     return {
-      ...{ report, remedies },
+      ...{ report, peerReport, remedies },
       warnings: remedies.map(({ text }) => short(text)),
       listed: all.listed.map(({ name, reason }) => short(`${name} ${reason}`)),
       uncompared: all.uncompared.map(({ name, reason }) => short(`${name} ${reason}`)),
@@ -96,11 +125,15 @@ export class SitePair {
     this.#disks.remove();
   }
 
+  #diskOf(host: Host): string {
+    return join(this.#disks.at(host), this.site.top);
+  }
+
   #open(host: Host): ComparedSite {
-    const runJob = (input: string): string => {
+    const answer = (input: string): string => {
       const job = JSON.parse(input);
       this.jobCount += 1;
-      return JSON.stringify(job.kind === "scan" ? runScan(job) : runCompare(job, this.wallMs));
+      return JSON.stringify(runJob(job, this.wallMs));
     };
     const peer = (): ComparedSite => this.#hosts[host === "ip1" ? "ip2" : "ip1"];
     return new ComparedSite("web", {
@@ -114,7 +147,8 @@ export class SitePair {
         ...this.input(host),
       }),
       run: async (command, args, { input }) => {
-        const run = () => (input ? runJob(input) : execFileSync(command, args).toString());
+        const watch = () => (this.isWatching ? execFileSync(command, args).toString() : "");
+        const run = () => (input ? answer(input) : watch());
         return { kind: "exited", status: 0, stdout: this.on(host, run), stderr: "" };
       },
     });

@@ -1,0 +1,201 @@
+/**
+ * Two hosts that deploy to each other, in one process. Plan, steps, writer, records and comparison
+ * are real. The agent and the server are mocks: no server runs, and its test fails on request.
+ */
+import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import {
+  type DeployEvent,
+  type Deployer,
+  type DeployRequest,
+  type DeployStop,
+  isUnmetNote,
+  listSteps,
+  type StepNote,
+  stepDeployment,
+} from "../../../agent/core/deployment/index.ts";
+import { ask, fetchObjects, type Host, type Plan } from "../../../site/deploy/deploy-host.ts";
+import { commit, prepare, put, undo } from "../../../site/deploy/host-steps.ts";
+import { makePlan } from "../../../site/deploy/make-plan.ts";
+import { readScope } from "../../../site/deploy/site-scope.ts";
+import { RevisionStore } from "../../../site/files/revision-store.ts";
+import { Stopped, toStop } from "../../../site/files/stopped.ts";
+import type { SiteSource } from "../../../site/inventory/index.ts";
+import type { ContentLayout } from "../../../site/plan/content-layout.ts";
+import { type Host as Node, SitePair } from "./site-pair.ts";
+
+const RESOURCE = "web";
+
+export interface Command extends Partial<DeployRequest> {
+  /** Runs while the operator is asked. */
+  readonly meanwhile?: () => void;
+  /** Runs after both hosts have prepared, before a file is written. */
+  readonly beforePut?: () => void;
+  /** The host on which a page breaks after the reload. */
+  readonly breaksOn?: Node;
+}
+
+/** The end of a command. `status` is that of `lbctl`. */
+export interface Ending {
+  readonly status: 0 | 1;
+  readonly stop: DeployStop | null;
+  /** The paths that it reports as not done, without the site's folder. */
+  readonly unmet: readonly string[];
+  readonly notes: readonly StepNote[];
+  readonly newRoots: readonly string[];
+  /** True if it has made a revision. */
+  readonly isRevision: boolean;
+}
+
+export class DeployingPair extends SitePair {
+  /** The document roots, and the words of `deploy_include`. */
+  roots: readonly string[] = ["www"];
+  included: readonly string[] = ["www"];
+  readonly #deployers = { ip1: this.#openHost("ip1"), ip2: this.#openHost("ip2") };
+
+  constructor() {
+    super();
+    this.isWatching = false;
+    this.input = () => ({ source: this.#source() });
+  }
+
+  /** `lbctl resource deploy`, or with a `revision` `lbctl resource rollback`. */
+  async deploy(node: Node, command: Command = {}): Promise<Ending> {
+    const { meanwhile, beforePut: _beforePut, breaksOn: _breaksOn, ...options } = command;
+    const request: DeployRequest = {
+      ...{ kind: "deploy", resource: RESOURCE, revision: null, checks: [], drainMs: 0 },
+      ...{ isForced: false, by: "test", ...options },
+    };
+    const notes: StepNote[] = [];
+    const end = (stop: DeployStop | null, planned: readonly string[] = []): Ending => {
+      const left = notes.filter(isUnmetNote);
+      const unmet = [...planned, ...left.map(({ value }) => value)].map(this.site.short);
+      const status = stop === null && unmet.length === 0 ? 0 : 1;
+      return { status, stop, unmet, notes, newRoots: [], isRevision: false };
+    };
+    const made = await this.#during(node, () => makePlan(this.#deployers[node], request)).catch(
+      (error: unknown) => ({ kind: "stopped", stop: toStop(error, node) }) as const,
+    );
+    if (made.kind === "stopped") return end(made.stop);
+    if (made.kind === "same") return end(null, made.left?.unmet);
+    const newRoots = (made.shown.newRoots ?? []).map(({ word }) => this.site.short(word));
+    if (newRoots.length > 0) return { ...end(null), newRoots };
+    meanwhile?.();
+    const stop = await this.#walk(node, made.plan, { ...command, notes });
+    return { ...end(stop, made.shown.left.unmet), isRevision: stop === null };
+  }
+
+  store(node: Node): RevisionStore {
+    return this.#deployers[node].store;
+  }
+
+  /** Lets the state machines of both hosts take the steps. */
+  async #walk(leader: Node, plan: Plan, given: Command & { notes: StepNote[] }) {
+    const idle = { hasPeer: true, deployment: null, isWorking: false, pending: null };
+    const states: Record<Node, Deployer> = {
+      ip1: { ...idle, node: "ip1", peer: "ip2" },
+      ip2: { ...idle, node: "ip2", peer: "ip1" },
+    };
+    const begun = {
+      ...{ id: plan.revision.id, leader, plan: this.store(leader).write(plan), reached: [] },
+      ...{ ahead: listSteps(states[leader], plan.first), stop: null },
+    };
+    const events: [Node, DeployEvent][] = [[leader, { kind: "begun", deployment: begun }]];
+    let ended: DeployStop | null = null;
+    for (const [node, event] of events) {
+      const { state, effects } = stepDeployment(states[node], event);
+      states[node] = state;
+      for (const effect of effects) {
+        if (effect.kind === "answer") {
+          events.push([otherOf(node), { ...effect, kind: "answered" }]);
+          continue;
+        }
+        const { kind, deployment } = effect;
+        if (kind === "retry") throw new Error("an undo or a commit has failed");
+        if (kind === "close" && node === leader) ended = deployment.stop;
+        if (kind === "order")
+          events.push([otherOf(node), { kind: "ordered", deployment, isCommitted: false }]);
+        if (kind !== "work") continue;
+        const host = this.#deployers[node];
+        const note = (code: StepNote["code"], value: string | number = "") =>
+          void given.notes.push({ code, node, value: String(value) });
+        const work = async () => {
+          const [step] = deployment.ahead;
+          await fetchObjects(host, [deployment.plan]);
+          if (step?.work === "compare" && step.node === given.breaksOn)
+            throw new Stopped("pageBroken");
+          if (step?.work === "leave" && step.node === plan.first) given.beforePut?.();
+          const name = step?.work ?? "undo";
+          if (name === "leave" || name === "load" || name === "compare") return undefined;
+          return { prepare, put, commit, undo }[name]({ host, plan, deployment, note });
+        };
+        const result = await this.#during(node, work).then(
+          (left) => ({ stop: null, left: left ?? undefined }),
+          (error: unknown) => ({ stop: toStop(error, node) }),
+        );
+        events.push([node, { kind: "worked", ...result }]);
+      }
+    }
+    return ended;
+  }
+
+  async #during<Result>(node: Node, work: () => Promise<Result>): Promise<Result> {
+    const former = this.switchTo(node);
+    try {
+      return await work();
+    } finally {
+      this.switchTo(former);
+    }
+  }
+
+  #source(): SiteSource {
+    const roles = Object.fromEntries(this.roots.map((root) => [root, "root"] as const));
+    return this.site.source(roles, { included: this.included.map(this.site.at) });
+  }
+
+  #openHost(node: Node): Host {
+    const peer = otherOf(node);
+    const described = {
+      ...{ order: { resource: RESOURCE }, peerIs: "member", isSettled: true, isBusy: false },
+      ...{ isCloned: true, addresses: [], holders: ["ip1"], paths: [], protectsEdits: true },
+    };
+    const server = {
+      readSource: async () => this.#source(),
+      readScope: async (layout?: ContentLayout) => readScope(this.#source(), layout),
+      readServed: async () => ({ listeners: [], groups: [], logs: [] }),
+      readNeeds: async () => undefined,
+      findUnread: async () => ({ paths: [], needsRestart: false }),
+      findPid: async () => 0,
+      needsRestart: () => false,
+      test: async () => "",
+    };
+    let calls: Promise<unknown> = Promise.resolve();
+    // The caller's own work ends within its turn, so the hosts never need the path at once.
+    const call = (request: object) => {
+      const answer = calls.then(async () => {
+        await nextTurn();
+        const work = () => ask(this.#deployers[peer], peer, JSON.parse(JSON.stringify(request)));
+        return JSON.parse(JSON.stringify(await this.#during(peer, work)));
+      });
+      calls = answer.catch(() => null); // The caller gets the failure.
+      return answer;
+    };
+    const stateFolder = this.stateFolder(node);
+    return {
+      ...{ node, peer, stateFolder, runFolder: stateFolder, closed: [stateFolder] },
+      store: new RevisionStore(join(stateFolder, "revisions")),
+      openServer: async () => Object(server),
+      link: {
+        call,
+        describe: async () => Object(described),
+        request: async () => Object({ kind: "done" }),
+        tell: () => {},
+        whileProbing: (probe) => probe(),
+      },
+    };
+  }
+}
+
+export function otherOf(node: Node): Node {
+  return node === "ip1" ? "ip2" : "ip1";
+}
