@@ -1,7 +1,10 @@
-/** Loaded by `.mocharc.cjs`: adds the evidence of a failed test or hook to its error. */
+/** Loaded by `.mocharc.cjs`: sets the umask, and adds the evidence of a failure to its error. */
 import { type Context, Runner } from "mocha";
 import { keepEvidence, STEPS } from "./evidence.ts";
 import { collectTestEvidence, setTestRunning } from "./test-evidence.ts";
+
+// The tests expect the umask of the agent, whatever that of their user.
+process.umask(0o022);
 
 /** The root hooks, under the name that mocha looks for. */
 export const mochaHooks = {
