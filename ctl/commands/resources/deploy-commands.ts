@@ -35,17 +35,20 @@ import {
   renderUnmet,
 } from "../../render/render-left-alone.ts";
 import { whoAsks } from "../../session.ts";
+import { showProgress } from "../../terminal/progress.ts";
 import { expectResources } from "../../unknown-name.ts";
 import { type Call, isRoot } from "../call.ts";
 import { type CommandSpec, FORMAT, PLAN_FORMAT } from "../command-kit.ts";
 import { warnOfReload } from "../runtime-notices.ts";
 import { DRAIN, parseDrain } from "../step-aside.ts";
+import { followTransfer } from "../transfer-progress.ts";
 import { inspectNodes, listPageWarnings } from "./agent-commands.ts";
 import { listUnitServers, refuseUnit } from "./unit-advice.ts";
 import { listUnreadChanges } from "./unread-content.ts";
 
 /** Pages that are named in one question. */
 const PAGES_SHOWN = 10;
+const PLANNING = "Reading the files of both hosts";
 
 const OPTIONS = [
   ["--plan", "show the difference, and change nothing"],
@@ -69,6 +72,7 @@ export const DEPLOY_COMMANDS: readonly CommandSpec[] = [
       ...OPTIONS,
       ["--overwrite-content", "replace the other host's changes of the content too"],
     ],
+    progress: PLANNING,
     run: (call, [resource, ...more]) => {
       if (resource === undefined || more.length > 0) throw badUsage("resource deploy ID");
       return talk(call, { kind: "deploy", resource, revision: null });
@@ -90,6 +94,7 @@ export const DEPLOY_COMMANDS: readonly CommandSpec[] = [
       ...OPTIONS,
       ["--with-content", "also take back pages that were deployed together with the configuration"],
     ],
+    progress: PLANNING,
     run: (call, [resource, number, ...more]) => {
       if (resource === undefined || more.length > 0)
         throw badUsage("resource rollback ID [REVISION]");
@@ -128,6 +133,8 @@ interface Dialogue {
   readonly agreed: ShownPlan | undefined;
   /** A plan with new roots, once the operator has agreed to it. */
   including?: ShownPlan;
+  /** Ends the count of files in the progress line. */
+  endTransfer?: () => void;
   /** The paths that stay as they are, although the command is about them. */
   readonly unmet: string[];
   /** Content that is too large for the plan to tell. */
@@ -214,6 +221,7 @@ async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
       const news: DeployNews = JSON.parse(line);
       // A question is ended by Ctrl-C as everywhere, and the next command tells the rest.
       if (news.kind === "doubt") ending.forget?.();
+      dialogue.endTransfer?.();
       const answer = await take(call, news, dialogue);
       if (answer === true) ending.forget = onSignals(["SIGINT", "SIGTERM"], cancel);
       if (answer === "end") return await warnOfPages(call, news);
@@ -224,6 +232,7 @@ async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
     call.terminal.err(`Error: ${error.message}`);
     return void process.kill(process.pid, ending.signal);
   } finally {
+    dialogue.endTransfer?.();
     ending.forget?.();
     socket.destroy();
   }
@@ -274,6 +283,7 @@ async function take(
     case "note":
       terminal.out(renderNote(news.note));
       if (isUnmetNote(news.note)) dialogue.unmet.push(news.note.value);
+      showProgress("Testing, reloading and comparing pages");
       return null;
     case "doubt": {
       for (const page of news.pages.slice(0, PAGES_SHOWN)) terminal.out(renderWorse(page));
@@ -316,6 +326,7 @@ async function takePlan(call: Call, plan: ShownPlan, dialogue: Dialogue): Promis
     return "end";
   }
   noteLeft(dialogue, plan.left);
+  dialogue.endTransfer = followTransfer(call.paths.run, "Copying the files");
   return true;
 }
 
@@ -338,6 +349,7 @@ function isCovered(plan: ShownPlan, agreed: ShownPlan): boolean {
 /** The same files may still give other pages, if an application has code outside of them. */
 async function warnOfPages(call: Call, { kind }: DeployNews): Promise<void> {
   if ((kind !== "done" && kind !== "same") || call.isPlanned() || (await isOfJoin(call))) return;
+  showProgress("Comparing the pages of both hosts");
   const { compareOwnPages } = await import("../../doctor/check-sites.ts");
   const { untried, urls } = await compareOwnPages(call.paths, await call.getStatus());
   // On a busy host the status may still have pages that differed before the deployment.
