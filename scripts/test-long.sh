@@ -19,6 +19,8 @@
 #   ansible               the package on Debian 13, and six runs of the playbook
 #   fuzz                  hostile input for the parsers, from a fresh seed or FUZZ_SEED
 #   sites                 the service watch on 30 drawn sites, and its recipes; SITES=FIRST-LAST
+#   alarms                outages and planned work: headline, exit status, metric and mail;
+#                         RECORD=1 renews the metrics on which the rules of Prometheus are tested
 #   reference             30 fresh sequences on a pair and on a single server; SEEDS=FIRST-LAST
 #   keepalived            all imported checks and notify scripts beside real keepalived
 #   rolling               rolling restart and change of the timing, for all three servers
@@ -55,6 +57,7 @@ case ${1:-}/$count in
     exec mocha --timeout 0 test/quick/hostile-*.test.ts "${@:2}"
     ;;
   sites/1) npm run -s build && mocha test/long/sites/sites.ts "${@:2}"; exit ;;
+  alarms/1) npm run -s build && mocha test/long/alarms/alarms.ts "${@:2}"; exit ;;
   interruptions/1) npm run -s build && mocha test/long/interruptions/interruptions.ts "${@:2}"; exit ;;
   reference/1) npm run -s build && mocha test/lab/reference/sequences.ts "${@:2}"; exit ;;
   rolling/1) npm run -s build && ROLLING=all mocha test/lab/pair/{rolling,interrupted-changes}.test.ts "${@:2}"; exit ;;
@@ -79,7 +82,7 @@ case ${1:-}/$count in
 esac
 shopt -s nullglob
 all=(sim sim-watch sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
-  ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites reference draining programs vagrant)
+  ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites alarms reference draining programs vagrant)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then

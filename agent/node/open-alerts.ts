@@ -1,7 +1,7 @@
 /** Calls alert agents for events, independently of the cluster's own work. */
 
 import { join } from "node:path";
-import { shownValue } from "../../base/index.ts";
+import { earlier, shownValue } from "../../base/index.ts";
 import {
   type AlertsEvent,
   lineOf,
@@ -18,6 +18,8 @@ import { type AlertPorts, runAlert } from "../shell/run-alert.ts";
 import type { NodeSettings } from "./node-parts.ts";
 
 const TIMEOUT_MS = 30_000;
+/** Events wait for the disk, and an outage may be the very fault of that disk. */
+const RATED_EVERY_MS = 10_000;
 const TIMESTAMP_FORMAT = "%H:%M:%S.%06N";
 
 export interface OpenAlerts {
@@ -54,8 +56,9 @@ export function openAlerts(parts: AlertParts): OpenAlerts {
     const next = stepAlerts(alerts, event, { agent, now });
     alerts = next.alerts;
     clearTimeout(timer);
-    if (next.wakeAt !== null) {
-      timer = setTimeout(() => step({ kind: "timePassed" }), next.wakeAt - now).unref();
+    const wakeAt = earlier(next.wakeAt, next.isWatching ? now + RATED_EVERY_MS : null);
+    if (wakeAt !== null) {
+      timer = setTimeout(() => step({ kind: "timePassed" }), wakeAt - now).unref();
     }
     for (const call of next.calls) void run(call);
   };

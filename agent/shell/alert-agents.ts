@@ -15,9 +15,7 @@ export interface MessageText {
 /** Says what happened, since when, and what to type. Times are those of this host. */
 function composeText({ cluster, node, news, joined }: NewsLetter): MessageText {
   // Clients matter most: that they are not served, or for how long they were not.
-  const last = news.findLast(({ code }) => OF_CLIENTS.includes(code));
-  const outage = news.find(({ code }) => code === "outage");
-  const main = last?.code === "clientsUnserved" ? last : (outage ?? news[0]);
+  const main = news.findLast(({ code }) => OF_CLIENTS.includes(code)) ?? news[0];
   const lines = news.map((each) => `${renderLocalTime(each.atWallMs)}  ${sentenceOf(each)}`);
   const more =
     joined === 0 ? [] : [`${joined} earlier messages were left out: there were too many.`];

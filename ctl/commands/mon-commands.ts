@@ -7,7 +7,12 @@ import { CtlError, EXIT, isUnreachable, orError, refused } from "../ctl-error.ts
 import { replaceFile } from "../host/cluster-texts.ts";
 import { thresholdsOf } from "../render/configuration/render-config.ts";
 import type { ClusterFacts } from "../render/render-metrics.ts";
-import { type MonOptions, renderMon, renderMonLine } from "../render/status/render-mon.ts";
+import {
+  type MonOptions,
+  renderMon,
+  renderMonLine,
+  renderRatedLine,
+} from "../render/status/render-mon.ts";
 import type { Session } from "../session.ts";
 import { inLines } from "../shown-facts.ts";
 import type { Call } from "./call.ts";
@@ -26,6 +31,7 @@ export const MON_COMMAND: CommandSpec = {
     ["-A, --show-node-attributes", "also show node attributes"],
     ["-t, --timing-details", "also show when operations ran"],
     ["-s, --simple-status", "one line for monitoring systems"],
+    ["--critical", "with -s: say CRITICAL and exit with 2 when clients are not served"],
     FORMAT,
   ],
   run: runMon,
@@ -42,6 +48,8 @@ async function runMon(call: Call): Promise<void> {
     withTiming: call.has("timingDetails"),
   };
   const isLine = call.has("simpleStatus");
+  const isRated = call.has("critical");
+  if (isRated && !isLine) throw refused("--critical: expected -s with it");
   const isOnce = call.has("oneShot") || call.isJson();
   if (!isLine && !isOnce && terminal.isDrawable === true) {
     const { showLive } = await import("./live-page.ts");
@@ -50,7 +58,7 @@ async function runMon(call: Call): Promise<void> {
   const readOptions = async (agent: AgentClient): Promise<MonOptions> => {
     return { ...chosen, thresholds: thresholdsOf(await agent.getCib()) };
   };
-  if (isLine) return showLine(call);
+  if (isLine) return showLine(call, isRated);
   if (isOnce) {
     return call.withAgent(async (agent) => {
       const [shown, status] = [await readOptions(agent), await agent.getStatus()];
@@ -64,11 +72,17 @@ async function runMon(call: Call): Promise<void> {
 }
 
 /** Monitoring systems read the line from the standard output alone, whatever the exit status. */
-async function showLine(session: Session): Promise<void> {
+async function showLine(session: Session, isRated: boolean): Promise<void> {
   const status = await orError(session.withAgent((agent) => agent.getStatus()));
   if (status instanceof CtlError) {
     session.terminal.out(`CLUSTER UNKNOWN: ${visibleLine(status.message)}`);
-    throw new CtlError(status.exitCode);
+    throw new CtlError(isRated ? EXIT.unreachable : status.exitCode);
+  }
+  if (isRated) {
+    const { line, exitCode } = renderRatedLine(inLines(status));
+    session.terminal.out(line);
+    if (exitCode !== EXIT.done) throw new CtlError(exitCode);
+    return;
   }
   const { line, isOk } = renderMonLine(inLines(status));
   session.terminal.out(line);

@@ -105,7 +105,13 @@ async function showStatus(call: Call): Promise<void> {
   const timeZone = call.isJson() ? Intl.DateTimeFormat().resolvedOptions().timeZone : "";
   const present = (status: ReadStatus) => {
     const verdictParts = judgeStatus(status);
-    return { ...status, verdict: verdictParts.state, verdictParts, timeZone };
+    return {
+      ...status,
+      verdict: verdictParts.state,
+      verdictParts,
+      rating: verdictParts.rating,
+      timeZone,
+    };
   };
   const render = (all: ClusterStatus) =>
     renderStatus(all, { isFull, daemon, hidesInactive, isPcs: PROGRAM === "pcs" });

@@ -99,7 +99,7 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "cib export": [
     ["cib export --format pcs", "write a script that recreates the configuration on Pacemaker"],
   ],
-  mon: [["mon -s", "one line for a monitoring system"]],
+  mon: [["mon -s --critical", "one line for a monitoring system"]],
   doctor: [
     ["doctor", "examine a pair that is running or already has its cluster.yaml"],
     ["doctor --peer 192.0.2.19", "before there is a cluster, on both hosts"],

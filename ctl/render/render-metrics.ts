@@ -1,10 +1,10 @@
 /** The metrics of a cluster, in the text format of Prometheus. */
+import { RATING_LEVELS, ratePair } from "../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
   type EventCode,
   FINDING_CODES,
   type HeartbeatCounters,
-  isAboutClients,
   type ReadinessStatus,
 } from "../../agent/core/model/index.ts";
 import { findingsOf, startedAtMs } from "./status/status-sections.ts";
@@ -88,10 +88,16 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
   },
   gauge(
     "clients_unserved",
-    "1: the host with the address lacks its server, or the service watch sees clients fail.",
-    ({ findings }) => [
-      [{}, Number(findings.some((one) => isAboutClients(one) && one.severity === "blocks"))],
-    ],
+    "1: clients are not served, and no operator has disabled the service.",
+    (status) => [[{}, Number(ratePair(status).level === "not-served")]],
+  ),
+  gauge(
+    "rating",
+    "1 for the rating of the pair: protected, at-risk, not-served, unknown or disabled.",
+    (status) => {
+      const rating = ratePair(status);
+      return RATING_LEVELS.map((level) => [{ level }, Number(level === rating.level)]);
+    },
   ),
   gauge(
     "clients",

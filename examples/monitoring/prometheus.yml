@@ -3,7 +3,8 @@ rule_files:
   - lb-cluster-alerts.yml
 
 scrape_configs:
-  - job_name: lb-cluster
+  - job_name: lb-cluster # The alerts use this name.
+    scrape_interval: 15s
     static_configs:
       - targets: [ip1.example.com:9100, ip2.example.com:9100]
         labels:

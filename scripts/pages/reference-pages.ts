@@ -134,6 +134,11 @@ const STATUS_MEMBERS = [
     "`verdictParts`",
     "that line as `state`, its `tone`, and the second line as `ongoing` or `past`",
   ],
+  [
+    "`rating`",
+    "[the rating](monitoring.md#the-rating-of-the-pair): `protected`, `at-risk`, `not-served`, " +
+      "`unknown` or `disabled`",
+  ],
   ["`timeZone`", "the time zone of the times in `verdict`"],
   ["`findings`", "[everything that is wrong](monitoring.md#for-programs)"],
   ["`coverage`", "[which failures are covered](failures.md)"],

@@ -25,3 +25,4 @@ export {
 } from "./list-findings.ts";
 export { mergeCauses } from "./merge-causes.ts";
 export { type ComparedHosts, compareHosts } from "./merge-site-reports.ts";
+export { findLostOwner, RATING_LEVELS, type Rating, ratePair } from "./rate-pair.ts";

@@ -405,6 +405,7 @@ export {
   REPORT_PART_BYTES,
   type ReadinessStatus,
   type ReportPart,
+  type ResourceImpact,
   type ResourcePlace,
   type ResourceStatus,
   reportPartName,

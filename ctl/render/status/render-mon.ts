@@ -1,5 +1,6 @@
 /** `lbctl mon`, in the form of `crm_mon`. */
 
+import { ratePair } from "../../../agent/core/inspection/index.ts";
 import { type ClusterStatus, isAboutClients } from "../../../agent/core/model/index.ts";
 import { counted, joinSections, titled } from "../render-agents.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
@@ -81,6 +82,25 @@ export function renderMonLine(status: ClusterStatus): { line: string; isOk: bool
   const instances = counted(status.resourceCount, "resource instance");
   const counts = `${status.nodes.length} nodes online, ${instances} configured`;
   return { line: `CLUSTER OK: ${counts}${note}`, isOk: true };
+}
+
+/** The exit statuses of a Nagios plug-in. */
+const NAGIOS_STATUS = { OK: 0, WARN: 1, CRITICAL: 2, UNKNOWN: 3 } as const;
+
+/** The same line, with CRITICAL for an outage, and UNKNOWN where this node cannot tell. */
+export function renderRatedLine(status: ClusterStatus): { line: string; exitCode: number } {
+  const { level, basis, summary } = ratePair(status);
+  if (level === "not-served") {
+    const line = `CLUSTER CRITICAL: clients are not served: ${summary}`;
+    return { line, exitCode: NAGIOS_STATUS.CRITICAL };
+  }
+  // A move is over before anybody could look at it.
+  if (level === "unknown" && basis !== "under-way") {
+    const line = `CLUSTER UNKNOWN: clients may not be served: ${summary}`;
+    return { line, exitCode: NAGIOS_STATUS.UNKNOWN };
+  }
+  const { line, isOk } = renderMonLine(status);
+  return { line, exitCode: isOk ? NAGIOS_STATUS.OK : NAGIOS_STATUS.WARN };
 }
 
 function byNode(status: ClusterStatus): readonly string[] {

@@ -130,7 +130,7 @@ suite("the verdict of lbctl status", () => {
         ],
       },
       "bad",
-      "webserver is STOPPED: it has failed on p1 and p2.",
+      "CLIENTS ARE NOT SERVED: webserver is STOPPED: it has failed on p1 and p2.",
     ],
     [
       "on its way",
@@ -165,7 +165,7 @@ suite("the verdict of lbctl status", () => {
         },
       },
       "bad",
-      "webserver is STOPPED: it failed.\n" +
+      "CLIENTS ARE NOT SERVED: webserver is STOPPED: it failed.\n" +
         "Clients have been without webserver since 20:19: p2 stopped answering.",
     ],
     [
@@ -213,6 +213,18 @@ suite("the verdict of lbctl status", () => {
       },
       "warning",
       "Serving on p1 and p2. p1 is NOT READY: webserver: no key.",
+    ],
+    [
+      "each node stands by for something, and the second one is not ready",
+      {
+        resources: [ADDRESS, { ...WEB, nodes: ["p2"] }],
+        readiness: [
+          { ...READY, node: "p1" },
+          { ...READY, state: "notReady", findings: [BROKEN] },
+        ],
+      },
+      "warning",
+      "Serving on p1 and p2. p2 is NOT READY: webserver: no key.",
     ],
     ["a new cluster", { resources: [] }, "good", "Nothing is configured to run."],
     [

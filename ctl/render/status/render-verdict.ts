@@ -1,6 +1,11 @@
 /** The first lines of `lbctl status`: does the service run, and what if its node fails now? */
 
-import { describeAbsence } from "../../../agent/core/inspection/index.ts";
+import {
+  describeAbsence,
+  findLostOwner,
+  type Rating,
+  ratePair,
+} from "../../../agent/core/inspection/index.ts";
 import { causeWordsOf } from "../../../agent/core/journal/index.ts";
 import {
   type ClusterStatus,
@@ -37,6 +42,7 @@ export interface Verdict {
   /** Otherwise the last one; "": none is known. */
   readonly past: string;
   readonly tone: Tone;
+  readonly rating: Rating["level"];
 }
 
 /** One sentence of the first line. `detail` follows if there is room; the warnings have it too. */
@@ -45,11 +51,14 @@ interface Clause {
   readonly detail?: string;
   /** A shorter detail, for a line that lacks the room. */
   readonly hint?: string;
+  /** The whole sentence in fewer words, with its detail. */
+  readonly brief?: string;
 }
 
 /** A status, with what every clause needs of it. */
 interface Seen {
   readonly status: ClusterStatus;
+  readonly rating: Rating;
   readonly findings: readonly Finding[];
   /** The resources that should run. */
   readonly wanted: readonly ResourceStatus[];
@@ -73,10 +82,11 @@ export function judgeStatus(status: ClusterStatus): Verdict {
   const findings = causesOf(status);
   const { lastInterruption: last = null } = status;
   const isOver = last !== null && last.untilWallMs !== 0;
-  const isUnserved = findings.some(isAboutClients);
+  const rating = ratePair(status);
+  const isUnserved = rating.level === "not-served" || findings.some(isAboutClients);
   const isWatched = isUnserved && last?.cause?.code === "clientsUnserved";
   const isOpen = last !== null && !isOver && (isWatched || !hasComeBack(last, wanted));
-  const seen = { status, findings, wanted, open: isOpen ? last : null, isTight: false };
+  const seen = { status, rating, findings, wanted, open: isOpen ? last : null, isTight: false };
   return {
     state: fitLine(seen),
     ongoing: isOpen ? describeInterruption(last, status) : "",
@@ -86,10 +96,14 @@ export function judgeStatus(status: ClusterStatus): Verdict {
         ? describeInterruption(last, status)
         : "",
     tone: toneOf(seen),
+    rating: rating.level,
   };
 }
 
 function toneOf(seen: Seen): Tone {
+  const { level } = seen.rating;
+  if (level === "not-served") return "bad";
+  if (level === "disabled") return "warning";
   const stakes = seen.findings.map(({ affects }) => affects);
   const isBad =
     stakes.includes("service") || (describeExpired(seen) ?? describeLost(seen)) !== null;
@@ -112,6 +126,12 @@ function fitLine(seen: Seen): string {
         ? [whole, hinted].map((form) => [bare(service), form(standby)])
         : [[whole(service), bare(standby)], ...(trouble.detail ? [[whole(service)]] : [])];
     const hints = [[hinted(service), hinted(standby)]];
+    const isDown = seen.rating.level === "not-served";
+    if (isDown) {
+      const forms = [service.brief ?? [], service.hint ? `${hinted(service)}` : []].flat();
+      const short = isTight ? forms.map((form) => [form]) : [];
+      return [[whole(service), bare(standby)], [whole(service)], ...short, [bare(service)]];
+    }
     return [[whole(service), whole(standby)], ...causes, ...hints, [bare(service), bare(standby)]];
   });
   // Short names come before a line without its cause.
@@ -150,12 +170,21 @@ function describeMissed(seen: Seen): Clause | null {
   return { state, detail };
 }
 
-/** The verdict of the service watch, or an address without its server. */
-function describeUnserved({ findings }: Seen): Clause | null {
-  const found = findings.find(isAboutClients);
+/** Only the rating says that clients are not served. */
+function describeUnserved(seen: Seen): Clause | null {
+  const { level, basis, summary } = seen.rating;
+  const state = "CLIENTS ARE NOT SERVED";
+  if (level === "not-served") {
+    const down = basis === "resources" ? (describeStopped(seen) ?? describeAiling(seen)) : null;
+    if (down === null) return { state, detail: `: ${summary}` };
+    const ids = seen.wanted.flatMap(({ id, nodes }) => (nodes.length === 0 ? id : []));
+    const brief = ids.length === 1 && `${state}: ${nameSome(seen, ids)}${down.detail ?? ""}.`;
+    return { ...down, state: `${state}: ${down.state}`, ...(brief && { brief }) };
+  }
+  const found = seen.findings.find(isAboutClients);
   if (found === undefined) return null;
-  const verb = found.severity === "blocks" ? "ARE NOT" : "MAY NOT BE";
-  return { state: `CLIENTS ${verb} SERVED`, detail: `: ${found.summary}` };
+  if (level === "disabled") return { state: "The service is DISABLED", detail: `: ${summary}` };
+  return { state: "CLIENTS MAY NOT BE SERVED", detail: `: ${found.summary}` };
 }
 
 function describeExpired(seen: Seen): Clause | null {
@@ -171,14 +200,8 @@ function describeExpired(seen: Seen): Clause | null {
 
 /** A node that had the service, and cannot be taken to serve any more. */
 function describeLost(seen: Seen): Clause | null {
-  const isSilent = (name: string): boolean =>
-    seen.findings.some(
-      ({ code, affects, node }) => code === "peer-away" && affects === "service" && node === name,
-    );
-  const lost = seen.status.nodes.find(
-    ({ name, state }) =>
-      listRunning(seen).includes(name) && (state === "UNCLEAN" || isSilent(name)),
-  );
+  const owner = findLostOwner({ ...seen.status, findings: seen.findings });
+  const lost = seen.status.nodes.find(({ name }) => name === owner);
   if (lost === undefined) return null;
   const detail = lost.state === "UNCLEAN" ? ": it has to be fenced first" : "";
   return { state: `${nameOf(seen, lost.name)} was serving and is LOST`, detail };

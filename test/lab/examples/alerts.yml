@@ -31,7 +31,7 @@ tests:
       - eval_time: 3m
         alertname: LbClusterServiceAffected
         exp_alerts:
-          - exp_labels: { cluster: web, code: no-quorum, severity: critical }
+          - exp_labels: { cluster: web, code: no-quorum, severity: warning }
             exp_annotations:
               summary: "web: the service does not run as it should (no-quorum)"
               description: lbctl status says what is wrong, and what to type.

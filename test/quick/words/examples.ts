@@ -25,7 +25,14 @@ export function listStatuses(): ReadonlyMap<string, ClusterStatus> {
 }
 
 function withShellFindings(status: ClusterStatus): ClusterStatus {
-  const idle = { waiting: [], joined: 0, called: null, calledAt: [], notBefore: 0 };
+  const idle = {
+    waiting: [],
+    joined: 0,
+    called: null,
+    calledAt: [],
+    notBefore: 0,
+    awaitsEnd: false,
+  };
   const lines = new Map([["admins", { ...idle, failures: 3, problem: "connection refused" }]]);
   const tally = new CallTally("/run/lb-cluster/agent.sock");
   tally.noteRefused("wrongVersion");

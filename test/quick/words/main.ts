@@ -7,7 +7,7 @@ import { listDoctorFindings, listEvents, listSentences, listStatuses } from "./e
 const printed = new Set<string>();
 const lines: string[] = [];
 for (const [name, status] of listStatuses()) {
-  lines.push("", `# ${name}`, judgeStatus(status).state);
+  lines.push("", `# ${name}`, `${judgeStatus(status).state} [${judgeStatus(status).rating}]`);
   for (const finding of status.findings) {
     const line = `  ${finding.code}: ${renderFinding(finding)}`;
     if (!printed.has(line)) lines.push(line);

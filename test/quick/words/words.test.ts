@@ -82,11 +82,14 @@ suite("short words", () => {
     "all is well": "Serving on ip1 since 18:24. ip2 is ready.",
     "the standby has crashed":
       "Serving on ip1 since 18:24. NO FAILOVER: ip2 has been offline since 20:21.",
-    "neither host can ping": "virtual_ip is STOPPED: neither host can ping 192.168.33.1.",
-    "banned from both nodes": "webserver is STOPPED: not allowed on either host.",
-    "fencing without a device": "virtual_ip and webserver are STOPPED: there is no fence device.",
+    "neither host can ping":
+      "CLIENTS ARE NOT SERVED: virtual_ip: neither host can ping 192.168.33.1.",
+    "banned from both nodes":
+      "CLIENTS ARE NOT SERVED: webserver is STOPPED: not allowed on either host.",
+    "fencing without a device":
+      "CLIENTS ARE NOT SERVED: 2 resources are STOPPED: there is no fence device.",
     "a host resets itself": "ip2 is being RESET by its watchdog. NO FAILOVER.",
-    "the server has ended": "webserver has FAILED on ip1. ip2 is ready.",
+    "the server has ended": "CLIENTS ARE NOT SERVED: webserver has FAILED on ip1. ip2 is ready.",
     "cluster.yaml differs": "Serving on ip1 since 18:24. ip2 is NOT READY: cluster.yaml differs.",
     "a certificate has expired": "CLIENTS ARE REFUSED: a certificate on ip1 has expired.",
   })) {

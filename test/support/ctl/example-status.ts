@@ -25,6 +25,7 @@ const RESOURCE = {
   slowOn: [],
   why: "",
   address: "",
+  impact: "",
 } as const;
 
 const NODE = {

@@ -148,19 +148,34 @@ suite("news for people", () => {
     assert.deepEqual(node.calls, []);
   });
 
-  for (const [later, text] of [
-    [["990 ip2 restarting"], "the agent of ip2 restarts"],
-    [[], "the agent of ip2 stopped responding"],
-    [["-60000 ip2 restarting"], "the agent of ip2 stopped responding"],
+  const BACK = "4000 ip1 ringChanged ring=1.4 reason=joined";
+  for (const [later, texts] of [
+    [[BACK, "990 ip2 restarting"], []],
+    [[], ["the agent of ip2 stopped responding"]],
+    [[BACK, "-60000 ip2 restarting"], ["the agent of ip2 stopped responding"]],
   ] as const) {
-    test(`an agent is gone, and its node tells [${later}] when it is back: ${text}`, () => {
+    test(`an agent is gone, and then [${later}] happens: [${texts}]`, () => {
       const node = open([MAIL]);
       node.happen(["1000 ip1 ringChanged ring=1.3 members=ip1 reason=peerUnwell peer=ip2"]);
       node.happen(later, 3000);
-      node.pass(node.wakeAt() ?? 0);
-      assert.deepEqual(textsOf(node.calls), [text]);
+      node.pass(node.wakeAt() ?? 200_000);
+      assert.deepEqual(textsOf(node.calls), texts);
     });
   }
+
+  test("an agent that a command has restarted may take a minute", () => {
+    const node = open([MAIL]);
+    node.happen([
+      "900 ip1 commandGiven what=useClusterFile by=root",
+      "1000 ip1 ringChanged ring=1.3 members=ip1 reason=peerUnwell peer=ip2",
+      "2000 ip1 takeoverWithheld peer=ip2 isOver=false reason=restarts",
+    ]);
+    node.pass(59_000);
+    node.happen([BACK], 60_000);
+    node.happen(["990 ip2 restarting"], 62_000);
+    node.pass(200_000);
+    assert.deepEqual(node.calls, []);
+  });
 
   test("the two interruptions of a drill are none", () => {
     const node = open([MAIL]);

@@ -1,6 +1,5 @@
 /**
- * Decides which alerts go out, from events that the agent has kept anyway. Every recipient has its
- * own queue, its line:
+ * Decides when alerts go out. Every recipient has its own queue, its line:
  *
  *   waiting ──no call is running, it is not too soon───────▶ called ──▶ ended
  *      ▲                                                                  │
@@ -11,22 +10,7 @@
  */
 import { earliest, type Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
-import {
-  type AlertFacts,
-  describeRestart,
-  findDrill,
-  findFailover,
-  findOutages,
-  joinSpans,
-  membersOf,
-  type Outage,
-  orderEvents,
-  outageFacts,
-  readFacts,
-  readOperation,
-  renderLength,
-  wordsOf,
-} from "../../journal/index.ts";
+import { type AlertFacts, membersOf, readFacts } from "../../journal/index.ts";
 import {
   ALERT_AGENTS,
   type Alert,
@@ -35,35 +19,37 @@ import {
   type AlertRecipient,
   type AlertSubject,
   type ClusterEvent,
-  type EventCode,
   type Finding,
   findingOf,
   type News,
-  type PlanCauseKind,
-  parsePlanCause,
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { describeStatus } from "../status/describe-status.ts";
+import { gatherNews, type NewsState, NO_NEWS } from "./gather-news.ts";
+import type { SubjectNews } from "./read-news.ts";
 
-/** Events from which interruptions are found. */
-const RECENT_MAX = 1000;
 /** Calls that run at once, of all recipients together. */
 const CALLS_MAX = 4;
 /** Most messages that wait for one recipient, and most news items in one; the newest are kept. */
 const WAITING_MAX = 50;
-/** Most calls to one recipient in a period; later news waits. A mail a minute would go unread. */
+/**
+ * Most calls to one recipient in a period; later news waits. A mail a minute would go unread. Each
+ * kind has its own allowance, so that lesser news cannot delay that of an outage. `start`: an
+ * outage has begun. `report`: a short one is already over.
+ */
 const PACES = {
   facts: { most: 100, withinMs: 60_000 },
   news: { most: 6, withinMs: 600_000 },
+  start: { most: 6, withinMs: 600_000 },
+  end: { most: 6, withinMs: 600_000 },
+  report: { most: 3, withinMs: 600_000 },
 } as const;
 /** News that did not arrive is sent again, after a delay that doubles with each failure. */
-const RETRY_MS = { first: 30_000, last: 3_600_000 } as const;
-
-/** A restart of the peer's agent looks like a failure, until its own events arrive and tell. */
-const RESTART_MS = 10_000;
+const RETRY_MS = { first: 30_000, last: 3_600_000, lastOfOutage: 60_000 } as const;
 
 /** Number of consecutive failed calls that make a finding. */
 const SILENT_AFTER = 3;
+
+type Allowance = keyof typeof PACES;
 
 interface Line {
   readonly waiting: readonly AlertMessage[];
@@ -71,8 +57,10 @@ interface Line {
   readonly joined: number;
   /** Null: no call is running. */
   readonly called: AlertCall | null;
-  /** Times of the last calls. */
-  readonly calledAt: readonly Instant[];
+  /** The last calls, each with the allowance that it has used. */
+  readonly calledAt: readonly { readonly at: Instant; readonly allowance: Allowance }[];
+  /** True when the last news about clients that has arrived was the start of an outage. */
+  readonly awaitsEnd: boolean;
   readonly notBefore: Instant;
   /** Calls that have failed one after the other, and the reason of the last one. */
   readonly failures: number;
@@ -83,9 +71,7 @@ interface Line {
 export interface AlertsState {
   /** Members of the ring that was told last. */
   readonly members: readonly string[];
-  readonly recent: readonly ClusterEvent[];
-  /** Ids of the events that ended outages which were already reported or ruled out. */
-  readonly settled: readonly string[];
+  readonly news: NewsState;
   readonly sequence: number;
   /** By the id of the recipient, or of an alert without one. */
   readonly lines: ReadonlyMap<string, Line>;
@@ -104,13 +90,14 @@ export interface AlertsStep {
   readonly alerts: AlertsState;
   readonly calls: readonly AlertCall[];
   readonly wakeAt: Instant | null;
+  /** True when somebody gets news. The pair should then be rated now and then without an event. */
+  readonly isWatching: boolean;
 }
 
 /** Nothing has happened yet. */
 export const NO_ALERTS: AlertsState = {
   members: [],
-  recent: [],
-  settled: [],
+  news: NO_NEWS,
   sequence: 0,
   lines: new Map(),
 };
@@ -120,6 +107,7 @@ const EMPTY_LINE: Line = {
   joined: 0,
   called: null,
   calledAt: [],
+  awaitsEnd: false,
   notBefore: 0,
   failures: 0,
   problem: "",
@@ -132,12 +120,11 @@ export function stepAlerts(
   { agent, now }: { readonly agent: AgentState; readonly now: Instant },
 ): AlertsStep {
   const bearers = listBearers(agent.cib.alerts ?? []);
+  const events = event.kind === "happened" ? event.events : [];
   const taken =
-    event.kind === "happened"
-      ? takeEvents(alerts, event.events, { agent, now, bearers })
-      : event.kind === "ended"
-        ? endCall(alerts, event, now)
-        : alerts;
+    event.kind === "ended"
+      ? endCall(alerts, event, now)
+      : takeEvents(alerts, events, { agent, now, bearers });
   return makeCalls(taken, bearers, now);
 }
 
@@ -180,27 +167,16 @@ function takeEvents(
     if (event.code === "ringChanged") members = membersOf(event);
     return found;
   });
-  const hasNews = bearers.some(({ alert }) => isOwn(alert));
-  const recent = hasNews ? [...alerts.recent, ...events].slice(-RECENT_MAX) : [];
-  const { outages, settled } = findEndedOutages(agent, { ...alerts, recent }, now);
-  const news = [
-    ...own.flatMap((event) => readNews(agent, event)),
-    ...tellOutages(outages, local.name),
-  ];
+  const { state, news } = bearers.some(({ alert }) => isOwn(alert))
+    ? gatherNews(alerts.news, events, { agent, now })
+    : { state: NO_NEWS, news: [] };
   const lines = new Map(alerts.lines);
-  const mayBeRestart = own.some(isPeerUnwell);
   for (const bearer of bearers) {
     const id = lineOf(bearer);
     const more = messagesFor(bearer.alert, facts, news, alerts.sequence);
-    const line = more.length > 0 ? wait(lines.get(id) ?? EMPTY_LINE, more) : lines.get(id);
-    if (line === undefined) continue;
-    const heldUntil = mayBeRestart && isOwn(bearer.alert) ? now + RESTART_MS : 0;
-    const waiting = line.waiting.map((message) =>
-      message.kind === "news" ? { ...message, news: withRestarts(message.news, recent) } : message,
-    );
-    lines.set(id, { ...line, waiting, notBefore: Math.max(line.notBefore, heldUntil) });
+    if (more.length > 0) lines.set(id, wait(lines.get(id) ?? EMPTY_LINE, more, now));
   }
-  return { members, recent, settled, sequence: alerts.sequence + facts.length, lines };
+  return { members, news: state, sequence: alerts.sequence + facts.length, lines };
 }
 
 /** The messages of one alert, as far as it wants them. */
@@ -225,10 +201,30 @@ function messagesFor(
   });
 }
 
-function wait(line: Line, more: readonly AlertMessage[]): Line {
-  const waiting = [...line.waiting, ...more];
-  const joined = line.joined + Math.max(0, waiting.length - WAITING_MAX);
-  return { ...line, waiting: waiting.slice(-WAITING_MAX), joined };
+function wait(line: Line, more: readonly AlertMessage[], now: Instant): Line {
+  const all = [...line.waiting, ...more];
+  const waiting = keepNewest(all, (message) => newsIn([message]).some(isOfOutage));
+  const joined = line.joined + all.length - waiting.length;
+  // A recipient that was out of reach an hour ago may be back.
+  const isUrgent = newsIn(more).some(({ code }) => code === "clientsUnserved");
+  return { ...line, waiting, joined, notBefore: isUrgent ? now : line.notBefore };
+}
+
+/** The newest items, among which the last important one always is. */
+function keepNewest<Item>(all: readonly Item[], isImportant: (item: Item) => boolean) {
+  const last = all.findLastIndex(isImportant);
+  const isCut = last >= 0 && last < all.length - WAITING_MAX;
+  return isCut
+    ? [...all.slice(last, last + 1), ...all.slice(1 - WAITING_MAX)]
+    : all.slice(-WAITING_MAX);
+}
+
+function newsIn(messages: readonly AlertMessage[]): readonly News[] {
+  return messages.flatMap((message) => (message.kind === "news" ? message.news : []));
+}
+
+function isOfOutage({ code }: News): boolean {
+  return code === "clientsUnserved" || code === "outage";
 }
 
 function endCall(
@@ -241,10 +237,16 @@ function endCall(
   const { called, failures } = line;
   const isOk = problem === "";
   const again = !isOk && called?.message.kind === "news" ? [called.message] : [];
-  const restMs = Math.min(RETRY_MS.first * 2 ** failures, RETRY_MS.last);
+  const last = newsIn(called === null ? [] : [called.message]).findLast(isOfOutage);
+  const isUrgent = newsIn([...again, ...line.waiting]).some(isOfOutage);
+  const restMaxMs = isUrgent ? RETRY_MS.lastOfOutage : RETRY_MS.last;
+  const restMs = Math.min(RETRY_MS.first * 2 ** failures, restMaxMs);
   const next: Line = {
     ...line,
     called: null,
+    // A message that has not arrived fills no mailbox.
+    calledAt: again.length === 0 ? line.calledAt : line.calledAt.slice(0, -1),
+    awaitsEnd: isOk && last !== undefined ? last.code === "clientsUnserved" : line.awaitsEnd,
     waiting: [...again, ...line.waiting],
     joined: line.joined + (again.length === 0 ? 0 : (called?.joined ?? 0)),
     notBefore: again.length === 0 ? now : now + restMs,
@@ -256,7 +258,7 @@ function endCall(
 
 function makeCalls(alerts: AlertsState, bearers: readonly Bearer[], now: Instant): AlertsStep {
   const calls: AlertCall[] = [];
-  const dues: Instant[] = [];
+  const dues: Instant[] = alerts.news.wakeAt === null ? [] : [alerts.news.wakeAt];
   const lines = new Map<string, Line>();
   let running = [...alerts.lines.values()].filter(({ called }) => called !== null).length;
   for (const bearer of bearers) {
@@ -266,21 +268,43 @@ function makeCalls(alerts: AlertsState, bearers: readonly Bearer[], now: Instant
     lines.set(id, line);
     const next = takeNext(line, bearer.alert);
     if (next === null || line.called !== null || running >= CALLS_MAX) continue;
-    const { most, withinMs } = PACES[next.message.kind];
-    const calledAt = line.calledAt.filter((at) => now - at < withinMs);
-    const [first = now] = calledAt;
-    const dueAt = Math.max(line.notBefore, calledAt.length < most ? now : first + withinMs);
+    const { allowance, freeAt } = chooseAllowance(line, next.message, now);
+    const dueAt = Math.max(line.notBefore, freeAt);
     if (dueAt > now) {
       dues.push(dueAt);
       continue;
     }
     const called = { ...bearer, message: next.message, joined: next.joined };
     const { waiting } = next;
-    lines.set(id, { ...line, waiting, joined: 0, called, calledAt: [...calledAt, now] });
+    const calledAt = [...listCounted(line, now), { at: now, allowance }];
+    lines.set(id, { ...line, waiting, joined: 0, called, calledAt });
     calls.push(called);
     running += 1;
   }
-  return { alerts: { ...alerts, lines }, calls, wakeAt: earliest(dues) };
+  const isWatching = bearers.some(({ alert }) => isOwn(alert));
+  return { alerts: { ...alerts, lines }, calls, wakeAt: earliest(dues), isWatching };
+}
+
+function listCounted({ calledAt }: Line, now: Instant): Line["calledAt"] {
+  return calledAt.filter(({ at, allowance }) => now - at < PACES[allowance].withinMs);
+}
+
+/** The allowance that a message uses, and the time from which that has room. */
+function chooseAllowance(line: Line, message: AlertMessage, now: Instant) {
+  const freeAt = (wanted: Allowance): Instant => {
+    const { most, withinMs } = PACES[wanted];
+    const used = listCounted(line, now).filter(({ allowance }) => allowance === wanted);
+    return used.length < most ? now : (used.at(-most)?.at ?? now) + withinMs;
+  };
+  const use = (allowance: Allowance) => ({ allowance, freeAt: freeAt(allowance) });
+  if (message.kind === "facts") return use("facts");
+  const codes = message.news.map(({ code }) => code);
+  if (codes.includes("clientsUnserved")) return use("start");
+  if (!codes.includes("outage")) return use("news");
+  // Each start pays for its end. That waits only until a new start could follow it, so that the
+  // last message about a flapping site never says that all is well.
+  if (line.awaitsEnd) return { ...use("end"), freeAt: freeAt("start") };
+  return use(freeAt("report") <= freeAt("news") ? "report" : "news");
 }
 
 /** The next message, and what waits after it; all waiting news goes out together. */
@@ -292,8 +316,8 @@ function takeNext(
     const [message, ...rest] = waiting.filter(({ kind }) => kind === "facts");
     return message === undefined ? null : { message, joined, waiting: rest };
   }
-  const all = waiting.flatMap((message) => (message.kind === "news" ? message.news : []));
-  const news = all.slice(-WAITING_MAX);
+  const all = newsIn(waiting);
+  const news = keepNewest(all, isOfOutage);
   const message = { kind: "news", news } as const;
   return news.length === 0
     ? null
@@ -324,127 +348,4 @@ export function listSilent({ lines }: AlertsState): readonly Finding[] {
     const lookAt = "lbctl alert test";
     return [findingOf("alert-fails", { summary: `alerts fail: ${id}`, text, lookAt })];
   });
-}
-
-// News for people, derived from the events of both nodes.
-
-interface SubjectNews extends News {
-  readonly subject: AlertSubject;
-}
-
-const NEWS: Partial<Record<EventCode, AlertSubject>> = {
-  agentFailed: "nodes",
-  clientsInDoubt: "resources",
-  clientsUnserved: "resources",
-  fencingEnded: "fencing",
-  hostResets: "fencing",
-  leaseLost: "resources",
-  meetingStalled: "nodes",
-  moveChecked: "resources",
-  operationFinished: "resources",
-  readinessChanged: "nodes",
-  ringChanged: "nodes",
-  serviceLeaves: "resources",
-  strayAddress: "resources",
-  takeoverWithheld: "nodes",
-};
-
-/** Root causes of interruptions that were intended. */
-const WANTED: readonly EventCode[] = [
-  "asideEnded",
-  "cibCommitted",
-  "commandGiven",
-  "drainEnded",
-  "restarting",
-  "stepsAside",
-  "stopping",
-  "unitBack",
-];
-
-/** The same for a plan whose cause is no longer among the recent events, as after a long drain. */
-const WANTED_PLANS: readonly PlanCauseKind[] = ["aside", "configuration", "shutdown"];
-
-function isWanted({ code, fields }: ClusterEvent): boolean {
-  const cause = code === "transitionStarted" ? parsePlanCause(fields) : null;
-  return cause === null ? WANTED.includes(code) : WANTED_PLANS.includes(cause.kind);
-}
-
-function readNews(state: AgentState, event: ClusterEvent): readonly SubjectNews[] {
-  const subject = NEWS[event.code];
-  const text = wordsOf(event);
-  if (subject === undefined || text === null) return [];
-  if (event.code === "operationFinished" && readOperation(event)?.isFailure !== true) return [];
-  // Both nodes see the meeting: only the DC reports it.
-  const isShared = event.code === "ringChanged" && event.fields["reason"] === "joined";
-  if (isShared && state.dc !== state.identity.local.name) return [];
-  const { atWallMs, node, code } = event;
-  return [{ subject, atWallMs, node, code, text }];
-}
-
-/** True when a node has heard that the agent of its peer is gone, for whatever reason. */
-function isPeerUnwell({ code, fields }: ClusterEvent): boolean {
-  return code === "ringChanged" && fields["reason"] === "peerUnwell";
-}
-
-/** The news, with the right words for an agent that was gone only because it restarted. */
-function withRestarts(news: readonly News[], recent: readonly ClusterEvent[]): readonly News[] {
-  return news.map((one) => {
-    const isOf = ({ node, atWallMs }: ClusterEvent) =>
-      node === one.node && atWallMs === one.atWallMs;
-    const event = one.code === "ringChanged" ? recent.filter(isOf).find(isPeerUnwell) : undefined;
-    const text = event && describeRestart(event, recent);
-    return text ? { ...one, text } : one;
-  });
-}
-
-/**
- * Finds the unintended outages that ended on this node and are not in `settled` yet. Also returns
- * the new `settled`: the ids of the events that ended outages.
- */
-function findEndedOutages(
-  state: AgentState,
-  known: { readonly recent: readonly ClusterEvent[]; readonly settled: readonly string[] },
-  now: Instant,
-): { readonly outages: readonly Outage[]; readonly settled: readonly string[] } {
-  if (known.recent.length === 0) return { outages: [], settled: [] };
-  const { local, peer } = state.identity;
-  const events = orderEvents(
-    [local, peer].map(({ name }) => known.recent.filter(({ node }) => node === name)),
-  );
-  const { resources } = describeStatus(state, now);
-  const ended = findOutages(events, outageFacts(state.cib, resources)).filter(
-    ({ endedBy }) => events.find(({ id }) => id === endedBy)?.node === local.name,
-  );
-  const isSettled = ({ endedBy }: Outage): boolean => known.settled.includes(endedBy ?? "");
-  const causes = new Map(
-    ended
-      .filter((outage) => !isSettled(outage))
-      .map((outage) => [outage, findFailover(events, [outage])?.chain[0]]),
-  );
-  // A successful operation is no root cause: the peer's events with the real one are still to come.
-  const open = [...causes].filter(
-    ([, cause]) => cause && readOperation(cause)?.isFailure === false,
-  );
-  for (const [outage] of open) causes.delete(outage);
-  // A drill moves the service without a command, there and back.
-  const isOfDrill = ({ code, atWallMs }: ClusterEvent): boolean =>
-    code === "transitionStarted" && findDrill(events, atWallMs) !== null;
-  return {
-    outages: [...causes].flatMap(([outage, cause]) =>
-      cause !== undefined && (isWanted(cause) || isOfDrill(cause)) ? [] : [outage],
-    ),
-    settled: ended
-      .filter((outage) => isSettled(outage) || causes.has(outage))
-      .map(({ endedBy }) => endedBy ?? ""),
-  };
-}
-
-/** The news of these outages: those that ended together are one. */
-function tellOutages(outages: readonly Outage[], node: string): readonly SubjectNews[] {
-  if (outages.length === 0) return [];
-  const { fromWallMs, untilWallMs, unsureMs } = joinSpans(outages);
-  const until = untilWallMs ?? fromWallMs;
-  const names = [...new Set(outages.map(({ resource }) => resource))].join(", ");
-  const text = `clients were without ${names} for ${renderLength(until - fromWallMs, unsureMs)}`;
-  return [{ subject: "resources", atWallMs: until, node, code: "outage", text }];
 }

@@ -1,7 +1,6 @@
 /**
  * The one definition of "serving": the node that has an address runs the server that clients ask
- * for there. The headline, `mon -s`, JSON, metrics and Cockpit all follow from these findings.
- * Source: docs/decisions/0065.
+ * for there. Source: docs/decisions/0065.
  */
 
 import {
@@ -46,6 +45,37 @@ interface Layout {
 interface Asked {
   readonly servers: readonly Server[];
   readonly isCertain: boolean;
+}
+
+/** What some clients need: the address, and one of the servers. */
+export interface Service {
+  /** Null: the cluster has no address. */
+  readonly address: ResourceStatus | null;
+  readonly servers: readonly ResourceStatus[];
+}
+
+/** The services of the cluster. Without a known server, any other program counts as one. */
+export function listServices(state: AgentState, all: readonly ResourceStatus[]): Service[] {
+  const resources = all.filter(({ isOrphan, agent }) => !isOrphan && !agent.startsWith("stonith:"));
+  const addresses = resources.filter(({ address, clone }) => address && clone === "");
+  const servers = resources.filter(({ agent }) => findServerVariant(agent) !== null);
+  const isProgram = (one: ResourceStatus): boolean => !one.address && !isSupportAgent(one.agent);
+  if (addresses.length === 0) {
+    const programs = servers.length > 0 ? servers : resources.filter(isProgram);
+    return [{ address: null, servers: programs }];
+  }
+  const layout: Layout = {
+    ...{ cib: state.cib, resources, addresses },
+    servers: servers.map((one) => withListeners(state, one)),
+    tiedTo: openTies(state.cib, resources),
+  };
+  return addresses.map((address) => {
+    const asked = findAsked(layout, address).servers;
+    return {
+      address,
+      servers: asked.length > 0 ? asked : layout.tiedTo(address).filter(isProgram),
+    };
+  });
 }
 
 /** One finding for each server that is missing where its address is. */

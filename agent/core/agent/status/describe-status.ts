@@ -63,6 +63,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import { explainUnmonitored } from "./describe-configuration.ts";
 import { describeDrift } from "./describe-drift.ts";
 import { describeReadiness, findHostTroubles } from "./describe-hosts.ts";
+import { withImpacts } from "./describe-impact.ts";
 import { networkCoverage } from "./describe-peer.ts";
 import {
   describeWatchdogs,
@@ -91,14 +92,20 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
   const { config, local, release } = state.identity;
   const input = schedulerInput(state, now);
   const plan = planOnce(input);
-  const resources = withAddresses(state, describeResources(state, plan), now)
+  const found = withAddresses(state, describeResources(state, plan), now)
     .map((one) => withCeded(state, one))
     .map((one) => (isMissing(one) ? { ...one, why: explainStop(input, plan, one.id) } : one))
     .map((one) => withSlow(state, one, now));
   const nodes = config.nodes.map((node) => describeNode(state, node.name, now));
   const isFenced = isStonithEnabled(state.cib) && !usesWatchdog(state);
   const pending = describePending(state, plan, now);
-  const unserved = explainUnserved(state, resources, pending.length > 0);
+  const failures = [
+    ...histories(state).flatMap(listFailures),
+    ...(pending.length > 0 ? listRetried(state) : []),
+  ];
+  const isBusy = pending.length > 0;
+  const resources = withImpacts(state, { resources: found, failures, isBusy }, now);
+  const unserved = explainUnserved(state, resources, isBusy);
   const clients = describeClients(state, now);
   const facts: StatusFacts = {
     clusterName: config.clusterName,
@@ -118,10 +125,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     lastChangeBy: state.cib.lastChange.by,
     nodes,
     resources,
-    failures: [
-      ...histories(state).flatMap(listFailures),
-      ...(pending.length > 0 ? listRetried(state) : []),
-    ],
+    failures,
     operations: histories(state).flatMap(listOperations),
     failcounts: listFailcounts(state, now),
     links: describeLinks(state),

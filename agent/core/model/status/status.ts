@@ -290,7 +290,15 @@ export interface ResourceStatus {
   readonly slowOn?: readonly string[];
   /** The virtual IP that it stands for. Absent or "": it is no address. */
   readonly address?: string;
+  /** Absent or "": it runs well, or the release does not say. */
+  readonly impact?: ResourceImpact | "";
 }
+
+/**
+ * What it means for clients that a resource is stopped or has failed. `underWay`: it is being moved
+ * or restarted. `ordered`: an operator has disabled it, or something that it depends on.
+ */
+export type ResourceImpact = "none" | "outage" | "unknown" | "underWay" | "ordered";
 
 /** A failed operation, as `Failed Resource Actions` lists it. */
 export interface FailureStatus extends OperationStatus {

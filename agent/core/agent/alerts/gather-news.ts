@@ -1,0 +1,105 @@
+/** Decides what people are told, from the events of both nodes and the rating of the pair. */
+import { earliest, type Instant } from "../../../../base/index.ts";
+import { ratePair } from "../../inspection/index.ts";
+import { findOutages, outageFacts } from "../../journal/index.ts";
+import type { ClusterEvent, ClusterStatus } from "../../model/index.ts";
+import { hasPeer, isDcHere } from "../queries/ring-members.ts";
+import type { AgentState } from "../state/agent-state.ts";
+import { describeStatus } from "../status/describe-status.ts";
+import { type FollowedOutage, followOutage, type OutageContext } from "./follow-outage.ts";
+import { type FollowedRestart, followRestart } from "./follow-restart.ts";
+import {
+  describeLength,
+  findEndedOutages,
+  inOrder,
+  readNews,
+  type SubjectNews,
+  tellOutages,
+} from "./read-news.ts";
+
+/** Events from which interruptions are found. */
+const RECENT_MAX = 1000;
+
+/** All that is remembered to make news. */
+export interface NewsState {
+  readonly recent: readonly ClusterEvent[];
+  /** Ids of the events that ended outages which were already reported or ruled out. */
+  readonly settled: readonly string[];
+  readonly outage: FollowedOutage | null;
+  /** Outages that began before this time are covered by the message about the last one's end. */
+  readonly reportedUntilWallMs: number;
+  readonly restart: FollowedRestart | null;
+  /** When there may be news without an event; null: never. */
+  readonly wakeAt: Instant | null;
+}
+
+/** Nothing has happened yet. */
+export const NO_NEWS: NewsState = {
+  recent: [],
+  settled: [],
+  outage: null,
+  reportedUntilWallMs: Number.MIN_SAFE_INTEGER,
+  restart: null,
+  wakeAt: null,
+};
+
+/** Takes new events of either node, or none when only time has passed. */
+export function gatherNews(
+  before: NewsState,
+  events: readonly ClusterEvent[],
+  { agent, now }: { readonly agent: AgentState; readonly now: Instant },
+): { readonly state: NewsState; readonly news: readonly SubjectNews[] } {
+  const { local, peer } = agent.identity;
+  const recent = [...before.recent, ...events].slice(-RECENT_MAX);
+  const status = describeStatus(agent, now);
+  const { outages, settled } =
+    events.length === 0
+      ? { outages: [], settled: before.settled }
+      : findEndedOutages(agent, { ...before, recent }, status.resources);
+  const unreported = outages.filter(({ fromWallMs }) => fromWallMs > before.reportedUntilWallMs);
+  const all = events.flatMap((event) => readNews(agent, event));
+  const ofNodes = followRestart(
+    before.restart,
+    all.filter((one) => one.node === local.name && !isOfResources(one)),
+    {
+      ...{ own: events.filter(({ node }) => node === local.name), recent, peer: peer.name, now },
+      isAwaited: agent.peerFacts?.stance === "keeps",
+    },
+  );
+  const { outage, news, wakeAt } = followOutage(
+    before.outage,
+    [...all.filter(isOfResources), ...tellOutages(unreported, recent, local.name)],
+    contextOf(agent, { status, recent }, now),
+  );
+  const { restart } = ofNodes;
+  const servedAt = outage === null && before.outage?.reported ? before.outage.servedAt : null;
+  const reportedUntilWallMs =
+    servedAt === null ? before.reportedUntilWallMs : servedAt + agent.wallAheadMs;
+  const dues = [wakeAt ?? [], restart?.dueAt ?? []].flat();
+  return {
+    state: { recent, settled, outage, reportedUntilWallMs, restart, wakeAt: earliest(dues) },
+    news: [...ofNodes.news, ...news],
+  };
+}
+
+function isOfResources({ subject, code }: SubjectNews): boolean {
+  return subject === "resources" || code === "readinessChanged";
+}
+
+function contextOf(
+  agent: AgentState,
+  { status, recent }: { status: ClusterStatus; recent: readonly ClusterEvent[] },
+  now: Instant,
+): OutageContext {
+  const { identity, peerFacts, wallAheadMs } = agent;
+  const isAlone = !hasPeer(agent) || (peerFacts?.release ?? identity.release) !== identity.release;
+  const measure = (sinceWallMs: number): string | null => {
+    const all = findOutages(inOrder(agent, recent), outageFacts(agent.cib, status.resources));
+    const ended = all.filter(
+      ({ untilWallMs }) => untilWallMs !== null && untilWallMs >= sinceWallMs,
+    );
+    return ended.length === 0 ? null : describeLength(ended);
+  };
+  const role = isAlone ? "alone" : isDcHere(agent) ? "dc" : "other";
+  return { rating: ratePair(status), node: identity.local.name, role, now, wallAheadMs, measure };
+}

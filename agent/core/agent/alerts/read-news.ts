@@ -1,0 +1,155 @@
+/** News for people, derived from the events of both nodes. */
+import {
+  causeWordsOf,
+  findDrill,
+  findFailover,
+  findOutages,
+  joinSpans,
+  type Outage,
+  orderEvents,
+  outageFacts,
+  readOperation,
+  renderLength,
+  wordsOf,
+} from "../../journal/index.ts";
+import {
+  type AlertSubject,
+  type ClusterEvent,
+  type ClusterStatus,
+  type EventCode,
+  type News,
+  type PlanCauseKind,
+  parsePlanCause,
+} from "../../model/index.ts";
+import type { AgentState } from "../state/agent-state.ts";
+
+/** News, with what an alert may select it by. */
+export interface SubjectNews extends News {
+  readonly subject: AlertSubject;
+}
+
+const NEWS: Partial<Record<EventCode, AlertSubject>> = {
+  agentFailed: "nodes",
+  clientsInDoubt: "resources",
+  fencingEnded: "fencing",
+  hostResets: "fencing",
+  leaseLost: "resources",
+  meetingStalled: "nodes",
+  moveChecked: "resources",
+  operationFinished: "resources",
+  readinessChanged: "nodes",
+  ringChanged: "nodes",
+  serviceLeaves: "resources",
+  strayAddress: "resources",
+  takeoverWithheld: "nodes",
+};
+
+/** Root causes of interruptions that were intended. */
+const WANTED: readonly EventCode[] = [
+  "asideEnded",
+  "cibCommitted",
+  "commandGiven",
+  "drainEnded",
+  "restarting",
+  "stepsAside",
+  "stopping",
+  "unitBack",
+];
+
+/** The same for a plan whose cause is no longer among the recent events, as after a long drain. */
+const WANTED_PLANS: readonly PlanCauseKind[] = ["aside", "configuration", "shutdown"];
+
+function isWanted({ code, fields }: ClusterEvent): boolean {
+  const cause = code === "transitionStarted" ? parsePlanCause(fields) : null;
+  return cause === null ? WANTED.includes(code) : WANTED_PLANS.includes(cause.kind);
+}
+
+/** The news of one event, if it is any. */
+export function readNews(state: AgentState, event: ClusterEvent): readonly SubjectNews[] {
+  const subject = NEWS[event.code];
+  const text = wordsOf(event);
+  if (subject === undefined || text === null) return [];
+  if (event.code === "operationFinished" && readOperation(event)?.isFailure !== true) return [];
+  // Both nodes see the meeting: only the DC reports it.
+  const isShared = event.code === "ringChanged" && event.fields["reason"] === "joined";
+  if (isShared && state.dc !== state.identity.local.name) return [];
+  const { atWallMs, node, code } = event;
+  return [{ subject, atWallMs, node, code, text }];
+}
+
+/**
+ * Finds the unintended outages that ended on this node and are not in `settled` yet. Also returns
+ * the new `settled`: the ids of the events that ended outages.
+ */
+export function findEndedOutages(
+  state: AgentState,
+  known: { readonly recent: readonly ClusterEvent[]; readonly settled: readonly string[] },
+  resources: ClusterStatus["resources"],
+): { readonly outages: readonly Outage[]; readonly settled: readonly string[] } {
+  if (known.recent.length === 0) return { outages: [], settled: [] };
+  const { local } = state.identity;
+  const events = inOrder(state, known.recent);
+  const ended = findOutages(events, outageFacts(state.cib, resources)).filter(
+    ({ endedBy }) => events.find(({ id }) => id === endedBy)?.node === local.name,
+  );
+  const isSettled = ({ endedBy }: Outage): boolean => known.settled.includes(endedBy ?? "");
+  const causes = new Map(
+    ended
+      .filter((outage) => !isSettled(outage))
+      .map((outage) => [outage, findFailover(events, [outage])?.chain[0]]),
+  );
+  // A successful operation is no root cause: the peer's events with the real one are still to come.
+  const open = [...causes].filter(
+    ([, cause]) => cause && readOperation(cause)?.isFailure === false,
+  );
+  for (const [outage] of open) causes.delete(outage);
+  // A drill moves the service without a command, there and back.
+  const isOfDrill = ({ code, atWallMs }: ClusterEvent): boolean =>
+    code === "transitionStarted" && findDrill(events, atWallMs) !== null;
+  return {
+    outages: [...causes].flatMap(([outage, cause]) =>
+      cause !== undefined && (isWanted(cause) || isOfDrill(cause)) ? [] : [outage],
+    ),
+    settled: ended
+      .filter((outage) => isSettled(outage) || causes.has(outage))
+      .map(({ endedBy }) => endedBy ?? ""),
+  };
+}
+
+/** The events of both nodes as one sequence. */
+export function inOrder(
+  { identity: { local, peer } }: AgentState,
+  events: readonly ClusterEvent[],
+): readonly ClusterEvent[] {
+  return orderEvents([local, peer].map(({ name }) => events.filter(({ node }) => node === name)));
+}
+
+/** The length of outages that belong together, all of which have ended. */
+export function describeLength(outages: readonly Outage[]): string {
+  const { fromWallMs, untilWallMs, unsureMs } = joinSpans(outages);
+  return renderLength((untilWallMs ?? fromWallMs) - fromWallMs, unsureMs);
+}
+
+/** The news of these outages: those that ended together are one. */
+export function tellOutages(
+  outages: readonly Outage[],
+  recent: readonly ClusterEvent[],
+  node: string,
+): readonly SubjectNews[] {
+  if (outages.length === 0) return [];
+  const { fromWallMs, untilWallMs } = joinSpans(outages);
+  const length = describeLength(outages);
+  // An outage that the service watch has seen is none of a resource: all of them ran.
+  const seen = outages.map(({ shownBy }) =>
+    recent.find(({ id, code }) => id === shownBy && code === "clientsUnserved"),
+  );
+  const names = [...new Set(outages.map(({ resource }) => resource))].join(", ");
+  const [first] = seen;
+  const text =
+    first !== undefined && !seen.includes(undefined)
+      ? `clients were not served for ${length}: ${causeWordsOf(first)}`
+      : `clients were without ${names} for ${length}`;
+  return [
+    { subject: "resources", atWallMs: untilWallMs ?? fromWallMs, node, code: "outage", text },
+  ];
+}

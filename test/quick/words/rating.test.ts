@@ -1,0 +1,197 @@
+/** The rating of the pair, and everything that shows it, in the situations of a pair. */
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import {
+  type AgentState,
+  type AlertsEvent,
+  describeStatus,
+  lineOf,
+  NO_ALERTS,
+  stepAlerts,
+} from "../../../agent/core/agent/index.ts";
+import { ratePair } from "../../../agent/core/inspection/index.ts";
+import type { Alert, Primitive } from "../../../agent/core/model/index.ts";
+import { CLUSTER_METRICS, renderMetrics } from "../../../ctl/render/render-metrics.ts";
+import { renderMonLine, renderRatedLine } from "../../../ctl/render/status/render-mon.ts";
+import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
+import { ended as endedLine, exampleEvents } from "../../support/agent/example-events.ts";
+import { listStatuses } from "./examples.ts";
+import {
+  alone,
+  attribute,
+  configured,
+  type Edit,
+  healthyPair,
+  NOW,
+  STOPPED,
+  set,
+  VIP,
+  WEB,
+  watched,
+  within,
+} from "./pair-states.ts";
+import { SITUATIONS } from "./situations.ts";
+
+const stateOf = (...edits: readonly Edit[]): AgentState =>
+  edits.reduce((next, edit) => edit(next), healthyPair());
+const off = (one: Primitive): Primitive => ({ ...one, meta: { "target-role": "Stopped" } });
+const ONLY_VIP: Edit = (state) =>
+  within("localHistory", { resources: state.localHistory.resources.slice(0, 1) })(state);
+const grouped = (...members: readonly Primitive[]): Edit =>
+  configured({ resources: [{ kind: "group", id: "site", members, meta: {} }] });
+const HELPER = { ...WEB, id: "shipper", agent: { ...WEB.agent, type: "Dummy" } };
+const BOTH_STANDBY = [attribute("standby", "ip1", "ip2"), STOPPED];
+const FIREWALL = watched({ kind: "page" }, { here: "refused", there: "ok" });
+
+suite("the rating of a pair", () => {
+  const named = (name: string) => [name, SITUATIONS[name] ?? assert.fail(name)] as const;
+  const rows: readonly (readonly [string, readonly Edit[], string])[] = [
+    [...named("all is well"), "protected"],
+    [...named("the standby lacks a key"), "at-risk"],
+    [...named("the standby has crashed"), "at-risk"],
+    [...named("only the heartbeat is cut"), "at-risk"],
+    [...named("a firewall shuts clients out"), "not-served"],
+    [...named("the server has ended"), "not-served"],
+    [...named("both in standby"), "not-served"],
+    [...named("the address and the server are on different hosts"), "not-served"],
+    [...named("the agent starts"), "unknown"],
+    [...named("the cable is out"), "unknown"],
+    [...named("a stop has failed"), "unknown"],
+    [...named("a start without the other node"), "unknown"],
+    [...named("without the other node and the witness"), "unknown"],
+    [...named("the active node has to be fenced"), "unknown"],
+    [...named("all resources are kept stopped"), "disabled"],
+    ["the server is disabled", [configured({ resources: [VIP, off(WEB)] }), ONLY_VIP], "disabled"],
+    [
+      "the address depends on what is disabled",
+      [grouped(off(HELPER), VIP, WEB), STOPPED],
+      "disabled",
+    ],
+    ["a helper is disabled", [grouped(VIP, WEB, off(HELPER))], "protected"],
+    [
+      "a helper is disabled, and nothing can run",
+      [grouped(VIP, WEB, off(HELPER)), ...BOTH_STANDBY],
+      "not-served",
+    ],
+    ["a start is due after a new ring", [STOPPED, within("meeting", { beganAt: NOW })], "unknown"],
+    ["a start has been due for minutes", [STOPPED], "not-served"],
+    ["a lone node's server fails", [FIREWALL, alone("goodbye", "gone")], "not-served"],
+    [
+      "a lone node has lost its gateway, too",
+      [watched({ kind: "gateway" }, { here: "noAnswer", there: "ok" }), alone("tokenLost", "gone")],
+      "unknown",
+    ],
+  ];
+  for (const [name, edits, level] of rows) {
+    test(`${name}: ${level}`, () => {
+      assert.equal(ratePair(describeStatus(stateOf(...edits), NOW)).level, level);
+    });
+  }
+
+  test("the headline, mon -s --critical and the metric agree in every situation", () => {
+    for (const [name, status] of listStatuses()) {
+      const isOutage = ratePair(status).level === "not-served";
+      const metrics = renderMetrics(CLUSTER_METRICS, { status, certificates: [] });
+      const shown = [
+        judgeStatus(status).state.startsWith("CLIENTS ARE NOT SERVED"),
+        renderRatedLine(status).exitCode === 2,
+        metrics.includes("\nlb_cluster_clients_unserved 1\n"),
+      ];
+      assert.deepEqual(shown, [isOutage, isOutage, isOutage], name);
+      assert.match(renderMonLine(status).line, isOutage ? /^CLUSTER WARN/ : /^CLUSTER (OK|WARN)/);
+    }
+  });
+});
+
+suite("messages about an outage", () => {
+  const recipients = [{ id: "ops", value: "ops@example.com", options: {}, meta: {} }];
+  const mail: Alert = { id: "m", path: "mail", options: {}, meta: {}, recipients };
+
+  /** A node whose situation changes, and the codes of the news in each of its messages. */
+  function open(...always: readonly Edit[]) {
+    const messages: string[] = [];
+    let [alerts, now, problem] = [NO_ALERTS, NOW, ""];
+    let agent = stateOf();
+    const take = (event: AlertsEvent): void => {
+      const next = stepAlerts(alerts, event, { agent, now });
+      alerts = next.alerts;
+      for (const call of next.calls) {
+        const news = call.message.kind === "news" ? call.message.news : [];
+        if (problem === "") messages.push(news.map(({ code }) => code).join(" "));
+        take({ kind: "ended", line: lineOf(call), problem });
+      }
+    };
+    const stay = (seconds: number, ...edits: readonly Edit[]): void => {
+      agent = stateOf(...edits, ...always, configured({ alerts: [mail] }));
+      for (const end = now + seconds * 1000; now < end; now += 1000) take({ kind: "timePassed" });
+    };
+    const happen = (line: string): void =>
+      take({ kind: "happened", events: exampleEvents(`${now + agent.wallAheadMs} ${line}`) });
+    stay(1);
+    return { messages, stay, happen, fail: (why: string) => (problem = why) };
+  }
+  const TYPO = "ip1 readinessChanged isReady=false problem=typo";
+  const FAILURE = endedLine("start", "webserver", 'outcome="exited 1"');
+
+  for (const [name, edits] of [
+    ["a firewall", [FIREWALL]],
+    ["nothing runs", BOTH_STANDBY],
+  ] as const) {
+    test(`${name}: its start and its end get through after ten lesser messages`, () => {
+      const node = open();
+      for (let count = 0; count < 10; count++) node.happen(TYPO);
+      node.stay(5, ...edits);
+      assert.match(node.messages.slice(6).join(), /^[^,]*clientsUnserved$/);
+      node.stay(60, ...edits);
+      node.stay(10);
+      assert.deepEqual(node.messages.slice(7), ["outage"]);
+    });
+  }
+
+  test("the failures of both nodes are in the one message of the DC", () => {
+    const sent = [open(), open(set({ dc: "ip2" }))].map((node) => {
+      node.stay(1, FIREWALL);
+      for (const name of ["ip1", "ip2", "ip1"]) node.happen(`${name} ${FAILURE}`);
+      node.stay(30, FIREWALL);
+      node.stay(30);
+      return node.messages;
+    });
+    assert.deepEqual(sent, [["operationFinished operationFinished clientsUnserved", "outage"], []]);
+  });
+
+  test("a site that keeps flapping gets 12 messages in ten minutes, and is not called well", () => {
+    const node = open();
+    for (let round = 0; round < 45; round++) {
+      node.stay(10, FIREWALL);
+      assert.match(node.messages.at(-1) ?? "", /clientsUnserved$/);
+      node.stay(10);
+    }
+    assert.ok(node.messages.length <= 2 * 12, `${node.messages.length}`);
+    node.stay(400);
+    assert.match(node.messages.at(-1) ?? "", /outage$/);
+  });
+
+  test("a recipient that was has long been out of reach is tried at once", () => {
+    const node = open();
+    node.fail("no route");
+    node.happen(TYPO);
+    node.stay(220);
+    node.fail("");
+    node.stay(5, FIREWALL);
+    assert.deepEqual(node.messages, ["readinessChanged clientsUnserved"]);
+  });
+
+  test("an active node that is lost, and is not taken over, is reported", () => {
+    const node = open();
+    node.stay(25, ...(SITUATIONS["the active node has to be fenced"] ?? []));
+    assert.deepEqual(node.messages, ["clientsUnserved"]);
+  });
+
+  test("a disabled service and a fault of two seconds begin no outage", () => {
+    const node = open();
+    node.stay(60, configured({ resources: [VIP, off(WEB)] }), ONLY_VIP);
+    node.stay(2, FIREWALL);
+    node.stay(60);
+    assert.deepEqual(node.messages, []);
+  });
+});
