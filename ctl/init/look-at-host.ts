@@ -10,6 +10,8 @@ import {
   parseJson,
   serverNamed,
 } from "../../base/index.ts";
+import { findProgram } from "../../resource-agents/find-program.ts";
+import { missingAnnouncer } from "../../resource-agents/ipaddr2/readiness.ts";
 import { findBootGap, readSysctl, readText } from "../../resource-agents/host-checks/index.ts";
 import { findAgent } from "../agent-client/find-agent.ts";
 import {
@@ -85,9 +87,19 @@ export async function lookAtHost(query: HostQuery) {
   const left = found.filter(({ steps = [] }) => steps.length === 0);
   const notes = [
     ...firewall.notes,
+    ...noteAnnouncer(recipe),
     ...left.map(({ text, fix }) => ({ text: `${text}; to fix`, command: fix })),
   ];
   return { look, servers: firewall.servers, notes };
+}
+
+/** Without it, the status would warn as soon as the address is there. */
+function noteAnnouncer({ addresses }: Pick<Recipe, "addresses">): readonly Note[] {
+  const isNeeded = addresses.some(({ ip, nic }) => addressFamily(ip) === 6 && nic !== "lo");
+  if (!isNeeded || findProgram("ndptool") !== null) return [];
+  const { remedy } = missingAnnouncer("ndptool");
+  const text = "ndptool announces an IPv6 address after a move; to install it, on both hosts";
+  return [{ text, command: remedy }];
 }
 
 export async function lookAtAgent({ socket }: Paths): Promise<AgentLook> {

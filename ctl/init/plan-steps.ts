@@ -234,6 +234,9 @@ function renderStatusPage(place: string, file: string): string {
 Listen ${place}
 <VirtualHost ${place}>
   ServerName localhost
+  <IfModule remoteip_module>
+    RemoteIPProxyProtocol Off
+  </IfModule>
   <Location "/server-status">
     <IfModule proxy_module>
       ProxyPass "!"

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
+import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
 import { shellWord } from "../../base/index.ts";
 import {
@@ -72,10 +73,28 @@ export async function checkHaproxyReadiness(
     ...checkPlaces(context, config.binds, findHaproxyProcesses(settings)),
     ...(await checkFolders(written)),
     ...(unit === null ? [] : [unit]),
+    ...checkLocalPeer(config, settings.options),
     ...config.unsharedTables.map((name) =>
       warns(`stick-table of "${name}": has no peers, so clients lose their backend at a failover`),
     ),
   ];
+}
+
+/** HAProxy drops a `peers` section that does not list it, as after a change of the host's name. */
+export function checkLocalPeer(
+  { peers, global }: Pick<HaproxyConfig, "peers" | "global">,
+  options: readonly string[],
+): readonly Obstacle[] {
+  const given = options.includes("-L") ? options[options.lastIndexOf("-L") + 1] : undefined;
+  const own = given ?? global("localpeer") ?? hostname();
+  return [...peers]
+    .filter(([, names]) => names.length > 0 && !names.includes(own))
+    .map(([section, names]) =>
+      warns(
+        `peers "${section}": this host is called ${own}, expected ${names.join(" or ")}. ` +
+          "Its stick tables are not shared, so clients lose their backend at a failover",
+      ),
+    );
 }
 
 async function checkConfig(server: HaproxyServer): Promise<Obstacle[]> {

@@ -53,6 +53,8 @@ export interface HaproxyConfig {
   readonly ticketKeys: readonly string[];
   /** The sections whose stick table keeps sessions, and is shared with no peer. */
   readonly unsharedTables: readonly string[];
+  /** The names of the members of each `peers` section that a stick table uses. */
+  readonly peers: ReadonlyMap<string, readonly string[]>;
   /** The first value of each keyword of the global section. */
   readonly global: (keyword: string) => string | null;
   /** The servers of each backend and listen. */
@@ -167,6 +169,7 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
       valuesOf(words, ["tls-ticket-keys"]).map((path) => resolve(folder, path)),
     ),
     unsharedTables: findUnsharedTables(enabled),
+    peers: findPeers(enabled),
     backendGroups: findGroups(lines),
   };
 }
@@ -180,6 +183,20 @@ function findUnsharedTables(lines: readonly ConfigLine[]): string[] {
     const isAlone = words[0] === "stick-table" && !words.includes("peers");
     return isAlone && (stuckTo.includes(name) || !words.includes("store")) ? [name] : [];
   });
+}
+
+function findPeers(lines: readonly ConfigLine[]): HaproxyConfig["peers"] {
+  const used = lines.flatMap(({ words, section }) => {
+    if (words[0] === "stick-table") return valuesOf(words, ["peers"]);
+    return words[0] === "table" && section.kind === "peers" ? section.name : [];
+  });
+  const members = lines.filter(
+    ({ words: [first], section }) =>
+      section.kind === "peers" && (first === "peer" || first === "server"),
+  );
+  const namesIn = (name: string) =>
+    members.flatMap(({ words, section }) => (section.name === name ? (words[1] ?? []) : []));
+  return new Map([...new Set(used)].map((name) => [name, namesIn(name)]));
 }
 
 function bindsOf({ words }: ConfigLine): Bind[] {

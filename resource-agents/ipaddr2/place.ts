@@ -30,7 +30,8 @@ export type Place =
       /** Prefix lengths of all networks of the interface that contain the address. */
       readonly networkLengths: readonly number[];
     }
-  | { readonly kind: "noNic"; readonly reason: string }
+  /** `hasOtherNic`: without the parameter `nic`, an interface would be found. */
+  | { readonly kind: "noNic"; readonly reason: string; readonly hasOtherNic?: true }
   | { readonly kind: "noSubnet"; readonly reason: string };
 
 /** A route without a gateway to a subnet that contains the address. */
@@ -50,7 +51,9 @@ export function findPlace(settings: PlaceSettings, host: HostLinks): Place {
   const names = host.nics.map((nic) => nic.name);
   if (settings.nic !== null && !names.includes(settings.nic)) {
     const expected = names.length > 0 ? `expected one of ${names.join(", ")}` : "it has none";
-    return { kind: "noNic", reason: `nic "${settings.nic}": not found on this host, ${expected}` };
+    const reason = `nic "${settings.nic}": not found on this host, ${expected}`;
+    const hasOtherNic = chooseNic(findSubnets(settings.ip, host.addresses)) !== null;
+    return { kind: "noNic", reason, ...(hasOtherNic && { hasOtherNic }) };
   }
   const subnets: readonly Subnet[] = [
     ...findSubnets(settings.ip, host.addresses),

@@ -27,6 +27,8 @@ export function checkReadiness(
   nics: readonly { readonly name: string; readonly isUp: boolean }[],
   resource: string,
 ): Obstacle[] {
+  if (place.kind === "noNic" && place.hasOtherNic)
+    return [blocks(place.reason, `lbctl resource update ${resource} nic=`)];
   if (place.kind === "noNic") return [blocks(place.reason, "ip link show", ONLY_SHOWS)];
   if (place.kind === "noSubnet") return [blocks(place.reason, "ip address show", ONLY_SHOWS)];
   const { ip, nic } = place.request;
@@ -51,7 +53,7 @@ export function checkReadiness(
     findings.push(warns(problem, remedy));
   }
   const program = isIPv6(ip) ? "ndptool" : "arping";
-  if (nic !== "lo" && findProgram(program) === null) findings.push(missing(program));
+  if (nic !== "lo" && findProgram(program) === null) findings.push(missingAnnouncer(program));
   if (nic !== "lo" && findProgram("nft") === null) findings.push(missingNft());
   return findings;
 }
@@ -123,7 +125,7 @@ export function listCompared(settings: IpSettings, place: Place): ComparedItem[]
   return [...items, ...ofNic, promotes].flat();
 }
 
-function missing(program: "arping" | "ndptool"): Obstacle {
+export function missingAnnouncer(program: "arping" | "ndptool"): Obstacle {
   const isDebian = findProgram("apt-get") !== null;
   const debian = program === "arping" ? "iputils-arping" : "libndp-tools";
   const remedy = isDebian

@@ -9,6 +9,7 @@ import {
   type Finding,
   inSentences,
   sortFindings,
+  withoutNumber,
 } from "../model/index.ts";
 import { type StatusFacts, tellProblem } from "./list-findings.ts";
 
@@ -36,7 +37,7 @@ export function mergeCauses(status: StatusFacts, findings: readonly Finding[]): 
   let left = trace(status, findings);
   const shown = new Map<Finding, Finding | null>();
   for (const resource of new Set(findings.flatMap((one) => one.resource || []))) {
-    for (const find of [findApart, findBroken, findUndeployed]) {
+    for (const find of [findApart, findBrokenOnBoth, findBroken, findUndeployed]) {
       const cause = find(status, resource, left);
       if (cause === null) continue;
       for (const [at, one] of cause.findings.entries())
@@ -64,6 +65,40 @@ function findApart(_status: StatusFacts, resource: string, all: readonly Traced[
   if (apart === undefined || !apart.fix.includes("constraint delete")) return null;
   const barred = all.filter(({ check }) => check === "forbidden");
   return causeOf([apart, ...barred], apart.original);
+}
+
+/** The same fault on both hosts, with all that is stopped because of it. */
+function findBrokenOnBoth(status: StatusFacts, resource: string, all: readonly Traced[]) {
+  const [one, other] = status.readiness.map(({ findings }) =>
+    findings.find(
+      (found) =>
+        found.resource === resource && found.code === "start-check" && found.severity === "blocks",
+    ),
+  );
+  const own = all.filter((found) => found.resource === resource);
+  const broken = own.filter(({ check }) => check === "start-check");
+  if (one === undefined || one.text !== other?.text || broken.length < 2) return null;
+  const stopped = own.filter(({ code }) => code === "stopped-resource");
+  const hasOwnCause = (id: string): boolean =>
+    status.failures.some((failure) => withoutNumber(failure.resource) === withoutNumber(id)) ||
+    all.some((found) => found.resource === id && found.check === "start-check");
+  const dependent = all.filter(
+    (found) =>
+      stopped.length > 0 && found.code === "stopped-resource" && !hasOwnCause(found.resource),
+  );
+  const effects = own.filter(({ check }) => check === "forbidden" || UNREAD.includes(check));
+  const findings = [...stopped, ...broken.filter(({ severity }) => severity === "blocks")];
+  const [first] = findings;
+  if (first === undefined) return null;
+  const state = stopped.length > 0 ? "is stopped, and cannot start" : "could not start again";
+  const onBoth = (command: string): string =>
+    command === "" || command.startsWith("lbctl ") ? command : `on both hosts: ${command}`;
+  return causeOf([...findings, ...dependent, ...effects], {
+    ...first.original,
+    text: `${resource} ${state} on either host: ${one.text}`,
+    fix: onBoth(one.fix),
+    lookAt: onBoth(one.lookAt),
+  });
 }
 
 /** A fault of one host's server: a typo, a missing file or package, a wrong certificate. */

@@ -302,7 +302,13 @@ function describeServing(seen: Seen): Clause {
   }
   const state = `Serving on ${nameServing(seen)}`;
   if (off.length > 0) return { state, detail: `, with ${nameSome(seen, off)} disabled` };
-  const starts = listSingles(seen).map(({ id, nodes }) => startedAtMs(status, id, nodes));
+  const [addresses = [], others = []] = [true, false].map((isAddress) =>
+    listSingles(seen)
+      .filter(({ address }) => Boolean(address) === isAddress)
+      .map(({ id, nodes }) => startedAtMs(status, id, nodes)),
+  );
+  // An address that was added later has not interrupted the service.
+  const starts = [...others, ...(addresses.length > 0 ? [Math.min(...addresses)] : [])];
   // A node whose clock is ahead reports a start in the future.
   const isUnknown = starts.some((at) => at === 0 || at > status.nowWallMs + CLOCK_ERROR_MS);
   return { state, detail: isUnknown ? "" : ` since ${renderMoment(Math.max(...starts), status)}` };

@@ -9,7 +9,7 @@ import {
   NO_ALERTS,
   stepAlerts,
 } from "../../../agent/core/agent/index.ts";
-import { ratePair } from "../../../agent/core/inspection/index.ts";
+import { mergeCauses, ratePair } from "../../../agent/core/inspection/index.ts";
 import type { Alert, Primitive } from "../../../agent/core/model/index.ts";
 import { CLUSTER_METRICS, renderMetrics } from "../../../ctl/render/render-metrics.ts";
 import { renderMonLine, renderRatedLine } from "../../../ctl/render/status/render-mon.ts";
@@ -23,6 +23,7 @@ import {
   type Edit,
   healthyPair,
   NOW,
+  obstacles,
   STOPPED,
   set,
   VIP,
@@ -87,6 +88,19 @@ suite("the rating of a pair", () => {
       assert.equal(ratePair(describeStatus(stateOf(...edits), NOW)).level, level);
     });
   }
+
+  test("the same typo on both hosts is one warning, also once it has stopped everything", () => {
+    const typo = { severity: "blocks", problem: "a.conf:1: oops", remedy: "nginx -t" } as const;
+    const broken = [obstacles("here", typo), obstacles("there", typo)];
+    for (const edits of [broken, [...broken, STOPPED]]) {
+      const status = describeStatus(stateOf(...edits), NOW);
+      const shown = mergeCauses(status, status.findings);
+      assert.deepEqual(
+        shown.map(({ fix }) => fix),
+        ["on both hosts: nginx -t"],
+      );
+    }
+  });
 
   test("the headline, mon -s --critical and the metric agree in every situation", () => {
     for (const [name, status] of listStatuses()) {
