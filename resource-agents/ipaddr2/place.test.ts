@@ -78,7 +78,9 @@ suite("where an address belongs", () => {
     ],
   ] as const) {
     test(`${JSON.stringify(settings)}: ${kind}`, () => {
-      assert.deepEqual(findPlace({ ...SETTINGS, ...settings }, HOST), { kind, reason });
+      // Only an interface that has been renamed leaves another one to be found.
+      const cure = "nic" in settings && settings.nic === "eth9" ? { hasOtherNic: true } : {};
+      assert.deepEqual(findPlace({ ...SETTINGS, ...settings }, HOST), { kind, reason, ...cure });
     });
   }
 

@@ -1,11 +1,13 @@
 /** The files for Prometheus and Grafana, and the metrics that they are made for. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, test } from "mocha";
 import { CLUSTER_METRICS, renderMetrics } from "../../../ctl/render/render-metrics.ts";
 import { EXAMPLE_STATUS } from "../../support/ctl/example-status.ts";
 import { runPromtool } from "./promtool.ts";
+import { type Phase, renderStory, type Story } from "./recorded-pairs.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const FOLDER = join(ROOT, "examples/monitoring");
@@ -54,6 +56,69 @@ const FACTS = {
   certificates: [{ file: "/etc/pki/tls/certs/a.pem", endsAtMs: 1000, lifetimeMs: 1000 }],
 } as const;
 
+const [NOT_SERVED, UNKNOWN] = ["LbClusterClientsNotServed", "LbClusterStateUnknown"];
+
+/** Both hosts are healthy, and then go through the same. */
+function onBoth(...phases: readonly Phase[]): Story["hosts"] {
+  const of = (host: string): readonly Phase[] =>
+    [["healthy", 2] as const, ...phases].map(([state, minutes]) => [
+      ["down", "frozen", "empty", "dropped"].includes(state) ? state : `${state}.${host}`,
+      minutes,
+    ]);
+  return [of("ip1"), of("ip2")];
+}
+
+const STORIES: readonly Story[] = [
+  { name: "a healthy pair", hosts: onBoth(["healthy", 12]), critical: [] },
+  ...["servers-stopped", "backends-dead", "firewall", "address-nowhere"].map((name) => ({
+    name,
+    hosts: onBoth([name, 0.5], ["healthy", 1]),
+    critical: [NOT_SERVED],
+  })),
+  { name: "a long outage", hosts: onBoth(["servers-stopped", 12]), critical: [NOT_SERVED] },
+  { name: "both hosts are down", hosts: onBoth(["down", 3]), critical: [UNKNOWN] },
+  { name: "both targets have vanished", hosts: onBoth(["dropped", 3]), critical: [UNKNOWN] },
+  { name: "both files are gone", hosts: onBoth(["empty", 3]), critical: [UNKNOWN] },
+  {
+    name: "the metrics of both hosts are stale",
+    hosts: onBoth(["frozen", 8]),
+    critical: [UNKNOWN],
+    warnings: ["LbClusterMetricsOld"],
+  },
+  {
+    name: "the metrics of one host are stale",
+    hosts: [[["healthy.ip1", 12]], [["healthy.ip2", 1], ["frozen", 11]]],
+    critical: [],
+    warnings: ["LbClusterMetricsOld"],
+  },
+  {
+    name: "a host reboots",
+    hosts: [
+      [["healthy.ip1", 1], ["ip2-away.ip1", 7], ["healthy.ip1", 2]],
+      [["healthy.ip2", 1], ["ip2-away.ip2", 0.5], ["down", 6], ["frozen", 0.5], ["healthy.ip2", 2]],
+    ],
+    critical: [],
+  },
+  {
+    name: "a host crashes, and stays down",
+    hosts: [[["healthy.ip1", 1], ["survivor", 12]], [["healthy.ip2", 1], ["down", 12]]],
+    critical: [],
+    warnings: ["LbClusterNoFailover", "LbClusterMetricsMissing"],
+  },
+  {
+    name: "one host starts alone, and waits for the other one",
+    hosts: [[["alone", 4]], [["down", 4]]],
+    critical: [UNKNOWN],
+  },
+  {
+    name: "a broken standby",
+    hosts: onBoth(["standby-broken", 12]),
+    critical: [],
+    warnings: ["LbClusterNoFailover"],
+  },
+  { name: "a disabled service", hosts: onBoth(["disabled", 12]), critical: [] },
+];
+
 suite("examples/monitoring", () => {
   for (const file of [
     "lb-cluster-alerts.yml",
@@ -93,4 +158,18 @@ suite("examples/monitoring", () => {
     ]);
     assert.equal(status, 0, said);
   }).timeout(0);
+
+  for (const story of STORIES) {
+    test(`${story.name}: ${story.critical.join(" and ") || "nothing critical"}`, () => {
+      const folder = mkdtempSync(join(tmpdir(), "lb-rules-"));
+      try {
+        const file = join(folder, "test.yml");
+        writeFileSync(file, renderStory(story, join(FOLDER, "lb-cluster-alerts.yml")));
+        const { status, said } = runPromtool(["test", "rules", file]);
+        assert.equal(status, 0, said);
+      } finally {
+        rmSync(folder, { recursive: true });
+      }
+    }).timeout(0);
+  }
 });

@@ -84,7 +84,7 @@ suite("alarms", function () {
     for (const host of hosts) {
       const lines = (await run(host, "lbctl metrics")).stdout.split("\n");
       const kept = lines.filter((line) => !/^#|^lb_cluster_findings.* 0$/.test(line));
-      writeFileSync(`${RECORDED}/${name}.${host.name}.prom`, kept.join("\n"));
+      writeFileSync(`${RECORDED}/${name}${hosts.length > 1 ? `.${host.name}` : ""}.prom`, kept.join("\n"));
     }
   }
 
@@ -180,7 +180,7 @@ suite("alarms", function () {
     const messages = await assertNeverCritical(async () => {
       for (const host of pair.lab.hosts.toReversed()) {
         await must(host, `lbctl node standby ${host.name} --wait && lbctl cluster stop`);
-        await record(`${host.name}-away`);
+        if (host === pair.second) await record("ip2-away");
         await must(host, "lbctl cluster start");
         await untilQuiet(pair);
         await must(host, `lbctl node unstandby ${host.name} --wait`);

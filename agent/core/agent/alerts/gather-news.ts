@@ -57,7 +57,7 @@ export function gatherNews(
       ? { outages: [], settled: before.settled }
       : findEndedOutages(agent, { ...before, recent }, status.resources);
   const unreported = outages.filter(({ fromWallMs }) => fromWallMs > before.reportedUntilWallMs);
-  const all = events.flatMap((event) => readNews(agent, event));
+  const all = events.flatMap((event) => readNews(agent, event, recent));
   const ofNodes = followRestart(
     before.restart,
     all.filter((one) => one.node === local.name && !isOfResources(one)),

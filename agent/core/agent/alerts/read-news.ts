@@ -31,6 +31,7 @@ export interface SubjectNews extends News {
 const NEWS: Partial<Record<EventCode, AlertSubject>> = {
   agentFailed: "nodes",
   clientsInDoubt: "resources",
+  drillEnded: "resources",
   fencingEnded: "fencing",
   hostResets: "fencing",
   leaseLost: "resources",
@@ -64,12 +65,24 @@ function isWanted({ code, fields }: ClusterEvent): boolean {
   return cause === null ? WANTED.includes(code) : WANTED_PLANS.includes(cause.kind);
 }
 
-/** The news of one event, if it is any. */
-export function readNews(state: AgentState, event: ClusterEvent): readonly SubjectNews[] {
+/** The events that each drill causes on purpose. A drill that goes wrong is news itself. */
+const OF_LOSS: readonly EventCode[] = ["ringChanged", "takeoverWithheld", "fencingEnded"];
+const OF_DRILLS: Readonly<Record<string, readonly EventCode[]>> = {
+  "server-killed": ["operationFinished"],
+  "agent-killed": OF_LOSS,
+  "heartbeat-cut": OF_LOSS,
+  "host-crash": OF_LOSS,
+};
+
+/** The news of one event, if it is any. `recent`: the events of both nodes. */
+export function readNews(state: AgentState, event: ClusterEvent, recent: readonly ClusterEvent[]): readonly SubjectNews[] {
   const subject = NEWS[event.code];
   const text = wordsOf(event);
   if (subject === undefined || text === null) return [];
   if (event.code === "operationFinished" && readOperation(event)?.isFailure !== true) return [];
+  if (event.code === "drillEnded" && !event.fields["problem"]) return [];
+  const { scenario = "" } = findDrill(recent, event.atWallMs) ?? {};
+  if (OF_DRILLS[scenario]?.includes(event.code)) return [];
   // Both nodes see the meeting: only the DC reports it.
   const isShared = event.code === "ringChanged" && event.fields["reason"] === "joined";
   if (isShared && state.dc !== state.identity.local.name) return [];
@@ -103,9 +116,8 @@ export function findEndedOutages(
     ([, cause]) => cause && readOperation(cause)?.isFailure === false,
   );
   for (const [outage] of open) causes.delete(outage);
-  // A drill moves the service without a command, there and back.
-  const isOfDrill = ({ code, atWallMs }: ClusterEvent): boolean =>
-    code === "transitionStarted" && findDrill(events, atWallMs) !== null;
+  // A drill breaks or moves the service without a command.
+  const isOfDrill = ({ atWallMs }: ClusterEvent): boolean => findDrill(events, atWallMs) !== null;
   return {
     outages: [...causes].flatMap(([outage, cause]) =>
       cause !== undefined && (isWanted(cause) || isOfDrill(cause)) ? [] : [outage],

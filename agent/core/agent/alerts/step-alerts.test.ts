@@ -191,6 +191,17 @@ suite("news for people", () => {
     assert.deepEqual(textsOf(node.calls), []);
   });
 
+  test("a server that a drill kills is no news, and a drill that goes wrong is", () => {
+    const node = open([MAIL]);
+    node.happen([
+      "1000 ip1 drillBegun drill=d scenario=server-killed node=ip1",
+      `1100 ip1 ${ended("monitor/30000", "web", 'outcome="exited 7"')}`,
+      `1200 ip1 ${ended("start", "web")}`,
+      "2000 ip1 drillEnded drill=d scenario=server-killed problem=late",
+    ]);
+    assert.deepEqual(textsOf(node.calls), ["drill server-killed is over: late"]);
+  });
+
   test("what does not arrive comes again, with later news; then it is a finding", () => {
     let problem = "no route";
     const node = open([MAIL], () => problem);
