@@ -11,8 +11,8 @@ import {
   serverNamed,
 } from "../../base/index.ts";
 import { findProgram } from "../../resource-agents/find-program.ts";
-import { missingAnnouncer } from "../../resource-agents/ipaddr2/readiness.ts";
 import { findBootGap, readSysctl, readText } from "../../resource-agents/host-checks/index.ts";
+import { missingAnnouncer } from "../../resource-agents/ipaddr2/readiness.ts";
 import { findAgent } from "../agent-client/find-agent.ts";
 import {
   type AskFirewall,

@@ -87,21 +87,46 @@ const STORIES: readonly Story[] = [
   },
   {
     name: "the metrics of one host are stale",
-    hosts: [[["healthy.ip1", 12]], [["healthy.ip2", 1], ["frozen", 11]]],
+    hosts: [
+      [["healthy.ip1", 12]],
+      [
+        ["healthy.ip2", 1],
+        ["frozen", 11],
+      ],
+    ],
     critical: [],
     warnings: ["LbClusterMetricsOld"],
   },
   {
     name: "a host reboots",
     hosts: [
-      [["healthy.ip1", 1], ["ip2-away.ip1", 7], ["healthy.ip1", 2]],
-      [["healthy.ip2", 1], ["ip2-away.ip2", 0.5], ["down", 6], ["frozen", 0.5], ["healthy.ip2", 2]],
+      [
+        ["healthy.ip1", 1],
+        ["ip2-away.ip1", 7],
+        ["healthy.ip1", 2],
+      ],
+      [
+        ["healthy.ip2", 1],
+        ["ip2-away.ip2", 0.5],
+        ["down", 6],
+        ["frozen", 0.5],
+        ["healthy.ip2", 2],
+      ],
     ],
     critical: [],
   },
   {
     name: "a host crashes, and stays down",
-    hosts: [[["healthy.ip1", 1], ["survivor", 12]], [["healthy.ip2", 1], ["down", 12]]],
+    hosts: [
+      [
+        ["healthy.ip1", 1],
+        ["survivor", 12],
+      ],
+      [
+        ["healthy.ip2", 1],
+        ["down", 12],
+      ],
+    ],
     critical: [],
     warnings: ["LbClusterNoFailover", "LbClusterMetricsMissing"],
   },

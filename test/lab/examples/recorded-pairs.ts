@@ -6,12 +6,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * A host for some minutes. A name: that recording. `down`: the scrape fails. `frozen`: the last file
- * is no longer renewed. `empty`: node_exporter has no file. `dropped`: Prometheus has no such target.
+ * A host for some minutes. A name: that recording. `down`: the scrape fails. `frozen`: the last
+ * file is no longer renewed. `empty`: node_exporter has no file. `dropped`: the target is gone.
  */
 export type Phase = readonly [state: string, minutes: number];
 
-/** What two hosts go through, and the critical alerts that fire at some time, in alphabetical order. */
+/** What two hosts go through, and the critical alerts that fire at some time. */
 export interface Story {
   readonly name: string;
   readonly hosts: readonly [readonly Phase[], readonly Phase[]];
@@ -21,7 +21,8 @@ export interface Story {
 }
 
 const SAMPLES_PER_MINUTE = 4;
-const FILE_TIME = 'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/lb-cluster.prom"}';
+const FILE_TIME =
+  'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/lb-cluster.prom"}';
 
 function readRecording(name: string): ReadonlyMap<string, string> {
   const text = readFileSync(join(import.meta.dirname, "recorded", `${name}.prom`), "utf8");
@@ -60,8 +61,9 @@ function listSeries(phases: readonly Phase[], instance: string) {
 /** The test file of a story, as JSON, which is YAML too. */
 export function renderStory({ hosts, critical, warnings = [] }: Story, rules: string): string {
   const minutes = hosts[0].reduce((sum, [, length]) => sum + length, 0);
+  const all = `[${minutes * 60}s]`;
   const fired = (selector: string, names: readonly string[]) => ({
-    expr: `group by (alertname) (max_over_time(ALERTS{alertstate="firing",${selector}}[${minutes * 60}s]))`,
+    expr: `group by (alertname) (max_over_time(ALERTS{alertstate="firing",${selector}}${all}))`,
     eval_time: `${minutes * 60 - 15}s`,
     exp_samples: names.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
   });

@@ -84,7 +84,10 @@ suite("alarms", function () {
     for (const host of hosts) {
       const lines = (await run(host, "lbctl metrics")).stdout.split("\n");
       const kept = lines.filter((line) => !/^#|^lb_cluster_findings.* 0$/.test(line));
-      writeFileSync(`${RECORDED}/${name}${hosts.length > 1 ? `.${host.name}` : ""}.prom`, kept.join("\n"));
+      writeFileSync(
+        `${RECORDED}/${name}${hosts.length > 1 ? `.${host.name}` : ""}.prom`,
+        kept.join("\n"),
+      );
     }
   }
 
@@ -238,7 +241,7 @@ suite("alarms", function () {
     });
   }
 
-  test("a crash gets one message, and a host that starts alone does not claim an outage", async () => {
+  test("a crash gets one message, and a host that starts alone claims no outage", async () => {
     const active = (await holds(pair.first)) ? pair.first : pair.second;
     const [other, before] = [pair.lab.peerOf(active), titles().length];
     await active.crash();

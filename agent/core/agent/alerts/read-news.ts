@@ -75,7 +75,11 @@ const OF_DRILLS: Readonly<Record<string, readonly EventCode[]>> = {
 };
 
 /** The news of one event, if it is any. `recent`: the events of both nodes. */
-export function readNews(state: AgentState, event: ClusterEvent, recent: readonly ClusterEvent[]): readonly SubjectNews[] {
+export function readNews(
+  state: AgentState,
+  event: ClusterEvent,
+  recent: readonly ClusterEvent[],
+): readonly SubjectNews[] {
   const subject = NEWS[event.code];
   const text = wordsOf(event);
   if (subject === undefined || text === null) return [];
