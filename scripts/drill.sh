@@ -26,13 +26,17 @@ for option in "$@"; do
   done
   previous=$option
 done
+# Ubuntu 24.04 is such a system. Asked first, so that nobody installs packages in vain.
+if [ "$(id -u)" -ne 0 ] && [ "$has_lab" = yes ] &&
+  ! refusal=$(unshare --map-root-user --net --mount true 2>&1); then
+  echo "drill: this system lets only root make user namespaces ($refusal)." \
+    'Run: sudo env "PATH=$PATH" npm run drill; or without root, in virtual machines:' \
+    "vagrant up, then vagrant provision --provision-with drill" >&2
+  exit 3
+fi
 bash scripts/setup.sh "${needs[@]}" >&2
 
 drill=(node --import=./scripts/typescript.mjs test/drill/main.ts "$@")
 if [ "$(id -u)" -eq 0 ] || [ "$has_lab" = no ]; then exec "${drill[@]}"; fi
-if ! refusal=$(unshare --map-root-user --net --mount true 2>&1); then
-  echo "drill: this user may not make user namespaces ($refusal); run the drill as root" >&2
-  exit 3
-fi
 # tsx names its cache after the user id: that of the machine's root is not for others to fill.
 TSX_DISABLE_CACHE=1 exec unshare --map-root-user "${drill[@]}"

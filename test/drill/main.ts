@@ -27,6 +27,7 @@ import {
   prepareRun,
   SCENARIOS,
   type Scenario,
+  undoLeftovers,
 } from "./scenarios/index.ts";
 import { untilReady } from "./status.ts";
 import { type FaultReport, renderTable, reportOf } from "./table.ts";
@@ -58,7 +59,7 @@ async function main(): Promise<number> {
     });
   }
   if (options.hosts === "vagrant") {
-    const { pair, place, close } = await openVagrantPair();
+    const { pair, place, close } = await openVagrantPair(options.sshConfig);
     try {
       return await drill({ pair, place }, options, printer);
     } finally {
@@ -104,6 +105,7 @@ async function drill(
   let pings: AddressPings | undefined;
   let endProtection: (() => Promise<void>) | undefined;
   const reports: FaultReport[] = [];
+  let cutShortBy: string | undefined;
   try {
     const { seconds, slowness, protection } = options;
     const limitMs = limitFor(slowness);
@@ -114,6 +116,7 @@ async function drill(
       (await protect(lab, protection, async (host) => {
         await runShown(host, "lbctl cluster start", { printer });
       }));
+    if (place.kind === "machines") await undoLeftovers(pair, printer);
     await untilReady(pair, limitMs);
     await runShown(pair.hosts[0], "lbctl status", { printer });
     watch = new Watch(pair, {
@@ -132,12 +135,13 @@ async function drill(
     await runScenarios(context, { options, reports });
     await printer.during("waiting until both nodes are ready", untilReady(pair, limitMs));
   } catch (error) {
+    cutShortBy = error instanceof Error ? error.message : String(error);
     if (!(error instanceof DrillError)) throw error;
     process.stderr.write(`drill: ${error.message}\n${await describeHosts(pair)}\n`);
     return 1;
   } finally {
     await Promise.all([watch?.close(), pings?.close(), endProtection?.()]);
-    if (reports.length > 0) sayResults(reports, printer);
+    sayResults(reports, cutShortBy, printer);
   }
   const isBad = ({ scenario, runs }: FaultReport) =>
     runs.some((run) => judgeRun(run, FAULTS.get(scenario)) !== null);
@@ -150,12 +154,17 @@ const FAULTS: ReadonlyMap<string, FaultScenario> = new Map(
   ),
 );
 
-function sayResults(reports: readonly FaultReport[], { say }: Printer): void {
+function sayResults(
+  reports: readonly FaultReport[],
+  cutShortBy: string | undefined,
+  { say }: Printer,
+): void {
+  if (reports.length === 0 && cutShortBy === undefined) return;
   const titles = new Map([...FAULTS].map(([name, { title }]) => [name, title]));
   const { LC_ALL, LC_CTYPE, LANG } = process.env;
   const hasBlocks = /utf-?8/i.test(LC_ALL || LC_CTYPE || LANG || "");
-  say(`\n${renderTable(reports, { titles, hasBlocks })}\n\n${LEGEND}`);
-  say(`\n${renderVerdict(reports, FAULTS)}`);
+  if (reports.length > 0) say(`\n${renderTable(reports, { titles, hasBlocks })}\n\n${LEGEND}`);
+  say(`\n${renderVerdict(reports, FAULTS, cutShortBy)}`);
 }
 
 /** Runs the scenarios in order; what is finished is in `reports` even if a later one throws. */
@@ -287,7 +296,9 @@ function sayRun({ say }: Printer, figures: RunFigures): void {
 main().then(
   (status) => process.exit(status),
   (error: unknown) => {
-    process.stderr.write(`drill: ${error instanceof Error ? (error.stack ?? error) : error}\n`);
+    const stack = error instanceof Error ? error.stack : undefined;
+    const said = error instanceof DrillError ? error.message : (stack ?? error);
+    process.stderr.write(`drill: ${said}\n`);
     process.exit(1);
   },
 );

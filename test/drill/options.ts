@@ -10,6 +10,8 @@ const SERVER_NAMES: readonly ServerName[] = ["apache", "nginx", "haproxy"];
 export interface DrillOptions {
   /** `namespaces`: made for the drill on this machine. `vagrant`: those of the Vagrantfile. */
   readonly hosts: "namespaces" | "vagrant";
+  /** Given on the machine `client` of the Vagrantfile: how ssh reaches the hosts from there. */
+  readonly sshConfig: string | undefined;
   readonly scenarios: readonly string[];
   readonly runs: number;
   readonly profile: "instant" | "fast" | "lan" | "guest" | "vm" | undefined;
@@ -52,6 +54,10 @@ export function parseOptions(argv: readonly string[]): DrillOptions {
       new Option("--hosts <kind>", "made here for the drill, or those of the Vagrantfile")
         .choices(["namespaces", "vagrant"])
         .default("namespaces"),
+    )
+    .option(
+      "--ssh-config <file>",
+      "with --hosts vagrant, on the machine client: reach the hosts by this file, not by vagrant",
     )
     .option("--runs <n>", "runs of each scenario", parseCount, 1)
     .addOption(
@@ -105,7 +111,9 @@ export function parseOptions(argv: readonly string[]): DrillOptions {
 
 /** What cannot be asked for with hosts of the Vagrantfile, which the drill did not make. */
 function refusedOnVagrant(options: DrillOptions): string | undefined {
-  if (options.hosts !== "vagrant") return undefined;
+  if (options.hosts !== "vagrant") {
+    return options.sshConfig === undefined ? undefined : "--ssh-config: only with --hosts vagrant";
+  }
   const { server, secondLink, protection, keep, clean } = options;
   if (server !== "apache") return `--server ${server}: hosts of the Vagrantfile have httpd alone`;
   if (options.network) return "--network: only for hosts that the drill makes";
@@ -130,6 +138,7 @@ function fromParsed(found: Record<string, unknown>): DrillOptions {
   return {
     network,
     hosts: found["hosts"] === "vagrant" ? "vagrant" : "namespaces",
+    sshConfig: typeof found["sshConfig"] === "string" ? found["sshConfig"] : undefined,
     scenarios: scenarios.length > 0 ? scenarios : usual,
     runs: typeof runs === "number" ? runs : 1,
     profile: (["instant", "fast", "lan", "guest", "vm"] as const).find((name) => name === profile),

@@ -61,6 +61,20 @@ suite("the results of a drill", () => {
     );
   });
 
+  test("a drill that was cut short says so and why, never that all is well", () => {
+    const cause = "cluster not ready after 60 s: ip1 offline";
+    const said = (run: RunFigures) =>
+      renderVerdict([reportOf("host-crash", 1000, [run])], FAULTS, cause);
+    assert.equal(said(RUN), `FAILED: the drill was cut short: ${cause}`);
+    assert.match(said({ ...RUN, outage_ms: null }), /cut short.*\nFAILED in 1 of 1 scenario:/);
+  });
+
+  test("the handover before a restart is no split brain", () => {
+    const handover = { ...RUN, outage_ms: 0, double_owner_ms: 300 };
+    const said = renderVerdict([reportOf("broken-config", 1000, [handover])], FAULTS);
+    assert.match(said, /^All is well.*planned handover/s);
+  });
+
   test("the verdict explains why both hosts held the address in a cut", () => {
     const said = renderVerdict([reportOf("partition", 1000, [PARTITION])], FAULTS);
     assert.match(said, /^All is well: 1 scenario, and no request failed\.$/m);

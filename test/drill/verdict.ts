@@ -5,10 +5,14 @@ import type { FaultReport } from "./table.ts";
 /** Shorter ones are between two samples of one host's tables and the next one's. */
 const TWO_OWNERS_LEAST_MS = 20;
 
-/** What the drill has found, in sentences: the sum first, then what a reader would ask about. */
+/**
+ * What the drill has found, in sentences: the sum first, then what a reader would ask about.
+ * `cutShortBy` is the error that ended the drill early.
+ */
 export function renderVerdict(
   reports: readonly FaultReport[],
   scenarios: ReadonlyMap<string, FaultScenario>,
+  cutShortBy?: string,
 ): string {
   const titleOf = ({ scenario }: FaultReport) => scenarios.get(scenario)?.title ?? scenario;
   const broken = reports.flatMap((report) => {
@@ -16,10 +20,12 @@ export function renderVerdict(
     const complaint = report.runs.map((run) => judgeRun(run, scenario)).find((it) => it !== null);
     return complaint === undefined || complaint === null ? [] : [{ report, complaint }];
   });
-  const sum =
-    broken.length === 0
-      ? `All is well: ${praise(reports)}`
-      : `FAILED in ${broken.length} of ${count(reports.length, "scenario")}:`;
+  const failed = `FAILED in ${broken.length} of ${count(reports.length, "scenario")}:`;
+  const sum = [
+    ...(cutShortBy === undefined ? [] : [`FAILED: the drill was cut short: ${cutShortBy}`]),
+    ...(broken.length === 0 ? [] : [failed]),
+  ];
+  if (sum.length === 0) sum.push(`All is well: ${praise(reports)}`);
   const faults = broken.map(({ report, complaint }) => `  * ${titleOf(report)}: ${complaint}`);
   const explained = reports.flatMap((report) => {
     const why = scenarios.get(report.scenario)?.whyTwoOwners;
@@ -33,7 +39,7 @@ export function renderVerdict(
   const downloads = reports
     .filter(({ runs }) => runs.every(({ download }) => download === "kept"))
     .map((report) => `${titleOf(report)}: a download that began before it arrived whole.`);
-  return [sum, ...faults, ...downloads, ...explained].join("\n");
+  return [...sum, ...faults, ...downloads, ...explained].join("\n");
 }
 
 /** Why a run is not as it should be, or null. */

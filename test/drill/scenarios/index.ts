@@ -30,6 +30,7 @@ import {
 } from "./service-faults.ts";
 
 export { type DrillContext, limitFor, type Parts, prepareRun } from "./context.ts";
+export { undoLeftovers } from "./leftovers.ts";
 export { NETWORK_SCENARIOS } from "./path-faults.ts";
 export type { Deed, FaultScenario, FigureScenario, Mark, Scenario } from "./scenario.ts";
 

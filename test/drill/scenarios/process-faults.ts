@@ -2,8 +2,10 @@ import { monotonicMs } from "../../lab/index.ts";
 import { mustShow } from "../cluster.ts";
 import { beginDownload } from "../download.ts";
 import { DrillError } from "../drill-error.ts";
-import { lbctl, observe } from "./context.ts";
-import type { FaultScenario } from "./scenario.ts";
+import type { DrillHost } from "../drill-pair.ts";
+import { untilReady } from "../status.ts";
+import { type DrillContext, lbctl, limitFor, observe } from "./context.ts";
+import { type FaultScenario, HANDOVER } from "./scenario.ts";
 
 const AGENT_PID_FILE = "/run/lb-cluster/agent.pid";
 const SERVER_PROGRAMS = ["apache2", "httpd", "nginx", "haproxy"];
@@ -31,10 +33,14 @@ const SERVER_FILES = [
   "/etc/haproxy/haproxy.cfg",
 ].join(" ");
 
+/** A shell command that takes the word of `brokenConfig` out again. */
+export const REPAIR_CONFIG = `grep -ls NoSuchWord ${SERVER_FILES} | xargs -r sed -i /NoSuchWord/d`;
+
 /** A word that no server knows is in the active host's configuration when somebody restarts it. */
 export const brokenConfig: FaultScenario = {
   kind: "fault",
   title: "restart, broken configuration",
+  whyTwoOwners: HANDOVER,
   async act(context, { active }) {
     await active.run("sh", [
       "-c",
@@ -46,7 +52,7 @@ export const brokenConfig: FaultScenario = {
     return { faultAt: result.startedAt, countFrom: "fault", untilAt: monotonicMs(), notes };
   },
   async restore(context, { active, passive }) {
-    await active.run("sh", ["-c", `sed -s -i /NoSuchWord/d ${SERVER_FILES} 2>/dev/null`]);
+    await active.run("sh", ["-c", REPAIR_CONFIG]);
     await lbctl(context, passive, ["resource", "cleanup"]);
   },
 };
@@ -74,13 +80,7 @@ export const agentCrash: FaultScenario = {
   kind: "fault",
   title: "agent killed",
   async act(context, { active }) {
-    const insidePid = Number((await active.readFile(AGENT_PID_FILE))?.trim());
-    const running = await active.processes();
-    const agent = running.find((process) => process.insidePid === insidePid);
-    if (agent === undefined) {
-      throw new DrillError(`${active.name}: ${AGENT_PID_FILE} names no process that runs`);
-    }
-    const faultAt = await active.kill([agent.insidePid]);
+    const faultAt = await active.kill([await agentPid(active)]);
     await observe(context, { ms: 4_000, tokens: 2 });
     return { faultAt, countFrom: "fault", untilAt: monotonicMs(), notes: [] };
   },
@@ -89,24 +89,25 @@ export const agentCrash: FaultScenario = {
   },
 };
 
-/** SIGSTOP to lb-agent on both hosts, as by a bug that both have. */
+/**
+ * SIGSTOP to lb-agent on both hosts, as by a bug that both have. Under systemd the unit's watchdog
+ * may replace an agent before the drill lets it continue. Clients must not notice either way.
+ */
 export const bothAgentsHang: FaultScenario = {
   kind: "fault",
   title: "both agents hang",
   service: "stays",
   async act(context, { active, passive }) {
-    const signal = (name: string) =>
-      Promise.all(
-        [passive, active].map((host) =>
-          mustShow(host, `kill -${name} $(cat ${AGENT_PID_FILE})`, context),
-        ),
-      );
+    const agents = await Promise.all(
+      [passive, active].map(async (host) => ({ host, pid: await agentPid(host) })),
+    );
     const faultAt = monotonicMs();
-    await signal("STOP");
+    await Promise.all(agents.map(({ host, pid }) => mustShow(host, `kill -STOP ${pid}`, context)));
     await observe(context, { ms: 4_000, tokens: 2 });
-    await signal("CONT");
+    const notes = await Promise.all(agents.map(({ host, pid }) => resume(context, host, pid)));
     await observe(context, { ms: 1_000 });
-    return { faultAt, countFrom: "client", untilAt: monotonicMs(), notes: [] };
+    await untilReady(context.pair, limitFor(context.slowness));
+    return { faultAt, countFrom: "client", untilAt: monotonicMs(), notes: notes.flat() };
   },
   async restore() {},
 };
@@ -162,3 +163,22 @@ export const switchover: FaultScenario = {
     await lbctl(context, passive, ["node", "unstandby", active.name]);
   },
 };
+
+async function agentPid(host: DrillHost): Promise<number> {
+  const pid = Number((await host.readFile(AGENT_PID_FILE))?.trim());
+  if ((await host.processes()).some(({ insidePid }) => insidePid === pid)) return pid;
+  throw new DrillError(`${host.name}: ${AGENT_PID_FILE} names no process that runs`);
+}
+
+/** Lets a stopped agent continue. It may be gone only if systemd's watchdog has killed it. */
+async function resume(context: DrillContext, host: DrillHost, pid: number): Promise<string[]> {
+  const line = `kill -CONT ${pid}`;
+  context.printer.say(`[${host.name}]# ${line}`);
+  if ((await host.run("sh", ["-c", line])).status === 0) return [];
+  if (context.place.kind === "machines") {
+    const { stdout } = await host.run("journalctl", ["--boot", "--unit=lb-agent", "--output=cat"]);
+    const isByWatchdog = new RegExp(`Watchdog timeout.*\\n(.*\\n)?.*Killing process ${pid} `);
+    if (isByWatchdog.test(stdout)) return [`systemd's watchdog replaced the agent of ${host.name}`];
+  }
+  throw new DrillError(`${host.name}: the stopped agent, process ${pid}, is gone`);
+}

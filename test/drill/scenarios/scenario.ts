@@ -2,6 +2,11 @@ import type { NetworkName } from "../../lab/networks/index.ts";
 import type { Place } from "../drill-pair.ts";
 import type { DrillContext, Parts } from "./context.ts";
 
+/** `whyTwoOwners` of a scenario in which the pair moves the address by its own decision. */
+export const HANDOVER =
+  "This is a planned handover, not split brain: the new host takes new connections,\n" +
+  "while the old host finishes its open ones.";
+
 /** What a scenario did and when, in monotonic ms; the figures are worked out from it. */
 export interface Deed {
   /** Just before the fault, or before the command that does it is spawned. */

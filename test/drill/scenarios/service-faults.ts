@@ -1,9 +1,10 @@
 import { monotonicMs } from "../../lab/index.ts";
 import { mustShow } from "../cluster.ts";
 import { lbctl, observe } from "./context.ts";
-import type { FaultScenario } from "./scenario.ts";
+import { type FaultScenario, HANDOVER } from "./scenario.ts";
 
-const TABLE = "inet drill";
+/** The nftables table with which a scenario closes a port. */
+export const TABLE = "inet drill";
 const CONFIG = "/etc/httpd/conf/httpd.conf";
 const ERRORS = [
   "LoadModule alias_module modules/mod_alias.so",
@@ -12,9 +13,6 @@ const ERRORS = [
 const RELOAD = "kill -USR1 $(cat /run/httpd/httpd.pid)";
 /** The client of the lab. */
 const GATEWAY = "192.168.33.1";
-const HANDOVER =
-  "This is a planned handover, not split brain: the new host takes new connections,\n" +
-  "while the old host finishes its open ones.";
 
 type Part = "active" | "passive";
 

@@ -1,24 +1,26 @@
 import type { ChildProcess } from "node:child_process";
-import { shellWord } from "../../../base/index.ts";
-import {
-  monotonicMs,
-  pause,
-  type RunOptions,
-  type RunResult,
-  runCommand,
-} from "../../lab/index.ts";
+import { once } from "node:events";
+import { monotonicMs, pause, type RunOptions, type RunResult } from "../../lab/index.ts";
 import { DrillError } from "../drill-error.ts";
 import type { DrillHost, OwnKernel, RunningProcess } from "../drill-pair.ts";
+import type { Hypervisor } from "./hypervisor.ts";
 import type { RemoteShell } from "./remote-shell.ts";
 
-/** Vagrant waits that long for a host by itself, or longer if its box says so. */
-const VAGRANT_LIMIT_MS = 1_200_000;
+const BOOT_LIMIT_MS = 600_000;
 const ANSWER_LIMIT_MS = 30_000;
 const POLL_MS = 1_000;
-/** Tells the Vagrantfile that a host is not to be asked to shut down first. */
-const POWER_CUT = { LB_POWER_CUT: "1" };
+/** Restarts the machine when a line comes: nothing is stopped, and nothing is written to disk. */
+const RESET = "echo ready; read -r _ && exec reboot --force --no-sync --no-wtmp";
 const WEDGE_DELAY_S = 2;
 const BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
+
+/** How a host is reached. */
+export interface HostAccess {
+  readonly name: string;
+  readonly mac: string;
+  readonly shell: RemoteShell;
+  readonly hypervisor: Hypervisor;
+}
 
 /** A host of the Vagrantfile, up when it is made. */
 export class VagrantHost implements DrillHost {
@@ -26,16 +28,16 @@ export class VagrantHost implements DrillHost {
   readonly macs: readonly string[];
   readonly #shell: RemoteShell;
   readonly #onChange: () => void;
+  readonly #hypervisor: Hypervisor;
   #isUp = true;
+  #bootIdBeforeReset = "";
 
   /** `onChange` is called after each change of `isUp`. */
-  constructor(
-    { name, mac, shell }: { name: string; mac: string; shell: RemoteShell },
-    onChange: () => void,
-  ) {
+  constructor({ name, mac, shell, hypervisor }: HostAccess, onChange: () => void) {
     this.name = name;
     this.macs = [mac];
     this.#shell = shell;
+    this.#hypervisor = hypervisor;
     this.#onChange = onChange;
   }
 
@@ -74,16 +76,25 @@ export class VagrantHost implements DrillHost {
     return status === 0 ? stdout : undefined;
   }
 
-  /** `vagrant halt --force`: the machine ends as it is. The instant is that of the command. */
+  /**
+   * The machine ends as it is. The instant is that of the order, and the host counts as down from
+   * then on: `vagrant halt` may return only after the peer has taken the address.
+   */
   async crash(): Promise<number> {
+    const { power } = this.#hypervisor;
+    const cut = power ? () => power.off(this.name) : await this.#prepareReset();
     const at = monotonicMs();
-    await vagrant(["halt", "--force", this.name], POWER_CUT);
-    await this.#setUp(false);
+    this.#isUp = false;
+    this.#onChange();
+    await cut();
     return at;
   }
 
   async boot(): Promise<void> {
-    await vagrant(["up", "--no-provision", this.name]);
+    const { power } = this.#hypervisor;
+    await this.#shell.close();
+    if (power === undefined) return this.#untilBack(this.#bootIdBeforeReset, BOOT_LIMIT_MS);
+    await power.on(this.name);
     await this.#setUp(true);
   }
 
@@ -93,6 +104,17 @@ export class VagrantHost implements DrillHost {
     reboot: async () => (await this.run("systemctl", ["reboot"])).startedAt,
     untilBack: (before, limitMs) => this.#untilBack(before, limitMs),
   };
+
+  /** Without a power switch the host resets itself. The login is not part of the figures. */
+  async #prepareReset(): Promise<() => Promise<unknown>> {
+    this.#bootIdBeforeReset = await this.#mustReadBootId();
+    const child = this.spawn("sh", ["-c", RESET], { stdio: ["pipe", "pipe", "ignore"] });
+    const { stdin, stdout } = child;
+    if (stdin === null || stdout === null) throw new Error("reset: no pipes");
+    await Promise.race([once(stdout, "data"), once(child, "exit")]);
+    if (child.exitCode !== null) throw new DrillError(`${this.name}: cannot be reset`);
+    return () => new Promise((resolve) => stdin.write("\n", resolve));
+  }
 
   /**
    * The kernel panics and stays there. A crash kernel would boot instead, so it goes first. The
@@ -135,22 +157,8 @@ export class VagrantHost implements DrillHost {
 
   async #setUp(isUp: boolean): Promise<void> {
     await this.#shell.close();
-    if (isUp) this.#shell.configure(await vagrant(["ssh-config", this.name]));
+    if (isUp) this.#shell.configure(await this.#hypervisor.sshConfig(this.name));
     this.#isUp = isUp;
     this.#onChange();
   }
-}
-
-/** Runs vagrant and returns what it said; anything but status 0 ends the drill. */
-export async function vagrant(
-  words: readonly string[],
-  more: Readonly<Record<string, string>> = {},
-): Promise<string> {
-  const { status, stdout, stderr } = await runCommand(["vagrant", ...words], {
-    env: { ...process.env, ...more },
-    timeoutMs: VAGRANT_LIMIT_MS,
-  });
-  if (status === 0) return stdout;
-  const said = `${stderr}${stdout}`.trim().split("\n").slice(0, 5).join("\n");
-  throw new DrillError(`vagrant ${words.map(shellWord).join(" ")}: status ${status}: ${said}`);
 }

@@ -5,9 +5,10 @@ import { runCommand, startCommand } from "../../lab/index.ts";
 import { DrillError } from "../drill-error.ts";
 import type { DrillClient, DrillHost, DrillPair, Place } from "../drill-pair.ts";
 import { cutRules, NO_RULES } from "./cut-rules.ts";
+import { BY_VAGRANT, bySshAlone } from "./hypervisor.ts";
 import { OwnerWatch } from "./owner-watch.ts";
 import { RemoteShell } from "./remote-shell.ts";
-import { VagrantHost, vagrant } from "./vagrant-host.ts";
+import { VagrantHost } from "./vagrant-host.ts";
 
 const NETWORK = "192.168.33.0/24";
 const NAMES = ["ip1", "ip2"] as const;
@@ -23,9 +24,10 @@ export interface VagrantPair {
 
 /**
  * Opens connections to the hosts, which `vagrant up` has to have brought up. This machine is the
- * client: it has an address on their network.
+ * client: it has an address on their network. `sshConfig`: the file of `--ssh-config`.
  */
-export async function openVagrantPair(): Promise<VagrantPair> {
+export async function openVagrantPair(sshConfig: string | undefined): Promise<VagrantPair> {
+  const hypervisor = sshConfig === undefined ? BY_VAGRANT : bySshAlone(sshConfig);
   const folder = mkdtempSync(join(tmpdir(), "lb-vagrant-"));
   const shells: RemoteShell[] = [];
   const close = async () => {
@@ -40,9 +42,12 @@ export async function openVagrantPair(): Promise<VagrantPair> {
     const open = async (name: string) => {
       const shell = new RemoteShell(name, folder);
       shells.push(shell);
-      shell.configure(await vagrant(["ssh-config", name]));
+      shell.configure(await hypervisor.sshConfig(name));
       const layout = await readLayout(name, shell);
-      return { host: new VagrantHost({ name, mac: layout.mac, shell }, onChange), layout };
+      return {
+        host: new VagrantHost({ name, mac: layout.mac, shell, hypervisor }, onChange),
+        layout,
+      };
     };
     const [first, second] = await Promise.all([open(NAMES[0]), open(NAMES[1])]);
     const { link, httpdConfig } = first.layout;
@@ -77,8 +82,11 @@ async function readLayout(name: string, shell: RemoteShell): Promise<Layout> {
 async function ownLink(): Promise<string> {
   const { stdout } = await runCommand(["ip", "-o", "-4", "addr", "show", "to", NETWORK]);
   const link = /^\d+: (\S+)/.exec(stdout)?.[1];
-  if (link === undefined) throw new DrillError(`this machine has no address in ${NETWORK}`);
-  return link;
+  if (link !== undefined) return link;
+  throw new DrillError(
+    `this machine has no address in ${NETWORK}, so run the drill on the machine client: ` +
+      "vagrant provision --provision-with drill",
+  );
 }
 
 const CLIENT: DrillClient = {
