@@ -11,6 +11,7 @@
 #   package   the tools that make packages
 #   sign      the tools that sign packages and make repositories
 #   bench     after `drill`: curl and openssl, which parts of the benchmarks run
+#   provision after `systemd`: Vagrant without a provider
 #   systemd   two hosts with systemd as PID 1, made of Debian's packages
 #   guest     one emulated machine beside them
 #   vagrant   hosts of the Vagrantfile under emulation, with a box made from Debian's packages
@@ -44,7 +45,7 @@ esac
 for server in "${@:2}"; do
   case $server in
     apache | nginx | haproxy | keepalived | fencing | witness | certbot | routed | wrk) ;;
-    export | sign | systemd | bench) ;;
+    export | sign | systemd | bench | provision) ;;
     *)
       fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing," \
         "witness, certbot, routed or wrk"
@@ -156,7 +157,7 @@ test                              mandoc              mandoc                 man
 test                              groff               groff                  -
 test                              zsh                 zsh                    zsh
 test                              fish                fish                   fish
-test,vagrant                      vagrant             vagrant                -
+test,vagrant,provision            vagrant             vagrant                -
 export,import                     pcs                 pcs                    -
 import                            corosync            corosync               -
 import                            pacemakerd          pacemaker              -
@@ -169,7 +170,7 @@ systemd,vagrant                   mmdebstrap          mmdebstrap             -
 systemd                           systemd-nspawn      systemd-container      -
 test,systemd                      ansible-playbook    ansible-core           -
 guest,vagrant                     mke2fs              e2fsprogs              -
-test,guest,vagrant                ssh                 openssh-client         openssh-clients
+test,guest,vagrant,provision      ssh                 openssh-client         openssh-clients
 test                              rsync               rsync                  rsync
 test                              getfacl             acl                    acl
 test                              sshd                openssh-server         openssh-server

@@ -24,6 +24,7 @@
 #   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
 #               selinux-alone, selinux, itco, i6300esb; in selinux-join the first host is emulated too
+#   --vagrant   real Vagrant provisions and drills three containers like Enterprise Linux
 # Debian only, as root. Exit 0: all as promised, 1: not, 2: could not run, 130: interrupted.
 # All runs in network, mount and process namespaces of its own: what is left when they end is the
 # work folder and the hosts' control groups, and both are removed.
@@ -40,6 +41,7 @@ base=
 built=
 installed=no
 guest=no
+vagrant=no
 only_build=no
 main=test/long/systemd/main.ts
 arguments=()
@@ -54,6 +56,7 @@ while [ $# -gt 0 ]; do
     --documents) main=test/long/systemd/documents/main.ts ;;
     --init) main=test/long/systemd/init/main.ts ;;
     --guest) main=test/long/guest/main.ts guest=yes ;;
+    --vagrant) main=test/long/vagrant/main.ts vagrant=yes release=el ;;
     --help | -h) sed -n '2,/^# All runs/{/^# All runs/!s/^# \{0,1\}//p}' "$0"; exit 0 ;;
     *) arguments+=("$1") ;;
   esac
@@ -88,6 +91,7 @@ trap 'exit 143' TERM
 
 bash scripts/setup.sh systemd
 if [ "$guest" = yes ]; then bash scripts/setup.sh guest; fi
+if [ "$vagrant" = yes ]; then bash scripts/setup.sh systemd provision; fi
 
 # The suite of a release, by its number or code name.
 suite_of() {
@@ -167,6 +171,7 @@ if [ "$release" = el ]; then
   packages+=,nodejs,apache2-bin,media-types,logrotate,network-manager,firewalld,dnf,rpm,dnsmasq-base
   packages+=,nginx,haproxy
 fi
+if [ "$vagrant" = yes ]; then tree=$tree-box packages+=,openssh-server,sudo,tcpdump; fi
 if [ "$guest" = yes ]; then
   tree=$tree-guest
   packages=systemd,systemd-sysv,dbus,udev,kmod,procps,iproute2,iputils-arping,iputils-ping,nftables
@@ -263,6 +268,11 @@ child=
 if [ "$only_build" = yes ]; then exit; fi
 
 layer=$work/layer
+if [ "$vagrant" = yes ]; then
+  bash test/long/systemd/el/make-layer.sh "$tree" "$work" no-packages
+  bash test/long/vagrant/make-box.sh "$tree" "$work"
+  run_hosts
+fi
 if [ "$release" = el ]; then
   bash test/long/systemd/el/make-layer.sh "$tree" "$work" ${arguments[@]+"${arguments[@]}"}
   arguments+=(--el --packages "$work/packages")

@@ -1,30 +1,31 @@
 #!/usr/bin/env bash
-# Brings both hosts of the Vagrantfile up as emulated machines with their own kernels, from a box
-# that is made here of Debian's packages, provisions them from the deb, and drills them. Of what is
-# seen the order counts, not the milliseconds: the hosts are up to fifty times slower than this
-# machine.
-# Usage: scripts/test-vagrant.sh [--box FILE] [SCENARIO]...
-#   --box FILE  the box; made there when it is missing, and kept. Without it it is made for this run
-#               (a minute) and removed.
-#   SCENARIO    of `npm run drill`; without one switchover, httpd-crash, host-crash, watchdog-reset
-# Debian only, as root, needs 2 GB of memory and two idle cores. Exit 0: all as it has to be.
+# Types the two commands of the Vagrantfile with real Vagrant and libvirt. The three machines are
+# emulated, with their own kernels, from a box that is made here of Debian's packages. Of what is
+# seen the order counts, not the milliseconds: the machines are up to fifty times slower than this one.
+# Usage: scripts/test-vagrant.sh [--box FILE] [--from-outside] [SCENARIO]...
+#   --box FILE      the box; made there when it is missing, and kept. Without it it is made for this
+#                   run (two minutes) and removed.
+#   --from-outside  runs `npm run drill -- --hosts vagrant` on this machine, without the client
+#   SCENARIO        of `npm run drill`; without one switchover, httpd-crash, host-crash, watchdog-reset
+# Debian only, as root, needs 3 GB of memory and two idle cores. Exit 0: all as it has to be.
 # libvirtd is started for the run where none answers. Afterwards all is gone but the empty chains
 # that libvirtd makes in the packet filter.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
-slowness=50
-token_ms=4000 # By the slow clocks of the hosts: see packaging/vagrant/emulated-box.rb.
+options=(--form ordered --token 4000) # By slow clocks: see packaging/vagrant/emulated-box.rb.
 
 fail() { printf 'test-vagrant: %s\n' "$*" >&2; exit 2; }
 say() { printf 'test-vagrant: %s %s\n' "$(date -u +%T)" "$*"; }
 
 box=
+from_outside=no
 scenarios=()
 while [ $# -gt 0 ]; do
   case $1 in
     --box) box=${2:?--box needs a file}; shift ;;
-    --help | -h) sed -n '2,13s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    --from-outside) from_outside=yes ;;
+    --help | -h) sed -n '2,12s/^# \{0,1\}//p' "$0"; exit 0 ;;
     *) scenarios+=(--scenario "$1") ;;
   esac
   shift
@@ -68,7 +69,8 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 
 bash scripts/setup.sh vagrant
-bash scripts/package.sh --without-node deb
+# A build on the emulated client would take an hour; `vagrant-containers` tries that.
+bash scripts/package.sh --without-node
 if [ -z "$box" ]; then box=$work/debian.box; fi
 if [ ! -e "$box" ]; then
   say "making the box"
@@ -94,12 +96,18 @@ mkdir -m 755 "$VAGRANT_HOME"
 vagrant box add --no-tty --name "$LB_BOX" "$box" >/dev/null
 say "vagrant up, with a box of $(($(stat -c %s "$box") / 1000000)) MB"
 hosts_are_up=yes
-vagrant up --no-tty --no-color ip1 ip2 >"$work/up.log" 2>&1 ||
-  { tail -n 40 "$work/up.log" >&2; fail "vagrant up failed"; }
-grep 'provision: ' "$work/up.log" || true
-say "both hosts are up"
+machines=()
+if [ "$from_outside" = yes ]; then machines=(ip1 ip2); fi
+vagrant up --no-tty --no-color "${machines[@]}" || fail "vagrant up failed"
+say "the machines are up"
 status=0
-npm --silent run drill -- --hosts vagrant --form ordered --slowness "$slowness" \
-  --token "$token_ms" "${scenarios[@]}" || status=$?
+options+=("${scenarios[@]}")
+if [ "$from_outside" = yes ]; then
+  npm --silent run drill -- --hosts vagrant --slowness 50 "${options[@]}" || status=$?
+else
+  # The clock of the client is slow too, which leaves a smaller factor.
+  LB_DRILL="--slowness 3 ${options[*]}" vagrant provision --no-color --provision-with drill ||
+    status=$?
+fi
 say "the drill ended with status $status"
 exit "$status"

@@ -3,7 +3,7 @@
 Vagrant.configure("2") do |config|
   # The agent's periodic work would fill an emulated processor, and starve all other programs. So
   # the clock runs slower: the kernel is told that the cycle counter is this many times faster.
-  slowness = 8
+  slowness = Integer(ENV.fetch("LB_CLOCK_SLOWNESS", "16"))
   khz = 1000 * (File.read("/proc/cpuinfo")[/^cpu MHz\s*: (\d+)/, 1] || 2000).to_i
 
   config.ssh.insert_key = false
@@ -36,7 +36,7 @@ Vagrant.configure("2") do |config|
     [Service]
     CPUSchedulingPolicy=rr
     ExecStart=/bin/sh -c 'until [ -e /dev/watchdog0 ]; do sleep 1; done; \
-      while echo; do sleep 2; done >/dev/watchdog0'
+      while echo; do sleep 1; done >/dev/watchdog0'
     UNIT
     ln -sf ../feed-watchdog.service $units/multi-user.target.wants/
     systemctl start --no-block feed-watchdog

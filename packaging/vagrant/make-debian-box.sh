@@ -3,11 +3,13 @@
 # that have no processor support for virtual machines: its own Vagrantfile is emulated-box.rb.
 # `npm run test:long -- vagrant` uses it; for everything else take a real box.
 # Usage: packaging/vagrant/make-debian-box.sh FILE; as root, needs mmdebstrap, mke2fs and qemu-img.
-# What the hosts need (node, httpd) is in it, so that they need no network of their own.
+# It contains what the machines would download (node, httpd, and this checkout's npm packages), so
+# that they need no network of their own.
 set -euo pipefail
 suite=trixie
 packages=systemd,systemd-sysv,dbus,udev,kmod,procps,iproute2,iputils-arping,iputils-ping
 packages+=,openssh-server,sudo,linux-image-amd64,initramfs-tools,zstd,nodejs,apache2,nftables
+packages+=,tcpdump,curl
 disk_size=4G
 
 fail() { printf 'make-debian-box: %s\n' "$*" >&2; exit 1; }
@@ -55,12 +57,14 @@ systemctl --root="$root" --quiet enable systemd-networkd ssh
 systemctl --root="$root" --quiet disable apache2
 systemctl --root="$root" --quiet mask apt-daily.timer apt-daily-upgrade.timer e2scrub_all.timer \
   systemd-networkd-wait-online.service
-# The emulator is up to fifty times slower than a host, and systemd's time limits do not allow for
-# that: it would kill an agent that is only slow.
-units=$root/etc/systemd/system
-mkdir -p "$units/lb-agent.service.d" "$units.conf.d"
-printf '[Manager]\nDefault%sSec=600\n' TimeoutStart DeviceTimeout >"$units.conf.d/box.conf"
-printf '[Service]\nTimeoutStartSec=600\nWatchdogSec=0\n' >"$units/lb-agent.service.d/box.conf"
+# The emulator is up to fifty times slower than a host, which systemd's defaults do not allow for.
+mkdir -p "$root/etc/systemd/system.conf.d"
+printf '[Manager]\nDefault%sSec=600\n' TimeoutStart DeviceTimeout \
+  >"$root/etc/systemd/system.conf.d/box.conf"
+# As client.sh leaves them after `npm ci`.
+mkdir -p "$root/opt/lb-cluster"
+cp -a "$here/../../node_modules" "$root/opt/lb-cluster/"
+cp "$here/../../package-lock.json" "$root/opt/lb-cluster/node_modules/.installed-lock.json"
 
 truncate -s "$disk_size" "$work/disk.raw"
 mke2fs -q -t ext4 -d "$root" "$work/disk.raw"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Gives a host of the pair of this machine httpd, the package of lb-cluster and a watchdog. The rest
-# is the work of `lbctl init` and `lbctl join`. Run by `vagrant up` as root, after the files that
-# packaging/vagrant/packages lists were put into /tmp; may be run again.
+# Installs httpd and the package of lb-cluster on a host of the Vagrantfile, and sets up a watchdog.
+# The rest is the work of `lbctl init` and `lbctl join`. Run by `vagrant up` as root, after
+# provisioners.rb has put the package into /tmp; may be run again.
 set -euo pipefail
 
 fail() { printf 'provision: %s\n' "$*" >&2; exit 1; }
@@ -11,6 +11,11 @@ install_rpm() {
   # Enterprise Linux 10 has no module streams; its nodejs is new enough.
   dnf -q -y module enable nodejs:22 2>/dev/null || true
   dnf -q -y install httpd nftables libndp firewalld "$@"
+  # For dnf, another build of the installed version is nothing to do.
+  local build=(--queryformat '%{SHA256HEADER}')
+  if [ "$(rpm -q "${build[@]}" lb-cluster)" != "$(rpm -qp "${build[@]}" "$1")" ]; then
+    dnf -q -y reinstall "$1"
+  fi
   systemctl enable --now firewalld
 }
 
@@ -41,16 +46,18 @@ else
   fail "no dnf and no apt-get here: this knows Enterprise Linux and Debian"
 fi
 if [ "${#packages[@]}" -eq 0 ]; then
-  fail "no $family of lb-cluster in /tmp; run: npm run package && vagrant provision"
+  fail "no $family of lb-cluster in /tmp; run: vagrant provision"
 fi
 "install_$family" "${packages[@]}"
 say "$(lbctl --version), node $(/usr/libexec/lb-cluster/node --version)"
 
 # Clients see which host answers.
-hostname >/var/www/html/index.html
+uname -n >/var/www/html/index.html
 
 # systemd as PID 1 feeds the machine's watchdog: a host whose kernel hangs is reset.
 mkdir -p /etc/systemd/system.conf.d
 printf '[Manager]\nRuntimeWatchdogSec=30\n' >/etc/systemd/system.conf.d/lb-watchdog.conf
 systemctl daemon-reexec
 if [ -e /dev/watchdog0 ]; then say "watchdog: /dev/watchdog0"; else say "no watchdog here"; fi
+# The drill cuts the power, and the host has to boot with all of this.
+sync

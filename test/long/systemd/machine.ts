@@ -26,6 +26,10 @@ export interface MachineRoom {
   readonly packages?: string;
   readonly work: string;
   readonly bridge: string;
+  /** Where the machines have a second link, eth1. */
+  readonly secondBridge?: string;
+  /** How long a machine that reboots stays down. */
+  readonly firmwareMs?: number;
   readonly names: readonly NamedAddress[];
   /** Begins the names of the machines' control groups. */
   readonly groupPrefix: string;
@@ -191,14 +195,15 @@ export class Machine {
   }
 
   async #spawn(root: string): Promise<void> {
-    const { bridge, groupPrefix } = this.#room;
-    const { port } = this;
+    const { bridge, secondBridge, groupPrefix } = this.#room;
+    const links = [{ port: this.port, link: LINK, bridge }];
+    if (secondBridge) links.push({ port: `${this.port}-1`, link: "eth1", bridge: secondBridge });
     const group = `${groupPrefix}-${this.name}`;
     const nspawn = [
       ...["systemd-nspawn", "--quiet", "-D", root, "--machine", this.name, "--boot"],
       ...["--register=no", "--keep-unit", "--link-journal=no", "--console=pipe"],
       ...["--capability=CAP_IPC_LOCK", ...bindsOf(this.#room)],
-      `--network-veth-extra=${port}:${LINK}`,
+      ...links.map(({ port, link }) => `--network-veth-extra=${port}:${link}`),
     ];
     // Without a control group of its own each machine would take the same one.
     const script =
@@ -214,8 +219,8 @@ export class Machine {
     child.once("exit", (status) => this.#ended(root, status));
     this.#initPid = await this.#findInit(child);
     this.#onChange();
-    const join1 = `link set ${port} master ${bridge} up\n`;
-    await mustRun(["ip", "-batch", "-"], { input: join1 });
+    const joins = links.map((each) => `link set ${each.port} master ${each.bridge} up\n`);
+    await mustRun(["ip", "-batch", "-"], { input: joins.join("") });
   }
 
   #ended(root: string, status: number | null): void {
@@ -223,7 +228,9 @@ export class Machine {
     this.#initPid = null;
     this.#onChange();
     if (this.#isEnding || status !== EXIT_REBOOT) return;
-    this.#spawn(root).catch((error: unknown) => {
+    const { firmwareMs } = this.#room;
+    const booted = firmwareMs ? pause(firmwareMs).then(() => this.#spawn(root)) : this.#spawn(root);
+    booted.catch((error: unknown) => {
       setImmediate(() => {
         throw error;
       });

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Makes the layer that turns a Debian tree into a stand-in for Enterprise Linux 9, and our packages,
 # signed by a key that is thrown away. Part of scripts/systemd-drill.sh --release el.
-# Usage: make-layer.sh TREE WORK [STEP]...; makes WORK/layer and WORK/packages.
+# Usage: make-layer.sh TREE WORK [STEP]...; makes WORK/layer and, unless STEP is `no-packages`,
+# WORK/packages.
 set -euo pipefail
 umask 022
 tree=$1 work=$2 layer=$2/layer here=$PWD/test/long/systemd/el
@@ -14,7 +15,7 @@ bash scripts/setup.sh sign
 if [[ " ${*:3} " == *" first-guide "* ]]; then
   # The guide's steps need neither the .deb nor a repository.
   SOURCE_DATE_EPOCH=$(date +%s) bash scripts/package.sh --output "$work/packages" --without-node rpm
-else
+elif [ "${3:-}" != no-packages ]; then
   export GNUPGHOME=$work/gnupg
   mkdir -m 700 "$GNUPGHOME"
   trap 'gpgconf --kill gpg-agent' EXIT
