@@ -1,10 +1,14 @@
-# The parts of .ci/run that need nothing outside of the repository, each on a machine of its own.
+# For each change: the parts of .ci/run that need nothing outside of the repository, each on a machine
+# of its own, and the Vagrant drill on AlmaLinux. Each night, or by hand: all parts.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -12,6 +16,7 @@ permissions:
 jobs:
   ci:
     name: ${{ matrix.parts }}
+    if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
@@ -31,3 +36,70 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: .ci/run ${{ matrix.parts }}
+
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      # The checkout belongs to the runner's user, and the job runs as root.
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run --all
+
+  # Without `container:`, because the machines need the runner's KVM.
+  almalinux:
+    name: Vagrant drill on AlmaLinux ${{ matrix.release }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        release: [8, 9, 10]
+    env:
+      LB_BOX: almalinux/${{ matrix.release }}
+      VAGRANT_DEFAULT_PROVIDER: libvirt
+    steps:
+      - uses: actions/checkout@v4
+      # Ubuntu 24.04 has no package of Vagrant.
+      - name: Install libvirt and Vagrant
+        run: |
+          test -e /dev/kvm
+          key=/etc/apt/keyrings/hashicorp.asc
+          sudo curl --fail --silent --show-error --output "$key" https://apt.releases.hashicorp.com/gpg
+          echo "deb [signed-by=$key] https://apt.releases.hashicorp.com noble main" |
+            sudo tee /etc/apt/sources.list.d/hashicorp.list
+          sudo apt-get update
+          sudo apt-get install --yes --no-install-recommends vagrant qemu-system-x86 qemu-utils \
+            libvirt-daemon-system libvirt-dev dnsmasq-base build-essential pkg-config acl
+          # Membership in the group libvirt would count only from the next login.
+          sudo systemctl start libvirtd
+          sudo setfacl --modify "user:$USER:rw" /run/libvirt/libvirt-sock
+          vagrant plugin install vagrant-libvirt
+      - run: vagrant up --no-tty
+      - name: Check that SELinux is enforcing
+        run: for host in ip1 ip2; do vagrant ssh "$host" -c 'getenforce | grep -x Enforcing'; done
+      - run: vagrant provision --provision-with drill
+      - name: Drill the kernel's faults
+        run: vagrant provision --provision-with drill
+        env:
+          LB_DRILL: --scenario reboot --scenario watchdog-reset --scenario power-cut
+      - name: Check that SELinux is still enforcing, and has denied nothing to the pair
+        run: |
+          for host in ip1 ip2; do
+            vagrant ssh "$host" -c 'getenforce | grep -x Enforcing'
+            vagrant ssh "$host" -c 'sudo cat /var/log/audit/audit.log' >"$host-audit.log"
+            if grep -E 'avc: +denied.*(lb[-_]|lbctl|httpd|comm="node")' "$host-audit.log"; then exit 1; fi
+          done
+      - name: Show the hosts' logs
+        if: failure()
+        run: |
+          for host in ip1 ip2; do
+            vagrant ssh "$host" -c 'sudo lbctl status; sudo journalctl --no-pager --lines 300
+              sudo grep "avc: *denied" /var/log/audit/audit.log' || true
+          done
