@@ -109,20 +109,18 @@ const DEVICE_FAILS = step("the fence device fails");
 
 interface Protection {
   readonly cluster: string;
-  readonly setUp: readonly string[];
   readonly before: readonly Step[];
   readonly onOwner: readonly Step[];
   readonly onStandby: readonly Step[];
   /** The wait before the first step on host b, in which a fenced host boots. */
   readonly bootsMs: number;
-  /** Time in which host b takes over if it may. */
+  /** Time in which host b takes over if it may, with a token timeout of 1 s. */
   readonly decidesMs: number;
 }
 
 const PROTECTIONS: readonly Protection[] = [
   {
     cluster: "with a witness",
-    setUp: [],
     before: BEFORE,
     onOwner: ON_OWNER,
     onStandby: ON_STANDBY,
@@ -131,7 +129,6 @@ const PROTECTIONS: readonly Protection[] = [
   },
   {
     cluster: "with a witness, with a fence device",
-    setUp: [],
     before: [DEVICE_FAILS, ...BEFORE],
     onOwner: [...ON_OWNER, ...SWITCHES_FENCING],
     onStandby: [...ON_STANDBY, askB("property stonith-enabled is false")],
@@ -140,8 +137,20 @@ const PROTECTIONS: readonly Protection[] = [
   },
 ];
 
-/** Longer than the token timeout, so each step finds the one before it noticed. */
-const GAP_MS = 1500;
+interface Timing {
+  readonly tokenMs: number;
+  readonly isFast: boolean;
+}
+
+/** A new cluster with `guest`, one with `lan`, and one from before `witness-fast-takeover`. */
+const TIMINGS: readonly Timing[] = [
+  { tokenMs: 2100, isFast: true },
+  { tokenMs: 1000, isFast: true },
+  { tokenMs: 1000, isFast: false },
+];
+
+/** Steps are a token timeout and this much apart, so each finds the one before it noticed. */
+const NOTICE_MS = 500;
 /** By then host a has the address. */
 const SET_UP_MS = 2500;
 /** A renewal may put back a deleted address for 0.1 s. */
@@ -158,6 +167,10 @@ export interface CutScope {
   readonly part?: readonly [number, number] | undefined;
   /** Only the sequences whose commands match this regular expression. */
   readonly only?: string | undefined;
+  /** Each sequence gets all timings. Otherwise those of two steps or more get one each, in turn. */
+  readonly everySetting?: boolean | undefined;
+  /** The only timing: this token timeout, with the fast takeover. */
+  readonly token?: number | undefined;
 }
 
 /** A part of the search, for one worker. */
@@ -166,7 +179,11 @@ export interface CutOrder extends CutScope {
   readonly to: number;
 }
 
-interface CutCase {
+interface CutCase extends Sequence {
+  readonly timing: Timing;
+}
+
+interface Sequence {
   readonly protection: Protection;
   readonly before: readonly Step[];
   /** Empty, or a move and what happens in its middle. */
@@ -176,18 +193,27 @@ interface CutCase {
 }
 
 /** All sequences that can happen, the short ones first. */
-export function listCutCases({ depth, part = [1, 1], only }: CutScope): readonly CutCase[] {
-  const [first, every] = part;
+export function listCutCases(scope: CutScope): readonly CutCase[] {
+  const { depth, part: [first, every] = [1, 1], only, everySetting, token } = scope;
+  const timingsOf = (length: number, at: number): readonly Timing[] => {
+    if (token !== undefined) return [{ tokenMs: token, isFast: true }];
+    const isAll = everySetting === true || length < 2;
+    return TIMINGS.filter((_, turn) => isAll || turn === at % TIMINGS.length);
+  };
   const lengths = Array.from({ length: depth + 1 }, (_, length) => length);
   return lengths
-    .flatMap((length) => PROTECTIONS.flatMap((protection) => listCases(protection, length)))
+    .flatMap((length) =>
+      PROTECTIONS.flatMap((protection) => listCases(protection, length)).flatMap((one, at) =>
+        timingsOf(length, at).map((timing) => ({ ...one, timing })),
+      ),
+    )
     .filter((one) => only === undefined || new RegExp(only).test(listCommands(one).join("; ")))
     .filter((_, at) => at % every === first - 1);
 }
 
-function listCases(protection: Protection, length: number): readonly CutCase[] {
-  const cases: CutCase[] = [];
-  const visit = (one: CutCase, left: number): void => {
+function listCases(protection: Protection, length: number): readonly Sequence[] {
+  const cases: Sequence[] = [];
+  const visit = (one: Sequence, left: number): void => {
     if (!isPossible(one)) return;
     if (left === 0) return void cases.push(one);
     const { before, atCut, onOwner, onStandby } = one;
@@ -217,7 +243,7 @@ function listAfter(all: readonly Step[], chosen: readonly Step[]): readonly Step
 }
 
 /** False if a step repeats another, or needs an agent that is gone. */
-function isPossible({ before, atCut, onOwner, onStandby }: CutCase): boolean {
+function isPossible({ before, atCut, onOwner, onStandby }: Sequence): boolean {
   const steps = [...before, ...atCut, ...onOwner];
   const subjects = [...steps, ...onStandby].map((one) => one.subject ?? one);
   if (new Set(subjects).size < subjects.length) return false;
@@ -230,19 +256,24 @@ function isPossible({ before, atCut, onOwner, onStandby }: CutCase): boolean {
 }
 
 function listCommands(one: CutCase): readonly string[] {
-  const { protection, before, atCut, onOwner, onStandby } = one;
+  const { protection, timing, before, atCut, onOwner, onStandby } = one;
   const spaced = (steps: readonly Step[]) =>
-    steps.flatMap(({ commands }) => [...commands, `run ${GAP_MS} ms`]);
+    steps.flatMap(({ commands }) => [...commands, `run ${timing.tokenMs + NOTICE_MS} ms`]);
   const undone = before.flatMap(({ undo }) => undo ?? []);
   const isAsked = (command: string) => command.startsWith("ask");
   const last = [...undone.filter(isAsked).map((one) => step(one)), ...onStandby];
   return [
-    `cluster of token 1000 ms, supervised, ${protection.cluster}`,
-    ...["start a", "start b", "run 1 s", ...protection.setUp],
+    `cluster of token ${timing.tokenMs} ms, supervised, ${protection.cluster}`,
+    ...[
+      "start a",
+      "start b",
+      "run 1 s",
+      `ask a: property witness-fast-takeover is ${timing.isFast}`,
+    ],
     ...["create protected warm on a", `run ${SET_UP_MS - 1000} ms`],
     ...spaced(before),
-    // Promises take two seconds.
-    ...(before.length > 0 ? ["run 1 s"] : []),
+    // Promises take two token timeouts.
+    ...(before.length > 0 ? [`run ${timing.tokenMs} ms`] : []),
     ...atCut.flatMap(({ commands }, at) => (at === 0 ? commands : [...commands, "run 4 ms"])),
     ...spaced([step("partition", ...undone.filter((one) => !isAsked(one)))]),
     ...spaced(onOwner),
@@ -256,7 +287,9 @@ export function searchCuts(order: CutOrder): readonly string[] {
   return listCutCases(order)
     .slice(order.from, order.to)
     .flatMap((one) => {
-      const [commands, { decidesMs }] = [listCommands(one), one.protection];
+      const commands = listCommands(one);
+      // The longest waits are a lease and a node's turn at its start.
+      const decidesMs = one.protection.decidesMs + 4 * Math.max(0, one.timing.tokenMs - 1000);
       const problem = findSecondOwner(commands, decidesMs);
       if (problem === null) return [];
       const lines = [...commands, `run ${decidesMs} ms`].map((command) => `> ${command}\n`);

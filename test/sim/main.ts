@@ -103,11 +103,11 @@ async function search(options: Options): Promise<void> {
   try {
     await bundleSimulator(path, null);
     const workers = Math.max(1, options.workers);
-    const { cuts: depth, part, only } = options;
+    const { cuts: depth, part, only, everySetting, token } = options;
     const lengthMax = typeof options.search === "number" ? options.search : SEARCH_LENGTH_DEFAULT;
     const { played, broken, cpuMs } = await (depth === undefined
       ? runSearch(path, { ...options, lengthMax, workers })
-      : runCutSearch(path, { depth, part, only, workers }));
+      : runCutSearch(path, { depth, part, only, everySetting, token, workers }));
     if (depth === undefined) for (const scenario of broken) console.log(scenario);
     const took = `${Math.round(cpuMs / 1000)} s of processor time`;
     console.log(`${played} sequences played, ${broken.length} broke a rule; ${took}`);

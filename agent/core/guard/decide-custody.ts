@@ -202,10 +202,19 @@ function listOpenHandovers(state: Guard, unwellPeerHolds: readonly string[] | nu
   const { phase, peer, mayKeep } = state.custody;
   if (phase.name !== "attended" && peer.isLive) return [];
   const mayBeThere = (ip: string) => !mayKeep || (unwellPeerHolds?.includes(ip) ?? true);
+  const handed = listHanded(state);
   return state.holdings
     .map(({ place }) => place)
-    .filter((place) => state.owning.handed.includes(place.address) && !isKept(state, place))
+    .filter((place) => handed.includes(place.address) && !isKept(state, place))
     .filter(({ ip }) => mayBeThere(ip));
+}
+
+/**
+ * The addresses of open handovers. After a refresh they are only `doubted`, and the agent's stop
+ * would still wait for their connections.
+ */
+export function listHanded({ owning: { handed, doubted = [] } }: Guard): readonly string[] {
+  return [...handed, ...doubted];
 }
 
 function keep(reason: Reason): Verdict {

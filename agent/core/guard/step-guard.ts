@@ -32,7 +32,7 @@ import {
   notePeer,
   settleCustody,
 } from "./custody.ts";
-import { removalDueAt, type Trigger } from "./decide-custody.ts";
+import { listHanded, removalDueAt, type Trigger } from "./decide-custody.ts";
 import {
   changeFeeding,
   feedDue,
@@ -323,7 +323,7 @@ function changeRing(
     ? { kind: "evicted", peerOnlyHolds }
     : { kind: "ringEnded", unwellPeerHolds };
   const trigger: Trigger = hasGivenWay && !state.hasGivenWay ? { kind: "gaveWay" } : ended;
-  const { handed } = state.owning;
+  const handed = listHanded(state);
   if (trigger.kind === "ringEnded" && handed.length === 0) return unchanged(changed);
   return andThen(enforceCustody(changed, trigger, now), (next) => {
     // An address that stays is named in notices only once its handover is over.
