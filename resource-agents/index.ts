@@ -45,6 +45,7 @@ export { renderMetadataXml } from "./metadata-xml.ts";
 export { announceAddress } from "./network/announce-address.ts";
 export { openAnnouncer } from "./network/announcer.ts";
 export { ipCommandTable, keepSecondaries } from "./network/ip-command.ts";
+export { prepareKernelAnnouncements } from "./network/kernel-announcements.ts";
 export {
   type Neighbour,
   type NeighbourTable,

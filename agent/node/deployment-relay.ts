@@ -167,7 +167,8 @@ export class DeploymentRelay {
     const program = [process.execPath, join(programFolder, "lb-deploy.cjs")];
     const words = ["serve", stateFolder, configFolder, runFolder, local.name, peer.name];
     try {
-      mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
+      // On a frozen disk `mkdir` would block the agent, even for a folder that exists.
+      if (!existsSync(this.#folder)) mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
       const child = spawn("flock", ["--no-fork", this.#folder, ...program, ...words], {
         stdio: ["ignore", "ignore", "pipe", "ipc"],
         detached: true,

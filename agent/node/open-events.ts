@@ -95,7 +95,7 @@ export function openEvents(
         if (event.event === "dcChanged") fetching?.begin();
       }),
     connect: ({ handle, state }) => {
-      fetching = openPeerEvents(journal, peer, handle);
+      fetching = openPeerEvents(journal, peer, handle, () => state()?.ring?.hasPeer === true);
       core = state;
       journal.waitWhile(isBusy);
     },
@@ -209,6 +209,8 @@ const WORDS: Readonly<Record<Exclude<EventName, EventCode>, string>> = {
   journalFailed: "events were not stored",
   kernelWatchEnded: "the watch of addresses and links ended",
   linesDropped: "lines of the log were left out",
+  logFailed: "the log file cannot be written",
+  logResumed: "the log file is written again",
   nodeLeftOff: "the fenced node was not switched on again",
   notifyFailed: "systemd was not notified",
   orderRefused: "an operation was refused",

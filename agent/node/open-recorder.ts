@@ -13,7 +13,7 @@ import { RecordingFiles } from "../shell/recording-files.ts";
 /** Longest time for which the event loop may be held up at once. */
 const TURN_MAX_MS = 1;
 /** A folder that could not be written is tried again after this time. */
-const REST_AFTER_FAILURE_MS = 300_000;
+const REST_AFTER_FAILURE_MS = 30_000;
 /** Longest time that the last writes may take at the end of the process. */
 const END_MAX_MS = 1000;
 /** The same after a failure: the next agent has to be running before the lease ends. */

@@ -11,6 +11,7 @@ import {
 import { type FileHandle, link, open, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { asObject, codeOf, messageOf } from "../../base/index.ts";
+import { statOf } from "../../resource-agents/host-checks/read-files.ts";
 import {
   type CibNotes,
   NO_NOTES,
@@ -70,7 +71,10 @@ const UNSHARED_FILE = "unshared-changes.json";
  */
 export function openDisk(ports: DiskPorts): ClusterDisk {
   try {
-    mkdirSync(ports.folder, { recursive: true, mode: FOLDER_MODE });
+    // On a frozen disk `mkdir` blocks even for a folder that exists.
+    if (!statOf(ports.folder)?.isDirectory()) {
+      mkdirSync(ports.folder, { recursive: true, mode: FOLDER_MODE });
+    }
     cleanLeftovers(ports);
     return new ClusterDisk(ports);
   } catch (error) {

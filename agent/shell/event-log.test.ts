@@ -9,6 +9,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -157,6 +158,20 @@ suite("event log, with real files", () => {
     // that waits for a reader would keep this process from ending: the pipe is emptied.
     const reader = spawn("timeout", ["1", "cat", pipe], { stdio: "ignore" });
     await new Promise((resolve) => reader.once("exit", resolve));
+  });
+
+  test("a disk that refuses is reported, and gets the waiting lines once it works", async () => {
+    const file = join(folder, "agent.log");
+    symlinkSync("/dev/full", file);
+    const told: string[] = [];
+    const log = openLog({ file, node: "ip1", retryMs: 1, onWritten: (e) => told.push(e.event) });
+    log.write({ level: "info", event: "stopping", fields: {} });
+    while (!told.includes("logFailed")) await nextTurn();
+    rmSync(file);
+    while (!told.includes("logResumed")) await nextTurn();
+    await log.close();
+    const events = linesOf("agent.log").map(({ event }) => event);
+    assert.deepEqual(events, ["stopping", "logFailed", "logResumed"]);
   });
 
   test("a file that cannot be written is no failure", async () => {

@@ -1,7 +1,6 @@
 /** The agent's log: one line for each event, without secrets. */
-import { fstatSync, mkdirSync, stat, write } from "node:fs";
+import { fstatSync, write } from "node:fs";
 import { Socket } from "node:net";
-import { basename, dirname } from "node:path";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createLogger, format, type Logger, transports } from "winston";
@@ -15,16 +14,14 @@ import {
   withoutSecrets,
 } from "../../base/index.ts";
 import type { LogEventName } from "../core/model/index.ts";
+import { openLogFile } from "./log-file.ts";
 
-const FILE_MODE = 0o640;
-const FOLDER_MODE = 0o750;
 const FILE_MAX_BYTES = 8 * 1024 * 1024;
-const FILES_MAX = 4;
-/** Lines on their way to a slow disk or journal; more are dropped and counted. */
-const LINES_WAITING_MAX = 1000;
+/** Text on its way to a slow or full disk or to the journal; more lines are dropped and counted. */
 const BYTES_WAITING_MAX = 1024 * 1024;
 /** Time between two checks that the file is still there. */
 const LOOK_EVERY_MS = 10_000;
+const FILE_RETRY_MS = 2000;
 const STANDARD_ERROR = 2;
 const STANDARD_ERROR_RETRY_MS = 100;
 /** Longest time that `close` waits for the last lines. */
@@ -43,6 +40,8 @@ export interface LogOptions {
   readonly fileMaxBytes?: number;
   /** Time between two checks whether the file was deleted; the next line then begins a new one. */
   readonly lookEveryMs?: number;
+  /** Time between two attempts to write to a disk that refuses. */
+  readonly retryMs?: number;
   /** Gets each event that is written, without secrets. */
   readonly onWritten?: (event: LogEvent) => void;
   /** The file descriptor to use in place of standard error's. */
@@ -79,9 +78,7 @@ interface Dropped {
   readonly count: number;
 }
 
-/**
- * Opens the log. A file that cannot be written is not a failure of the agent: the lines are lost.
- */
+/** Opens the log. While its file cannot be written, that is reported and the lines wait. */
 export function openLog(options: LogOptions): EventLog {
   const log = new BoundedLog(options);
   return {
@@ -93,8 +90,7 @@ export function openLog(options: LogOptions): EventLog {
 
 class BoundedLog {
   readonly #options: LogOptions;
-  #sinks: readonly Sink[];
-  #lookedAtMs = performance.now();
+  readonly #sinks: readonly Sink[];
   readonly #limit = new RateLimit();
   readonly #secrets: string[] = [];
   #droppedTimer: NodeJS.Timeout | null = null;
@@ -103,15 +99,19 @@ class BoundedLog {
   constructor(options: LogOptions) {
     this.#options = options;
     // One logger for each target: a journal that hangs must not keep lines from the file.
-    this.#sinks = [fileSink(options), standardErrorSink(options)].flatMap((sink) => sink ?? []);
+    const file = fileSink(options, (problem) =>
+      this.write(
+        problem === null
+          ? { level: "info", event: "logResumed", fields: {} }
+          : { level: "warning", event: "logFailed", fields: { problem } },
+      ),
+    );
+    this.#sinks = [file, standardErrorSink(options)].flatMap((sink) => sink ?? []);
   }
 
   write({ level, event, fields }: LogEvent): void {
     if (this.#isClosed) return;
-    const nowMs = performance.now();
-    const { lookEveryMs = LOOK_EVERY_MS } = this.#options;
-    if (nowMs - this.#lookedAtMs >= lookEveryMs) this.#lookForFile(nowMs);
-    if (this.#limit.allows(event, nowMs)) {
+    if (this.#limit.allows(event, performance.now())) {
       const shown = redactFields(fields, this.#secrets);
       this.#send({ level, event, fields: shown });
       this.#options.onWritten?.({ level, event, fields: shown });
@@ -132,28 +132,12 @@ class BoundedLog {
     await Promise.all(this.#sinks.map(endOf));
   }
 
-  /** Somebody may have cleaned up: lines written to a deleted file would never be seen. */
-  #lookForFile(nowMs: number): void {
-    this.#lookedAtMs = nowMs;
-    const { file } = this.#options;
-    if (file === null) return;
-    stat(file, (error) => {
-      if (error?.code !== "ENOENT" || this.#isClosed) return;
-      const [gone, ...others] = this.#sinks;
-      const made = fileSink(this.#options);
-      if (gone?.stream !== null || made === null) return;
-      this.#sinks = [made, ...others];
-      void endOf(gone);
-    });
-  }
-
   #send(entry: LogEvent): void {
     const { level, event } = entry;
     for (const sink of this.#sinks) {
       const message = sink.render(entry);
       if (message === null) continue;
-      if (!isFull(sink)) {
-        sink.unsent.count += 1;
+      if (sink.stream.writableLength < BYTES_WAITING_MAX) {
         sink.logger.log({ level, message });
       } else {
         this.#limit.countDropped(event, performance.now());
@@ -174,70 +158,45 @@ class BoundedLog {
   }
 }
 
-/** A target of lines. `stream` is what lies behind the transport, if it is ours. */
+/** A target of lines. `stream` lies behind the logger, and holds the lines that wait. */
 interface Sink {
   readonly logger: Logger;
-  readonly stream: Writable | null;
+  readonly stream: Writable;
   /** The line for an event, of which no character can control a terminal; null: none. */
   readonly render: (event: LogEvent) => string | null;
-  /** Lines given to the logger that its transport has not yet taken. */
-  readonly unsent: { count: number };
+  /** False for standard error, which stays open for the last words of the process. */
+  readonly isOwn: boolean;
 }
 
-function isFull({ stream, unsent }: Sink): boolean {
-  return unsent.count >= LINES_WAITING_MAX || (stream?.writableLength ?? 0) >= BYTES_WAITING_MAX;
-}
-
-function fileSink({ file, fileMaxBytes, node }: LogOptions): Sink | null {
-  if (file === null) return null;
-  try {
-    mkdirSync(dirname(file), { recursive: true, mode: FOLDER_MODE });
-    const transport = new transports.File({
-      dirname: dirname(file),
-      filename: basename(file),
-      options: { flags: "a", mode: FILE_MODE },
-      maxsize: fileMaxBytes ?? FILE_MAX_BYTES,
-      maxFiles: FILES_MAX,
-      tailable: true,
-    });
-    return sinkOf(transport, null, ({ level, event, fields }) =>
-      visibleText(JSON.stringify({ at: new Date().toISOString(), level, event, node, ...fields })),
-    );
-  } catch {
-    return null; // The folder cannot be made: the lines still go to standard error.
-  }
+function fileSink(options: LogOptions, onProblem: (problem: string | null) => void): Sink | null {
+  const { file: path, node, fileMaxBytes: maxBytes = FILE_MAX_BYTES } = options;
+  const { lookEveryMs = LOOK_EVERY_MS, retryMs = FILE_RETRY_MS } = options;
+  if (path === null) return null;
+  const stream = openLogFile({ path, maxBytes, lookEveryMs, retryMs, onProblem });
+  const render: Sink["render"] = ({ level, event, fields }) =>
+    visibleText(JSON.stringify({ at: new Date().toISOString(), level, event, node, ...fields }));
+  return { logger: loggerOf(stream), stream, render, isOwn: true };
 }
 
 function standardErrorSink({ tellJournal, descriptor }: LogOptions): Sink | null {
   if (tellJournal === undefined) return null;
   const stream = descriptorStream(descriptor ?? STANDARD_ERROR);
-  return sinkOf(new transports.Stream({ stream }), stream, (event) => {
+  const render: Sink["render"] = (event) => {
     const words = tellJournal(event);
     return words === null ? null : `<${PRIORITIES[event.level]}>${visibleLine(words)}`;
-  });
+  };
+  return { logger: loggerOf(stream), stream, render, isOwn: false };
 }
 
-function sinkOf(
-  transport: transports.FileTransportInstance | transports.StreamTransportInstance,
-  stream: Writable | null,
-  render: Sink["render"],
-): Sink {
+function loggerOf(stream: Writable): Logger {
   const logger = createLogger({
     levels: LEVELS,
     level: "info",
     format: format.printf(({ message }) => String(message)),
-    transports: [transport],
+    transports: [new transports.Stream({ stream })],
     exitOnError: false,
   });
-  // A full disk or a closed journal loses lines, never the agent.
-  // The inspector reports a log folder that cannot be written.
-  logger.on("error", () => {});
-  transport.on("error", () => {});
-  const unsent = { count: 0 };
-  transport.on("logged", () => {
-    unsent.count -= 1;
-  });
-  return { logger, stream, render, unsent };
+  return logger.on("error", () => {}); // A closed journal loses lines, never the agent.
 }
 
 /**
@@ -272,26 +231,13 @@ function writeAll(descriptor: number, chunk: Buffer, done: (error?: Error | null
   });
 }
 
-/**
- * Resolves when all that the sink took has left, or after a second. The logger is ended only when
- * it is empty: the file transport loses the end of a burst otherwise. Standard error itself stays
- * open for the last words of the process.
- */
-async function endOf({ logger, stream, unsent }: Sink): Promise<void> {
+/** Resolves when all that the sink took has left, or after a second. */
+async function endOf({ stream, isOwn }: Sink): Promise<void> {
   const deadlineAtMs = performance.now() + CLOSE_MAX_MS;
-  while (unsent.count + (stream?.writableLength ?? 0) > 0 && performance.now() < deadlineAtMs) {
-    await sleep(CLOSE_POLL_MS);
-  }
-  await new Promise<void>((resolve) => {
-    const timer = setTimeout(resolve, Math.max(CLOSE_POLL_MS, deadlineAtMs - performance.now()));
-    for (const transport of logger.transports) {
-      transport.once("finish", () => {
-        clearTimeout(timer);
-        resolve();
-      });
-    }
-    logger.end();
-  });
+  // A new logger passes its first lines on in a later tick.
+  do await sleep(CLOSE_POLL_MS);
+  while (stream.writableLength > 0 && performance.now() < deadlineAtMs);
+  if (isOwn) stream.end();
 }
 
 /** Bounds the lines of each event name; its size is bounded by the closed list of names. */
@@ -354,6 +300,8 @@ export type ShellEventName =
   | "linkChanged"
   | "nodeLeftOff"
   | "linesDropped"
+  | "logFailed"
+  | "logResumed"
   | "notifyFailed"
   | "operationAbandoned"
   | "orderRefused"

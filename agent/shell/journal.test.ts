@@ -44,6 +44,30 @@ suite("journal", () => {
     assert.ok(first !== undefined && second !== undefined && first < second);
   });
 
+  test("events of both nodes that the disk refused are written without a new event", async () => {
+    const taken = join(folder, "taken");
+    writeFileSync(taken, "a file in its place");
+    const log = ({ event }: { event: string }) => logged.push(event);
+    const journal = new Journal({ folder: taken, node: "ip1", log, retryMs: 1 });
+    const theirs = exampleEvents(...CRASH_AND_KILL).filter(({ node }) => node === "ip2");
+    journal.note(LINK);
+    await journal.keep("ip2", theirs);
+    await journal.close();
+    rmSync(taken);
+    const count = async (node: string) => (await journal.readNewest(node, ALL)).length;
+    while ((await count("ip1")) + (await count("ip2")) <= theirs.length) await sleep(2);
+    assert.deepEqual([await count("ip1"), await count("ip2")], [1, theirs.length]);
+    assert.deepEqual(logged, ["journalFailed"]);
+  });
+
+  test("a peer that is still a member is asked again after a query has failed", async () => {
+    let asked = 0;
+    const ask = async (): Promise<ApiReply> => ({ kind: "failed", text: `no answer ${++asked}` });
+    openPeerEvents(open("ip1"), "ip2", ask, () => asked < 2).begin();
+    while (asked < 2) await sleep(10);
+    assert.equal(asked, 2);
+  }).timeout(60_000);
+
   test("tells what has just happened, unless there is more urgent work", async () => {
     const journal = open("ip1");
     let isBusy = true;

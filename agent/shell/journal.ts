@@ -21,6 +21,7 @@ import {
 import { decodeEvent, encodeEvent } from "../wire/index.ts";
 import { withinMs } from "./clock.ts";
 import type { LogEvent, WriteLog } from "./event-log.ts";
+import { LOGGED_AGAIN_AFTER_MS } from "./malfunctions.ts";
 
 // The events of both nodes, kept across restarts, for later investigation.
 
@@ -33,6 +34,8 @@ const QUIET_MS = 300;
 const BUSY_MAX_MS = 5000;
 /** Most events that wait for a disk that hangs or is full; the newest are kept. */
 const WAITING_MAX = 5000;
+/** Time after which a write that the disk refused, or a query of the peer, is repeated. */
+const RETRY_MS = 2000;
 /** Longest time for the last events at the end of the process. */
 const CLOSE_MAX_MS = 500;
 
@@ -40,6 +43,7 @@ export interface JournalPorts {
   readonly folder: string;
   readonly node: NodeName;
   readonly log: WriteLog;
+  readonly retryMs?: number;
 }
 
 /** An event of this node that has no number yet. */
@@ -60,7 +64,8 @@ export class Journal {
   #isBusy = (): boolean => false;
   #onWritten = (_events: readonly ClusterEvent[]): void => {};
   #onKept = (_events: readonly ClusterEvent[]): void => {};
-  #hasFailed = false;
+  /** Time at which the present failure was last logged; null: writing works. */
+  #failedAtMs: number | null = null;
   #keptCount = 0;
 
   constructor(ports: JournalPorts) {
@@ -78,17 +83,7 @@ export class Journal {
 
   /** Keeps events that the other node has sent. Never rejects. */
   async keep(node: NodeName, events: readonly ClusterEvent[]): Promise<void> {
-    const [first] = events;
-    // After a pause, the other node sends again the events that are not on disk.
-    const isBefore = (each: ClusterEvent): boolean =>
-      first === undefined || eventNumber(each) < eventNumber(first);
-    const late = (this.#late.get(node) ?? []).filter(isBefore);
-    const all = [...late, ...events].slice(-WAITING_MAX);
-    const append = async (): Promise<readonly ClusterEvent[]> => {
-      await this.#filesOf(node).append(all);
-      return [];
-    };
-    this.#late.set(node, await this.#inTurn(append, all));
+    await this.#inTurn(() => this.#appendLate(node, events), undefined);
     this.#keptCount += events.length;
     this.#onKept(events);
   }
@@ -147,10 +142,26 @@ export class Journal {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     const events = await this.#inTurn(() => this.#writeWaiting(), []);
+    for (const [node, late] of [...this.#late]) {
+      await this.#inTurn(() => this.#appendLate(node, []), undefined);
+      if (!this.#late.has(node)) this.#keptCount += late.length;
+    }
     if (events.length === 0) return;
     this.#keptCount += events.length;
     this.#onWritten(events);
     this.#onKept(events);
+  }
+
+  /** Writes events of the other node, after those that the disk has refused before. */
+  async #appendLate(node: NodeName, events: readonly ClusterEvent[]): Promise<void> {
+    const [first] = events;
+    // After a pause, the other node sends again the events that are not on disk.
+    const isBefore = (each: ClusterEvent): boolean =>
+      first === undefined || eventNumber(each) < eventNumber(first);
+    const all = [...(this.#late.get(node) ?? []).filter(isBefore), ...events].slice(-WAITING_MAX);
+    this.#late.set(node, all);
+    await this.#filesOf(node).append(all);
+    this.#late.delete(node);
   }
 
   async #writeWaiting(): Promise<readonly ClusterEvent[]> {
@@ -183,18 +194,22 @@ export class Journal {
     return files;
   }
 
-  /** A disk that fails costs events and nothing else; the log says so once. */
+  /** A disk that fails delays events, and is tried again; the log says so, but rarely. */
   #inTurn<Result>(act: () => Promise<Result>, otherwise: Result): Promise<Result> {
     const result = this.#work.then(act).then(
       (done) => {
-        this.#hasFailed = false;
+        // A disk that is full can still be read.
+        if (this.#waiting.length === 0 && this.#late.size === 0) this.#failedAtMs = null;
         return done;
       },
       (error: unknown) => {
-        const problem = `events in ${this.#ports.folder}: ${messageOf(error)}`;
-        const line = { level: "warning", event: "journalFailed", fields: { problem } } as const;
-        if (!this.#hasFailed) this.#ports.log(line);
-        this.#hasFailed = true;
+        const { folder, log, retryMs = RETRY_MS } = this.#ports;
+        this.#timer ??= setTimeout(() => void this.#write(), retryMs).unref();
+        if (performance.now() - (this.#failedAtMs ?? -Infinity) >= LOGGED_AGAIN_AFTER_MS) {
+          this.#failedAtMs = performance.now();
+          const problem = `events in ${folder}: ${messageOf(error)}`;
+          log({ level: "warning", event: "journalFailed", fields: { problem } });
+        }
         return otherwise;
       },
     );
@@ -493,32 +508,37 @@ export function openPeerEvents(
   journal: Journal,
   peer: NodeName,
   ask: (request: ApiRequest) => Promise<ApiReply>,
+  isPeerHere: () => boolean = () => false,
 ): PeerEvents {
   let isAsking = false;
+  let retry: NodeJS.Timeout | undefined;
   const fetchAll = async (): Promise<void> => {
     let after = await journal.lastNumber(peer);
     for (;;) {
       const askedAt = performance.now();
       const names = [eventsFileName(after)];
       const reply = await ask({ kind: "readFiles", node: peer, names });
-      // The node is gone, or its release does not send events.
-      if (reply.kind !== "files") return;
+      if (reply.kind !== "files") {
+        // A node whose disk hangs gives no answer, and stays a member.
+        if (isPeerHere()) retry = setTimeout(begin, RETRY_MS).unref();
+        return;
+      }
       const events = readAnswer(reply.files[0]?.text ?? "", performance.now() - askedAt);
-      if (events === null) return;
+      if (events === null) return; // Its release does not send events.
       await journal.keep(peer, events);
       const last = events.at(-1);
       if (last !== undefined) after = eventNumber(last);
     }
   };
-  return {
-    begin: () => {
-      if (isAsking) return;
-      isAsking = true;
-      void fetchAll().finally(() => {
-        isAsking = false;
-      });
-    },
+  const begin = (): void => {
+    if (isAsking) return;
+    isAsking = true;
+    clearTimeout(retry);
+    void fetchAll().finally(() => {
+      isAsking = false;
+    });
   };
+  return { begin };
 }
 
 /** The events with their times on this node's clock; null: not an answer. */

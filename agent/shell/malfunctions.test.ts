@@ -23,6 +23,14 @@ suite("failures that the shell logs", () => {
     assert.deepEqual(all.list(WRITABLE, 3_601_000), []);
   });
 
+  test("a log that fails is shown until it works, unless its folder explains it", () => {
+    const all = after(warning("logFailed", ""));
+    assert.deepEqual(all.list({ ...WRITABLE, logFolder: "disk full" }, 0), []);
+    assert.equal(all.list(WRITABLE, 7_200_000).length, 1);
+    all.note({ level: "info", event: "logResumed", fields: {} });
+    assert.deepEqual([all.list(WRITABLE, 0), all.news], [[], 2]);
+  });
+
   test("a plain line of a resource agent is none", () => {
     assert.deepEqual(after({ ...warning("agentSaid"), level: "info" }).list(WRITABLE, 0), []);
   });

@@ -18,6 +18,8 @@ interface Reported {
   readonly isRetried?: true;
   /** While this folder cannot be written, its own finding says it all. */
   readonly folder?: "stateFolder" | "logFolder";
+  /** It is shown until this event comes, however long that takes. */
+  readonly until?: ShellEventName;
 }
 
 /** Null: no failure, or one that operators learn of in the way that the comment names. */
@@ -41,6 +43,12 @@ const EVENTS: Readonly<Record<ShellEventName, Reported | null>> = {
   kernelWatchEnded: { what: "changes of links and addresses were noticed late", isRetried: true },
   linesDropped: null, // The first lines of the same event have passed here.
   linkChanged: null, // own-link-down
+  logFailed: {
+    what: "the log file could not be written",
+    folder: "logFolder",
+    until: "logResumed",
+  },
+  logResumed: null,
   nodeLeftOff: null, // peer-away
   notifyFailed: { what: "systemd could not be notified" },
   operationAbandoned: null, // The operation fails.
@@ -64,14 +72,20 @@ interface Seen {
   readonly atMs: number;
 }
 
+/** A failure that lasts is logged again after this time, so that the status keeps showing it. */
+export const LOGGED_AGAIN_AFTER_MS = SHOWN_FOR_MS / 2;
+
 /** The recent failures of this agent: the last one of each kind and resource. */
 export class Malfunctions {
   readonly #seen = new Map<string, Seen>();
-  /** Grows when a new kind of failure is due to be shown. */
+  /** Grows when a new kind of failure is due to be shown, or one has ended. */
   news = 0;
 
   /** Takes each event that is logged, without its secrets. */
   note({ level, event, fields }: LogEvent, nowMs = performance.now()): void {
+    for (const [key, { row }] of this.#seen) {
+      if (row.until === event && this.#seen.delete(key)) this.news += 1;
+    }
     const row = BY_NAME.get(event);
     const resource = String(fields["resource"] ?? "");
     // Lines without a resource are about announcing, which the self-test covers, or are news.
@@ -94,11 +108,13 @@ export class Malfunctions {
     host: Pick<HostInspection, "stateFolder" | "logFolder">,
     nowMs = performance.now(),
   ): readonly Malfunction[] {
-    for (const [key, { row, atMs }] of this.#seen) {
-      const isExplained = row.folder !== undefined && host[row.folder] !== "";
-      if (isExplained || nowMs - atMs >= SHOWN_FOR_MS) this.#seen.delete(key);
+    const isExplained = ({ row }: Seen) => row.folder !== undefined && host[row.folder] !== "";
+    for (const [key, seen] of this.#seen) {
+      const isOver = isExplained(seen) || nowMs - seen.atMs >= SHOWN_FOR_MS;
+      if (isOver && seen.row.until === undefined) this.#seen.delete(key);
     }
-    return [...this.#seen.values()].filter(isShown).map(({ shown }) => shown);
+    const current = [...this.#seen.values()].filter((seen) => isShown(seen) && !isExplained(seen));
+    return current.map(({ shown }) => shown);
   }
 }
 

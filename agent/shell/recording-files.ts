@@ -2,6 +2,7 @@ import { type FileHandle, mkdir, open, readdir, stat, unlink } from "node:fs/pro
 import { join } from "node:path";
 import { messageOf } from "../../base/index.ts";
 import type { WriteLog } from "./event-log.ts";
+import { LOGGED_AGAIN_AFTER_MS } from "./malfunctions.ts";
 
 const FILE_MODE = 0o600;
 const FOLDER_MODE = 0o750;
@@ -28,7 +29,8 @@ export class RecordingFiles {
   readonly #folder: string;
   readonly #bytesMax: number;
   readonly #log: WriteLog;
-  #hasFailed = false;
+  /** Time at which the present failure was last logged; null: writing works. */
+  #failedAtMs: number | null = null;
   #batches: Batch[] = [];
   #file: FileHandle | null = null;
   /** The time in the name of the latest file. */
@@ -55,7 +57,7 @@ export class RecordingFiles {
 
   /**
    * Writes what was given, without waiting for the disk itself. False: it could not be written, and
-   * is lost; the log says why, once until it works again. Never rejects.
+   * is lost; the log says why, rarely while it lasts. Never rejects.
    */
   async flush(): Promise<boolean> {
     const batches = this.#batches;
@@ -65,13 +67,14 @@ export class RecordingFiles {
         if (isNew) await this.#openNext();
         await this.#append(Buffer.from(lines.join("")));
       }
-      this.#hasFailed = false;
+      this.#failedAtMs = null;
     } catch (error) {
+      if (performance.now() - (this.#failedAtMs ?? -Infinity) < LOGGED_AGAIN_AFTER_MS) return false;
+      this.#failedAtMs = performance.now();
       const fields = { problem: `recording in ${this.#folder}: not written: ${messageOf(error)}` };
-      if (!this.#hasFailed) this.#log({ level: "warning", event: "recordingFailed", fields });
-      this.#hasFailed = true;
+      this.#log({ level: "warning", event: "recordingFailed", fields });
     }
-    return !this.#hasFailed;
+    return this.#failedAtMs === null;
   }
 
   async #append(bytes: Buffer): Promise<void> {

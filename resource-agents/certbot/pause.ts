@@ -2,8 +2,7 @@
  * Keeps certbot from renewing some lineages on this host. Its own setting `autorenew` does that for
  * a timer, cron and a typed command, and leaves all other lineages alone.
  */
-import { renameSync, rmSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { rename, rm, writeFile } from "node:fs/promises";
 import { readText, statOf } from "../host-checks/index.ts";
 import { CERTBOT_FOLDER, listRenewed, renewalFileOf } from "./lineages.ts";
 
@@ -58,9 +57,9 @@ export async function pauseRenewals(
     try {
       await writeFile(temporary, next, { mode: statOf(path)?.mode ?? 0o600, flush: true });
       // If certbot has rewritten the file meanwhile, the next call repeats the change.
-      if (readText(path) === text) renameSync(temporary, path);
+      if (readText(path) === text) await rename(temporary, path);
     } finally {
-      rmSync(temporary, { force: true });
+      await rm(temporary, { force: true });
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Checks and reloads a running HAProxy. */
 
-import { renameSync, rmSync, writeFileSync } from "node:fs";
+import { rename, rm, writeFile } from "node:fs/promises";
 import { messageOf, OCF_STATUS, oneLine } from "../../base/index.ts";
 import { type DeepFinding, failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { explainClosed, isReachedHere } from "../host-checks/index.ts";
@@ -187,11 +187,10 @@ async function keepState(server: HaproxyServer): Promise<void> {
   }
   const temporary = `${stateFile}.${process.pid}`;
   try {
-    writeFileSync(temporary, text);
-    renameSync(temporary, stateFile);
+    await writeFile(temporary, text);
+    await rename(temporary, stateFile);
   } catch (error) {
-    rmSync(temporary, { force: true });
-
+    await rm(temporary, { force: true });
     server.context.log(`server-state-file "${stateFile}": ${messageOf(error)}`, "warning");
   }
 }

@@ -26,6 +26,8 @@ const known = new Map<string, { readonly found: FixedMac | null; readonly atMs: 
 export function findFixedMac(nic: string): FixedMac | null {
   const [last, atMs] = [known.get(nic), performance.now()];
   if (last !== undefined && atMs - last.atMs < FRESH_MS) return last.found;
+  // Without a free descriptor nothing can be read, not even about the loopback interface.
+  if (last !== undefined && readText("/sys/class/net/lo/ifindex") === "") return last.found;
   const found = readFixedMac(nic);
   known.set(nic, { found, atMs });
   return found;

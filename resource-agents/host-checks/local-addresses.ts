@@ -23,6 +23,8 @@ export interface ListenAddress {
 const OF_CONTAINERS = /^veth/;
 const MACS_MAX = 256;
 
+let lastInterfaces: ReturnType<typeof networkInterfaces> = {};
+
 /** A setting of the kernel, as the operator has made it; null when there is none. */
 export function readSysctl(name: string): string | null {
   const value = readText(sysctlPath(name)).trim() || null;
@@ -44,10 +46,17 @@ function findBorrowedValue(name: string): unknown {
 /** The interfaces; none while the host has no file to spare, which must not end its agent. */
 export function readInterfaces(): ReturnType<typeof networkInterfaces> {
   try {
-    return networkInterfaces();
+    lastInterfaces = networkInterfaces();
+    return lastInterfaces;
   } catch {
     return {};
   }
+}
+
+/** The interfaces, or their last reading while the process has no free descriptor. */
+export function recallInterfaces(): ReturnType<typeof networkInterfaces> {
+  readInterfaces();
+  return lastInterfaces;
 }
 
 /** True when the address is on this host now. All of 127.0.0.0/8 is on every host. */
@@ -107,7 +116,7 @@ function findAbsence(ip: string, port: number) {
  * an address on whichever interface the request arrives.
  */
 export function listOwnMacs(): readonly string[] {
-  const nics = Object.entries(readInterfaces()).filter(([name]) => !OF_CONTAINERS.test(name));
+  const nics = Object.entries(recallInterfaces()).filter(([name]) => !OF_CONTAINERS.test(name));
   const macs = nics.flatMap(
     ([, addresses]) => addresses?.map(({ mac }) => mac.toLowerCase()) ?? [],
   );

@@ -50,7 +50,7 @@ export async function checkFolders(
   for (const folder of new Set(folders)) {
     const found = await explainFolder(folder);
     if (found === null) continue;
-    const remedy = `df -h ${shellWord(await existingPart(folder))}`;
+    const remedy = `df ${found.lacksInodes ? "-i" : "-h"} ${shellWord(await existingPart(folder))}`;
     const severity = found.isFull ? whenFull : "blocks";
     findings.push({
       severity,
@@ -62,7 +62,13 @@ export async function checkFolders(
   return findings;
 }
 
-async function explainFolder(folder: string): Promise<{ text: string; isFull?: true } | null> {
+interface FolderProblem {
+  readonly text: string;
+  readonly isFull?: true;
+  readonly lacksInodes?: true;
+}
+
+async function explainFolder(folder: string): Promise<FolderProblem | null> {
   try {
     await access(await existingPart(folder), constants.W_OK);
   } catch (error) {
@@ -76,7 +82,7 @@ async function explainFolder(folder: string): Promise<{ text: string; isFull?: t
     return { text, isFull: true };
   }
   const hasNoInode = space.fileCountMax > 0 && space.freeFileCount === 0;
-  return hasNoInode ? { text: "no inode free, expected one or more" } : null;
+  return hasNoInode ? { text: "no inode free, expected one or more", lacksInodes: true } : null;
 }
 
 async function existingPart(path: string): Promise<string> {

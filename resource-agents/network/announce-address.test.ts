@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { findFreeHost } from "./announce-address.ts";
 import { type Announcer, sendInTurn } from "./announcer.ts";
+import { findFreeHost, parseGateways } from "./kernel-announcements.ts";
 
 suite("announcing an address", () => {
   /** The lines for the shell, up to the one that has these words. */
@@ -37,6 +37,13 @@ suite("announcing an address", () => {
       send({ kind: "request", ip: "192.0.2.2", nic: "eth0", isStillTrue: () => true });
     });
     assert.deepEqual(lines, ["request eth0 192.0.2.2"]);
+  });
+
+  test("the gateways of an interface are read once each", () => {
+    const rows = ["Iface Destination Gateway", "eth0 00000000 0121A8C0", "eth0 0021A8C0 00000000"];
+    const more = ["eth1 0000000A 0100000A", "eth0 000010AC 0121A8C0"];
+    const routes = [...rows, ...more].join("\n").replaceAll(" ", "\t");
+    assert.deepEqual(parseGateways(routes, "eth0"), ["192.168.33.1"]);
   });
 
   for (const [cidr, taken, host] of [

@@ -17,6 +17,8 @@ export interface AnnouncedPacket {
   readonly isFirst?: boolean;
   /** Called before a queued packet is sent; false drops it. Absent: it is always sent. */
   readonly isStillTrue?: () => boolean;
+  /** Called when its program may not have run, as on a host that cannot fork. */
+  readonly onUnsent?: () => void;
 }
 
 /** Sends packets and returns at once. The self-test finds a program that sends nothing. */
@@ -32,6 +34,8 @@ const NIC_NAME = /^[A-Za-z0-9_.:@-]{1,15}$/;
 const PACKETS_OF_LINE_MAX = 32;
 /** Time that is set aside for the program of one packet: about twice the processor time of it. */
 const PACKET_TAKES_MS = 3;
+/** A failure of the shell may concern any packet that it was given within this time. */
+const UNSURE_MS = 3000;
 
 /** arping keeps running for a second after its packet, so no program is waited for. */
 const SEND_FUNCTION = `send() {
@@ -42,7 +46,7 @@ const SEND_FUNCTION = `send() {
   esac
 }
 sendAll() {
-  ( while [ $# -gt 2 ]; do send "$1" "$2" "$3" </dev/null >/dev/null 2>&1 & shift 3; done )
+  ( while [ $# -gt 2 ]; do send "$1" "$2" "$3" </dev/null >/dev/null & shift 3; done )
 }`;
 const WARM_SCRIPT = `${SEND_FUNCTION}
 while read -r line; do sendAll $line; done`;
@@ -68,14 +72,25 @@ export function announcerProgram(kind: PacketKind): string {
  * closes, also by the end of this process; one that died is started again when needed.
  */
 export function openAnnouncer(): Announcer {
-  const start = (): Helper =>
-    new Helper(["/bin/sh", "-c", WARM_SCRIPT], {
+  const unsure = new Map<string, { readonly atMs: number; readonly packet: AnnouncedPacket }>();
+  const noteFailure = (): void => {
+    const recent = [...unsure.values()].filter(({ atMs }) => performance.now() - atMs < UNSURE_MS);
+    unsure.clear();
+    for (const { packet } of recent) packet.onUnsent?.();
+  };
+  const start = (): Helper => {
+    const shell = new Helper(["/bin/sh", "-c", WARM_SCRIPT], {
       environment: childEnvironment(),
       isUrgent: true,
+      // bash complains and tries the fork again for 15 s. By then the address may have moved.
+      onComplaint: (text) => shell.fail(text),
       onEnd: () => {
         child = null;
+        noteFailure();
       },
     });
+    return shell;
+  };
   let child: Helper | null = start();
   let isClosed = false;
   const send = sendInTurn((lines) => {
@@ -85,7 +100,9 @@ export function openAnnouncer(): Announcer {
   });
   return {
     send: (packet) => {
-      if (isIP(packet.ip) !== 0 && NIC_NAME.test(packet.nic)) send(packet);
+      if (isIP(packet.ip) === 0 || !NIC_NAME.test(packet.nic)) return;
+      unsure.set(`${packet.nic} ${packet.ip}`, { atMs: performance.now(), packet });
+      send(packet);
     },
     close: () => {
       isClosed = true;

@@ -9,9 +9,10 @@ import { runCommand, waitMs } from "../child-process.ts";
 import { isDone, parseJsonRecords } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { findFixedMac, isInSubnet, parseArping } from "../host-checks/index.ts";
-import { readInterfaces, shownIpv6 } from "../host-checks/local-addresses.ts";
+import { recallInterfaces, shownIpv6 } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
 
+const ARP_TABLE_FILE = "/proc/net/arp";
 const POLL_MIN_MS = 3;
 /** A healthy link answers within 1 ms. */
 const ANSWER_LEAST_MS = 2;
@@ -44,6 +45,13 @@ export interface NeighbourTable {
   list(nic: string, since: number): Promise<readonly Neighbour[]>;
   /** The same with those that were asked and have not answered. Absent: `list` has them, too. */
   listAsked?(nic: string): Promise<readonly Neighbour[]>;
+  /**
+   * Makes the kernel ask the link for an address, without a new process or socket. False: it was
+   * refused. Only a table with a long-lived `ip` has it.
+   */
+  request?(ip: string, nic: string): Promise<boolean>;
+  /** Sets the hardware address of a NIC to the value that it has; otherwise like `request`. */
+  setOwnMac?(nic: string): Promise<boolean>;
 }
 
 /** One line of /proc/net/arp. */
@@ -71,13 +79,14 @@ interface ArpTable {
   /** The time when the reading began, and the time when it had ended. */
   readonly readAt: number;
   readonly endedAt: number;
-  readonly entries: ReadonlyMap<string, ArpEntry>;
+  /** Null: it could not be read, as without a free descriptor. */
+  readonly entries: ReadonlyMap<string, ArpEntry> | null;
 }
 
 interface OwnLinks {
   readonly readAt: number;
   readonly macs: ReadonlySet<string>;
-  readonly nics: ReturnType<typeof readInterfaces>;
+  readonly nics: ReturnType<typeof recallInterfaces>;
 }
 
 let arpTable: ArpTable | null = null;
@@ -104,14 +113,18 @@ export async function whoHas(
     cidr?.endsWith(family === "IPv6" ? "/128" : "/32") ? address === ip : isInSubnet(ip, cidr);
   const isInside = nic === "lo" || (nics[nic] ?? []).some(has);
   if (!isInside && !isIPv6(ip) && findProgram("arping") !== null) {
-    return askByArping(ip, nic, query.waitMs);
+    const heard = await askByArping(ip, nic, query.waitMs);
+    if (heard !== NOT_STARTED) return heard;
+    // The kernel asks in its place, but needs a sender that the holder accepts.
+    const hasSender = nics[nic]?.some(({ family }) => family === "IPv4") === true;
+    if (!hasSender) throw new Error(`arping -I ${nic}: no request was sent`);
   }
   const count = query.requests ?? 1;
   const gapMs = query.waitMs / count;
   const beganAt = performance.now();
   for (let turn = 1; ; turn++) {
     await forget(query, neighbours);
-    if (isInside || !(await solicit(ip, nic))) await sendRequest(query);
+    if (isInside || !(await solicit(query, neighbours))) await sendRequest(query, neighbours);
     // The time counts from the request on: on a busy host its preparation alone may take as long
     // as the wait. All requests but the last wait less, to make up for that.
     const askedAt = performance.now();
@@ -126,7 +139,8 @@ export async function whoHas(
 async function forget(query: WhoHasQuery, neighbours: NeighbourTable): Promise<void> {
   const { ip, nic } = query;
   if (!isIPv6(ip)) {
-    if (findArp(query, Number.NEGATIVE_INFINITY) !== undefined) await neighbours.forget(ip, nic);
+    const entries = readArpEntries(Number.NEGATIVE_INFINITY);
+    if (entries?.has(`${nic} ${ip}`) !== false) await neighbours.forget(ip, nic);
     return;
   }
   const asked = neighbours.listAsked?.(nic) ?? neighbours.list(nic, Number.NEGATIVE_INFINITY);
@@ -134,8 +148,16 @@ async function forget(query: WhoHasQuery, neighbours: NeighbourTable): Promise<v
 }
 
 /** Sends a datagram, which makes the kernel ask for the receiver's hardware address. */
-function sendRequest({ ip, nic }: WhoHasQuery): Promise<void> {
-  return sendEmptyDatagram({ to: ip.startsWith("fe80:") ? `${ip}%${nic}` : ip, from: null });
+async function sendRequest(query: WhoHasQuery, neighbours: NeighbourTable): Promise<void> {
+  const { ip, nic } = query;
+  const to = ip.startsWith("fe80:") ? `${ip}%${nic}` : ip;
+  if (!(await sendEmptyDatagram({ to, from: null }))) await requestByTable(query, neighbours);
+}
+
+/** For a host that has no process or descriptor to spare. Rejects when no request goes out. */
+async function requestByTable({ ip, nic }: WhoHasQuery, neighbours: NeighbourTable): Promise<void> {
+  if ((await neighbours.request?.(ip, nic)) === true) return;
+  throw new Error(`cannot ask who has it on ${nic}: no free process or file descriptor`);
 }
 
 async function awaitAnswer(
@@ -153,7 +175,7 @@ async function awaitAnswer(
     const isLast = performance.now() >= untilAt;
     // The last poll must not reuse a reading that was taken before the time was over.
     const since = isLast ? untilAt : askedAt;
-    const mac = isIPv6(query.ip) ? await askIpv6(query, neighbours, since) : askArp(query, since);
+    const mac = await findAnswer(query, neighbours, since);
     if (mac !== null && !own.has(mac)) return mac;
     if (isLast) return null;
   }
@@ -187,39 +209,42 @@ export function parseNeighbours(text: string): Neighbour[] {
 
 /** The IPv4 neighbours of all NICs, read from the kernel; none without IPv4. */
 export function readArpTable(): readonly ArpEntry[] {
-  return parseArpTable(readText("/proc/net/arp"));
+  return parseArpTable(readText(ARP_TABLE_FILE));
 }
 
 /** Looks only at what was read after the request went out: an earlier answer may be old. */
-function askArp(query: WhoHasQuery, askedAt: number): string | null {
-  const entry = findArp(query, askedAt);
-  return entry?.isComplete === true ? entry.mac : null;
-}
-
-/** The kernel's entry for an address, read after `since` and a moment ago at most. */
-function findArp({ ip, nic }: WhoHasQuery, since: number): ArpEntry | undefined {
-  const now = performance.now();
-  const isFresh =
-    arpTable !== null && arpTable.readAt > since && now - arpTable.endedAt < ARP_TABLE_FRESH_MS;
-  if (!isFresh || arpTable === null) {
-    const entries = readArpTable().map((entry) => [`${entry.nic} ${entry.ip}`, entry] as const);
-    arpTable = { readAt: now, endedAt: performance.now(), entries: new Map(entries) };
-  }
-  return arpTable.entries.get(`${nic} ${ip}`);
-}
-
-async function askIpv6(
+async function findAnswer(
   { ip, nic }: WhoHasQuery,
   neighbours: NeighbourTable,
   askedAt: number,
 ): Promise<string | null> {
-  return (await neighbours.list(nic, askedAt)).find((each) => each.ip === ip)?.mac ?? null;
+  const entries = isIPv6(ip) ? null : readArpEntries(askedAt);
+  if (entries === null) {
+    return (await neighbours.list(nic, askedAt)).find((each) => each.ip === ip)?.mac ?? null;
+  }
+  const entry = entries.get(`${nic} ${ip}`);
+  return entry?.isComplete === true ? entry.mac : null;
+}
+
+/** The kernel's entries by `nic ip`, read after `since` and a moment ago at most. */
+function readArpEntries(since: number): ArpTable["entries"] {
+  const now = performance.now();
+  const isFresh =
+    arpTable !== null && arpTable.readAt > since && now - arpTable.endedAt < ARP_TABLE_FRESH_MS;
+  if (!isFresh || arpTable === null) {
+    // An empty table still has its heading.
+    const text = readText(ARP_TABLE_FILE);
+    const pairs = parseArpTable(text).map((entry) => [`${entry.nic} ${entry.ip}`, entry] as const);
+    const entries = text === "" ? null : new Map(pairs);
+    arpTable = { readAt: now, endedAt: performance.now(), entries };
+  }
+  return arpTable.entries;
 }
 
 function readOwnLinks(): OwnLinks {
   const readAt = performance.now();
   if (ownLinks === null || readAt - ownLinks.readAt >= OWN_FRESH_MS) {
-    const nics = readInterfaces();
+    const nics = recallInterfaces();
     const macs = new Set(Object.values(nics).flatMap((nic) => nic?.map(({ mac }) => mac) ?? []));
     ownLinks = { readAt, macs, nics };
   }
@@ -235,12 +260,17 @@ const ROUND_MAX_MS = 2000;
 const COMMAND_TIMEOUT_MS = 5000;
 /** Interfaces on which nobody can answer. */
 const NO_LINK = /is down|not ARPable|not available|No such device/;
+const NOT_STARTED = Symbol("not started");
 
 /**
  * Asks from 0.0.0.0: with `rp_filter` the holder would ignore a sender from another network.
  * Resolves to its MAC, or null. Rejects when no request goes out.
  */
-async function askByArping(ip: string, nic: string, waitMs: number): Promise<string | null> {
+async function askByArping(
+  ip: string,
+  nic: string,
+  waitMs: number,
+): Promise<string | null | typeof NOT_STARTED> {
   let roundMs = Math.max(ROUND_MIN_MS, Math.ceil(waitMs / SILENCES));
   for (let silences = 0; silences < SILENCES; ) {
     if (roundMs > ROUND_MAX_MS) throw new Error(`arping -I ${nic}: no request was sent`);
@@ -248,6 +278,7 @@ async function askByArping(ip: string, nic: string, waitMs: number): Promise<str
     const words = ["-s", "INT", String(roundMs / 1000), "arping", "-D", "-I", nic, ip];
     const options = { timeoutMs: COMMAND_TIMEOUT_MS, environment: { LC_ALL: "C" } };
     const result = await runCommand("timeout", words, options);
+    if (result.kind === "notSpawned") return NOT_STARTED;
     const said = result.kind === "exited" ? result.stdout + result.stderr : "";
     const [heard] = parseArping(said);
     if (heard !== undefined || NO_LINK.test(said)) return heard?.mac ?? null;
@@ -259,10 +290,15 @@ async function askByArping(ip: string, nic: string, waitMs: number): Promise<str
 }
 
 /** Makes the kernel ask the link. False: a route leads there, so a datagram does it. */
-async function solicit(ip: string, nic: string): Promise<boolean> {
+async function solicit(query: WhoHasQuery, neighbours: NeighbourTable): Promise<boolean> {
+  const { ip, nic } = query;
   const run = (...words: string[]) => runCommand("ip", words, { timeoutMs: COMMAND_TIMEOUT_MS });
   if (isIPv6(ip) && isDone(await run("neigh", "replace", ip, "dev", nic, "use"))) return true;
   const route = await run("route", "get", ip);
+  if (route.kind === "notSpawned") {
+    await requestByTable(query, neighbours);
+    return true;
+  }
   if (isDone(route) && !/ via /.test(route.stdout) && route.stdout.includes(` dev ${nic} `)) {
     return false;
   }
@@ -285,32 +321,35 @@ type Family = "udp4" | "udp6";
 /** One socket for what is sent at the same time: opening a socket costs more than its datagrams. */
 interface SharedSocket {
   readonly socket: Socket;
-  readonly open: Set<() => void>;
+  readonly open: Set<(hadSocket: boolean) => void>;
   sent: number;
 }
 
 const sockets = new Map<Family, SharedSocket>();
 
-/** Resolves when the kernel has taken the datagram or refused it; both are fine here. */
+/**
+ * Resolves when the kernel has taken the datagram or refused it; both are fine here. False: no
+ * socket could be opened for it.
+ */
 export function sendEmptyDatagram({
   to,
   from,
 }: {
   readonly to: string;
   readonly from: string | null;
-}): Promise<void> {
+}): Promise<boolean> {
   const family = isIPv6(to.split("%")[0] ?? to) ? "udp6" : "udp4";
   return new Promise((resolve) => {
     const shared = from === null ? sharedSocket(family) : openSocket(family);
     const { socket, open } = shared;
-    const done = (): void => {
+    const done = (hadSocket: boolean): void => {
       if (!open.delete(done)) return;
-      resolve();
+      resolve(hadSocket);
       if (open.size === 0) close(family, shared);
     };
     open.add(done);
     shared.sent++;
-    const send = (): void => socket.send(Buffer.alloc(0), DISCARD_PORT, to, done);
+    const send = (): void => socket.send(Buffer.alloc(0), DISCARD_PORT, to, () => done(true));
     if (from === null) send();
     else socket.bind(0, from, send);
   });
@@ -328,7 +367,7 @@ function openSocket(family: Family): SharedSocket {
   const shared: SharedSocket = { socket: createSocket(family), open: new Set(), sent: 0 };
   shared.socket.on("error", () => {
     // A socket that could not be opened calls none of its callbacks.
-    for (const done of [...shared.open]) done();
+    for (const done of [...shared.open]) done(false);
   });
   return shared;
 }

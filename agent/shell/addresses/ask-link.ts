@@ -1,8 +1,12 @@
-import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { performance } from "node:perf_hooks";
-import { type AddressTable, LateAnswerError } from "../../../resource-agents/contract.ts";
-import { findFixedMac } from "../../../resource-agents/host-checks/index.ts";
+import {
+  type AddressTable,
+  LateAnswerError,
+  parseJsonRecords,
+} from "../../../resource-agents/contract.ts";
+import { findFixedMac, readText } from "../../../resource-agents/host-checks/index.ts";
+import { recallInterfaces } from "../../../resource-agents/host-checks/local-addresses.ts";
 import { oncePerTurn } from "../../../resource-agents/in-rounds.ts";
 import {
   announceAddress,
@@ -10,6 +14,7 @@ import {
   type NeighbourTable,
   openAnnouncer,
   parseNeighbours,
+  prepareKernelAnnouncements,
   runCommand,
   waitMs,
   whoHas,
@@ -86,6 +91,7 @@ export function openLinkQueries(log: WriteLog, peer: PeerPorts): LinkQueries {
   // Started now: when a peer falls silent there is no time for a fork.
   batch.ask(null, SHOW_LOOPBACK).catch(() => {}); // Its failure is in the log.
   const announcer = openAnnouncer();
+  prepareKernelAnnouncements();
   const neighbours = batchedNeighbours(batch);
   const silences = new RecentSilences();
   const expected = new ExpectedAddresses();
@@ -165,8 +171,9 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
     const words = ["-json", "-force", "-batch", "-"];
     const result = await runCommand("ip", words, { input, timeoutMs: START_MAX_MS });
     // An empty table would say that nobody has the address.
+    if (result.kind === "notSpawned") throw new Error(`ip neigh: ${result.reason}`);
     if (result.kind === "timedOut") throw new LateAnswerError("ip neigh: no answer in time");
-    return result.kind === "exited" ? result.stdout : "";
+    return result.stdout;
   };
   const list = async (words: string, since: number): Promise<readonly Neighbour[]> => {
     if (!NIC_NAME.test(words.split(" ", 1)[0] ?? "")) return [];
@@ -194,6 +201,18 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
     },
     list: (nic, since) => list(`${nic} ${ANSWERED}`, since),
     listAsked: (nic) => list(nic, Number.NEGATIVE_INFINITY),
+    request: async (ip, nic) => {
+      if (isIP(ip) === 0 || !NIC_NAME.test(nic) || !hasNeighbours(nic)) return false;
+      const { problem } = await batch.ask(`neigh replace ${ip} dev ${nic} use`, SHOW_LOOPBACK);
+      return problem === "";
+    },
+    setOwnMac: async (nic) => {
+      if (!NIC_NAME.test(nic)) return false;
+      const { shown } = await batch.ask(null, `address show dev ${nic}`);
+      const mac = parseJsonRecords(shown)?.find((link) => link["ifname"] === nic)?.["address"];
+      if (typeof mac !== "string" || !MAC.test(mac)) return false;
+      return (await batch.ask(`link set dev ${nic} address ${mac}`)).problem === "";
+    },
   };
 }
 
@@ -202,11 +221,10 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
  * entry would cut the interface off.
  */
 const hasNeighbours = oncePerTurn((nic: string): boolean => {
-  try {
-    return (Number(readFileSync(`/sys/class/net/${nic}/flags`, "utf8")) & WITHOUT_NEIGHBOURS) === 0;
-  } catch {
-    return false; // It has gone.
-  }
+  const flags = readText(`/sys/class/net/${nic}/flags`);
+  if (flags !== "") return (Number(flags) & WITHOUT_NEIGHBOURS) === 0;
+  // It has gone, or no descriptor is free. Such interfaces have no hardware address.
+  return recallInterfaces()[nic]?.some(({ mac }) => /[1-9a-f]/.test(mac)) === true;
 });
 
 /** Collects the lines that are given in one turn of the loop, and carries them out at once. */

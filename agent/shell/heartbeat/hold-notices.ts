@@ -58,7 +58,10 @@ export class ArpNotices implements HoldNotices {
     const ask = (entry: string) => `neigh replace ${entry} lladdr ff:ff:ff:ff:ff:ff nud probe`;
     // A notice that fails is sent again in the next round; the self-test reports a lasting failure.
     void this.#batch.run(entries.map(ask)).then(() => {
-      const withdraw = () => void this.#batch.run(entries.map((entry) => `neigh del ${entry}`));
+      // Deleting an entry that the kernel has dropped meanwhile would end `ip`, and a host that
+      // cannot fork would get no other to renew its leases.
+      const drop = (entry: string) => [`neigh replace ${entry} nud failed`, `neigh del ${entry}`];
+      const withdraw = () => void this.#batch.run(entries.flatMap(drop));
       setTimeout(withdraw, WITHDRAWN_AFTER_MS);
     });
   }

@@ -3,8 +3,9 @@ import { isIPv6 } from "node:net";
 import { canonicalAddress } from "../../../base/index.ts";
 import { runCommand } from "../../../resource-agents/child-process.ts";
 import { readText } from "../../../resource-agents/host-checks/read-files.ts";
-import { announceAddress, solicitArp } from "../../../resource-agents/network/announce-address.ts";
+import { announceAddress } from "../../../resource-agents/network/announce-address.ts";
 import { type Announcer, openAnnouncer } from "../../../resource-agents/network/announcer.ts";
+import { solicitArp } from "../../../resource-agents/network/kernel-announcements.ts";
 import {
   type NeighbourTable,
   parseNeighbours,
@@ -122,7 +123,8 @@ export function openAheadLink(
       // With its old entry the kernel would send no query.
       if (answer.kind !== "answered" || answer.problem !== null) throw new Error("not forgotten");
     },
-    list: async () => [],
+    // IPv4 comes here only if /proc/net/arp cannot be read, and that is no silence.
+    list: () => Promise.reject(new Error("neighbours not listed")),
   };
   const withIpv6 = { ...neighbours, list: openIpv6Neighbours() };
   const ask = async ({ ip, nic }: ProbeTarget, waitMs: number, requests: number) => {

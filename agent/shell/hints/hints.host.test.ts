@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
-import { chmodSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -210,6 +210,23 @@ suite("hints, on real NICs and processes", () => {
     await until("web: file");
     hints.watch("web", [{ kind: "file", path: "/nonexistent/folder/file" }]);
     assert.equal(told.at(-1), "watchRefused");
+  });
+
+  test("a folder that was removed and made again is watched again after a monitor", async () => {
+    const watches = [{ kind: "file", path: join(folder, "made", "pid") }] as const;
+    const make = (): void => {
+      mkdirSync(join(folder, "made"));
+      writeFileSync(watches[0].path, "");
+    };
+    make();
+    hints.watch("web", watches);
+    rmSync(join(folder, "made"), { recursive: true });
+    await until("web: file");
+    make();
+    hints.watch("web", watches);
+    told.length = 0;
+    rmSync(watches[0].path);
+    await until("web: file");
   });
 
   test("excess watches of one owner are dropped and logged", () => {

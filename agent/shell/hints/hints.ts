@@ -11,6 +11,7 @@ import { ProcessWatch } from "./process-watch.ts";
 
 /** Most watches of one owner; more are refused with a line in the log. */
 const WATCHES_OF_OWNER_MAX = 64;
+const CHECK_RETRY_MS = 2000;
 
 export interface HintsPorts {
   readonly addresses: Pick<AddressTable, "list" | "nics">;
@@ -50,6 +51,7 @@ export class Hints {
   readonly #links = new Map<string, boolean>();
   /** Interfaces that have lost their network, by the address that waits for it. */
   readonly #cutOff = new Map<string, string>();
+  #retry: NodeJS.Timeout | undefined;
   #isChecking = false;
   #isDoubtLeft = false;
   #isClosed = false;
@@ -158,7 +160,8 @@ export class Hints {
     const after = new Map<string, () => void>();
     for (const path of new Set(wanted)) {
       const tell = (): void => this.#ports.onHint(owner, { kind: "file", path });
-      const end = before.get(path) ?? this.#files.add(path, tell);
+      const kept = this.#files.has(path) ? before.get(path) : undefined;
+      const end = kept ?? this.#files.add(path, tell);
       if (end === null) this.#refuse(owner, `file ${path}`);
       else after.set(path, end);
     }
@@ -206,6 +209,9 @@ export class Hints {
       .catch((error: unknown) => {
         const reason = messageOf(error);
         this.#ports.log({ level: "warning", event: "ipCommandFailed", fields: { reason } });
+        // A link that came back meanwhile would count as down until its next change.
+        clearTimeout(this.#retry);
+        this.#retry = setTimeout(() => this.#checkAll(), CHECK_RETRY_MS).unref();
       })
       .finally(() => {
         this.#isChecking = false;
@@ -259,6 +265,11 @@ class FileWatch {
     };
   }
 
+  /** False once the watch of its folder has ended, as when the folder was removed. */
+  has(path: string): boolean {
+    return this.#folders.get(dirname(path))?.listeners.has(basename(path)) === true;
+  }
+
   close(): void {
     for (const [path, folder] of this.#folders) this.#close(path, folder);
   }
@@ -273,13 +284,16 @@ class FileWatch {
         const told = name === null ? [...listeners.values()] : [listeners.get(name) ?? new Set()];
         for (const each of told) for (const onChange of each) onChange();
       };
-      const watcher = watch(path, { persistent: false }, (_event, name) => tell(name));
-      const folder = { watcher, listeners };
-      // The folder itself has gone, or the kernel dropped events.
-      watcher.on("error", () => {
+      const lose = (): void => {
         this.#close(path, folder);
         tell(null);
-      });
+      };
+      // The kernel reports the end of the folder itself under that folder's own name.
+      const watcher = watch(path, { persistent: false }, (event, name) =>
+        event === "rename" && name === basename(path) ? lose() : tell(name),
+      );
+      const folder = { watcher, listeners };
+      watcher.on("error", lose);
       this.#folders.set(path, folder);
       return folder;
     } catch {

@@ -1,5 +1,4 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { codeOf } from "../../../base/index.ts";
 import { Helper } from "../../../resource-agents/helper-process.ts";
@@ -13,6 +12,9 @@ const GUARD_MS = 1000;
 /** A waiter costs a fork and 1 MiB: only for processes that live on, and not during a takeover. */
 const WAITER_AFTER_MS = 1000;
 const WAITERS_MAX = 8;
+const RETRY_MAX_MS = 600_000;
+/** Writing to /tmp would block the whole agent while that disk is frozen. */
+const IN_MEMORY = "/dev/shm";
 /** Each watched process costs an open file. */
 const PROCESSES_MAX = 256;
 const STAT_MAX_BYTES = 512;
@@ -24,8 +26,8 @@ interface Watched {
   readonly stat: number;
   readonly listeners: Set<() => void>;
   readonly since: number;
-  /** `none`: it ended before the process did, or could not be started. */
-  waiter: ProcessWaiter | "later" | "none";
+  waiter: ProcessWaiter | "later";
+  waiterDueAt: number;
 }
 
 /** The helper dies with the thread that started it, so a killed agent leaves none behind. */
@@ -73,7 +75,9 @@ export class ProcessWatch {
         const immediate = setImmediate(onGone);
         return () => clearImmediate(immediate);
       }
-      watched = { stat, listeners: new Set(), since: performance.now(), waiter: "later" };
+      const since = performance.now();
+      const waiterDueAt = since + WAITER_AFTER_MS;
+      watched = { stat, listeners: new Set(), since, waiter: "later", waiterDueAt };
       this.#watched.set(pid, watched);
       this.#arm(true);
     }
@@ -100,10 +104,13 @@ export class ProcessWatch {
   }
 
   #startWaiter(pid: number, watched: Watched): void {
-    if (performance.now() - watched.since < WAITER_AFTER_MS) return;
+    if (performance.now() < watched.waiterDueAt) return;
     if (this.waiterPids.length >= WAITERS_MAX) return;
     watched.waiter = new ProcessWaiter(pid, () => {
-      watched.waiter = "none";
+      // It was killed or could not be started. If it is not installed, the attempts become rare.
+      const now = performance.now();
+      watched.waiter = "later";
+      watched.waiterDueAt = now + Math.min(now - watched.since, RETRY_MAX_MS);
       if (this.#watched.get(pid) === watched) this.#look(pid, watched);
       if (this.#watched.size > 0) this.#arm(true);
     });
@@ -223,7 +230,7 @@ function start(pid: number, onEnd: () => void): Helper | null {
 
 /** A regular file, which `pidwait` insists on, that has no name any more. */
 function openNamelessFile(): number {
-  const folder = mkdtempSync(join(tmpdir(), "lb-pid-"));
+  const folder = mkdtempSync(join(process.env["TMPDIR"] ?? IN_MEMORY, "lb-pid-"));
   try {
     return openSync(join(folder, "pid"), "wx+", 0o600);
   } finally {

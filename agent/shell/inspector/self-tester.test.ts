@@ -46,10 +46,18 @@ suite("when the self-test runs", () => {
     assert.deepEqual(host.told, ["works"]);
   });
 
+  test("a failure that lasted for minutes is over within a minute of its cause", async () => {
+    const { host, pass } = openHost(Number.POSITIVE_INFINITY);
+    await pass(170);
+    host.failures = 0;
+    await pass(60);
+    assert.equal(host.told.at(-1), "works");
+  });
+
   test("a lasting failure is retried with a backoff, and at once on request", async () => {
     const { host, tester, pass } = openHost(Number.POSITIVE_INFINITY);
     await pass(3600);
-    assert.deepEqual(host.told, Array(10).fill("fails"));
+    assert.deepEqual(host.told, Array(20).fill("fails"));
     host.failures = 0;
     await tester.refresh(true);
     assert.equal(host.told.at(-1), "works");

@@ -11,6 +11,8 @@ import { runCommand } from "../../../resource-agents/index.ts";
 const CHECK_EVERY_MS = 20_000;
 const START_MAX_MS = 3000;
 const RETRY_MAX_MS = 600_000;
+/** The finding outlasts a passing fault by about a fifth of its length. */
+const BACKOFF = 1.2;
 /** Programs with libraries of their own: an update can break them without touching their file. */
 const WITH_LIBRARIES: readonly string[] = ["ip", "nft", "arping", "ndptool"];
 /** Prints the exit status of each. A shell forks more cheaply than the agent. */
@@ -66,7 +68,7 @@ export class SelfTester {
     const first = needed.length === 0 ? [] : await run(needed);
     // A pause of the whole host looks like a failure, so each one has to happen twice.
     const results = first.every(works) ? first : await run(needed);
-    const gapMs = Math.min(RETRY_MAX_MS, Math.max(CHECK_EVERY_MS, 2 * retry.gapMs));
+    const gapMs = Math.min(RETRY_MAX_MS, Math.max(CHECK_EVERY_MS, BACKOFF * retry.gapMs));
     this.#retry = results.every(works) ? null : { atMs: nowMs() + gapMs, gapMs };
     onResults(results);
   }

@@ -80,6 +80,69 @@ suite("announcements, also where the usual way is missing", function () {
     });
   }
 
+  /** A command that does `work` with the daemon's `link`, after `fault` has struck. */
+  function withLink(fault: string, work: string): readonly [string, ...string[]] {
+    const shell = bundle("agent/shell/addresses/index.ts", join(host.folder, "link.cjs"));
+    const script = `(async () => {
+      const peer = { peerMacs: () => [], isPeerHere: () => false };
+      const link = require(${JSON.stringify(shell)}).openLinkQueries(() => {}, peer);
+      await link.find("10.99.0.2", "eth0");
+      console.log();
+      ${fault};
+      ${work};
+      link.close();
+    })()`;
+    return [process.execPath, "-e", script];
+  }
+
+  const NO_DESCRIPTORS = `require("child_process").execSync(
+    "for p in $(pgrep -P $PPID) $PPID; do [ $p = $$ ] || prlimit -p $p --nofile=3:; done")`;
+  const NO_SHELL = `require("child_process").execSync("kill $(pgrep -P $PPID -f 'while rea[d]')");
+    require("child_process").spawn = () => { throw new Error("spawn EAGAIN"); }`;
+
+  for (const [name, fault, ip, arpAnnounce] of [
+    ["a free descriptor", NO_DESCRIPTORS, "10.99.0.71", 0],
+    ["a free descriptor", NO_DESCRIPTORS, "fd99::71", 0],
+    ["a new process", NO_SHELL, "10.99.0.72", 0],
+    ["a new process", NO_SHELL, "10.99.0.73", 2],
+    ["a new process", NO_SHELL, "fd99::72", 0],
+  ] as const) {
+    test(`${ip} is announced without ${name}, with arp_announce=${arpAnnounce}`, async () => {
+      host.command("sysctl", "-w", `net.ipv4.conf.eth0.arp_announce=${arpAnnounce}`);
+      host.command(
+        "ip",
+        "address",
+        "add",
+        ip,
+        "dev",
+        "eth0",
+        ...(ip.includes(":") ? ["nodad"] : []),
+      );
+      forge(ip);
+      await sleep(ARP_LOCK_MS);
+      const done = join(host.folder, `done-${ip}`);
+      const work = `while (!require("fs").existsSync("${done}")) {
+        link.announce({ ip: "${ip}", nic: "eth0" }, { count: 1, intervalMs: 0 });
+        await new Promise((resolve) => setTimeout(resolve, 500));
+      }`;
+      host.command("sh", "-c", '"$@" >/dev/null 2>&1 &', "sh", ...withLink(fault, work));
+      await untilPeerKnows(host, { ip, mac: ownMac() }).finally(() => writeFileSync(done, ""));
+    });
+  }
+
+  test("without a free descriptor an owner is still heard", () => {
+    const ips = JSON.stringify(["10.99.0.2", "fd99::2", "10.99.0.80", "fd99::80"]);
+    const work = `for (const ip of ${ips})
+      console.log(await link.whoHas(ip, "eth0", 500) !== null)`;
+    assert.deepEqual(
+      host
+        .command(...withLink(NO_DESCRIPTORS, work))
+        .trim()
+        .split(/\s+/),
+      ["true", "true", "false", "false"],
+    );
+  });
+
   function whereIs(program: string): string {
     return host.command("sh", "-c", `command -v ${program}`).trim();
   }
