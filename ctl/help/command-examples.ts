@@ -5,9 +5,12 @@ type Example = readonly [command: string, does: string];
 export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "": [
     ["status", "what runs where, and what is wrong"],
-    ["node standby ip1", "move everything away from ip1"],
-    ["resource cleanup webserver", "forget its failures"],
     ["resource deploy webserver", "test a changed configuration, and apply it on both hosts"],
+    ["resource rollback webserver", "go back to the deployment before"],
+    ["certificate deploy", "put a new certificate in force on both hosts"],
+    ["node standby ip1", "move everything away from ip1"],
+    ["node unstandby ip1", "let ip1 serve again"],
+    ["resource cleanup webserver", "forget its failures"],
     ["config backup /root/pair.backup", "save what a restore of the pair needs"],
   ],
   init: [
