@@ -48,3 +48,8 @@ export function asList(value: unknown): readonly unknown[] {
 export function codeOf(error: unknown): string {
   return error instanceof Error && "code" in error ? String(error.code) : "";
 }
+
+/** True for the error of a system call that lacked a file descriptor or memory. */
+export function isShortage(error: unknown): boolean {
+  return ["EMFILE", "ENFILE", "ENOMEM"].includes(codeOf(error));
+}

@@ -28,6 +28,7 @@ export {
   codeOf,
   InvariantError,
   isObject,
+  isShortage,
   parseJson,
 } from "./assert.ts";
 export { addDuration, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";

@@ -114,6 +114,8 @@ export interface ResourceAgentResult {
   readonly reason: string;
   /** For a monitor whose server works and whose deep checks do not pass: the parts that fail. */
   readonly deep?: DeepFinding;
+  /** True for a failed monitor of a server that waits for a disk: a kill would not end it. */
+  readonly waitsForDisk?: true;
 }
 
 /**
@@ -481,6 +483,11 @@ export interface ResourceAgent {
    */
   readonly foreseeHold?: (context: ResourceAgentContext) => Promise<AddressRequest | null>;
   readonly stop: ResourceAgentAction;
+  /**
+   * Asked after a failed stop: "not running" only if nothing of the resource is left. It leaves
+   * alone what is still there. Absent: only a cleanup ends a failed stop.
+   */
+  readonly proveStopped?: ResourceAgentAction;
   readonly monitor: ResourceAgentAction;
   readonly validate: ResourceAgentAction;
   readonly reload?: ResourceAgentAction;

@@ -72,6 +72,7 @@ function dummyAgent(
     },
     start: (context) => afterSleep(context, () => start(context)),
     stop: (context) => afterSleep(context, () => fileOf(context).remove()),
+    proveStopped: monitor,
     monitor: (context) => afterSleep(context, () => monitor(context)),
     validate: async (context) => checkParameters(context) ?? SUCCEEDED,
     reload: monitor,

@@ -86,6 +86,7 @@ export const IPADDR2_AGENT: ResourceAgent = {
   startsByHold: true,
   foreseeHold,
   stop: action(stop),
+  proveStopped: action(proveStopped),
   monitor: action(monitor),
   validate: action(validate),
   migrateTo: action(migrateTo),
@@ -391,20 +392,7 @@ async function monitor(
   settings: IpSettings,
 ): Promise<ResourceAgentResult> {
   const { place, held } = await lookAsMonitor(context, settings);
-  if (held.length === 0) {
-    // No stop follows a probe. A repair opens the port again.
-    await pathOf(context, settings)?.release?.();
-    if (context.isProbe) await clearHandover(context, { olderThanMs: 0 });
-    if (context.isProbe && place.kind === "place") {
-      context.addresses.expect?.(place.request);
-      // No stop follows a probe, so a repair that was given up must not add the address later.
-      const isLeased = context.addresses.isLeased?.(place.request) === true;
-      const problem = isLeased ? await context.addresses.release(place.request) : null;
-      if (problem !== null) return failed(OCF_STATUS.error, problem);
-    }
-    const where = settings.nic ?? (place.kind === "place" ? place.request.nic : "any interface");
-    return failed(OCF_STATUS.notRunning, `ip "${settings.ip}": not on ${where}`);
-  }
+  if (held.length === 0) return reportAbsent(context, settings, place);
   const nic = settings.nic ?? (place.kind === "place" ? place.request.nic : null);
   const elsewhere = held.filter((address) => nic !== null && address.nic !== nic);
   if (nic !== null && elsewhere.length > 0) {
@@ -429,6 +417,38 @@ async function monitor(
     announce(context, place.request, { ...settings, count: settings.announceCountRefresh });
   }
   return SUCCEEDED;
+}
+
+/** Unlike a probe, it does not renew the lease of an address that is still there. */
+async function proveStopped(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+): Promise<ResourceAgentResult> {
+  if ((await heldAddresses(context, settings)).length > 0) return SUCCEEDED;
+  // Only the end of its renewals keeps it from coming back.
+  const removed = await remove(context, settings);
+  if (removed.status !== OCF_STATUS.ok) return removed;
+  const { place } = await look(context, settings);
+  return reportAbsent({ ...context, isProbe: true }, settings, place);
+}
+
+async function reportAbsent(
+  context: ResourceAgentContext,
+  settings: IpSettings,
+  place: Place,
+): Promise<ResourceAgentResult> {
+  // No stop follows a probe. A repair opens the port again.
+  await pathOf(context, settings)?.release?.();
+  if (context.isProbe) await clearHandover(context, { olderThanMs: 0 });
+  if (context.isProbe && place.kind === "place") {
+    context.addresses.expect?.(place.request);
+    // No stop follows a probe, so a repair that was given up must not add the address later.
+    const isLeased = context.addresses.isLeased?.(place.request) === true;
+    const problem = isLeased ? await context.addresses.release(place.request) : null;
+    if (problem !== null) return failed(OCF_STATUS.error, problem);
+  }
+  const where = settings.nic ?? (place.kind === "place" ? place.request.nic : "any interface");
+  return failed(OCF_STATUS.notRunning, `ip "${settings.ip}": not on ${where}`);
 }
 
 /**

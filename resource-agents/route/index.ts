@@ -53,6 +53,7 @@ export const ROUTE_AGENT: ResourceAgent = {
   },
   start: withSettings(readRoute, start),
   stop: withSettings(readRoute, stop),
+  proveStopped: withSettings(readRoute, (context, route) => find(context, route, OWN)),
   monitor: withSettings(readRoute, monitor),
   repair: withSettings(readRoute, start),
   validate: withSettings(readRoute, async () => SUCCEEDED),

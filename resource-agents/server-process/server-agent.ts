@@ -28,6 +28,7 @@ import { answerOrStill, type BackendGroup, withGroups } from "../web-checks/inde
 import { askAsLoaded, type DescribedServer } from "./ask-as-loaded.ts";
 import { askUntilStarted } from "./await-start.ts";
 import { findComplaint, markLog, readSince } from "./complaints.ts";
+import { noticingDiskWait } from "./processes/disk-wait.ts";
 import { deadlineOf, RESERVE_MS } from "./processes/end-server.ts";
 import {
   allOf,
@@ -123,6 +124,11 @@ export function serverAgent<Settings extends StopSettings, Server extends Descri
     metadata: kind.metadata,
     start: action(kind.start),
     stop: action(kind.stop),
+    proveStopped: action(async (context, settings) => {
+      // Workers may outlive their parent, and a monitor calls that stopped.
+      const left = allOf(kind.findProcesses(await kind.describeToMonitor(context, settings)));
+      return left.length > 0 ? SUCCEEDED : failed(OCF_STATUS.notRunning, "no process is left");
+    }),
     monitor: action((context, settings) => monitorServer(kind, context, settings)),
     validate: action(kind.validate),
     reload: async () => SUCCEEDED,
@@ -261,14 +267,23 @@ export async function monitorServer<Settings extends StopSettings, Server extend
   context: ResourceAgentContext,
   settings: Settings,
 ): Promise<ResourceAgentResult> {
-  const halfAt = performance.now() + context.timeoutMs / 2;
-  const endsAt = halfAt + context.timeoutMs / 2 - RESERVE_MS;
-  const isGone = (): boolean => kind.findParent(settings) === null;
   const parent = kind.findParent(settings);
   if (parent === null) {
     const reason = `${kind.name} of "${kind.showConfig(settings)}": not running`;
     return failed(OCF_STATUS.notRunning, reason);
   }
+  return noticingDiskWait(context, parent.pid, () => checkRunning(kind, context, settings, parent));
+}
+
+async function checkRunning<Settings extends StopSettings, Server extends DescribedServer>(
+  kind: ServerKind<Settings, Server>,
+  context: ResourceAgentContext,
+  settings: Settings,
+  parent: ServerProcess,
+): Promise<ResourceAgentResult> {
+  const halfAt = performance.now() + context.timeoutMs / 2;
+  const endsAt = halfAt + context.timeoutMs / 2 - RESERVE_MS;
+  const isGone = (): boolean => kind.findParent(settings) === null;
   const described = await kind.describeToMonitor(context, settings);
   const { server, problem } = await askAsLoaded(described, parent.pid, (one) => {
     const asked = { context, find: () => kind.findProcesses(one), url: kind.statusUrlOf(one) };

@@ -52,6 +52,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "part-failed": "an optional part of the agent had an internal error, and is restarted",
   "agent-unsteady": "the agent of a node keeps exiting: resources avoid that node",
   "no-agreement": "the nodes hear each other but cannot agree",
+  "waits-for-disk": "the server on the standby gives no answer, because it waits for a disk",
   "slow-start": "a copy of a server has been starting for 5 s, while the other copy works",
   "messages-lost": "heartbeats arrive, but the messages between the agents do not",
   "message-port-blocked": "UDP 5406 is blocked: the agents use the heartbeat port instead",

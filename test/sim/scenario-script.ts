@@ -262,7 +262,7 @@ const COMMANDS: readonly Command[] = [
   {
     form: /^(\w+) (\w+) works again on (a|b)$/,
     run: (sim, [id, operation, node]) => {
-      sim.hosts[sideOf(node)].troubles.delete(`${id} ${operation}`);
+      sim.hosts[sideOf(node)].endTrouble(id ?? "", operation ?? "");
     },
   },
   {
@@ -276,7 +276,8 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [id, operation, trouble, node]) => {
       const kind = trouble === "fails" ? "fails" : "hangs";
       sim.hosts[sideOf(node)].troubles.set(`${id} ${operation}`, kind);
-      if (operation === "answer") sim.hosts[sideOf(node)].agent?.noteStandingStill(id ?? "");
+      if (operation === "answer" || operation === "disk")
+        sim.hosts[sideOf(node)].agent?.noteStandingStill(id ?? "");
     },
   },
   {

@@ -23,7 +23,10 @@ import {
 //      └─────a recurring monitor has failed──▶ repair
 
 /** The result of one call of a resource agent. */
-export type ActionEnd = Pick<OperationReport, "outcome" | "reason" | "deep">;
+export type ActionEnd = Pick<
+  OperationReport,
+  "outcome" | "reason" | "deep" | "waitsForDisk" | "wasShort"
+>;
 
 /** The result of all calls of a job. */
 export type JobEnd = ActionEnd & Pick<OperationReport, "wasRepaired" | "wasHeldBack">;
@@ -149,9 +152,11 @@ export const NO_RUN: LastRun = { result: null, goodAt: null };
 /** Decides what to report of a run; `news` is null if it only repeats the one before. */
 export function decideReport(before: LastRun, end: JobEnd, now: Instant) {
   const { outcome, deep, wasRepaired } = end;
-  const status = outcome.kind === "exited" ? outcome.status : outcome.kind;
+  const ended = outcome.kind === "exited" ? outcome.status : outcome.kind;
+  // A failure that outlasts its excuse is news.
+  const status = end.waitsForDisk ? "waitsForDisk" : end.wasShort ? "wasShort" : ended;
   // The other node may describe the result of a deep check differently each time.
-  const result = deep === undefined ? status : null;
+  const result = deep === undefined || end.waitsForDisk ? status : null;
   const isGood = isSuccess(outcome) && deep === undefined;
   const last: LastRun = { result, goodAt: isGood ? now : null };
   if (result !== null && result === before.result && !wasRepaired) return { last, news: null };

@@ -287,6 +287,9 @@ function tellOperation({ reason = "" }: Fields, event: ClusterEvent): string | n
       ? `${resource} failed: ${why}`
       : `${operation} of ${resource} failed: ${why}`;
   }
+  if (event.fields["waitsForDisk"] === "true") return `${resource} waits for its disk: ${why}`;
+  if (event.fields["wasShort"] === "true") return `${resource} is ${why}`;
+  if (event.fields["wasProved"] === "true") return `${resource} has ended after its failed stop`;
   const done = DONE_WORDS[operation];
   if (done === undefined) return null;
   const ranForMs = numberOf(event, "ranForMs");

@@ -47,6 +47,12 @@ export interface OperationReport {
   readonly lastGoodMsAgo?: number;
   /** True for a start that was skipped because a start in its `behind` list did not succeed. */
   readonly wasHeldBack?: true;
+  /** True for a monitor that got no answer from a server that waits for a disk. */
+  readonly waitsForDisk?: true;
+  /** True for a monitor that failed while this agent had no file descriptor or memory left. */
+  readonly wasShort?: true;
+  /** True for a stop that did not run: after a failed one, nothing is left of the resource. */
+  readonly wasProved?: true;
   /**
    * Parameters of the agent that need a restart when they change; absent: all of them do, because
    * the agent cannot reload, or because it is not known which ones do.

@@ -49,6 +49,8 @@ export interface OperationRecord {
    * start.
    */
   readonly ranAs?: string;
+  /** True for a monitor whose server is left to wait for its disk. Since release 0.7.0. */
+  readonly waitsForDisk?: true;
   /** True for the kept copy of a failure beside the last result of the same operation. */
   readonly isKeptFailure?: boolean;
   /** Digest over the parameters that need a restart, and which ones those are (or are not). */

@@ -430,6 +430,7 @@ export {
   type OperationRequest,
   type PlaceCause,
   type PlaceExplanation,
+  PROVE_STOPPED,
   type PromotionExplanation,
   type PromotionScore,
   type ResourceExplanation,

@@ -53,6 +53,12 @@ export interface OperationRequest {
   readonly lockedSinceS?: number;
 }
 
+/**
+ * The operation that follows a failed stop, and only looks. It ends with "not running" if nothing
+ * of the resource is left, and with "unimplemented" for the agents of other projects.
+ */
+export const PROVE_STOPPED = "prove-stopped";
+
 const ENDING_RECURRING: ReadonlySet<string> = new Set([
   "start",
   "stop",

@@ -143,6 +143,8 @@ export interface Hello {
   readonly backsFencing?: true;
   /** It sends and reads message `terms`. Absent up to release 0.5.0. */
   readonly reportsTerms?: true;
+  /** The sender moves addresses away from a server that waits for its disk. From 0.7.0 on. */
+  readonly knowsDiskWaits?: true;
   /** The sender knows orders to step aside; with an older release they are refused. */
   readonly stepsAside?: true;
   /** The entries of the sender's ownership record that `history` does not show; from 0.4.0 on. */

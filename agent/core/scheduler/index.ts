@@ -1,5 +1,10 @@
 export { digestCall, digestOrder, digestRestart } from "./calls/changed-calls.ts";
-export { digestOperation, planOperation, planOperationOn } from "./calls/operation-order.ts";
+export {
+  digestOperation,
+  isOnFailOfStopSet,
+  planOperation,
+  planOperationOn,
+} from "./calls/operation-order.ts";
 export { planOnce, schedulePlacements } from "./plan-once.ts";
 export {
   assignPlacements,

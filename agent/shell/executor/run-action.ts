@@ -1,5 +1,7 @@
+import { closeSync, openSync } from "node:fs";
 import {
   InvariantError,
+  isShortage,
   messageOf,
   OCF_STATUS,
   oneLine,
@@ -18,7 +20,7 @@ import {
 } from "../../../resource-agents/contract.ts";
 import { waitMs } from "../../../resource-agents/index.ts";
 import type { ActionEnd } from "../../core/execution/index.ts";
-import type { OperationRequest, ResourceId } from "../../core/model/index.ts";
+import { type OperationRequest, PROVE_STOPPED, type ResourceId } from "../../core/model/index.ts";
 import type { WriteLog } from "../event-log.ts";
 
 /** After the abort an agent has this long to end, its children included; then it is left behind. */
@@ -88,6 +90,7 @@ export function findAction(agent: ResourceAgent, operation: string): ActionCall[
     promote: agent.promote,
     demote: agent.demote,
     notify: agent.notify,
+    [PROVE_STOPPED]: agent.proveStopped,
     migrate_to: agent.migrateTo,
     migrate_from: agent.migrateFrom,
   };
@@ -127,6 +130,10 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
       outcome: { kind: "exited", status: result.status },
       reason: shownLine(result.reason, call),
       ...(result.deep === undefined ? {} : { deep: result.deep }),
+      ...(result.waitsForDisk && { waitsForDisk: true }),
+      ...(order.intervalMs > 0 &&
+        result.status === OCF_STATUS.error &&
+        isShort() && { wasShort: true }),
     };
   } finally {
     clearTimeout(timer);
@@ -169,6 +176,16 @@ async function callResourceAgent(
     if (error instanceof InvariantError) throw error;
     // One agent's mistake is the failure of its resource, not of the cluster.
     return { status: OCF_STATUS.error, reason: messageOf(error) };
+  }
+}
+
+/** True while this process cannot open a file, so that no monitor can work. */
+function isShort(): boolean {
+  try {
+    closeSync(openSync("/dev/null", "r"));
+    return false;
+  } catch (error) {
+    return isShortage(error);
   }
 }
 

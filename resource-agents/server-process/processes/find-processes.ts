@@ -8,7 +8,7 @@ import {
   rmSync,
 } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { messageOf } from "../../../base/index.ts";
+import { isShortage, messageOf } from "../../../base/index.ts";
 import type { ResourceAgentContext } from "../../contract.ts";
 import { readLink, readText, statOf } from "../../host-checks/index.ts";
 
@@ -67,7 +67,9 @@ function readRunning(pid: number, wanted: string): RunningProcess | null {
     if (found === null) return null;
     const args = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
     return { pid, ...found, args };
-  } catch {
+  } catch (error) {
+    // A process that could not be looked at must not count as gone.
+    if (isShortage(error)) throw error;
     return null; // It has ended meanwhile, or it belongs to another user and cannot be read.
   }
 }
@@ -183,13 +185,24 @@ export function findKnownParent({ key, binary, isOwn, search }: ParentSearch): S
         return { parent: same, others: [] };
     }
   }
-  const found = search();
+  const found = known === undefined ? search() : searchAfter(known, search);
   // A parent that was killed stays remembered: its workers are identified by its group.
   if (found.parent !== null) {
     if (parents.size >= REMEMBERED_MAX) parents.clear();
     parents.set(key, found.parent);
   }
   return found;
+}
+
+/** The end of a parent can be seen without a file descriptor, and clients need that news. */
+function searchAfter(known: ServerProcess, search: ParentSearch["search"]): ServerProcesses {
+  try {
+    return search();
+  } catch (error) {
+    const hasEnded = isShortage(error) && !existsSync(`/proc/${known.pid}/exe`);
+    if (hasEnded) return { parent: null, others: [] };
+    throw error;
+  }
 }
 
 /** The id of the parent that was found last, alive or not; null when none was found. */

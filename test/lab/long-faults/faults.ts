@@ -23,6 +23,12 @@ drop() {
   firewall "add table $1 fault; add chain $1 fault $2 { type filter hook $2 priority 0; };
     add rule $1 fault $2 $3 drop"
 }
+files_of() { awk '/open files/ { print $4 }' /proc/$1/limits; }
+limit_files() {
+  # In a container, root may lack the right to limit the processes of other users.
+  setpriv $(ps -o uid=,gid= -p $1 | awk '{ print "--reuid=" $1, "--regid=" $2 }') --clear-groups \\
+    prlimit -p $1 --nofile=$2:
+}
 enter_group() {
   parent=/sys/fs/cgroup
   [ -d $parent/$1 ] && parent=$parent/$1$(sed -n "s/^[0-9]*:$1://p" /proc/self/cgroup)
@@ -66,10 +72,10 @@ const FAULTS: Readonly<Record<FaultName, { readonly begin: string; readonly end:
   // Root is exempt from the kernel's limit for a whole host, so each process gets its own.
   "no-descriptors": {
     begin: `declare -A limits; for pid in $(pids); do
-        limits[$pid]=$(awk '/open files/ { print $4 }' /proc/$pid/limits); prlimit -p $pid --nofile=3:
+        limits[$pid]=$(files_of $pid); limit_files $pid 3
       done 2>/dev/null; [ \${#limits[@]} != 0 ]`,
     end: `for pid in $(pids); do
-        grep -q 'open files  *3 ' /proc/$pid/limits && prlimit -p $pid --nofile=\${limits[$pid]:-1024}:
+        [ "$(files_of $pid)" = 3 ] && limit_files $pid \${limits[$pid]:-1024}
       done 2>/dev/null; true`,
   },
   // Nothing is killed: whatever needs more than 2 MiB of new memory waits for it, or is refused.

@@ -11,6 +11,7 @@ import {
   listPrimitives,
   type OperationOutcome,
   type OperationRequest,
+  PROVE_STOPPED,
   type ResourceId,
   renderCibVersion,
   renderRing,
@@ -133,6 +134,7 @@ export class Checks {
 
   /** Rules 2 and 6, at the moment when a node begins an operation. */
   noteRun(host: Host, order: OperationRequest): void {
+    if (order.operation === PROVE_STOPPED) return;
     this.notifications.noteRun(host, order);
     this.#sim.handovers.noteRun(host, order);
     this.#sim.availability.records[host.side].noteRun(order);
@@ -155,6 +157,10 @@ export class Checks {
   noteEnd(host: Host, order: OperationRequest, outcome: OperationOutcome): void {
     const key = `${host.name} ${order.resource}`;
     const status = outcome.kind === "exited" ? outcome.status : null;
+    if (order.operation === PROVE_STOPPED) {
+      if (!host.active.has(order.resource)) this.#failedStops.delete(key);
+      return;
+    }
     if (order.operation !== "monitor") this.#sim.handovers.noteEnd(host, order, outcome);
     else if (status === OCF_STATUS.notRunning) this.#failedStops.delete(key);
     const isProbed = order.expectedStatus === null && status === OCF_STATUS.notRunning;
@@ -381,9 +387,12 @@ export class Checks {
     return hasFailed && [...this.#failures.values()].includes("stop");
   }
 
-  /** True while the last operation of any resource on this host is a stop that has failed. */
-  isBlockedByStop({ name }: Host): boolean {
-    return [...this.#failures].some(([key, last]) => last === "stop" && key.startsWith(`${name} `));
+  /** The resources whose last operation on this host is a stop that has failed. */
+  listBlockedByStop({ name }: Host): readonly ResourceId[] {
+    const own = [...this.#failures].filter(
+      ([key, last]) => last === "stop" && key.startsWith(`${name} `),
+    );
+    return own.map(([key]) => key.slice(name.length + 1));
   }
 
   /** True when the host's last token has named a ring of two. */

@@ -57,7 +57,7 @@ const CAUSES: Readonly<Record<string, (one: Case) => boolean>> = {
   "It has no working agent": (one) => !hasAgent(one.host) && !mustGuardServe(one),
   "A resource fails there": (one) => hasAgent(one.host) && hasFailure(one),
   "The other host keeps restarting its server": isRestartedThere,
-  "An operation hangs, or a stop has failed": isStuck,
+  "A resource cannot be stopped, or an operation hangs": isStuck,
   "It has no quorum": ({ sim, host }) => hasAgent(host) && !sim.checks.mayStart(host),
   "The cluster network is unreliable": isUnreliable,
   "The other host may still hold the VIP": isHeldByPeer,
@@ -159,10 +159,11 @@ function hasFailure({ site, host, peer, own, nowMs }: Case): boolean {
   if (percentServed(host) < 100) return true;
   const hasThreshold = Number.isFinite(lowestThreshold(cib));
   const faultAtMs = Math.max(own.resourceFaultAtMs, own.guardAwayAtMs);
-  const failedAtMs = Math.max(own.startFailedAtMs, hasThreshold ? faultAtMs : -1);
+  const stopsAtMs = [site.address, site.server ?? ""].map((id) => own.stopFailedAtMs.get(id) ?? -1);
+  const failedAtMs = Math.max(own.startFailedAtMs, ...stopsAtMs, hasThreshold ? faultAtMs : -1);
   if (failedAtMs < host.agentStartedAtMs) return false;
   const waitMs = peer.active.has(site.address) ? MOVING_RETRY_MS : RECOVERY_BACKOFF_MS;
-  return cib.properties["auto-recovery"] !== "true" || nowMs - failedAtMs <= waitMs;
+  return !isAutoRecovering(own) || nowMs - failedAtMs <= waitMs;
 }
 
 /** Pacemaker's meaning: a failed monitor moves nothing unless there is a threshold. */
@@ -170,7 +171,7 @@ function isRestartedThere(one: Case): boolean {
   const { site, peer, own, nowMs } = one;
   const { server, lostAtMs } = site;
   if (server === null || !arePaired(one) || Number.isFinite(lowestThreshold(own.cib))) return false;
-  if (isCloned(server) && own.cib?.properties["auto-recovery"] === "true") return false;
+  if (isCloned(server) && isAutoRecovering(own)) return false;
   const isThere = peer.active.has(site.address) || nowMs - lostAtMs[peer.side] <= RESTART_MS;
   const fails = (check: string): boolean => peer.troubles.get(`${server} ${check}`) === "fails";
   return isThere && (fails("monitor") || fails("deep"));
@@ -185,15 +186,25 @@ function isLeftOnPeer(one: Case): boolean {
 }
 
 function isStuck(one: Case): boolean {
-  const { sim, site, own, theirs, nowMs } = one;
-  // The failcount of a stop bars the host even after a later stop has succeeded.
-  const isBarred = (id: ResourceId | null): boolean =>
-    (own.stopFailedAtMs.get(id ?? "") ?? -1) >= own.host.agentStartedAtMs;
-  if (isBarred(site.address) || isBarred(site.server)) return true;
-  return (arePaired(one) || hasPeerLease(one) ? [own, theirs] : [own]).some(
-    ({ host }) =>
-      nowMs <= Math.max(...host.hangsUntilMs.values()) || sim.checks.isBlockedByStop(host),
-  );
+  const { sim, own, theirs, nowMs } = one;
+  return (arePaired(one) || hasPeerLease(one) ? [own, theirs] : [own]).some((record) => {
+    const { host } = record;
+    const blocks = (id: ResourceId): boolean => host.active.has(id) || !takesProof(sim, record);
+    return (
+      nowMs <= Math.max(...host.hangsUntilMs.values()) ||
+      sim.checks.listBlockedByStop(host).some(blocks)
+    );
+  });
+}
+
+/** True when a failed stop has to end on this host once its resource has. */
+function takesProof({ hasOlderRelease, fenceDevice }: Simulation, record: HostRecord): boolean {
+  const isFenced = fenceDevice.isInForce || record.cib?.properties["stonith-enabled"] === "true";
+  return isAutoRecovering(record) && !isFenced && !hasOlderRelease;
+}
+
+function isAutoRecovering({ cib }: HostRecord): boolean {
+  return cib?.properties["auto-recovery"] === "true";
 }
 
 function hasPeerLease({ sim: { witness }, peer }: Case): boolean {

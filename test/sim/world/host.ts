@@ -132,6 +132,8 @@ export class Host {
   readonly putBack = new Set<ResourceId>();
   /** By resource and operation, such as `web stop`. */
   readonly troubles = new Map<string, Trouble>();
+  /** Servers that end as soon as their disk returns. */
+  readonly #killed = new Set<ResourceId>();
   /** What keeps it from serving although it is alive. */
   readonly serviceFaults = new Set<ServiceFault>();
   readonly #ports: HostPorts;
@@ -174,6 +176,18 @@ export class Host {
     return Math.max(1, Math.ceil((at - this.clockMs()) / this.#rate));
   }
 
+  /** A server that waits for its disk has got SIGKILL. */
+  noteKilledInVain(stop: OperationRequest): void {
+    this.noteOperationHangs(stop);
+    this.#killed.add(stop.resource);
+  }
+
+  /** Ends a trouble of a resource, such as `stop` or `disk`. */
+  endTrouble(resource: ResourceId, what: string): void {
+    this.troubles.delete(`${resource} ${what}`);
+    if (what === "disk" && this.#killed.has(resource)) this.deactivate(resource);
+  }
+
   /** The resource runs here from now on. */
   activate(resource: ResourceId, ip: string | null): void {
     if (this.active.has(resource)) return;
@@ -187,6 +201,7 @@ export class Host {
     if (this.active.get(resource)?.ip) this.addressLostAtMs = this.#ports.timeline.nowMs;
     if (!this.active.delete(resource)) return;
     this.troubles.delete(`${resource} answer`); // Of its processes, which have ended.
+    this.#killed.delete(resource);
     this.#ports.events.onInactive(this, resource);
     this.putBack.delete(resource);
     this.agent?.hint(resourceOf(resource));

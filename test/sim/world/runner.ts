@@ -28,6 +28,7 @@ import {
   endsRecurring,
   type OperationOutcome,
   type OperationRequest,
+  PROVE_STOPPED,
   type ResourceId,
 } from "../../../agent/core/model/index.ts";
 import type { OperationReport, OperationRunner } from "../../../agent/ports/index.ts";
@@ -55,6 +56,9 @@ const HINT_LATE_MAX_MS = 5;
 
 /** So long a monitor looks at processes that do nothing. */
 const STILL_MS = 1300;
+
+/** An operation notices within this time that a disk is back. */
+const DISK_LOOK_MS = 100;
 
 /** Time that a call has to end after it was told to, as in agent/shell/executor. */
 const ABANDON_AFTER_MS = 1500;
@@ -326,7 +330,11 @@ export class SimulatedRunner implements OperationRunner {
     const { life, host } = this.#ports;
     const { order } = job;
     const trouble = host.troubles.get(`${order.resource} ${order.operation}`);
-    if (trouble === "hangs") {
+    if (order.operation === PROVE_STOPPED) {
+      life.after(1, () => this.#proveStopped(order, done));
+    } else if (waitsForDisk(host, order.resource) && /^(monitor|stop)$/.test(order.operation)) {
+      this.#awaitDisk(job, done);
+    } else if (trouble === "hangs") {
       host.noteOperationHangs(order);
       life.after(order.timeoutMs, () => this.#timeOut(job, done));
     } else if (order.operation === "monitor" && standsStill(host, order.resource)) {
@@ -337,6 +345,29 @@ export class SimulatedRunner implements OperationRunner {
         else this.#act(job, false, done);
       });
     }
+  }
+
+  /** A server that is killed meanwhile ends when its disk returns, however late that is. */
+  #awaitDisk(job: Job, done: Done): void {
+    const { host, life } = this.#ports;
+    const { resource, operation, timeoutMs } = job.order;
+    const isStop = operation === "stop";
+    if (isStop) host.noteKilledInVain(job.order);
+    const look = (leftMs: number): void => {
+      if (!waitsForDisk(host, resource)) this.#act(job, false, done);
+      else if (leftMs > 0) life.after(DISK_LOOK_MS, () => look(leftMs - DISK_LOOK_MS));
+      else if (isStop) done(endOf("still running after SIGKILL"));
+      else done({ ...endOf("no answer"), waitsForDisk: true });
+    };
+    look(isStop ? timeoutMs - DISK_LOOK_MS : timeoutMs / 2);
+  }
+
+  #proveStopped(order: OperationRequest, done: Done): void {
+    const { host, releaseLease } = this.#ports;
+    const ip = ipOf(order);
+    const look = (): void => done(host.active.has(order.resource) ? endOf(null) : NOT_RUNNING);
+    if (ip === null || host.active.has(order.resource)) look();
+    else releaseLease(ip, look);
   }
 
   /** A call that is told to end may do its work all the same, until it is abandoned. */
@@ -411,8 +442,15 @@ export class SimulatedRunner implements OperationRunner {
 }
 
 /** True while the processes of a server are there and do nothing: a stop ends that. */
-export function standsStill({ troubles, active }: Host, resource: ResourceId): boolean {
-  return troubles.has(`${resource} answer`) && active.has(resource);
+export function standsStill(host: Host, resource: ResourceId): boolean {
+  const { troubles, active } = host;
+  return (
+    (troubles.has(`${resource} answer`) && active.has(resource)) || waitsForDisk(host, resource)
+  );
+}
+
+function waitsForDisk({ troubles, active }: Host, resource: ResourceId): boolean {
+  return troubles.has(`${resource} disk`) && active.has(resource);
 }
 
 /** What of the deep checks of a resource fails on a host; null: nothing. */

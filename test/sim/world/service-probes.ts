@@ -30,6 +30,7 @@ import { Dice } from "../dice.ts";
 import type { Host } from "./host.ts";
 import type { Life } from "./life.ts";
 import type { Network } from "./network.ts";
+import { standsStill } from "./runner.ts";
 
 /**
  * Ways in which a host that is alive serves badly. `outside`: only clients are shut out. `errors`:
@@ -131,7 +132,7 @@ export class SimulatedProbes implements ServiceProbes {
     const { life, network, peerHost, state, onOffered } = this.#ports;
     life.after(2, () => {
       const peer = peerHost();
-      const runs = SERVERS.some((id) => peer.active.has(id) && !peer.troubles.has(`${id} answer`));
+      const runs = SERVERS.some((id) => peer.active.has(id) && !standsStill(peer, id));
       const works = runs && !peer.isPaused && percentServed(peer) > 0;
       onOffered(isWatched(state()) ? works && network.isAnswered(1) : null);
     });

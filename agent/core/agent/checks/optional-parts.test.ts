@@ -20,7 +20,7 @@ function broken<Value extends object>(value: Value): Value {
 }
 
 suite("an exception in an optional part", () => {
-  test("the backoff doubles up to five minutes, and a stable part is forgotten", () => {
+  test("the backoff doubles up to a minute, and a stable part is forgotten", () => {
     let [state, now] = [FRESH, 0];
     const seconds = Array.from({ length: 11 }, () => {
       state = stepAgent(state, FAILED, now).state;
@@ -30,7 +30,7 @@ suite("an exception in an optional part", () => {
       state = passTime(state, now);
       return backoffMs / 1000;
     });
-    assert.deepEqual(seconds, [1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300]);
+    assert.deepEqual(seconds, [1, 2, 4, 8, 16, 32, 60, 60, 60, 60, 60]);
     assert.deepEqual(passTime(state, now + 600_000).failedParts.here, []);
   });
 

@@ -18,9 +18,9 @@ import { answer } from "../updates/answer.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
 
-/** The backoff doubles with each failure. */
+/** The backoff doubles with each failure. The cause may be a shortage that passes at any time. */
 const BACKOFF_FIRST_MS = 1000;
-const BACKOFF_MAX_MS = 300_000;
+const BACKOFF_MAX_MS = 60_000;
 /** A restarted part is reported, and keeps its backoff, until it has run for this long. */
 const STABLE_AFTER_MS = 600_000;
 const PROBLEM_MAX_CHARACTERS = 200;

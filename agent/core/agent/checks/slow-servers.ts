@@ -10,12 +10,14 @@
 import type { Instant } from "../../../../base/index.ts";
 import { readDurationMs } from "../../configuration/index.ts";
 import type { OperationReport, ResourceId } from "../../model/index.ts";
-import { historyOf } from "../queries/active.ts";
+import { historyOf, latestResultOf } from "../queries/active.ts";
+import { listDiskWaits } from "../queries/disk-waits.ts";
 import { findPrimitive, metaOf } from "../queries/effective-values.ts";
 import { isFailingThere } from "../queries/hanging-copies.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { SlowServer } from "../state/checks-part.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
+import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { runOptional } from "./optional-parts.ts";
 import { doubtPages } from "./watch-service.ts";
@@ -38,7 +40,12 @@ export function acceptWaiting(
   const share = (next: AgentState): AgentStep => send(next, news, now);
   if (!isSlow) {
     const over = known?.isConfirmed ? [log("info", "serverTakesConnections", { resource })] : [];
-    return inTurn(withEnd(state, resource, true), [(next) => perform(next, ...over), share]);
+    const hasWaited = latestResultOf(state.localHistory, resource)?.waitsForDisk === true;
+    const check = hasWaited ? [{ kind: "monitorNow", resource } as const] : [];
+    return inTurn(withEnd(state, resource, true), [
+      (next) => perform(next, ...over, ...check),
+      share,
+    ]);
   }
   const isCalled = known === undefined || now - known.calledAt >= CALL_EVERY_MS;
   const calledAt = isCalled ? now : known.calledAt;
@@ -118,7 +125,10 @@ function findSlow(
  */
 function withEnd(state: AgentState, resource: ResourceId, isHere: boolean): AgentState {
   const known = findSlow(state, resource, isHere);
-  const rest = without(state, resource, isHere);
+  const ended = without(state, resource, isHere);
+  // Clients of a copy that waits for its disk can come here now.
+  const isWanted = listDiskWaits(state).some((one) => one.isHere !== isHere);
+  const rest = isWanted ? withPlanDue(ended, "result") : ended;
   if (known === undefined || !isFailingThere(historyOf(state, isHere), resource)) return rest;
   return withSlow(rest, { ...known, isBeingStopped: true });
 }

@@ -31,6 +31,7 @@ import {
   acceptDeepQuery,
   acceptOperation,
 } from "../checks/deep-checks.ts";
+import { excuseFailure } from "../checks/excused-failures.ts";
 import {
   acceptInspection,
   acceptPeerInspection,
@@ -59,6 +60,7 @@ import { acceptPeerWatchdog, acceptWatchdog, resetThisHost } from "../fencing/re
 import { giveUpResources } from "../operations/drop-resources.ts";
 import { acceptAttributes, acceptHistory, forget, forgetGone } from "../operations/histories.ts";
 import { noteActionEnd, operationsAfterRing } from "../operations/local-operations.ts";
+import { acceptStopProof, proveStops } from "../operations/prove-stops.ts";
 import { acceptLetGo } from "../operations/released-addresses.ts";
 import { retryFailed } from "../operations/retry-failed.ts";
 import { acceptLeftRingWritten, beginStopping } from "../operations/stopping.ts";
@@ -200,6 +202,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
 function passTime(state: AgentState, wallMs: number, now: Instant): AgentStep {
   return inTurn(state, [
     (next) => noteWallClock(next, wallMs - now),
+    (next) => proveStops(next, now),
     (next) => retryFailed(next, now),
     (next) => repeatAnnouncements(next, now),
   ]);
@@ -227,9 +230,12 @@ function acceptRecorded(
 
 function acceptReport(
   state: AgentState,
-  event: AgentEvent & { readonly kind: "operationReported" },
+  given: AgentEvent & { readonly kind: "operationReported" },
   now: Instant,
 ): AgentStep {
+  const proof = acceptStopProof(state, given.report, { now, wallMs: given.wallMs });
+  if (proof !== null) return proof;
+  const event = { ...given, report: excuseFailure(state, given.report, now) };
   return inTurn(state, [
     (next) => confirmByFailure(next, event.report, now),
     (next) => acceptOperation(next, event.report, { now, wallMs: event.wallMs }),

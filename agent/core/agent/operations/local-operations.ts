@@ -1,5 +1,5 @@
 /** Operations on this node: orders to its executor, and their results in its own history. */
-import type { Instant } from "../../../../base/index.ts";
+import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
 import {
   forgetOperation,
   forgetResource,
@@ -154,6 +154,21 @@ export function acceptReport(
   ]);
 }
 
+/** Records a stop without running it, because nothing is left of the resource. */
+export function recordProvedStop(
+  state: AgentState,
+  order: OperationRequest,
+  clock: { readonly now: Instant; readonly wallMs: number },
+): AgentStep {
+  const { id: orderId, taken } = takeId(state);
+  const purpose = { kind: "former" } as const;
+  const open: OpenOrder = { orderId, order, callId: orderId, purpose, hasReported: false };
+  const outcome = { kind: "exited", status: OCF_STATUS.ok } as const;
+  const report = { orderId, outcome, ranForMs: 0, reason: "", wasRepaired: false } as const;
+  const orders = new Map(state.orders).set(orderId, open);
+  return finishOperation({ ...taken, orders }, { ...report, wasProved: true }, clock);
+}
+
 /** Records a report. An operation that was held back has no result, so its record is removed. */
 function recordReport(
   state: AgentState,
@@ -283,6 +298,7 @@ interface Result {
   readonly ranForMs: number;
   readonly reason: string;
   readonly restartParameters?: readonly string[];
+  readonly waitsForDisk?: true;
   readonly now: Instant;
   readonly wallMs: number;
 }
@@ -301,6 +317,7 @@ function recordOutcome(state: AgentState, open: OpenOrder, result: Result): Agen
     changedAtWallMs: result.wallMs,
     ranForMs: result.ranForMs,
     reason: result.reason,
+    ...(result.waitsForDisk && { waitsForDisk: result.waitsForDisk }),
     ...(hasFailed ? { definition: digestOrder(order) } : {}),
     ...(order.migration === undefined ? {} : { migration: order.migration }),
     ...describeRestart(order, result.restartParameters),
@@ -346,7 +363,16 @@ function countRepair(state: AgentState, resource: ResourceId): AgentState {
 }
 
 function describeReport({ order }: OpenOrder, report: OperationReport): AgentEffect {
-  const { outcome, ranForMs, reason, wasRepaired, lastGoodMsAgo } = report;
+  const {
+    outcome,
+    ranForMs,
+    reason,
+    wasRepaired,
+    lastGoodMsAgo,
+    waitsForDisk,
+    wasProved,
+    wasShort,
+  } = report;
   const fields = {
     resource: order.resource,
     operation: order.operation,
@@ -355,10 +381,14 @@ function describeReport({ order }: OpenOrder, report: OperationReport): AgentEff
     ranForMs,
     reason,
     ...(lastGoodMsAgo === undefined ? {} : { lastGoodMsAgo }),
+    ...(waitsForDisk && { waitsForDisk }),
+    ...(wasProved && { wasProved }),
+    ...(wasShort && { wasShort }),
     ...(order.agent.standard === "stonith" ? { isFenceDevice: true } : {}),
   };
   if (wasRepaired) return log("warning", "operationRepaired", fields);
-  return log(isExpected(order, report) ? "info" : "warning", "operationFinished", fields);
+  const isGood = isExpected(order, report) && !waitsForDisk && !wasShort;
+  return log(isGood ? "info" : "warning", "operationFinished", fields);
 }
 
 /**

@@ -8,6 +8,7 @@
  */
 
 import { type Instant, isSameContent } from "../../../../base/index.ts";
+import type { ResourceId } from "../../model/index.ts";
 import {
   type Barred,
   isAnyDown,
@@ -90,16 +91,20 @@ export function retryFailed(state: AgentState, now: Instant): AgentStep {
   ]);
 }
 
+/** Notes that what held up a resource has passed. A series of failures keeps its backoff. */
+export function noteCauseGone(state: AgentState, resource: ResourceId, now: Instant): AgentState {
+  if (state.retries.some((one) => one.resource === resource)) return state;
+  const series = { ...beginSeries(resource, now), wasBlocked: true };
+  return { ...state, retries: [...state.retries, series] };
+}
+
+function beginSeries(resource: ResourceId, sinceAt: Instant): Retry {
+  return { resource, sinceAt, triedAt: null, forgotten: [], wasBlocked: false, putOff: null };
+}
+
 function continueSeries({ retries }: AgentState, { resource, failedAt, readiness }: Barred): Retry {
-  const known = retries.find((one) => one.resource === resource);
-  const series = known ?? {
-    resource,
-    sinceAt: failedAt,
-    triedAt: null,
-    forgotten: [],
-    wasBlocked: false,
-    putOff: null,
-  };
+  const series =
+    retries.find((one) => one.resource === resource) ?? beginSeries(resource, failedAt);
   return readiness === "blocks" ? { ...series, wasBlocked: true } : series;
 }
 

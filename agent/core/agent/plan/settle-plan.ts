@@ -29,6 +29,7 @@ import { listActiveIds } from "../queries/active.ts";
 import { lacksArpEvidence } from "../queries/addresses-elsewhere.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import { decideClaim, findWhetherTakesOver } from "../queries/claim.ts";
+import { nextLeavingAt } from "../queries/disk-waits.ts";
 import {
   cloneOf,
   findPrimitive,
@@ -137,7 +138,11 @@ function beginTransition(state: AgentState, now: Instant, begin: BeginAction): A
   const actions = withDrainLimits(state, stopAfterNetwork(state, together), now);
   const rollbacks = planRollbacks(state, now);
   const isRollback = rollbacks.length > 0;
-  const plan = { ...scheduled, actions: isRollback ? rollbacks : withOwedPosts(state, actions) };
+  const plan = {
+    ...scheduled,
+    actions: isRollback ? rollbacks : withOwedPosts(state, actions),
+    recheckAt: earliest([scheduled.recheckAt, nextLeavingAt(state, now)]),
+  };
   const { id: transitionId, taken } = takeId(endProspect(state));
   const cause = findPlanCause(state, plan, now);
   const planned = {

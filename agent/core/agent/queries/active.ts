@@ -52,6 +52,14 @@ export function newestRecordOf({ resources }: NodeHistory, id: ResourceId): Oper
   return own === undefined ? null : newestRecord(own);
 }
 
+/** The record whose result has changed last. Of two monitors, that may be the older one. */
+export function latestResultOf({ resources }: NodeHistory, id: ResourceId): OperationRecord | null {
+  const records = resources.find(({ resource }) => resource === id)?.records ?? [];
+  return (
+    records.toSorted((a, b) => a.changedAt - b.changedAt || a.callId - b.callId).at(-1) ?? null
+  );
+}
+
 /** The ids of all resources that are, or may be, active on a node. */
 export const listActiveIds = rememberFor(({ resources }: NodeHistory): readonly ResourceId[] =>
   resources.filter(isActive).map(({ resource }) => resource),

@@ -15,6 +15,7 @@ import {
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { isInForce } from "./asides.ts";
+import { listLeaving } from "./disk-waits.ts";
 import { cloneOf, findPrimitive } from "./effective-values.ts";
 import { listCrashing, listHanging, withoutHandover } from "./hanging-copies.ts";
 import { listPathTroubles } from "./network-paths.ts";
@@ -27,13 +28,14 @@ export interface Avoided {
   readonly node: NodeName;
   readonly cause:
     | "hanging"
+    | "waiting"
     | "starting"
     | "ending"
     | "unsteady"
     | "unserved"
     | "unreached"
     | "aside";
-  /** Infinite: the copy there is banned. Less: the other node is preferred by as much. */
+  /** Infinite: it is banned there. Less: the other node is preferred by as much. */
   readonly score: number;
 }
 
@@ -42,6 +44,7 @@ export function listAvoided(state: AgentState, now: Instant): readonly Avoided[]
   const { cib, identity } = state;
   const copies = [
     ["hanging", listHanging(state)],
+    ["waiting", listLeaving(state, now)],
     ["starting", state.slowStarts],
     ["ending", listCrashing(state, now)],
   ] as const;
@@ -114,6 +117,7 @@ function toConstraint({ cib, identity }: AgentState, avoided: Avoided): Location
     const { name } = node === identity.local.name ? identity.peer : identity.local;
     return [{ ...base, resource, node: name, score }];
   }
+  if (cause === "waiting") return [{ ...base, resource, node, score: -score }];
   const clone = cloneOf(cib, findPrimitive(cib, resource)?.id ?? "");
   return clone === null ? [] : [{ ...base, resource: clone.clone.id, node, score: -score }];
 }

@@ -17,7 +17,7 @@ import {
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { SlowServer } from "../state/checks-part.ts";
-import { hasSucceeded, newestRecordOf } from "./active.ts";
+import { hasSucceeded, latestResultOf, newestRecordOf } from "./active.ts";
 import { isAutoRecovering, isForEveryNode } from "./effective-values.ts";
 import { hasPeer } from "./ring-members.ts";
 
@@ -124,5 +124,5 @@ export function isWell(history: NodeHistory, resource: ResourceId): boolean {
   if (newest === null || newest.operation === "stop") return false;
   const { outcome } = newest;
   const isThere = outcome.kind === "exited" && outcome.status !== OCF_STATUS.notRunning;
-  return isThere && !isFailure(newest);
+  return isThere && !isFailure(newest) && latestResultOf(history, resource)?.waitsForDisk !== true;
 }

@@ -11,6 +11,7 @@ import {
 } from "../../model/index.ts";
 import { isWay } from "../../service-watch/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { listDiskWaits } from "./disk-waits.ts";
 import { listPathTroubles } from "./network-paths.ts";
 import { listServiceFaults } from "./watched-service.ts";
 
@@ -51,6 +52,8 @@ function findObstacle(state: AgentState, isHere: boolean): StandbyVerdict["obsta
   const { name } = isHere ? identity.local : identity.peer;
   const down = listPathTroubles(state).find(({ node, kind }) => node === name && kind === "down");
   if (down !== undefined) return { problem: down.text };
+  const wait = listDiskWaits(state).find((one) => one.isHere === isHere);
+  if (wait !== undefined) return { problem: `${wait.resource} waits for its disk` };
   // The last inspection may include resources that were deleted since.
   const exists = (resource: string) => listPrimitives(cib).some(({ id }) => id === resource);
   const blocking = checked.flatMap(({ resource, findings }) =>

@@ -76,6 +76,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     takesBatches: true,
     backsFencing: true,
     reportsTerms: true,
+    knowsDiskWaits: true,
     stepsAside: true,
     rollsBackMoves: true,
     drainReport: packDrainReport(state, now),

@@ -79,7 +79,7 @@ export interface Retry {
   readonly triedAt: Instant | null;
   /** The failures that were forgotten for the latest attempt; none once that has failed too. */
   readonly forgotten: readonly FailureStatus[];
-  /** True when a readiness check has found a cause since then. */
+  /** True when a readiness check has found a cause since then, or a failed stop has ended. */
   readonly wasBlocked: boolean;
   /** The last time that an attempt was put off, and the facts of that time. */
   readonly putOff: {
@@ -87,6 +87,16 @@ export interface Retry {
     readonly wasDown: boolean;
     readonly wasCauseGone: boolean;
   } | null;
+}
+
+/** A stop that has failed here, and is the last operation of its resource. */
+export interface FailedStop {
+  readonly resource: ResourceId;
+  readonly callId: number;
+  /** The order that looks whether the resource has ended since; null: none is under way. */
+  readonly lookId: number | null;
+  /** Time of the next look; null: one is under way, or the resource's agent cannot tell. */
+  readonly dueAt: Instant | null;
 }
 
 /** At the start of the agent: everything is managed. */
@@ -111,6 +121,7 @@ export interface OperationsPart {
   /** Addresses that this node has released by itself, and has not held since. */
   readonly letGo: readonly string[];
   readonly retries: readonly Retry[];
+  readonly failedStops: readonly FailedStop[];
   /** Set while this node stops. */
   readonly stopping: Stopping | null;
 }
@@ -128,6 +139,7 @@ export function initialOperations({ local, peer }: Identity, start: AgentStart):
     unmanagedOnBoth: start.unmanagedOnBoth ?? null,
     letGo: [],
     retries: [],
+    failedStops: [],
     stopping: null,
   };
 }

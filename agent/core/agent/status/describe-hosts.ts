@@ -38,7 +38,7 @@ import {
   whyNothingStarts,
 } from "./describe-protection.ts";
 import { findFaults, findLeaseTrouble } from "./describe-self-tests.ts";
-import { findServiceObstacle, listSlow, renderAge } from "./describe-service.ts";
+import { explainDiskWaits, findServiceObstacle, listSlow, renderAge } from "./describe-service.ts";
 import { findForbidden } from "./find-forbidden.ts";
 
 // Finds problems of the two hosts that do not depend on what runs there.
@@ -347,6 +347,7 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
     ? []
     : [
         ...explainPaths(state, false).filter((one) => one.node === name),
+        ...explainDiskWaits(state).filter((one) => one.node === name && one.affects === "failover"),
         ...findSlow(state, name, now),
         ...findWitnessTrouble(state, name, now),
         ...findWatchdogTrouble(state, name),

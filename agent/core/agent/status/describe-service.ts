@@ -29,8 +29,10 @@ import {
 } from "../../service-watch/index.ts";
 import { historyOf } from "../queries/active.ts";
 import { isInForce } from "../queries/asides.ts";
+import { listDiskWaits } from "../queries/disk-waits.ts";
 import { isForEveryNode } from "../queries/effective-values.ts";
 import { isFailingThere, isWell } from "../queries/hanging-copies.ts";
+import { isServing } from "../queries/ownership.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import { judgeStandby } from "../queries/standby-verdict.ts";
 import { type ClientVerdict, judgeClients, watchMode } from "../queries/watched-service.ts";
@@ -49,6 +51,7 @@ export function explainService(state: AgentState, now: Instant): readonly Findin
   return [
     ...judgeClients(state).flatMap((verdict) => explainClients(state, verdict, now)),
     ...[true, false].flatMap((isHere) => explainMaintenance(state, isHere)),
+    ...explainDiskWaits(state).filter(({ affects }) => affects === "service"),
     ...explainCrashLoops(state, now),
     ...explainDeparture(state),
     ...state.asides.filter(isInForce).map(explainAside),
@@ -231,12 +234,17 @@ const TOLD_FOR_MS = 5000;
 /** A start of a server that has not ended by then is worth a warning. */
 const SLOW_START_MS = 5000;
 
-/** Slow servers of both nodes as of now, with the names of their nodes. */
+/** Slow servers of both nodes as of now, except those that wait for a disk. */
 export function listSlow(
-  { slowServers, identity }: AgentState,
+  state: AgentState,
   now: Instant,
 ): readonly { readonly resource: ResourceId; readonly node: NodeName; readonly forMs: number }[] {
+  const { slowServers, identity } = state;
+  const waits = listDiskWaits(state);
   return slowServers
+    .filter(
+      (slow) => !waits.some((one) => one.resource === slow.resource && one.isHere === slow.isHere),
+    )
     .filter((slow) => slow.isConfirmed && !slow.isBeingStopped && now - slow.toldAt < TOLD_FOR_MS)
     .map(({ resource, isHere, forMs, toldAt }) => {
       const { name: node } = isHere ? identity.local : identity.peer;
@@ -259,6 +267,21 @@ export function explainSlow(state: AgentState, now: Instant): readonly Finding[]
       text: `${resource} on ${node} ${what}`,
       ...(isBusy ? { lookAt: `on ${node}: its limit of connections, and its load` } : {}),
     });
+  });
+}
+
+/** Servers that wait for a disk. One on the standby only endangers the failover. */
+export function explainDiskWaits(state: AgentState): readonly Finding[] {
+  return listDiskWaits(state).map(({ resource, isHere }) => {
+    const node = nameOf(state, isHere);
+    const about = { node, resource, severity: "blocks", lookAt: `on ${node}: dmesg` } as const;
+    if (isForEveryNode(state.cib, resource) && isServing(state, isHere ? "peer" : "local")) {
+      const text = "it waits for its disk, and gives no answer";
+      return findingOf("waits-for-disk", { ...about, affects: "failover", text });
+    }
+    const summary = `${resource} on ${node} waits for its disk`;
+    const text = `Clients are not served: ${summary}. It will go on when the disk is back`;
+    return findingOf("clients-not-served", { ...about, summary, text });
   });
 }
 

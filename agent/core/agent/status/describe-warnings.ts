@@ -326,8 +326,8 @@ function explainDegraded(state: AgentState): readonly Finding[] {
   );
 }
 
-function isDegraded({ operation, outcome }: OperationRecord): boolean {
-  if (operation !== "monitor" || outcome.kind !== "exited") return false;
+function isDegraded({ operation, outcome, waitsForDisk }: OperationRecord): boolean {
+  if (operation !== "monitor" || outcome.kind !== "exited" || waitsForDisk) return false;
   return outcome.status === OCF_STATUS.degraded || outcome.status === OCF_STATUS.degradedPromoted;
 }
 

@@ -217,6 +217,7 @@ const CAUSES = {
     words: ["", " asks the network first whether another host has the address"],
   },
   hanging: { mark: "-hangs-on-", words: ["the server hangs on ", ""] },
+  waiting: { mark: "-waits-for-disk-on-", words: ["the server waits for its disk on ", ""] },
   starting: { mark: "-starts-slowly-on-", words: ["the server is still being started on ", ""] },
   ending: { mark: "-keeps-ending-on-", words: ["the server keeps crashing on ", ""] },
   unserved: { mark: "-serves-badly-on-", words: ["clients were not served on ", ""] },

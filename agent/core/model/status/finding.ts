@@ -41,6 +41,7 @@ const STAKES = {
   "agent-unsteady": "failover",
   "no-agreement": "failover",
   "slow-start": "failover",
+  "waits-for-disk": "failover",
   "messages-lost": "failover",
   "message-port-blocked": "failover",
   "other-files": "failover",

@@ -57,7 +57,16 @@ export function planOperationOn(
   return planFrom(sourceFor(view), id, what);
 }
 
-/** The same for no particular node or time: rules that ask for either do not hold. */
+/** True when the stop of a primitive has an `on-fail`, of its own or from the defaults. */
+export function isOnFailOfStopSet(view: Viewpoint, id: ResourceId): boolean {
+  const primitive = listPrimitives(view.cib).find((each) => each.id === id);
+  const key = { task: "stop", intervalMs: 0 };
+  return (
+    primitive !== undefined && resolveAlone(sourceFor(view), primitive, key).isOnFailSet === true
+  );
+}
+
+/** `planOperationOn` for no particular node or time: rules that ask for either do not hold. */
 export function planOperation(
   cib: Cib,
   id: ResourceId,

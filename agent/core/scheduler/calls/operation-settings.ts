@@ -19,6 +19,8 @@ export interface OperationKey {
 export interface OperationSettings extends OperationKey {
   readonly timeoutMs: number;
   readonly onFail: FailureResponse;
+  /** True when the configuration names that response. */
+  readonly isOnFailSet?: boolean;
   readonly checkLevel: number;
 }
 
@@ -46,6 +48,7 @@ export function resolveOperation(
     intervalMs,
     timeoutMs: (ownMs ?? readMs(values["timeout"], 0)) || options.defaultTimeoutMs,
     onFail: readOnFail(onFail, options) ?? defaultOnFail(key, options),
+    isOnFailSet: onFail !== undefined,
     checkLevel: readCount(values["OCF_CHECK_LEVEL"], 0),
   };
 }
