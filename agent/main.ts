@@ -12,7 +12,7 @@ import { openEvents, tellJournal } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
 import { replayFile } from "./replay-file.ts";
 import { type ClusterDisk, openDisk } from "./shell/cluster-disk.ts";
-import { tuneEngine } from "./shell/engine-settings.ts";
+import { startFileThreads, tuneEngine } from "./shell/engine-settings.ts";
 import { type EventLog, openLog } from "./shell/event-log.ts";
 import { FaultBoundary } from "./shell/fault-boundary.ts";
 import { takePeerMark } from "./shell/fence-devices.ts";
@@ -67,6 +67,7 @@ function main(): void {
   // As in the unit. Without systemd the agent would inherit the umask of whoever started it.
   process.umask(0o022);
   tuneEngine("agentStart");
+  startFileThreads();
   const folders = readFolders(process.env);
   const read = readClusterFiles(folders.configFolder);
   if (read.kind === "refused") {

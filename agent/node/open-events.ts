@@ -67,6 +67,9 @@ const EVENTS_MAX = 3000;
 /** A status waits for a search no longer than this, and then shows the previous result. */
 const PATIENCE_MS = 100;
 
+/** A search waits for a move, but not for one that hangs. */
+const BUSY_MAX_MS = 5000;
+
 /** Finds the last interruption; null: none is known. Never rejects. */
 export type TellInterruption = (facts: OutageFacts) => Promise<Interruption | null>;
 
@@ -138,6 +141,7 @@ export function openInterruptions(
   let awaitsPeer = false;
   let seenCount = 0;
   let searchedAtMs = 0;
+  let putOffAtMs: number | null = null;
   const openedAtMs = Date.now();
   let search: Promise<void> | null = null;
 
@@ -147,7 +151,9 @@ export function openInterruptions(
     const isOpen = known?.untilWallMs === 0;
     // The events of a lost peer may yet show that it went on serving.
     const mayChange = isOpen || awaitsPeer;
-    const fromMs = mayChange ? Math.min(searchedAtMs, known?.fromWallMs ?? 0) : searchedAtMs;
+    // The clock may have been set back since the last search.
+    const lastMs = Math.min(searchedAtMs, nowMs);
+    const fromMs = mayChange ? Math.min(lastMs, known?.fromWallMs ?? 0) : lastMs;
     // What a new agent finds stopped may have been started long ago.
     const isNewAgent = fromMs - AROUND_MS < openedAtMs;
     const query = { sinceMs: isNewAgent ? 0 : fromMs - AROUND_MS, countMax: EVENTS_MAX };
@@ -182,7 +188,10 @@ export function openInterruptions(
   };
   return async (facts) => {
     const isNew = searchedAtMs === 0 || journal.keptCount() !== seenCount;
-    if (search === null && isNew && !isBusy()) {
+    const isPutOff = isNew && isBusy();
+    putOffAtMs = isPutOff ? (putOffAtMs ?? performance.now()) : null;
+    const mayWait = putOffAtMs !== null && performance.now() - putOffAtMs < BUSY_MAX_MS;
+    if (search === null && isNew && !mayWait) {
       search = lookAgain(facts).finally(() => {
         search = null;
       });

@@ -1,4 +1,5 @@
-/** Applies rows of the table of V8's settings to this process. */
+/** Applies the settings of V8 and of Node.js to this process. */
+import { access } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { v8Settings } from "../../base/index.ts";
 
@@ -8,6 +9,17 @@ let isCompacting = false;
 
 export function tuneEngine(moment: keyof typeof V8_SETTINGS): void {
   setFlagsFromString(V8_SETTINGS[moment].join(" "));
+}
+
+/**
+ * Starts the threads for file operations; call it before the first one. A frozen disk blocks one
+ * each for the log, the journal, the recording and the state, and Node.js has four by default.
+ */
+export function startFileThreads(): void {
+  if (process.env["UV_THREADPOOL_SIZE"] !== undefined) return;
+  process.env["UV_THREADPOOL_SIZE"] = "8";
+  access("/", () => {});
+  delete process.env["UV_THREADPOOL_SIZE"]; // Children keep the default.
 }
 
 /** Says whether a full collection may compact the agent's heap. */

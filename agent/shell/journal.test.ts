@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { mkdtemp } from "node:fs/promises";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtemp, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -54,7 +55,8 @@ suite("journal", () => {
     await journal.keep("ip2", theirs);
     await journal.close();
     rmSync(taken);
-    const count = async (node: string) => (await journal.readNewest(node, ALL)).length;
+    const stored = new Journal({ folder: taken, node: "ip1", log });
+    const count = async (node: string) => (await stored.readNewest(node, ALL)).length;
     while ((await count("ip1")) + (await count("ip2")) <= theirs.length) await sleep(2);
     assert.deepEqual([await count("ip1"), await count("ip2")], [1, theirs.length]);
     assert.deepEqual(logged, ["journalFailed"]);
@@ -66,6 +68,31 @@ suite("journal", () => {
     openPeerEvents(open("ip1"), "ip2", ask, () => asked < 2).begin();
     while (asked < 2) await sleep(10);
     assert.equal(asked, 2);
+  }).timeout(60_000);
+
+  test("readers and listeners get new events while a write hangs", async () => {
+    const journal = open("ip1");
+    journal.note(LINK);
+    await journal.close();
+    // Opening a pipe for writing blocks until it has a reader.
+    const pipe = join(folder, "ip1", "ip2", "events-7.jsonl");
+    mkdirSync(join(folder, "ip1", "ip2"));
+    const [event] = exampleEvents("7 ip2 stopping");
+    assert.ok(event !== undefined);
+    await journal.keep("ip2", [event]);
+    rmSync(pipe);
+    execFileSync("mkfifo", [pipe]);
+    const hanging = journal.keep("ip2", exampleEvents("8 ip2 stopping"));
+    try {
+      const kept = new Promise((resolve) => journal.onKept(resolve));
+      journal.note(LINK);
+      assert.equal((await journal.read("ip1", ALL)).events.length, 2);
+      assert.equal((await journal.readNewest("ip1", ALL)).length, 2);
+      await kept;
+    } finally {
+      await Promise.all([readFile(pipe), hanging]);
+      await journal.close();
+    }
   }).timeout(60_000);
 
   test("tells what has just happened, unless there is more urgent work", async () => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
-import { asObject, messageOf, parseJson, shownCommands } from "../../base/index.ts";
+import { asObject, codeOf, messageOf, parseJson, shownCommands } from "../../base/index.ts";
 import {
   type ApiReply,
   type ApiRequest,
@@ -36,6 +36,8 @@ const BUSY_MAX_MS = 5000;
 const WAITING_MAX = 5000;
 /** Time after which a write that the disk refused, or a query of the peer, is repeated. */
 const RETRY_MS = 2000;
+/** A disk that takes longer than this for a write is not waited for: a frozen one can be read. */
+const STALL_MS = 1000;
 /** Longest time for the last events at the end of the process. */
 const CLOSE_MAX_MS = 500;
 
@@ -49,18 +51,24 @@ export interface JournalPorts {
 /** An event of this node that has no number yet. */
 type Noted = Omit<ClusterEvent, "id" | "node">;
 
-/** The events of both nodes on this host. The folder is made when there is something to write. */
+/**
+ * The events of both nodes on this host. Readers, alerts and the peer get an event without waiting
+ * for the disk, which may be the very thing that has failed.
+ */
 export class Journal {
   readonly #ports: JournalPorts;
   readonly #files = new Map<NodeName, EventFiles>();
   #waiting: Noted[] = [];
-  /** Events of the other node that the disk has not taken yet. */
-  readonly #late = new Map<NodeName, readonly ClusterEvent[]>();
+  /** By node, the events that the disk has not taken yet. */
+  readonly #unwritten = new Map<NodeName, readonly ClusterEvent[]>();
+  readonly #lastNumbers = new Map<NodeName, number>();
   #notedAtMs = 0;
-  #lastNumber: number | null = null;
   #timer: NodeJS.Timeout | null = null;
   /** One thing at a time: a file that is being packed cannot be read. */
   #work: Promise<unknown> = Promise.resolve();
+  /** Readings that do not wait for a stalled write. They take turns too, to block one thread only. */
+  #workAside: Promise<unknown> = Promise.resolve();
+  #nextWrite: Promise<void> | null = null;
   #isBusy = (): boolean => false;
   #onWritten = (_events: readonly ClusterEvent[]): void => {};
   #onKept = (_events: readonly ClusterEvent[]): void => {};
@@ -82,10 +90,10 @@ export class Journal {
   }
 
   /** Keeps events that the other node has sent. Never rejects. */
-  async keep(node: NodeName, events: readonly ClusterEvent[]): Promise<void> {
-    await this.#inTurn(() => this.#appendLate(node, events), undefined);
-    this.#keptCount += events.length;
+  keep(node: NodeName, events: readonly ClusterEvent[]): Promise<void> {
+    this.#add(node, events);
     this.#onKept(events);
+    return this.#writeUnwritten();
   }
 
   /** Grows whenever events have been kept, of either node. */
@@ -94,21 +102,37 @@ export class Journal {
   }
 
   /** Events of one node; none where the disk cannot be read. Never rejects. */
-  read(node: NodeName, query: EventQuery): Promise<EventPage> {
-    // Pending events are written first, so that the answer includes them.
-    const { length } = this.#waiting;
-    if (length > 0 && node === this.#ports.node && !this.#isBusy()) void this.#write();
-    return this.#inTurn(() => this.#filesOf(node).read(query), { events: [], hasMore: false });
+  async read(node: NodeName, query: EventQuery): Promise<EventPage> {
+    // Pending events get their numbers first, so that the answer includes them.
+    if (node === this.#ports.node && !this.#isBusy()) await this.#numberWaiting();
+    const { after, sinceMs, countMax } = query;
+    const unwritten = this.#unwritten.get(node) ?? [];
+    const isPastFiles = unwritten.some((event) => eventNumber(event) <= after);
+    const stored = isPastFiles ? NO_PAGE : await this.#readFiles(node, (all) => all.read(query));
+    // Later events alone would leave a gap, which the reader would never ask for again.
+    if (stored === null || stored.hasMore) return stored ?? NO_PAGE;
+    const events = withLater(stored.events, unwritten).filter(
+      (event) => eventNumber(event) > after && event.atWallMs >= sinceMs,
+    );
+    return { events: events.slice(0, countMax), hasMore: events.length > countMax };
   }
 
   /** The newest events of one node, in their order; failures as in `read`. */
-  readNewest(node: NodeName, query: Omit<EventQuery, "after">): Promise<readonly ClusterEvent[]> {
-    return this.#inTurn(() => this.#filesOf(node).readNewest(query), []);
+  async readNewest(
+    node: NodeName,
+    query: Omit<EventQuery, "after">,
+  ): Promise<readonly ClusterEvent[]> {
+    const unwritten = this.#unwritten.get(node) ?? [];
+    const stored = await this.#readFiles(node, (files) => files.readNewest(query));
+    const recent = unwritten.filter(({ atWallMs }) => atWallMs >= query.sinceMs);
+    return withLater(stored ?? [], recent).slice(-query.countMax);
   }
 
   /** The number of the last event that is kept of a node; 0: none. Never rejects. */
-  lastNumber(node: NodeName): Promise<number> {
-    return this.#inTurn(() => this.#filesOf(node).lastNumber(), 0);
+  async lastNumber(node: NodeName): Promise<number> {
+    if (this.#lastNumbers.has(node)) return this.#lastNumbers.get(node) ?? 0;
+    const stored = await this.#readFiles(node, (files) => files.lastNumber());
+    return this.#lastNumbers.get(node) ?? stored ?? 0;
   }
 
   /** Delays writes while `isBusy` is true, for a bounded time. */
@@ -116,7 +140,7 @@ export class Journal {
     this.#isBusy = isBusy;
   }
 
-  /** Calls back whenever events of this node have been written. */
+  /** Calls back whenever events of this node can be read. */
   onWritten(listener: (events: readonly ClusterEvent[]) => void): void {
     this.#onWritten = listener;
   }
@@ -141,49 +165,71 @@ export class Journal {
   async #write(): Promise<void> {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-    const events = await this.#inTurn(() => this.#writeWaiting(), []);
-    for (const [node, late] of [...this.#late]) {
-      await this.#inTurn(() => this.#appendLate(node, []), undefined);
-      if (!this.#late.has(node)) this.#keptCount += late.length;
-    }
-    if (events.length === 0) return;
-    this.#keptCount += events.length;
-    this.#onWritten(events);
-    this.#onKept(events);
+    await this.#numberWaiting();
+    await this.#writeUnwritten();
   }
 
-  /** Writes events of the other node, after those that the disk has refused before. */
-  async #appendLate(node: NodeName, events: readonly ClusterEvent[]): Promise<void> {
-    const [first] = events;
-    // After a pause, the other node sends again the events that are not on disk.
-    const isBefore = (each: ClusterEvent): boolean =>
-      first === undefined || eventNumber(each) < eventNumber(first);
-    const all = [...(this.#late.get(node) ?? []).filter(isBefore), ...events].slice(-WAITING_MAX);
-    this.#late.set(node, all);
-    await this.#filesOf(node).append(all);
-    this.#late.delete(node);
-  }
-
-  async #writeWaiting(): Promise<readonly ClusterEvent[]> {
+  async #numberWaiting(): Promise<void> {
+    if (this.#waiting.length === 0) return;
     const { node } = this.#ports;
-    const files = this.#filesOf(node);
-    this.#lastNumber ??= await files.lastNumber();
-    let last = this.#lastNumber;
-    const events = this.#waiting.map((event): ClusterEvent => {
+    const stored = await this.lastNumber(node);
+    let last = this.#lastNumbers.get(node) ?? stored;
+    const events = this.#waiting.splice(0).map((event): ClusterEvent => {
       // The clock may have been set back.
       last = Math.max(last + 1, event.atWallMs);
       return { id: eventId(node, last), node, ...event };
     });
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    try {
-      await files.append(events);
-    } catch (error) {
-      this.#waiting = [...waiting, ...this.#waiting].slice(-WAITING_MAX);
-      throw error;
-    }
-    this.#lastNumber = last;
-    return events;
+    if (events.length === 0) return;
+    this.#add(node, events);
+    this.#onWritten(events);
+    this.#onKept(events);
+  }
+
+  #add(node: NodeName, events: readonly ClusterEvent[]): void {
+    const last = events.at(-1);
+    if (last === undefined) return;
+    const all = withLater(this.#unwritten.get(node) ?? [], events);
+    this.#unwritten.set(node, all.slice(-Math.max(WAITING_MAX, events.length)));
+    this.#lastNumbers.set(node, eventNumber(last));
+    this.#keptCount += events.length;
+  }
+
+  /** All callers share the next write, so none piles up behind a disk that hangs. */
+  #writeUnwritten(): Promise<void> {
+    this.#nextWrite ??= this.#inTurn(async () => {
+      this.#nextWrite = null;
+      for (const [node, events] of [...this.#unwritten]) {
+        await this.#filesOf(node).append(events);
+        const written = new Set(events);
+        const rest = (this.#unwritten.get(node) ?? []).filter((event) => !written.has(event));
+        if (rest.length > 0) this.#unwritten.set(node, rest);
+        else this.#unwritten.delete(node);
+      }
+      // What was read meanwhile may have been incomplete.
+      if (this.#failedAtMs !== null) this.#keptCount += 1;
+      this.#failedAtMs = null;
+    }, undefined);
+    return this.#nextWrite;
+  }
+
+  /** Null: the files cannot be read. */
+  async #readFiles<Result>(
+    node: NodeName,
+    read: (files: EventFiles) => Promise<Result>,
+  ): Promise<Result | null> {
+    const act = () => read(this.#filesOf(node));
+    let state: "waiting" | "begun" | "givenUp" = "waiting";
+    const inTurn = this.#inTurn(async () => {
+      if (state === "givenUp") return null;
+      state = "begun";
+      return act();
+    }, null);
+    await withinMs(inTurn, STALL_MS);
+    if (state !== "waiting") return inTurn;
+    state = "givenUp";
+    const aside = this.#workAside.then(act).catch(() => null);
+    this.#workAside = aside;
+    return aside;
   }
 
   #filesOf(node: NodeName): EventFiles {
@@ -196,26 +242,28 @@ export class Journal {
 
   /** A disk that fails delays events, and is tried again; the log says so, but rarely. */
   #inTurn<Result>(act: () => Promise<Result>, otherwise: Result): Promise<Result> {
-    const result = this.#work.then(act).then(
-      (done) => {
-        // A disk that is full can still be read.
-        if (this.#waiting.length === 0 && this.#late.size === 0) this.#failedAtMs = null;
-        return done;
-      },
-      (error: unknown) => {
-        const { folder, log, retryMs = RETRY_MS } = this.#ports;
-        this.#timer ??= setTimeout(() => void this.#write(), retryMs).unref();
-        if (performance.now() - (this.#failedAtMs ?? -Infinity) >= LOGGED_AGAIN_AFTER_MS) {
-          this.#failedAtMs = performance.now();
-          const problem = `events in ${folder}: ${messageOf(error)}`;
-          log({ level: "warning", event: "journalFailed", fields: { problem } });
-        }
-        return otherwise;
-      },
-    );
+    const result = this.#work.then(act).catch((error: unknown) => {
+      const { folder, log, retryMs = RETRY_MS } = this.#ports;
+      this.#timer ??= setTimeout(() => void this.#write(), retryMs).unref();
+      if (performance.now() - (this.#failedAtMs ?? -Infinity) >= LOGGED_AGAIN_AFTER_MS) {
+        this.#failedAtMs = performance.now();
+        const problem = `events in ${folder}: ${messageOf(error)}`;
+        log({ level: "warning", event: "journalFailed", fields: { problem } });
+      }
+      return otherwise;
+    });
     this.#work = result;
     return result;
   }
+}
+
+const NO_PAGE: EventPage = { events: [], hasMore: false };
+
+/** These events, followed by those of `more` that are later. */
+function withLater(events: readonly ClusterEvent[], more: readonly ClusterEvent[]) {
+  const last = events.at(-1);
+  const after = last === undefined ? 0 : eventNumber(last);
+  return [...events, ...more.filter((event) => eventNumber(event) > after)];
 }
 
 function noted(code: EventCode, fields: LogEvent["fields"]): Noted {
@@ -315,8 +363,10 @@ export class EventFiles {
     this.#recent = [...this.#recent, ...events].slice(-RECENT_MAX);
     if (written.size < this.#limits.oneMax) return;
     this.#open = null;
-    await pack(path);
-    await this.#removeOldest();
+    // The events are written, and must not be written again. The next file repeats this work.
+    await pack(path)
+      .then(() => this.#removeOldest())
+      .catch(() => {});
   }
 
   /** Reads at most `countMax` events. Other work gets its turn meanwhile. */
@@ -381,7 +431,10 @@ export class EventFiles {
 
   /** Files from the oldest to the newest; none without a folder. */
   async #list(): Promise<readonly Segment[]> {
-    const names = await readdir(this.#folder).catch(() => []);
+    const names = await readdir(this.#folder).catch((error: unknown) => {
+      if (codeOf(error) === "ENOENT" || codeOf(error) === "ENOTDIR") return [];
+      throw error;
+    });
     const found = names.flatMap((name): readonly Segment[] => {
       const [, first, ending] = FILE_NAME.exec(name) ?? [];
       if (first === undefined) return [];
@@ -525,7 +578,7 @@ export function openPeerEvents(
       }
       const events = readAnswer(reply.files[0]?.text ?? "", performance.now() - askedAt);
       if (events === null) return; // Its release does not send events.
-      await journal.keep(peer, events);
+      await withinMs(journal.keep(peer, events), STALL_MS);
       const last = events.at(-1);
       if (last !== undefined) after = eventNumber(last);
     }

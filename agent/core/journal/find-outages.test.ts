@@ -32,6 +32,36 @@ suite("how long something was down", () => {
     ]);
   });
 
+  suite("while a host is sick", () => {
+    const facts = { ...FACTS, activeNow: new Map([["vip", ["ip1"]]]) };
+    const spansOf = (...lines: readonly string[]) =>
+      findOutages(exampleEvents(...lines), facts).map((one) => {
+        return [one.fromWallMs, one.untilWallMs, one.unsureMs];
+      });
+    const restart = [`51000 ip1 ${ended("stop", "vip")}`, `51200 ip1 ${ended("start", "vip")}`];
+    const paused = "50000 ip1 paused gapMs=40000 isAgentAlone=false";
+    const found = ended("monitor/30000", "copies", 'outcome="exited 190" lastGoodMsAgo=15000');
+    const degraded = (why: string) => `20000 ip1 ${found} ${why}=true`;
+    const good = `90000 ip1 ${ended("monitor/30000", "copies")}`;
+
+    test("an address that lapsed in a pause was down since the pause began", () => {
+      assert.deepEqual(spansOf(paused, "50010 ip1 leaseLost", ...restart), [[10_000, 51_200, 3500]]);
+      assert.deepEqual(spansOf(paused, ...restart), [[50_900, 51_200, 0]]);
+    });
+
+    test("a server that waits for its disk is down until it answers or its address moves", () => {
+      const waits = ["12000 ip1 serverSlow resource=copies forMs=2000", degraded("waitsForDisk")];
+      assert.deepEqual(spansOf(...waits, good), [[10_000, 90_000, 0]]);
+      const moved = `21000 ip2 ${ended("migrate_from", "vip")}`;
+      assert.deepEqual(spansOf(...waits, moved, good), [[10_000, 21_000, 0]]);
+    });
+
+    test("a server that could not be checked was down for at most that time", () => {
+      assert.deepEqual(spansOf(degraded("wasShort")), []);
+      assert.deepEqual(spansOf(degraded("wasShort"), good), [[5000, 90_000, 85_000]]);
+    });
+  });
+
   test("an address that was left to a serving peer was not down", () => {
     const stop = `8010 ip1 ${ended("stop", "vip")}`;
     assert.equal(outagesOf([stop]).length, 1);

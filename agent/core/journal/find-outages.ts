@@ -105,6 +105,17 @@ interface Picture {
   /** The last event of each node, and the last start of its agent. */
   readonly heardAtMs: Map<NodeName, number>;
   readonly starts: Map<NodeName, AgentStart>;
+  /** The last pause of each host. */
+  readonly pauses: Map<NodeName, HostPause>;
+  /** The keys of open outages in which the resource could not be checked: it may have served. */
+  readonly unchecked: Set<string>;
+}
+
+interface HostPause {
+  readonly fromWallMs: number;
+  readonly untilWallMs: number;
+  /** True if the host has lost its addresses by it. */
+  readonly hasLapsed: boolean;
 }
 
 interface AgentStart {
@@ -130,6 +141,10 @@ const COMES: ReadonlySet<string> = new Set(["start", "migrate_from"]);
 
 /** A node that is back has probed its resources within this time. */
 const LOOKED_WITHIN_MS = 30_000;
+/** If only the cluster's processes were paused, the server went on until the lease ended. */
+const LEASE_MAX_MS = 3500;
+/** A host has dealt with the addresses that it lost in a pause within this time. */
+const RESUMED_WITHIN_MS = 10_000;
 
 /** Finds the outages in ordered events, in the order in which they began. */
 export function findOutages(
@@ -145,10 +160,13 @@ export function findOutages(
     waiting: new Map(),
     heardAtMs: new Map(),
     starts: new Map(),
+    pauses: new Map(),
+    unchecked: new Set(),
   };
   for (const event of events) takeEvent(picture, event);
   noteNeverTakenOver(picture);
-  const all = [...withoutSplits(picture, events), ...picture.open.values()];
+  const open = [...picture.open].flatMap(([key, one]) => (picture.unchecked.has(key) ? [] : one));
+  const all = [...withoutSplits(picture, events), ...open];
   const known = all.filter(
     ({ resource, untilWallMs }) => untilWallMs !== null || facts.topLevelOf(resource) !== null,
   );
@@ -213,6 +231,7 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
   noteCeded(picture, event);
   noteWaiting(picture, event);
   noteUnitRestart(picture, event);
+  notePause(picture, event);
   const end = readState(event);
   if (end === null) return;
   const resource = withoutNumber(end.resource);
@@ -222,7 +241,8 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
     const down = { resource, node, atWallMs: goodUntilMs, failedAtMs };
     if (goodUntilMs < atWallMs) noteDown(picture, down, event);
   }
-  if (end.isActive) {
+  const isUnchecked = event.fields["wasShort"] === "true";
+  if (end.isActive && !isUnchecked && event.fields["waitsForDisk"] !== "true") {
     // A node that starts a lost node's resource has made sure that it is gone there.
     if (end.operation === "start") giveUpLost(picture, { resource, node });
     if (end.operation === "start") giveUpUnheard(picture, { resource, node });
@@ -250,8 +270,31 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
       node,
       ...(isFound ? { atWallMs: start.absentAtMs } : { atWallMs: goodUntilMs, failedAtMs }),
     };
-    noteDown(picture, down, loss?.shownBy ?? event);
+    noteDown(picture, { ...down, isUnchecked }, loss?.shownBy ?? event);
   }
+}
+
+function notePause({ pauses }: Picture, event: ClusterEvent): void {
+  const { code, node, atWallMs, fields } = event;
+  if (code === "paused" && fields["isAgentAlone"] !== "true") {
+    const fromWallMs = atWallMs - numberOf(event, "gapMs");
+    pauses.set(node, { fromWallMs, untilWallMs: atWallMs, hasLapsed: false });
+  }
+  const pause = pauses.get(node);
+  if (pause === undefined) return;
+  const isOver = atWallMs - pause.untilWallMs > RESUMED_WITHIN_MS || code === "addressAnnounced";
+  if (isOver) pauses.delete(node);
+  else if (code === "leaseLost" || code === "resourcesDropped") {
+    pauses.set(node, { ...pause, hasLapsed: true });
+  }
+}
+
+/** What a host lost in a pause has been down since then, although it notices that afterwards. */
+function sincePause({ pauses }: Picture, down: Down): Down {
+  const pause = pauses.get(down.node);
+  if (pause?.hasLapsed !== true || down.atWallMs < pause.fromWallMs) return down;
+  const failedAtMs = Math.min(pause.untilWallMs, pause.fromWallMs + LEASE_MAX_MS);
+  return { ...down, atWallMs: pause.fromWallMs, failedAtMs };
 }
 
 function noteAgentStart({ heardAtMs, starts }: Picture, event: ClusterEvent): void {
@@ -370,6 +413,7 @@ interface Change {
 /** A resource that was good until `atWallMs`. `failedAtMs` absent: it failed right then. */
 interface Down extends Change {
   readonly failedAtMs?: number;
+  readonly isUnchecked?: boolean;
 }
 
 function giveUpLost(picture: Picture, { resource, node }: Pick<Change, "resource" | "node">): void {
@@ -383,17 +427,20 @@ function giveUpLost(picture: Picture, { resource, node }: Pick<Change, "resource
 }
 
 function noteDown(picture: Picture, down: Down, by: ClusterEvent): void {
-  const { resource, node, atWallMs: fromWallMs, failedAtMs = fromWallMs } = down;
+  const { resource, node, atWallMs: fromWallMs, failedAtMs = fromWallMs } = sincePause(picture, down);
   const nodes = picture.active.get(resource);
-  if (nodes?.delete(node) !== true) return;
   const top = picture.facts.topLevelOf(resource) ?? { id: resource, isClone: false };
+  const key = keyOf(top, resource, node);
+  // A resource that could not be checked is now known to be down.
+  if (down.isUnchecked !== true) picture.unchecked.delete(key);
+  if (nodes?.delete(node) !== true) return;
   // Clients miss a clone's copy only on a node that another resource, such as an address, leads
   // them to.
   const isMissed = top.isClone ? hasOthers(picture, node) : nodes.size === 0;
-  const key = keyOf(top, resource, node);
   if (!isMissed || picture.open.has(key)) return;
   const span = { fromWallMs, untilWallMs: null, unsureMs: Math.max(0, failedAtMs - fromWallMs) };
   picture.open.set(key, { resource: top.id, node, ...span, shownBy: by.id, endedBy: null });
+  if (down.isUnchecked === true) picture.unchecked.add(key);
 }
 
 function noteUp(picture: Picture, { resource, node, atWallMs }: Change, by: ClusterEvent): void {
@@ -416,7 +463,8 @@ function close(picture: Picture, key: string, atWallMs: number, by: ClusterEvent
   if (open === undefined) return;
   picture.open.delete(key);
   const untilWallMs = Math.max(atWallMs, sureFromMs(open));
-  picture.outages.push({ ...open, untilWallMs, endedBy: by.id });
+  const unsureMs = picture.unchecked.delete(key) ? untilWallMs - open.fromWallMs : open.unsureMs;
+  picture.outages.push({ ...open, untilWallMs, unsureMs, endedBy: by.id });
 }
 
 function keyOf({ isClone }: TopLevel, resource: ResourceId, node: NodeName): string {

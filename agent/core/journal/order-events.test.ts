@@ -52,6 +52,37 @@ suite("events of both nodes in one order", () => {
     ]);
   });
 
+  /** The time from the first node's event to the second node's, by their monotonic times. */
+  function gapOf(byNode: Parameters<typeof orderEvents>[0], from: string, to: string): number {
+    const times = new Map(orderEvents(byNode).map(({ id, atWallMs }) => [id, atWallMs]));
+    return (times.get(to) ?? Number.NaN) - (times.get(from) ?? Number.NaN);
+  }
+
+  for (const hours of [2, -2]) {
+    test(`a move while the clock was wrong by ${hours} hours keeps its length`, () => {
+      const seen = (node: string, at: number) =>
+        eventsOf(node, [at, 0], [at + 9000, hours], [9 * HOUR_MS, 0]);
+      const unseen = (node: string, at: number) => seen(node, at).slice(0, 2);
+      for (const own of [seen, unseen]) {
+        for (const other of [seen, unseen]) {
+          assert.equal(gapOf([own("ip1", 0), other("ip2", 5)], "ip1-9000", "ip2-9005"), 5);
+        }
+      }
+    });
+
+    test(`a step of ${hours} hours between two events of a node adds nothing`, () => {
+      const ip2 = eventsOf("ip2", [1000, 0], [16_000, hours]);
+      assert.equal(gapOf([eventsOf("ip1", [990, 0]), ip2], "ip2-1000", "ip2-16000"), 15_000);
+      assert.equal(gapOf([ip2, []], "ip2-1000", "ip2-16000"), 15_000);
+    });
+  }
+
+  test("a host that was suspended keeps the times of its earlier events", () => {
+    const [before, after] = eventsOf("ip1", [100, 0], [200, 1]);
+    assert.ok(before !== undefined && after !== undefined);
+    assert.equal(placesOf([before, { ...after, code: "ringChanged" }])[0], "ip1-100 at 100");
+  });
+
   test("a clock that is right only since a boot: what was before it comes before it", () => {
     const all = [...eventsOf("ip1", [500, 2]), ...eventsOf("ip1", [100, 1], [200, 1])];
     assert.deepEqual(placesOf(all), [
