@@ -27,6 +27,8 @@ export interface ServedListener {
   readonly port: number;
   /** `tcp`: it takes no plain request, because of the PROXY protocol for example. */
   readonly speaks: "http" | "https" | "tcp";
+  /** True if the server logs a connection without a request as an error. */
+  readonly logsEmptyConnections?: true;
   readonly pages: readonly ServedPage[];
 }
 

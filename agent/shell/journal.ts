@@ -66,7 +66,7 @@ export class Journal {
   #timer: NodeJS.Timeout | null = null;
   /** One thing at a time: a file that is being packed cannot be read. */
   #work: Promise<unknown> = Promise.resolve();
-  /** Readings that do not wait for a stalled write. They take turns too, to block one thread only. */
+  /** Readings that do not wait for a stalled write. They take turns, to block one thread only. */
   #workAside: Promise<unknown> = Promise.resolve();
   #nextWrite: Promise<void> | null = null;
   #isBusy = (): boolean => false;

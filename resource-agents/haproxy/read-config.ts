@@ -331,12 +331,13 @@ function findServed(
     const pages = listPages(front, proxies).map((page) =>
       canEject ? { ...page, canEject } : page,
     );
+    const logging = logsEmptyConnections(front, lines) && ({ logsEmptyConnections: true } as const);
     return valuesOfKeyword(front, "bind").flatMap((words) =>
       parseBind(words).map(({ host, port, isTls }): ServedListener => {
         const isAsked = front.isHttp && !words.includes("accept-proxy") && !words.includes("proto");
         const isBoth = host === "::" && !words.includes("v6only");
         const speaks = isAsked ? (isTls ? "https" : "http") : "tcp";
-        return { host: isBoth ? "*" : (host ?? "0.0.0.0"), port, speaks, pages };
+        return { host: isBoth ? "*" : (host ?? "0.0.0.0"), port, speaks, pages, ...logging };
       }),
     );
   });
@@ -355,6 +356,17 @@ function findGroups(lines: readonly ConfigLine[]): readonly BackendGroup[] {
     }),
   );
   return gatherGroups(members);
+}
+
+/** With several `defaults` sections this may err, which costs a line in the log or a knock. */
+function logsEmptyConnections(front: Proxy, all: readonly ConfigLine[]): boolean {
+  const defaults = all.flatMap(({ section, words }) =>
+    section.kind === "defaults" ? [words] : [],
+  );
+  const lines = [...defaults, ...front.lines].map((words) => words.join(" "));
+  const last = (pattern: RegExp): string => lines.findLast((line) => pattern.test(line)) ?? "no";
+  const isQuiet = !last(/^(no )?option (dontlognull|http-ignore-probes)$/).startsWith("no");
+  return !isQuiet && last(/^(no )?log( |$)/).startsWith("log");
 }
 
 /** A section without a mode has that of the defaults that it names, or else of the last ones. */

@@ -28,8 +28,6 @@ import { findMaster, type NginxServer } from "./server.ts";
 /** Check levels of further checks, the same as in the shell agent. */
 const LEVEL_TEST20 = 20;
 const LEVEL_EXTERNAL = 30;
-/** A request that a worker refuses by itself at once, whatever it is configured to proxy. */
-const REFUSED_REQUEST = "GET / HTTP/1.1\r\n\r\n";
 
 /** Null when a worker answers, and the status page is as expected where it was given. */
 export async function explainServing(server: NginxServer): Promise<string | null> {
@@ -129,10 +127,14 @@ function chooseListen({ settings, config }: NginxServer): Listen | null {
   return places.find(({ isHttp }) => isHttp) ?? places[0] ?? null;
 }
 
+/**
+ * Connects and sends nothing. The kernel accepts for a server that hangs, but only a worker closes
+ * the connection. nginx logs no request for that and asks no backend, with or without TLS.
+ */
 async function askWorker(listen: Listen, options: FetchOptions): Promise<string | null> {
   const place = { host: hostOfListen(listen), port: listen.port };
   if (!listen.isHttp) return explainClosed(listen.port);
-  const answer = await askSocket(place, { ...options, text: REFUSED_REQUEST, until: "firstBytes" });
-  if (answer.kind === "answered") return null;
+  const answer = await askSocket(place, { ...options, until: "closed" });
+  if (answer.kind === "answered" || answer.cause === "cut") return null;
   return `port ${listen.port} of ${place.host}: ${answer.reason}`;
 }

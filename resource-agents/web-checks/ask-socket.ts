@@ -49,10 +49,10 @@ export interface Request {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /**
-   * The point at which the answer is complete: on connect, at the first bytes, or on close.
+   * The point at which the answer is complete: on connect or on close.
    * `reset` is on connect too, and then sends a reset in place of an orderly close.
    */
-  readonly until: "connected" | "reset" | "firstBytes" | "closed";
+  readonly until: "connected" | "reset" | "closed";
 }
 
 /** No answer of any kind. `isLate`: not even a refusal came in time. */
@@ -111,23 +111,16 @@ export function askSocket(place: SocketPlace, request: Request): Promise<Answer>
     if (signal?.aborted) abort();
     socket.on("connect", () => {
       isConnected = true;
-      // While waiting for the first bytes this side stays open: a server may treat a half-close as
-      // an aborted request.
-      if (until === "firstBytes") socket.write(text);
-      else if (until === "closed") socket.end(text);
+      if (until === "closed") socket.end(text);
       else answered();
     });
     socket.on("data", (chunk) => {
       chunks.push(chunk);
       size += chunk.length;
-      if (until === "firstBytes" || size > ANSWER_MAX_BYTES) answered();
+      if (size > ANSWER_MAX_BYTES) answered();
     });
     socket.on("end", answered);
-    socket.on("error", (error) => {
-      // A connection that was accepted and then reset counts as answered.
-      if (isConnected && until === "firstBytes" && codeOf(error) === "ECONNRESET") answered();
-      else finish(failureOf(error, isConnected));
-    });
+    socket.on("error", (error) => finish(failureOf(error, isConnected)));
   });
 }
 

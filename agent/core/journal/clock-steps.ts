@@ -87,7 +87,9 @@ function findStepMs(before: ClusterEvent, event: ClusterEvent): number {
 /** The monotonic clock stands still while a host is suspended, which looks like a step forward. */
 function mayHaveResumed(later: readonly ClusterEvent[]): boolean {
   const untilMs = (later[0]?.atMonotonicMs ?? 0) + RESUMED_WITHIN_MS;
-  return later.some(({ code, atMonotonicMs }) => code === "ringChanged" && atMonotonicMs <= untilMs);
+  return later.some(
+    ({ code, atMonotonicMs }) => code === "ringChanged" && atMonotonicMs <= untilMs,
+  );
 }
 
 type BySecond = ReadonlyMap<number, readonly Dated[]>;

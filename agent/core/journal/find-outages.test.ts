@@ -45,7 +45,9 @@ suite("how long something was down", () => {
     const good = `90000 ip1 ${ended("monitor/30000", "copies")}`;
 
     test("an address that lapsed in a pause was down since the pause began", () => {
-      assert.deepEqual(spansOf(paused, "50010 ip1 leaseLost", ...restart), [[10_000, 51_200, 3500]]);
+      assert.deepEqual(spansOf(paused, "50010 ip1 leaseLost", ...restart), [
+        [10_000, 51_200, 3500],
+      ]);
       assert.deepEqual(spansOf(paused, ...restart), [[50_900, 51_200, 0]]);
     });
 

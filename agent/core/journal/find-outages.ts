@@ -427,7 +427,12 @@ function giveUpLost(picture: Picture, { resource, node }: Pick<Change, "resource
 }
 
 function noteDown(picture: Picture, down: Down, by: ClusterEvent): void {
-  const { resource, node, atWallMs: fromWallMs, failedAtMs = fromWallMs } = sincePause(picture, down);
+  const {
+    resource,
+    node,
+    atWallMs: fromWallMs,
+    failedAtMs = fromWallMs,
+  } = sincePause(picture, down);
   const nodes = picture.active.get(resource);
   const top = picture.facts.topLevelOf(resource) ?? { id: resource, isClone: false };
   const key = keyOf(top, resource, node);

@@ -207,7 +207,10 @@ function sendToPeer(
     return { outcome: counts.sent.has(`${ip} ${port}`) ? "noAnswer" : "unsent" };
   };
   return async ({ isClose }) => {
-    const plain = speaks === "tcp" ? knock : connect;
+    const listeners = around.findServer(way.resource)?.listeners ?? [];
+    const isLogged = listeners.some((one) => one.port === port && one.logsEmptyConnections);
+    const quietly: Connect = async (host) => (await knock(host, port)) ?? connect(host, port);
+    const plain = speaks === "tcp" ? knock : isLogged ? quietly : connect;
     // A knock is no client to the host that counts its own.
     const send: Connect = async (host) =>
       (isClose && (await knock(host, port))) || plain(host, port);
