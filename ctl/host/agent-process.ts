@@ -17,6 +17,7 @@ import { v8Settings } from "../../base/index.ts";
 import { probeSocket } from "../../proto/sockets.ts";
 import { CtlError, EXIT, failed, orError, systemCode, unreachable } from "../ctl-error.ts";
 import type { Paths } from "../paths.ts";
+import { withProgress } from "../terminal/progress.ts";
 import { startNode } from "./own-process.ts";
 import { runHost, runHostMeanwhile } from "./run-host.ts";
 import { makeSharedFolder } from "./shared-folder.ts";
@@ -207,7 +208,7 @@ export async function tryWitness(input: string): Promise<WitnessTrial> {
   const { execa } = await import("execa");
   const options = { input, reject: false, timeout: START_LIMIT_MS };
   const ask = async () => execa(process.execPath, [findProgram(), "try-witness"], options);
-  const ended = await orError(ask());
+  const ended = await orError(withProgress("Testing the witness", ask));
   if (ended instanceof CtlError) return parseWitnessTrial(undefined, ended.message);
   return parseWitnessTrial(ended.exitCode, ended.stderr);
 }

@@ -21,7 +21,7 @@ const STAND_INS: readonly StandIn[] = [
   { printed: "dnf install -y openssl tar", instead: "openssl version && tar --version | head -1" },
   {
     printed: "curl -fLO https://github.com/etcd-io/etcd/releases/*",
-    instead: `/srv/etcd/etcd --version | head -1 && tar -czf ${archiveName()} -C /srv etcd`,
+    instead: `/srv/etcd/etcd --version | head -1 && tar -cf ${archiveName()} -C /srv etcd`,
   },
   { printed: "scp -p *", instead: "cp -p /srv/witness/* /etc/lb-cluster/" },
 ];
@@ -62,7 +62,11 @@ function archiveName(): string {
 async function prepare(third: Machine): Promise<void> {
   const copy = `install -D -t "$0/srv/etcd" "$(command -v etcd)"
     install /bin/true "$0/srv/etcd/etcdctl"
-    install -D -t "$0/usr/bin" /usr/bin/openssl
+    install -D -t "$0/srv/openssl" /usr/bin/openssl \\
+      $(ldd /usr/bin/openssl | grep -oE '/[^ ]*lib(ssl|crypto)[^ ]*')
+    mkdir -p "$0/usr/bin"
+    echo 'LD_LIBRARY_PATH=/srv/openssl exec /srv/openssl/openssl "$@"' >"$0/usr/bin/openssl"
+    chmod +x "$0/usr/bin/openssl"
     install -D -m 644 -t "$0/usr/lib/ssl" /etc/ssl/openssl.cnf`;
   await mustRun(["sh", "-ec", copy, third.root]);
   await third.boot();
