@@ -14,6 +14,14 @@ const RUN_MAX_MS = 600_000;
 const OTHER_ADDRESS = "192.168.33.21";
 const ALLOW_KEY = "mkdir -p -m 700 /root/.ssh && cat >/root/.ssh/authorized_keys";
 
+/** A mock: the playbook only has to leave fencing alone, so nothing is ever fenced. */
+const FENCE_AGENT = `#!/bin/sh
+case "$* $(cat)" in *metadata*) echo '<resource-agent name="fence_mock"><parameters/><actions>
+<action name="reboot"/><action name="off"/><action name="monitor"/></actions></resource-agent>'
+esac
+`;
+const UNDEPLOYED = "/etc/apache2/conf-available/draft.conf";
+
 /** The end of a run. */
 interface Played {
   /** Tasks that changed something, on each host where none failed. */
@@ -33,6 +41,7 @@ export async function playBoth(pair: Pair, packages: string): Promise<Outcome> {
   const half = await play("--limit", first.name);
   const whole = await play();
   const again = await play();
+  const later = await playAfterChanges(pair, play);
   const other = ["--extra-vars", `lb_cluster_address=${OTHER_ADDRESS}`];
   const planned = await play("--check", ...other);
   const moved = await play(...other);
@@ -51,12 +60,36 @@ export async function playBoth(pair: Pair, packages: string): Promise<Outcome> {
       ...complain(!half.said.includes("this run reaches ip1"), "went on with one host"),
       ...complain(whole.changed.length !== 2, "a task failed"),
       ...complain(String(again.changed) !== "0,0", `changed ${again.changed} when run again`),
+      ...later,
       ...complain(!plan.test(planned.said), "the check does not say what restarts"),
       ...complain(String(moved.changed) !== "1,0", `another address changed ${moved.changed}`),
       ...complain(renewed.changed.length !== 2, "a new host did not join"),
       ...complain([...said, ...logs].join().includes(secret), "the secret is in an output or log"),
     ],
   };
+}
+
+/** An operator adds fencing and begins an edit. The next run has to leave both as they are. */
+async function playAfterChanges(pair: Pair, play: Play): Promise<readonly string[]> {
+  const [first, second] = pair.machines;
+  const install = "cat >/usr/sbin/fence_mock && chmod 755 /usr/sbin/fence_mock";
+  for (const machine of pair.machines)
+    await machine.must(["sh", "-c", install], { input: FENCE_AGENT });
+  await show(pair, first, "lbctl stonith create fence fence_mock pcmk_host_list=ip1,ip2");
+  await show(pair, first, "lbctl property set stonith-enabled=true");
+  await first.must(["touch", UNDEPLOYED]);
+  const { changed } = await play();
+  const properties = await first.must(["lbctl", "property", "config"]);
+  const copies = await second.must(["find", dirname(UNDEPLOYED), "-path", UNDEPLOYED]);
+  await first.must(["rm", UNDEPLOYED]);
+  await show(pair, first, "lbctl property set stonith-enabled=false");
+  await show(pair, first, "lbctl stonith delete fence");
+  for (const machine of pair.machines) await machine.must(["rm", "/usr/sbin/fence_mock"]);
+  return [
+    ...complain(!/stonith-enabled\W+true/.test(properties), "a run has switched fencing off"),
+    ...complain(copies.trim() !== "", "a run has deployed an edit that it was not given"),
+    ...complain(String(changed) !== "0,0", `changed ${changed} after changes by hand`),
+  ];
 }
 
 async function playsOn({ machines, say }: Pair, packages: string): Promise<Play> {

@@ -17,7 +17,7 @@ argument_specs:
       lb_cluster_server:
         description: The server that runs on both hosts.
         type: str
-        choices: [httpd, nginx, haproxy]
+        choices: ["", httpd, nginx, haproxy]
       lb_cluster_server_files:
         description: Files of the server's configuration, the same on both hosts.
         type: list
@@ -31,6 +31,9 @@ argument_specs:
             description: Its path on the hosts.
             type: path
             required: true
+          mode:
+            description: Its mode, such as "0640". Without it, an existing file keeps its mode.
+            type: str
       lb_cluster_name:
         description: The name of the cluster.
         type: str

@@ -32,7 +32,7 @@
       ansible.builtin.command:
         argv: >-
           {{ ['lbctl', 'init', lb_cluster_address, '--yes', '--name', lb_cluster_name,
-          '--peer', hostvars[lb_cluster_other].lb_cluster_reached_by, '--server', lb_cluster_server]
+          '--peer', hostvars[lb_cluster_other].lb_cluster_reached_by, '--server', lb_cluster_chosen]
           + (['--nic', lb_cluster_interface] if lb_cluster_interface else [])
           + lb_cluster_init_options }}
       when:

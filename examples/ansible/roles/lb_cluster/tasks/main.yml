@@ -1,3 +1,6 @@
+- name: Look at what the hosts have
+  ansible.builtin.import_tasks: look.yml
+
 - name: Install the software
   ansible.builtin.import_tasks: install.yml
 

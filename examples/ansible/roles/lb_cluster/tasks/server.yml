@@ -1,29 +1,22 @@
-- name: Look whether the host is in a cluster
-  ansible.builtin.stat:
-    path: /etc/lb-cluster/cluster.yaml
-  register: lb_cluster_files
-
-- name: Look whether the cluster has this server
-  ansible.builtin.command: lbctl status --output-format json
-  register: lb_cluster_before
-  when: lb_cluster_files.stat.exists
-  changed_when: false
-  failed_when: false
-  check_mode: false
-
 - name: Remember whether this host can deploy
   ansible.builtin.set_fact:
-    lb_cluster_deploys: >-
-      {{ lb_cluster_before.rc | default(1) == 0 and (lb_cluster_before.stdout | from_json).resources
-      | selectattr('id', 'equalto', 'webserver')
-      | selectattr('agent', 'equalto', lb_cluster_agent) | list | length > 0 }}
+    lb_cluster_deploys: "{{ lb_cluster_present == lb_cluster_agent }}"
+
+- name: Look which files the host has
+  ansible.builtin.stat:
+    path: "{{ item.dest }}"
+    get_checksum: false
+  loop: "{{ lb_cluster_server_files }}"
+  register: lb_cluster_found
 
 - name: Copy the configuration of the server
   ansible.builtin.copy:
-    src: "{{ item.src }}"
-    dest: "{{ item.dest }}"
-    mode: "0644"
-  loop: "{{ lb_cluster_server_files }}"
+    src: "{{ item.item.src }}"
+    dest: "{{ item.item.dest }}"
+    mode: "{{ item.item.mode | default(omit if item.stat.exists else '0644', true) }}"
+  loop: "{{ lb_cluster_found.results }}"
+  loop_control:
+    label: "{{ item.item.dest }}"
   register: lb_cluster_copied
   when: lb_cluster_gets_files
 

@@ -15,22 +15,28 @@
     argv: "{{ ['lbctl', 'property', 'set', lb_cluster_how] + lb_cluster_values }}"
   vars:
     lb_cluster_values: "{{ lb_cluster_properties | dictsort | map('join', '=') | list }}"
+  when: lb_cluster_properties | length > 0
   register: lb_cluster_set
   changed_when: lb_cluster_set.stdout is not search(lb_cluster_unchanged)
   check_mode: false
 
 - name: Remove the resource of another server
   ansible.builtin.command: lbctl resource delete webserver {{ lb_cluster_how }}
-  when: lb_cluster_agents.webserver | default(lb_cluster_agent) != lb_cluster_agent
+  when:
+    - lb_cluster_server != ''
+    - lb_cluster_agents.webserver | default(lb_cluster_agent) != lb_cluster_agent
   register: lb_cluster_removed
   changed_when: true
   check_mode: false
 
 - name: Add the server, and prepare both hosts for it
-  ansible.builtin.command: lbctl init --server {{ lb_cluster_server }} --yes
+  ansible.builtin.command: lbctl init --server {{ lb_cluster_chosen }} --yes
   delegate_to: "{{ item }}"
   loop: "{{ ansible_play_hosts }}"
-  when: lb_cluster_agents.webserver | default('') != lb_cluster_agent
+  when:
+    - lb_cluster_agents.webserver | default('') != lb_cluster_agent
+    - lb_cluster_server != '' or 'webserver' not in lb_cluster_agents
+  register: lb_cluster_added
   changed_when: true
 
 - name: Set the address
@@ -47,6 +53,7 @@
 - name: Deploy the configuration of the server
   ansible.builtin.command: lbctl resource deploy webserver --yes
   delegate_to: "{{ lb_cluster_source }}"
+  when: lb_cluster_server_files | length > 0 or lb_cluster_added is changed
   register: lb_cluster_deployed
   changed_when: lb_cluster_deployed.stdout is not search('^Nothing to deploy')
 
