@@ -126,6 +126,7 @@ export {
   type ServedParts,
 } from "./served-parts.ts";
 export {
+  type BackupGap,
   COPY_LISTS,
   type ListedReason,
   type Remark,

@@ -75,6 +75,8 @@ export interface SiteDifference {
   readonly targets?: { readonly here: readonly string[]; readonly there: readonly string[] };
   /** The mount point of a network file system that one host lacks. */
   readonly mount?: string;
+  /** Another user's link, which leads to this path. That user must not choose what root copies. */
+  readonly foreignLink?: string;
   /** It may be a publication that is still on its way to the other host. */
   readonly isNew?: true;
 }
@@ -97,3 +99,17 @@ export interface SiteReport {
 
 /** Files for `rsync --files-from`: the paths that this host has changed, and that both have. */
 export const COPY_LISTS = { here: "changed-here", both: "changed-on-both" } as const;
+
+/** A part of a site that a backup lacks. */
+export interface BackupGap {
+  readonly path: string;
+  readonly why:
+    | "too-large"
+    | "not-included"
+    | "excluded"
+    | "writable"
+    | "shared"
+    | "foreign-link"
+    | "undeployed"
+    | "unread";
+}

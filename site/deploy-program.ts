@@ -27,12 +27,12 @@ async function run(): Promise<void> {
   const closed = [stateFolder, configFolder, runFolder].filter((folder) => folder !== "");
   const host = { node, runFolder, stateFolder, closed };
   if (mode === "serve") return serveDeployments({ ...host, store, peer });
-  if (mode === "save")
-    return void process.stdout.write(JSON.stringify(saveRevisions(store, closed)));
   // A synchronous read fails with EAGAIN once a library has made the descriptor non-blocking.
   const input = await text(process.stdin);
   if (mode === "stage") process.stdout.write(await stageAndTest(store, host, JSON.parse(input)));
-  else process.stdout.write(restoreRevisions(store, input, closed));
+  else if (mode === "restore") process.stdout.write(restoreRevisions(store, input, host));
+  else
+    process.stdout.write(JSON.stringify(saveRevisions(store, closed, JSON.parse(input || "{}"))));
 }
 
 run().catch((error: unknown) => {

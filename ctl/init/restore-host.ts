@@ -17,6 +17,7 @@ import { readText, statOf } from "../../resource-agents/host-checks/index.ts";
 import type { Call } from "../commands/call.ts";
 import { CtlError, orError } from "../ctl-error.ts";
 import { readHost, replaceFile } from "../host/cluster-texts.ts";
+import { describeSites } from "../local-agents/list-site.ts";
 import type { Paths } from "../paths.ts";
 import { carryOut, isAlone, noteRunning, showNotes, untilStatus } from "./carry-out.ts";
 import { BROUGHT, noteBegun, readRecord, runStep } from "./change-record.ts";
@@ -72,8 +73,20 @@ export async function saveHost(paths: Paths, config: ClusterConfig, cib: Cib): P
   };
 }
 
+/** Describes the sites of the servers that are installed here, so that a backup knows its gaps. */
+export function describeSaved(paths: Paths, config: ClusterConfig, cib: Cib) {
+  const ids = listInstalled(cib).map(({ id }) => id);
+  const node = config.nodes[0]?.name ?? "";
+  return describeSites(cib, ids, { node, runFolder: paths.run, stateFolder: paths.lib });
+}
+
 /** Lists what this host lacks for the saved description, and gives the function that applies it. */
-export function checkSavedHost(call: Call, config: ClusterConfig, content: unknown) {
+export function checkSavedHost(
+  call: Call,
+  config: ClusterConfig,
+  content: unknown,
+  hasGaps = false,
+) {
   const none = { addresses: [], servers: [], needs: NO_NEEDS, files: [] };
   const saved: SavedHost = hasShape(SAVED_HOST, content) ? content : none;
   const foreign = saved.addresses.filter((ip) => !pairOf(config).local.addresses.includes(ip));
@@ -110,7 +123,9 @@ export function checkSavedHost(call: Call, config: ClusterConfig, content: unkno
       text: `${path}: the backup has none for this host; put it in place`,
       command: "",
     }));
-    showNotes(call, [...missing, ...saved.needs.notes]);
+    // The saved host may be lost, so nothing can be copied from it.
+    const notes = saved.needs.notes.filter((one) => !hasGaps || one.command === "");
+    showNotes(call, [...missing, ...notes]);
   };
   return { obstacles, prepareHost };
 }

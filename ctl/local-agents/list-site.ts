@@ -36,12 +36,17 @@ export interface ListedSite {
   readonly items: readonly ListedItem[];
 }
 
-/** Null for a resource that is not httpd, nginx or HAProxy. */
-export async function listSite(
-  cib: Cib,
-  { id: resource, agent: name, parameters }: Primitive,
-  host: { readonly node: string; readonly runFolder: string; readonly stateFolder: string },
-): Promise<ListedSite | null> {
+type Places = Readonly<Record<"node" | "runFolder" | "stateFolder", string>>;
+
+/** The input of the inventory of each server, by its id. */
+export async function describeSites(cib: Cib, ids: readonly string[], host: Places) {
+  const servers = listPrimitives(cib).filter(({ id }) => ids.includes(id));
+  const opened = await Promise.all(servers.map((one) => openSite(cib, one, host)));
+  return Object.fromEntries(opened.flatMap((one) => (one ? [[one.resource, one.source]] : [])));
+}
+
+async function openSite(cib: Cib, primitive: Primitive, host: Places) {
+  const { id: resource, agent: name, parameters } = primitive;
   const agent = await openLocalResourceAgents().find(renderResourceAgentName(name));
   if (typeof agent === "string") return null;
   const context = askingContext(
@@ -53,7 +58,18 @@ export async function listSite(
     contentRoots: listAdoptedRoots(host.stateFolder, resource),
     clusterMounts: listClusterMounts(listPrimitives(cib)),
   });
-  if (source === null) return null;
+  return source && { resource, agent, context, source };
+}
+
+/** Null for a resource that is not httpd, nginx or HAProxy. */
+export async function listSite(
+  cib: Cib,
+  primitive: Primitive,
+  host: Places,
+): Promise<ListedSite | null> {
+  const opened = await openSite(cib, primitive, host);
+  if (opened === null) return null;
+  const { resource, agent, context, source } = opened;
   const files = takeInventory(source)
     .items.filter(({ role, isMissing }) => !isMissing || (role !== "guessed" && role !== "state"))
     .map(
@@ -70,7 +86,7 @@ export async function listSite(
       }): ListedItem => ({
         ...{ path, form, kind, compared, isMissing, files, bytes },
         ...(isPastLimit && { isPastLimit }),
-        notCopied: name.standard === "ocf" ? notCopied : "unit",
+        notCopied: primitive.agent.standard === "ocf" ? notCopied : "unit",
       }),
     );
   const runtime = ((await agent.runtime?.list?.(context)) ?? []).map(

@@ -54,6 +54,7 @@ export function renderLeft(
 ): readonly string[] {
   if (left === undefined) return [];
   const { kept, keptCount, renewals, edits = [], pages = [], unfollowed = [] } = left;
+  const shared = (left.ofReleases ?? []).filter(isLiteralWord);
   const renderPaths = (paths: readonly string[]) => (isFull ? paths.join(", ") : namePaths(paths));
   const skipped = left.skipped.filter(
     (one) => isFull || isWorthALine(one) || left.unmet?.includes(one.path),
@@ -90,6 +91,12 @@ export function renderLeft(
     ...(unfollowed.length === 0
       ? []
       : [`Another user's link is copied without its target: ${renderPaths(unfollowed)}`]),
+    ...(shared.length === 0
+      ? []
+      : [
+          `The release links to this, which is not copied: ${renderPaths(shared)}`,
+          `  To deploy it too: ${renderInclude(id, [...left.included, ...shared].join(" "))}`,
+        ]),
     ...(keptCount > kept.length ? [`More paths that are kept: ${keptCount - kept.length}`] : []),
     ...skipped.flatMap((one) => renderSkipped(one, left, id)),
   ].map(visibleLine);

@@ -14,6 +14,7 @@ import { recordCommonState } from "../drift/baseline.ts";
 import { checkContent, locateContent, putContent } from "../files/content-files.ts";
 import { listContents } from "../files/revision-store.ts";
 import { checkWriting } from "../files/write-entries.ts";
+import { withSharedAcl } from "../plan/choose-acl.ts";
 import { type ContentChange, diffContent } from "../plan/content-changes.ts";
 import { type ContentPlan, NO_CONTENT } from "../plan/plan-content.ts";
 import { listAgreed, withoutLeft } from "../plan/record-outcome.ts";
@@ -41,10 +42,11 @@ export async function prepareContent(host: Host, plan: Plan): Promise<readonly F
 export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putContent> {
   const changes = listOwn(host, plan);
   if (plan.content === undefined || changes.length === 0) return { isKept: false, left: [] };
-  const known = [...readShared(host, plan.resource).common.values()];
+  const { common } = readShared(host, plan.resource);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
   const keeping = {
-    known,
+    known: [...common.values()],
+    common: plan.revision.restores === 0 ? common : undefined,
     keptFolder,
     folders: listFolders(host, plan),
     mayExpose: plan.wish.isForced,
@@ -59,7 +61,12 @@ export function undoContent(host: Host, plan: Plan): void {
   if (plan.content === undefined || changes.length === 0) return;
   const known = changes.flatMap(({ from }) => from ?? []);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
-  putContent(host.store, plan.content.layout, changes, { known, keptFolder, mayExpose: true });
+  putContent(host.store, plan.content.layout, changes, {
+    known,
+    keptFolder,
+    mayExpose: true,
+    isUndo: true,
+  });
 }
 
 /** A comparison may have seen the new content on both hosts, and take its undo for an edit. */
@@ -98,9 +105,9 @@ export function describeMade(host: Host, plan: Plan, left: readonly LeftPath[]):
 /** Records all that the deployment has made the same on both hosts. */
 export function commitContent(host: Host, plan: Plan, left: readonly LeftPath[]): void {
   const { store } = host;
-  const { hosts, revision, inForce, gone } = plan;
+  const { hosts, inForce, gone } = plan;
   const { entries, removed } = listAgreed(readContentPlan(host, plan), left);
-  const files = store.readFiles(revision.files);
+  const files = withSharedAcls(host, plan);
   const dropped = listChanges(store.readFiles(inForce), files, gone).filter(
     ({ how }) => how === "removed",
   );
@@ -109,6 +116,33 @@ export function commitContent(host: Host, plan: Plan, left: readonly LeftPath[])
     plan.resource,
     [...files.filter(({ path }) => !hosts.some(({ scope }) => isData(scope, path))), ...entries],
     [...dropped.map(({ path }) => path), ...removed],
+  );
+}
+
+/** The common state, if this host has an ACL in its configuration. It may be long. */
+export function readSharedAcls(host: Host, { hosts, resource }: Plan) {
+  const own = hosts.flatMap(({ node, files }) =>
+    node === host.node ? host.store.readFiles(files) : [],
+  );
+  return own.some(({ acl }) => acl?.length) ? readShared(host, resource).common : undefined;
+}
+
+/** The files of the revision. In a rollback the follower may lack the leader's list. */
+function withSharedAcls(host: Host, { hosts, revision, resource }: Plan): readonly FileEntry[] {
+  const { store } = host;
+  const files = store.readFiles(revision.files);
+  if (!hosts.every((one) => store.has(one.files))) return files;
+  const [ours, theirs] = hosts.map((one) => byPath(store.readFiles(one.files)));
+  const hasAcl = ({ path }: FileEntry) =>
+    ours?.get(path)?.acl?.length || theirs?.get(path)?.acl?.length;
+  if (!files.some(hasAcl)) return files.map((one) => ({ ...one, sharedAcl: [] }));
+  const { common } = readShared(host, resource);
+  return files.map((one) =>
+    withSharedAcl(one, {
+      here: ours?.get(one.path),
+      there: theirs?.get(one.path),
+      base: common.get(one.path),
+    }),
   );
 }
 

@@ -27,6 +27,7 @@ import {
   forgetEdits,
   prepareContent,
   putOwnContent,
+  readSharedAcls,
   undoContent,
 } from "./content-steps.ts";
 import { fetchRevision, type Host, type Plan, serverOf, storeFiles } from "./deploy-host.ts";
@@ -196,6 +197,8 @@ function replaceFiles(
     gone,
     known,
     mayExpose: isUndo || plan.wish.isForced,
+    isUndo,
+    common: isUndo || plan.revision.restores !== 0 ? undefined : readSharedAcls(host, plan),
     surveyed: { files: judged, onEdit: isUndo ? "leave" : "stop" } as const,
   };
   const isFirst = host.node !== deployment.leader && store.readList(plan.resource).inForce === 0;

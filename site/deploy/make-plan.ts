@@ -12,6 +12,7 @@ import {
   isInTree,
   joinRevisions,
   listChanges,
+  type NewRoot,
   type PageRequest,
   type Revision,
   type ShownPlan,
@@ -24,6 +25,7 @@ import { checkFiles } from "../files/put-files.ts";
 import { isRestartDue, readText } from "../files/read-changes.ts";
 import { openGateLister, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
+import { withSharedAcl } from "../plan/choose-acl.ts";
 import { toFileChange } from "../plan/content-changes.ts";
 import { targetOfLink } from "../plan/content-layout.ts";
 import { listRevisions, NAMED_MAX } from "../plan/list-revisions.ts";
@@ -40,7 +42,7 @@ import {
 import { listDrafts, noteRefused } from "./drafts.ts";
 import { canEject } from "./ejecting-pages.ts";
 import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
-import { findNewRoots } from "./new-roots.ts";
+import { findNewRoots, findSharedRoots } from "./new-roots.ts";
 import { chooseBackends, planProbes, probeFormer, runTrials } from "./probes.ts";
 import { showChanges, showPlan } from "./show-plan.ts";
 import {
@@ -65,7 +67,8 @@ export async function makePlan(host: Host, request: DeployRequest) {
   const isRestartUnread = [here, there].some(({ unread }) => unread?.needsRestart);
   const isEqual = configured.length === 0;
   const stale = isEqual || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
-  if (isEqual && stale.length === 0 && !isDueAnyway(request, found)) {
+  const sharedRoots = await offerShared(request, found);
+  if (isEqual && stale.length + sharedRoots.length === 0 && !isDueAnyway(request, found)) {
     await recordEqual(host, resource, found);
     return { kind: "same", revision: found.lists[0].inForce, ...remarks } as const;
   }
@@ -100,7 +103,11 @@ export async function makePlan(host: Host, request: DeployRequest) {
   const unread = stale.flatMap((one) =>
     (one.unread?.paths ?? []).map((path) => ({ node: one.node, path })),
   );
-  const { objections, unseen, newRoots } = await check(host, plan, { ...found, unread });
+  const { objections, unseen, newRoots } = await check(host, plan, {
+    ...found,
+    unread,
+    sharedRoots,
+  });
   const replaced = edited.flatMap(({ node, lost }) => lost.map(({ path }) => ({ node, path })));
   const shown: ShownPlan = {
     ...showPlan(plan, cluster),
@@ -204,20 +211,32 @@ function describeContent(
 async function recordEqual(host: Host, resource: string, { content, common, pair, scope }: Found) {
   const theirs = byPath(pair.there.files);
   const ours = byPath(pair.here.files);
-  const entries = [
-    ...[...ours.values()].filter(
-      (one) => pair.isDeployed(one.path) && isSameEntry(one, theirs.get(one.path)),
-    ),
-    ...content.common,
-  ];
+  const equal = [...ours.values()].flatMap((here) => {
+    const [there, base] = [theirs.get(here.path), common.get(here.path)];
+    const isEqual = pair.isDeployed(here.path) && isSameEntry(here, there);
+    return isEqual ? withSharedAcl(here, { here, there, base }) : [];
+  });
+  const entries = [...equal, ...content.common];
   const isGone = (path: string): boolean =>
     isInTree(scope, path) && pair.isDeployed(path) && !ours.has(path) && !theirs.has(path);
   const removed = [...[...common.keys()].filter(isGone), ...content.removed];
-  const isKnown = entries.every((one) => isSameEntry(one, common.get(one.path)));
+  const isKnown = entries.every((one) => {
+    const base = common.get(one.path);
+    return isSameEntry(one, base) && String(one.sharedAcl ?? "") === String(base?.sharedAcl ?? "");
+  });
   if (content.planned === undefined || (isKnown && removed.length === 0)) return;
   const plan = host.store.write({ common: entries, removed });
   for (const node of [host.node, host.peer])
     await ask(host, node, { kind: "agree", resource, plan });
+}
+
+/** The folders that releases share and the other host lacks, for the client to include. */
+async function offerShared(request: DeployRequest, { pair, server, lists }: Found) {
+  const { source, target } = pair.content ?? {};
+  // A new host gets what `init` has included.
+  if (!request.mayInclude || request.revision !== null || lists[0].inForce === 0) return [];
+  const lacking = (source?.ofReleases ?? []).filter((path) => !target?.existing.includes(path));
+  return findSharedRoots(await server.readSource(), lacking);
 }
 
 /** True if there is something to do although both hosts have the configuration already. */
@@ -254,6 +273,9 @@ function describeLeft(
       ...{ peer, ...kept, skipped, renewals, included: here.included ?? [] },
       ...{ unmet: site.content.unmet, edits: site.later, pages: site.content.pages },
       unread: site.content.unread,
+      ofReleases: (pair.content?.source.ofReleases ?? []).filter((path) =>
+        pair.content?.target.existing.includes(path),
+      ),
       unfollowed: pair.content?.source.unfollowed ?? [],
     },
   };
@@ -323,7 +345,11 @@ async function listStale(
 }
 
 /** Throws for the first objection, unless `--force` overrules it. A failed test always stops. */
-async function check(host: Host, plan: Plan, given: Found & Pick<ShownPlan, "unread">) {
+async function check(
+  host: Host,
+  plan: Plan,
+  given: Found & Pick<ShownPlan, "unread"> & { readonly sharedRoots: readonly NewRoot[] },
+) {
   const { hosts, revision, resource, wish: request } = plan;
   const refuse = (stops: readonly DeployStop[]): void => {
     const [stop] = stops;
@@ -365,7 +391,7 @@ async function check(host: Host, plan: Plan, given: Found & Pick<ShownPlan, "unr
   refuse(down);
   // The test may miss the new roots. It is repeated once they are included.
   if (failed !== undefined && newRoots.length === 0) throw failed;
-  return { objections: [...stops, ...down], unseen, newRoots };
+  return { objections: [...stops, ...down], unseen, newRoots: [...newRoots, ...given.sharedRoots] };
 }
 
 /** A rollback brings files that have served, and so does a first copy of loaded ones. */

@@ -5,7 +5,7 @@ import { coversPath } from "../../base/index.ts";
 import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { realOf } from "../files/real-paths.ts";
 import { chooseIncluded } from "../inventory/choose-files.ts";
-import { type SiteSource, takeInventory } from "../inventory/index.ts";
+import { openItemFinder, type SiteSource, takeInventory } from "../inventory/index.ts";
 import type { Survey } from "./deploy-host.ts";
 
 /** Those that the other host lacks. None, unless `init` would choose all that it lacks. */
@@ -24,11 +24,36 @@ export function findNewRoots(
     [name, path, ...(certificates.has(name) ? [realOf(name)] : [])].some((one) =>
       coversPath(word, one),
     );
-  const words = chooseIncluded(source, []).filter((word) => roots.some((one) => covers(word, one)));
+  const chosen = chooseIncluded(source, []);
+  const own = chosen.filter((word) => roots.some((one) => covers(word, one)));
+  // A new site comes with what its releases share.
+  const { items, ofReleases } = takeInventory(source);
+  const itemOf = openItemFinder(items);
+  const isOfNewRoot = (link: string): boolean =>
+    itemOf(link)?.names.some((name) => own.some((word) => coversPath(word, name))) === true;
+  const shared = ofReleases.filter((path) => itemOf(path)?.names.some(isOfNewRoot));
+  const words = [...own, ...shared.filter((path) => chosen.includes(path))];
   const included = [...source.included, ...words];
   const isAll = lacking.every((one) => words.some((word) => covers(word, one)));
   if (!isAll || included.join(" ").length > VALUE_LENGTH_MAX) return [];
-  const { items } = takeInventory({ ...source, included });
+  return measure(source, words);
+}
+
+/** Those of the folders that releases share which the other host lacks. */
+export function findSharedRoots(
+  source: SiteSource,
+  lacking: readonly string[],
+): readonly NewRoot[] {
+  if (lacking.length === 0) return [];
+  const words = chooseIncluded(source, []).filter((word) =>
+    lacking.some((path) => coversPath(word, path)),
+  );
+  const fits = [...source.included, ...words].join(" ").length <= VALUE_LENGTH_MAX;
+  return fits ? measure(source, words) : [];
+}
+
+function measure(source: SiteSource, words: readonly string[]): readonly NewRoot[] {
+  const { items } = takeInventory({ ...source, included: [...source.included, ...words] });
   return words.map((word) => {
     const own = items.filter(({ path, names }) =>
       [path, ...names].some((one) => coversPath(word, one)),

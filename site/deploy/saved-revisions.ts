@@ -11,9 +11,10 @@ import {
   type FileScope,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
-import { isWithin } from "../../base/index.ts";
+import { type BackupGap, isWithin } from "../../base/index.ts";
 import { withRole } from "../../resource-agents/server-process/site-path.ts";
 import { withRenewals } from "../certificates/renewals.ts";
+import { recordCommonState } from "../drift/baseline.ts";
 import { checkContent, putContent, readContent, scanContent } from "../files/content-files.ts";
 import { checkPutting, putFiles } from "../files/put-files.ts";
 import { readBytes } from "../files/read-entry.ts";
@@ -22,7 +23,10 @@ import { scanFiles } from "../files/scan-files.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import { mergeContent } from "../plan/content-changes.ts";
 import { type ContentLayout, joinLayouts } from "../plan/content-layout.ts";
+import { type Holdings, listGaps } from "./backup-gaps.ts";
 import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
+
+const NOTHING: Holdings = { revision: null, content: [], large: [] };
 
 interface Saved {
   readonly resource: string;
@@ -41,8 +45,16 @@ interface SavedContent {
   readonly data: readonly FileEntry[];
 }
 
-/** The sites as JSON, and the paths that are too large for it. It does not write to the store. */
-export function saveRevisions(store: RevisionStore, closed: readonly string[]) {
+/**
+ * The sites as JSON, and what it lacks of `sources`, which describe the servers as they are now. It
+ * does not write to the store.
+ */
+export function saveRevisions(
+  store: RevisionStore,
+  closed: readonly string[],
+  sources: Readonly<Record<string, SiteSource>>,
+) {
+  const holdings = new Map<string, Holdings>();
   const leftOut: string[] = [];
   const saved = store.listResources().flatMap((resource): readonly Saved[] => {
     const { inForce, revisions, scope, site } = store.readList(resource);
@@ -62,6 +74,7 @@ export function saveRevisions(store: RevisionStore, closed: readonly string[]) {
       files: pack(JSON.stringify(files)),
       ...(known.content && { content: "" }),
     };
+    holdings.set(resource, { ...NOTHING, revision: { files, scope } });
     if (site === undefined) return [{ resource, revision, scope, objects: [...objects.values()] }];
     const own = describeContent(site, { ...NO_HINTS, former: scope.content ?? [] });
     const layout = joinLayouts(own, own);
@@ -69,23 +82,34 @@ export function saveRevisions(store: RevisionStore, closed: readonly string[]) {
     const large = layout.left.flatMap(({ path, why }) =>
       why === "too-large" || why === "unsafe" ? path : [],
     );
-    leftOut.push(...large, ...scan.unsafe);
+    leftOut.push(...large, ...scan.large, ...scan.unsafe);
     const content = {
       site,
       layout,
       files: readContent(layout, scan.files, pack),
       data: readContent(layout, scan.data, pack),
     };
+    holdings.set(resource, {
+      revision: { files, scope },
+      content: [...content.files, ...content.data],
+      large: scan.large,
+    });
     return [{ resource, revision, scope, content, objects: [...objects.values()] }];
   });
-  return { text: JSON.stringify(saved), leftOut };
+  const found = Object.entries(sources).flatMap(([resource, source]) =>
+    listGaps(source, holdings.get(resource) ?? NOTHING),
+  );
+  // The scans know of these also if the server refuses its configuration.
+  const unread = leftOut.map((path): BackupGap => ({ path, why: "unread" }));
+  const gaps = new Map([...unread, ...found].map((one) => [one.path, one]));
+  return { text: JSON.stringify(saved), gaps: [...gaps.values()] };
 }
 
 /** Puts the files of saved sites in place, and says so in a line for each. */
 export function restoreRevisions(
   store: RevisionStore,
   text: string,
-  closed: readonly string[],
+  { stateFolder, closed }: { readonly stateFolder: string; readonly closed: readonly string[] },
 ): string {
   const saved: readonly Saved[] = JSON.parse(text);
   const lines = saved.map(({ resource, revision, scope, objects, content }) => {
@@ -117,6 +141,8 @@ export function restoreRevisions(
       scope,
       ...(content && { site: content.site }),
     });
+    // The other host may have gone on since, and these files are then no edits.
+    recordCommonState(stateFolder, resource, [...files, ...folders], []);
     // A deployment that a lost agent left open must not be taken back over these files.
     store.writeOpen(null);
     const kept = copies.includes(true)

@@ -95,6 +95,9 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
     unfollowed: inventory.scope.trees
       .map(follow)
       .flatMap((one) => (one.isUnfollowed ? one.real : [])),
+    ofReleases: inventory.ofReleases.filter((path) =>
+      itemOf(path)?.names.some((link) => itemOf(link)?.notCopied === null),
+    ),
     left: [...unsafe, ...items.flatMap(toLeft)],
   };
 }

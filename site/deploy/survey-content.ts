@@ -70,7 +70,7 @@ export async function scanHosts(
   { resource, layout, source, target, site }: AgreedLayout & { readonly resource: string },
   paths: readonly string[] = [],
 ) {
-  const asked = [...paths, ...source.links.map(([, root]) => root)];
+  const asked = [...paths, ...source.links.map(([, root]) => root), ...(source.ofReleases ?? [])];
   const scan = async (one: AgreedLayout["source"]): Promise<ScannedHost> => {
     const answer = await ask(host, one.node, { kind: "content", resource, layout, paths: asked });
     await fetchObjects(host, [answer.scan]);

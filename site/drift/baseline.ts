@@ -101,7 +101,12 @@ function listPatches(folder: string): readonly string[] {
 export function toCommon(entry: KeyedEntry, former?: KeyedEntry): KeyedEntry {
   const { kind, content, mode, owner, label } = entry;
   const undated = entry.undated ?? (former?.content === content ? former.undated : undefined);
-  return { kind, content, mode, owner, label, ...(undated && { undated }) };
+  // Only deployments read ACLs.
+  const named = entry.sharedAcl ?? former?.sharedAcl;
+  // An empty list is needed only in a patch, where it replaces the former one.
+  const sharedAcl = former !== undefined && named?.length === 0 ? undefined : named;
+  const more = { ...(undated && { undated }), ...(sharedAcl && { sharedAcl }) };
+  return { kind, content, mode, owner, label, ...more };
 }
 
 function numberOf(name: string): number {

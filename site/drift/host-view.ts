@@ -1,7 +1,7 @@
 /** Queries on one host's manifest. */
 import { dirname } from "node:path";
 import { findInnermost, groupBy } from "../../base/index.ts";
-import { openItemFinder } from "../inventory/inventory-item.ts";
+import { type LinkEnd, openItemFinder } from "../inventory/inventory-item.ts";
 import type { Manifest, ManifestEntry, ManifestItem } from "./manifest.ts";
 
 /** What a host has at a path. No entry: the path is absent. */
@@ -18,15 +18,17 @@ export class HostView {
   /** The real path to which each configured name leads. */
   readonly targets: ReadonlyMap<string, string>;
   readonly unfollowed: readonly string[];
+  readonly ends: readonly LinkEnd[];
   readonly #children: ReadonlyMap<string, readonly string[]>;
 
-  constructor({ items, entries, unfollowed = [] }: Manifest) {
+  constructor({ items, entries, unfollowed = [], ends = [] }: Manifest) {
+    this.ends = ends;
     this.unfollowed = unfollowed;
     this.items = items;
     this.entries = new Map(entries);
     this.itemOf = openItemFinder(items);
-    const ends = items.filter(({ form }) => form !== "link");
-    this.targets = new Map(ends.flatMap(({ names, path }) => names.map((name) => [name, path])));
+    const plain = items.filter(({ form }) => form !== "link");
+    this.targets = new Map(plain.flatMap(({ names, path }) => names.map((name) => [name, path])));
     this.#children = groupBy([...this.entries.keys()], (path) => dirname(path));
   }
 

@@ -1,7 +1,7 @@
 /** The state of a site on one host, in the form in which the other host gets it. */
 import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import type { ClosedFolder, UncomparedReason } from "../../base/index.ts";
-import type { InventoryItem } from "../inventory/inventory-item.ts";
+import type { InventoryItem, LinkEnd } from "../inventory/inventory-item.ts";
 
 /** The `anonymous` of a distribution's welcome page, and of a page with only a host's name. */
 export const PLACEHOLDER = "placeholder";
@@ -28,6 +28,8 @@ export interface Manifest {
   readonly entries: readonly (readonly [string, ManifestEntry])[];
   /** See `Inventory`. Release 0.5.0 follows all links. */
   readonly unfollowed?: readonly string[];
+  /** Release 0.6.0 does not say. */
+  readonly ends?: readonly LinkEnd[];
   /** True: the server refuses its configuration, so the items may be incomplete. */
   readonly isRefused: boolean;
 }

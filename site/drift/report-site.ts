@@ -5,6 +5,7 @@ import { LOADED_ROLES } from "../../resource-agents/server-process/site-path.ts"
 import { encodeTarget } from "../files/read-entry.ts";
 import type { ItemRole } from "../inventory/inventory-item.ts";
 import type { Hosts, ManifestComparison, PathDifference } from "./compare-manifests.ts";
+import { listDangling } from "./dangling-links.ts";
 import { hasOtherLabel, isOfAccess } from "./harmless-differences.ts";
 import type { Found } from "./host-view.ts";
 import type { ManifestEntry } from "./manifest.ts";
@@ -46,7 +47,11 @@ export function reportSite(
     .filter(({ role }) => !LOADED.includes(role) && role !== "module" && role !== "folder")
     .flatMap(({ path, names }) => [path, ...names]);
   return {
-    differences: [...listUnmounted(hosts), ...shown.map((one) => describe(hosts, one))].map(dated),
+    differences: [
+      ...listUnmounted(hosts),
+      ...listDangling(hosts),
+      ...shown.map((one) => describe(hosts, one)),
+    ].map(dated),
     moreCount: warned.length - shown.length,
     listed: countRemarks(listed),
     ...(commented.length > 0 && { commented: commented.slice(0, REPORTED_MAX.loaded) }),

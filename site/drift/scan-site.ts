@@ -1,10 +1,10 @@
 /** Reads the state of each file of an inventory. A file is read again only after a change. */
 
 import { type BigIntStats, lstatSync } from "node:fs";
-import { codeOf, isWithin } from "../../base/index.ts";
+import { codeOf, isWithin, listParents } from "../../base/index.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
 import { hasLabels, readEntry, readLabels } from "../files/read-entry.ts";
-import { openGateLister, unlessChanged } from "../files/real-paths.ts";
+import { lstatOf, openGateLister, unlessChanged } from "../files/real-paths.ts";
 import { walk } from "../files/walk.ts";
 import { ENTRIES_MAX, SKIPPED_PATH, takeInventory } from "../inventory/inventory.ts";
 import type { InventoryItem } from "../inventory/inventory-item.ts";
@@ -77,7 +77,7 @@ class SiteScanner {
 
   scan(): Scan {
     const { source, mounts } = this.#input;
-    const { items, searched, unfollowed } = takeInventory(source, mounts, { isQuick: true });
+    const { items, searched, unfollowed, ends } = takeInventory(source, mounts, { isQuick: true });
     const own = new Set(items.map(({ path }) => path));
     const read = items.filter(({ compared, kind }) => compared !== "no" && kind !== "shared");
     // If the limit is reached, that leaves out uploads and the largest root.
@@ -85,10 +85,16 @@ class SiteScanner {
       kind === "writable" ? Number.MAX_SAFE_INTEGER : files + (isPastLimit ? ENTRIES_MAX.site : 0);
     for (const item of read.sort((a, b) => rankOf(a) - rankOf(b))) this.#scanItem(item, own);
     for (const folder of searched) this.#stat(`${folder}/.`, "site");
+    // The folder that has such an end, or would have it, changes when that comes or goes.
+    for (const { path } of ends) {
+      const folder = listParents(path).findLast((one) => lstatOf(one) !== null) ?? "";
+      this.#stat(`${folder}/.`, "site");
+    }
     const manifest = {
       items: items.map((item) => this.#describe(item)),
       entries: withLabels([...this.#entries]),
       ...(unfollowed.length > 0 && { unfollowed }),
+      ...(ends.length > 0 && { ends }),
       isRefused: source.paths === null,
     };
     return { manifest, cache: this.#cache, watched: this.#watched };

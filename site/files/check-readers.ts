@@ -1,11 +1,12 @@
 /** Refuses copies that more users could read than their originals. */
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Access, FileEntry } from "../../agent/core/deployment/index.ts";
 import { groupBy, listParents } from "../../base/index.ts";
 import { openOwnerNames, readAccounts } from "../../resource-agents/host-checks/index.ts";
 import { findNewReader, isOpenToAll, type Way } from "../plan/new-readers.ts";
+import { type PlannedAcl, readMembers } from "./keep-acls.ts";
 import { listRecorded } from "./parent-folders.ts";
 import { readAcls } from "./read-acls.ts";
 import { lstatOf, openResolver } from "./real-paths.ts";
@@ -21,12 +22,13 @@ export interface Readable {
 }
 
 /** Throws if somebody could read a written file here who cannot read it on the source host. */
-export function checkReaders(readable: Readable): void {
+export function checkReaders(readable: Readable, planned: ReadonlyMap<string, PlannedAcl>): void {
   const recorded = listRecorded(readable.files);
   // Files of one folder with the same access have the same readers.
   const sorts = groupBy(
     readable.written.filter(({ kind }) => kind === "file"),
-    ({ path, mode, owner, acl }) => `${mode} ${owner} ${acl} ${dirname(path)}`,
+    ({ path, mode, owner, acl }) =>
+      `${mode} ${owner} ${acl} ${dirname(path)} ${describePlanned(planned.get(path))}`,
   );
   const sources = [...sorts.values()]
     .flatMap((some) => some.slice(0, 1))
@@ -38,11 +40,13 @@ export function checkReaders(readable: Readable): void {
   if (sources.length === 0) return;
   const [describeCopy, members] = [openCopies(readable, sources), readMembers()];
   for (const source of sources) {
-    const target = describeCopy(source.file);
+    const { acl, former } = planned.get(source.file.path) ?? {};
+    const copy = describeCopy(source.file);
+    const target = acl === undefined ? copy : { ...copy, file: { ...copy.file, acl } };
     // Releases up to 0.5.0 record no ACLs, so theirs may be the same as those of this host.
     const isRecorded = listClosed(source).every(({ mode, acl }) => acl || !(mode & 0o070));
     const found = findNewReader(
-      { source, target: isRecorded ? target : withoutAcls(target) },
+      { source, target: isRecorded ? target : withoutAcls(target), former },
       members,
     );
     if (found === null) continue;
@@ -103,6 +107,11 @@ function openCopies({ written, files, locate }: Readable, sources: readonly Way[
   });
 }
 
+function describePlanned(planned: PlannedAcl | undefined): string {
+  const { acl, former } = planned ?? {};
+  return `${acl} ${former?.mode} ${former?.owner} ${former?.acl}`;
+}
+
 function listClosed({ file, folders }: Way): readonly Access[] {
   const closed = folders.filter((one) => !isOpenToAll(one, "folder"));
   return isOpenToAll(file, "file") ? closed : [...closed, file];
@@ -110,20 +119,4 @@ function listClosed({ file, folders }: Way): readonly Access[] {
 
 function withoutAcls({ file, folders }: Way): Way {
   return { file: { ...file, acl: [] }, folders: folders.map((one) => ({ ...one, acl: [] })) };
-}
-
-/** The users of each group, also those who have it as their own. */
-function readMembers(): ReadonlyMap<string, readonly string[]> {
-  const [users = [], groups = []] = ["/etc/passwd", "/etc/group"].map((file) =>
-    readFileSync(file, "utf8")
-      .split("\n")
-      .map((line) => line.split(":")),
-  );
-  const byGroup = groupBy(users, ([, , , gid = ""]) => gid);
-  return new Map(
-    groups.map(([name = "", , gid = "", members = ""]) => [
-      name,
-      [...members.split(","), ...(byGroup.get(gid) ?? []).map(([user = ""]) => user)],
-    ]),
-  );
 }

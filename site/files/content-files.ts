@@ -162,7 +162,10 @@ export function putContent(
   store: RevisionStore,
   layout: Places,
   changes: readonly ContentChange[],
-  keeping: Pick<Replacing, "known" | "keptFolder" | "mayExpose" | "onLateEdit"> & {
+  keeping: Pick<
+    Replacing,
+    "known" | "keptFolder" | "mayExpose" | "onLateEdit" | "common" | "isUndo"
+  > & {
     /** Folders of the source host above the changes. */
     readonly folders?: readonly FileEntry[];
   },

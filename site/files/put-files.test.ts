@@ -327,7 +327,10 @@ suite("the files of a revision", () => {
     store.writeList("web", { inForce: 7, revisions: [revision], scope });
     fs.rmSync(at("own"), { recursive: true });
     const fresh = new RevisionStore(at("fresh"));
-    restoreRevisions(fresh, saveRevisions(store, []).text, []);
+    restoreRevisions(fresh, saveRevisions(store, [], {}).text, {
+      stateFolder: at("state"),
+      closed: [],
+    });
     assert.deepEqual([take(), fresh.readList("web").inForce], [files, 7]);
   });
 });

@@ -26,7 +26,8 @@ import {
 } from "./write-entries.ts";
 
 /** One change of this host's files. */
-export interface Putting extends Pick<Replacing, "known" | "keptFolder" | "mayExpose"> {
+export interface Putting
+  extends Pick<Replacing, "known" | "keptFolder" | "mayExpose" | "common" | "isUndo"> {
   readonly scope: FileScope;
   readonly files: readonly FileEntry[];
   /** Single files to remove. */
@@ -88,13 +89,13 @@ export function putFiles(store: RevisionStore, putting: Putting): boolean {
 
 /** Throws for all that would stop `putFiles` on a host that has `present`. Gives what it writes. */
 export function checkPutting(
-  { scope, files, mayExpose }: Pick<Putting, "scope" | "files" | "mayExpose">,
+  { scope, files, ...more }: Pick<Putting, "scope" | "files" | "mayExpose" | "common">,
   present: readonly FileEntry[],
 ): readonly FileEntry[] {
   checkFiles(scope, files);
   const changed = new Set(listChanges(present, files).map(({ path }) => path));
   const written = files.filter(({ path }) => changed.has(path) && !isExcluded(scope, path));
-  checkWriting({ files, written, locate: locateIn(scope), mayExpose });
+  checkWriting({ files, written, locate: locateIn(scope), ...more });
   return written;
 }
 

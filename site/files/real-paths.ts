@@ -25,6 +25,8 @@ export interface RealPath {
   readonly links: readonly string[];
   /** True: the way ends early, and `real` is a link that must not be followed. */
   readonly isUnfollowed?: true;
+  /** The place that such a link names, if its owner could see whether that exists. */
+  readonly end?: string;
 }
 
 /**
@@ -58,8 +60,18 @@ export function openResolver(
       target.startsWith("/") ? target : join(parent.real, "/") + target,
       depth + 1,
     );
-    if (!isOwn(stat) && !mayLead(real, stat.uid, next, depth)) return unfollowed;
+    if (!isOwn(stat) && !mayLead(real, stat.uid, next, depth)) {
+      const end = next.isUnfollowed ? next.end : next.real;
+      const way = [...next.links, next.real, end ?? ""].flatMap(listParents);
+      return end && way.every((one) => mayEnter(one, stat)) ? { ...unfollowed, end } : unfollowed;
+    }
     return { ...next, links: [...new Set([...parent.links, real, ...next.links])] };
+  };
+  /** By the mode alone. A folder that is missing keeps nothing secret. */
+  const mayEnter = (folder: string, { uid, gid }: fs.Stats): boolean => {
+    const stat = isShared(folder) ? null : look(folder);
+    if (stat === null || stat.uid === uid) return true;
+    return (stat.mode & (stat.gid === gid ? 0o010 : 0o001)) !== 0;
   };
   const mayLead = (
     link: string,

@@ -1,7 +1,7 @@
 /**
  * The one writer of the site's files. Deployments, certificates, restores and `cluster destroy`
  * give it entries to write and to remove. It follows no link, changes no existing folder above
- * them, adds no reader, and keeps a copy of what it replaces.
+ * them, adds no reader and drops none, and keeps a copy of what it replaces.
  */
 
 import { createHash } from "node:crypto";
@@ -13,6 +13,7 @@ import { readAccounts } from "../../resource-agents/host-checks/index.ts";
 import { isByProduct } from "../plan/by-products.ts";
 import { checkReaders, type Readable } from "./check-readers.ts";
 import { flush } from "./flush.ts";
+import { type AclFacts, type PlannedAcl, planAcls, setAcl } from "./keep-acls.ts";
 import { listMissingParents } from "./parent-folders.ts";
 import {
   digestFile,
@@ -51,7 +52,7 @@ export interface Originals extends Pick<RevisionStore, "placeOf" | "has"> {
 }
 
 /** What is to be written, as far as it can be checked beforehand. */
-export interface Writing extends Readable {
+export interface Writing extends Readable, AclFacts {
   /** True for `--force`, and for a host's own former files: the readers are not checked. */
   readonly mayExpose?: boolean | undefined;
 }
@@ -79,11 +80,12 @@ export interface Replaced {
   readonly isKept: boolean;
 }
 
-/** Throws for all that the writer would refuse. Gives the numbers of the owners. */
+/** Throws for all that the writer would refuse. Gives the numbers of the owners, and the ACLs. */
 export function checkWriting(writing: Writing) {
   const owners = findOwners(writing.written);
-  if (writing.mayExpose !== true) checkReaders(writing);
-  return owners;
+  const acls = planAcls(writing);
+  if (writing.mayExpose !== true) checkReaders(writing, acls);
+  return { owners, acls };
 }
 
 /** The numbers of the owners. Throws for one that this host lacks. */
@@ -104,7 +106,7 @@ export function findOwners(files: readonly FileEntry[]) {
  */
 export function replaceEntries(originals: Originals, replacing: Replacing): Replaced {
   const { files, written, lost, locate } = replacing;
-  const owners = checkWriting(replacing);
+  const { owners, acls } = checkWriting(replacing);
   let isKept = keepCopies(originals, replacing);
   const newPlace = ({ path, kind }: FileEntry): string =>
     kind === "folder" ? locate(path) : temporaryOf(locate(path));
@@ -116,7 +118,8 @@ export function replaceEntries(originals: Originals, replacing: Replacing): Repl
     for (const entry of written) {
       const place = newPlace(entry);
       if (entry.kind !== "folder") made.add(place);
-      inFolder(place, (held) => write(originals, entry, held, owners.get(entry.owner) ?? []));
+      const access = { ids: owners.get(entry.owner) ?? [], acl: acls.get(entry.path) };
+      inFolder(place, (held) => write(originals, entry, held, access));
     }
     if (hasLabels()) setLabels(written.map((one) => ({ ...one, path: newPlace(one) })));
     flush(written.filter(({ kind }) => kind === "file").map(newPlace));
@@ -222,7 +225,7 @@ function createFolders(originals: Originals, folders: readonly FileEntry[]) {
   for (const folder of folders) {
     const place = placeOf(folder.path);
     inFolder(temporaryOf(place), (held) => {
-      write(originals, folder, held, owners.get(folder.owner) ?? []);
+      write(originals, folder, held, { ids: owners.get(folder.owner) ?? [], acl: undefined });
       fs.renameSync(held, join(dirname(held), basename(place)));
     });
     flush([dirname(place)]);
@@ -230,7 +233,12 @@ function createFolders(originals: Originals, folders: readonly FileEntry[]) {
 }
 
 /** Owner and mode go to the open file, because its name may have become a link. */
-function write(originals: Originals, entry: FileEntry, held: string, ids: readonly number[]) {
+function write(
+  originals: Originals,
+  entry: FileEntry,
+  held: string,
+  { ids, acl }: { readonly ids: readonly number[]; readonly acl: PlannedAcl | undefined },
+) {
   const [uid = 0, gid = 0] = ids;
   const there = fs.lstatSync(held, { throwIfNoEntry: false });
   if (there?.isDirectory() === false) fs.unlinkSync(held);
@@ -247,7 +255,10 @@ function write(originals: Originals, entry: FileEntry, held: string, ids: readon
       // This sets the mode too. It opens the file again, so the file has to be writable until then.
       const copy = `/proc/${process.pid}/fd/${file}`;
       run(["cp", "--attributes-only", "--preserve=all"], [original, copy]);
-    } else fs.fchmodSync(file, entry.mode);
+      return;
+    }
+    if (acl?.isInherited === false) setAcl(file, acl.acl);
+    fs.fchmodSync(file, entry.mode);
   });
 }
 

@@ -63,7 +63,7 @@ export function listTooLarge(source: SiteSource, paths: readonly string[]): read
 
 /** The used paths that neither a deployment nor a package brings: first those that it reads. */
 export function listOwnFiles(source: SiteSource): readonly string[] {
-  const { items, scope } = takeInventory(source);
+  const { items, scope, ofReleases } = takeInventory(source);
   const configured = new Set(source.paths?.map(({ path }) => path));
   const isLeft = (path: string): boolean =>
     !OF_THE_HOST.test(`${path}/`) &&
@@ -85,7 +85,9 @@ export function listOwnFiles(source: SiteSource): readonly string[] {
         .filter((name) => configured.has(name) && !source.included.includes(resolve(name)))
         .map((name) => (isLeft(name) && !isWithin(name, "/usr/share") ? resolve(name) : path)),
     );
-  const all = [...read, ...roots].filter((path) => path !== STOCK_ROOT && isLeft(path));
+  const all = [...read, ...roots, ...ofReleases].filter(
+    (path) => path !== STOCK_ROOT && isLeft(path),
+  );
   const stock = roots.includes(STOCK_ROOT) ? listOwnOfStockRoot(source) : [];
   return [...new Set([...withoutPackaged(all), ...stock])].filter(isLeft);
 }

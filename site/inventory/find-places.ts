@@ -48,12 +48,13 @@ export function findPlaces(source: SiteSource, follow: (path: string) => RealPat
   ];
   const places = new Map<string, Place>();
   for (const { path, role, served } of mentions.filter((one) => one.path.startsWith("/"))) {
-    const { real, links, isUnfollowed } = follow(path);
+    const { real, links, isUnfollowed, end } = follow(path);
     const known = places.get(real);
     const keepsRole = known && ROLE_ORDER.indexOf(known.role) < ROLE_ORDER.indexOf(role);
     places.set(real, {
       real,
       ...(isUnfollowed && { isUnfollowed }),
+      ...(end && { end }),
       role: keepsRole ? known.role : role,
       links: union(known?.links, links),
       names: union(known?.names, [path]),

@@ -47,6 +47,13 @@ export interface InventoryItem {
   readonly isPastLimit?: true;
 }
 
+/** The place that a link of another user names. Nothing is known of it but whether it exists. */
+export interface LinkEnd {
+  readonly link: string;
+  readonly path: string;
+  readonly isMissing: boolean;
+}
+
 /** The files that make up a site on this host. */
 export interface Inventory {
   /** Sorted by path. */
@@ -60,6 +67,10 @@ export interface Inventory {
   };
   /** Links of other users that lead elsewhere. They are copied, and their targets are not read. */
   readonly unfollowed: readonly string[];
+  /** The ends of those links, where their owners could look. */
+  readonly ends: readonly LinkEnd[];
+  /** The folders and files that releases share: a release links to them, and they lie beside it. */
+  readonly ofReleases: readonly string[];
   /** Folders in which a new file may become an item, because a pattern matches it. */
   readonly searched: readonly string[];
 }

@@ -18,7 +18,7 @@ import {
   STOCK_ROOT,
   type WriteTest,
 } from "../../resource-agents/server-process/written-folders.ts";
-import { lstatOf, openResolver, type RealPath } from "../files/real-paths.ts";
+import { isBeside, lstatOf, openResolver, type RealPath } from "../files/real-paths.ts";
 import { walk } from "../files/walk.ts";
 import { findPlaces, type Place, plainPath } from "./find-places.ts";
 import type { Inventory, InventoryItem, ItemRole, SiteKind } from "./inventory-item.ts";
@@ -131,17 +131,30 @@ class InventoryReader {
     // Outer places come first: an item's kind depends on the one around it.
     const sorted = [...places.values()].sort((a, b) => compareText(a.real, b.real));
     for (const place of sorted) this.#addPlace(place);
-    const unfollowed = new Set(
-      sorted.flatMap(({ real, isUnfollowed }) =>
-        isUnfollowed && this.#items.get(real)?.compared === "yes" ? real : [],
-      ),
+    const unfollowed: RealPath[] = sorted.filter(
+      ({ real, isUnfollowed }) => isUnfollowed && this.#items.get(real)?.compared === "yes",
     );
+    const ofReleases = new Set<string>();
     for (const link of this.#servedLinks) {
       const target = this.#follow(link);
-      if (target.isUnfollowed) unfollowed.add(target.real);
-      if (findInnermost(this.#items, target.real) !== undefined) continue;
+      const [around, isOfReleases] = [
+        findInnermost(this.#items, target.real),
+        this.#isOfReleases(link, target),
+      ];
+      if (target.isUnfollowed) unfollowed.push(target);
+      // Only the link shows that an included folder has pages, and no configuration.
+      const isIncluded = around?.path === target.real && around.role === "included";
+      if (
+        isOfReleases &&
+        isIncluded &&
+        around.kind === "configuration" &&
+        this.#mayBeContent(around)
+      )
+        this.#add({ ...target, role: "linked", names: [...around.names, link], served: [] });
+      if (around !== undefined) continue;
       const place = { ...target, role: "linked", names: [link], served: [] } as const;
       this.#add(place);
+      if (isOfReleases) ofReleases.add(target.real);
       sorted.push({ ...place, links: target.links.filter((one) => one !== link) });
     }
     for (const place of sorted) this.#addLinks(place);
@@ -151,7 +164,32 @@ class InventoryReader {
     );
     const excluded = [...NEVER_COPIED, ...this.#excluded];
     const scope = { trees, shared: CERTIFICATE_FOLDERS, excluded, data };
-    return { items, scope, searched, unfollowed: [...unfollowed].sort() };
+    const links = new Map(unfollowed.map((one) => [one.real, one.end]));
+    const ends = [...links].flatMap(([link, path]) =>
+      path === undefined || this.#isShared(path) ? [] : { link, path, isMissing: !lstatOf(path) },
+    );
+    const offered = items.filter(
+      ({ path, notCopied, isMissing }) =>
+        ofReleases.has(path) && notCopied === "not-included" && !isMissing,
+    );
+    return {
+      ...{ items, scope, searched, ends },
+      unfollowed: [...links.keys()].sort(),
+      ofReleases: offered.map(({ path }) => path),
+    };
+  }
+
+  /** True if a link in a release, as `current` selects it, leads to a place beside the releases. */
+  #isOfReleases(link: string, { real, isUnfollowed }: RealPath): boolean {
+    if (isUnfollowed || this.#above.roots.has(real)) return false;
+    const root = findInnermost(this.#found.places, link);
+    const isSwitch = (one: string): boolean =>
+      isBeside(one, this.#follow(one).real) && isBeside(one, real) && !NOT_OF_A_SERVER.test(real);
+    return root?.role === "root" && root.links.some(isSwitch);
+  }
+
+  #mayBeContent({ path, isNamed }: InventoryItem): boolean {
+    return !isNamed && !this.#above.files.has(path) && !this.#isWritable(path);
   }
 
   /** A test for paths in one of these folders, by its name or by its real path. */

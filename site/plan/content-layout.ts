@@ -35,6 +35,8 @@ export interface HostContent {
   readonly left: readonly LeftContent[];
   /** The links of other users at which the way to an included path ends. */
   readonly unfollowed?: readonly string[];
+  /** What its included releases share, and what is not included itself. */
+  readonly ofReleases?: readonly string[];
 }
 
 /** The content of one host, as it is read. */

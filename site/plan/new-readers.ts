@@ -9,15 +9,25 @@ export interface Way {
   readonly folders: readonly Access[];
 }
 
+/** The users of each group. */
+export type Members = ReadonlyMap<string, readonly string[]>;
+
 interface User {
   readonly name: string;
   readonly groups: readonly string[];
 }
 
-/** Somebody who could read only the copy, and the entry that keeps them from the original. */
+/**
+ * Somebody who could read only the copy, and the entry that keeps them from the original. `former`
+ * is the file that the copy replaces: a reader whom its ACL has added is not new.
+ */
 export function findNewReader(
-  { source, target }: Readonly<Record<"source" | "target", Way>>,
-  members: ReadonlyMap<string, readonly string[]>,
+  {
+    source,
+    target,
+    former,
+  }: Readonly<Record<"source" | "target", Way> & { former?: Access | undefined }>,
+  members: Members,
 ): { readonly who: string; readonly gate: Access } | null {
   const findGate = ({ file, folders }: Way, user: User): Access | undefined =>
     folders.findLast((one) => !admits(one, user, SEARCH)) ??
@@ -25,9 +35,19 @@ export function findNewReader(
   const all = [source, target].flatMap(({ file, folders }) => [file, ...folders]);
   for (const user of listUsers(all, members)) {
     const gate = findGate(source, user);
-    if (gate !== undefined && findGate(target, user) === undefined) return { who: user.name, gate };
+    if (gate === undefined || findGate(target, user) !== undefined) continue;
+    const isGranted =
+      former && admits(former, user, READ) && !admits({ ...former, acl: [] }, user, READ);
+    if (!isGranted) return { who: user.name, gate };
   }
   return null;
+}
+
+/** True if a file lets in a subject of an ACL, such as `user:anna` or `group:staff`. */
+export function canRead(file: Access, subject: string, members: Members): boolean {
+  const [kind, name = ""] = subject.split(":");
+  const own = [...members].flatMap(([group, users]) => (users.includes(name) ? group : []));
+  return admits(file, kind === "user" ? { name, groups: own } : { name: "", groups: [name] }, READ);
 }
 
 /** True if it keeps nobody from reading or entering. */
@@ -37,7 +57,7 @@ export function isOpenToAll({ mode, acl = [] }: Access, kind: "file" | "folder")
 }
 
 /** All whom these entries treat differently. A group of another directory counts as one user. */
-function listUsers(all: readonly Access[], members: ReadonlyMap<string, readonly string[]>) {
+function listUsers(all: readonly Access[], members: Members) {
   const named = (kind: "user" | "group"): readonly string[] => {
     const names = all.flatMap((access) => [
       access.owner.split(":")[kind === "user" ? 0 : 1] ?? "",

@@ -12,6 +12,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { findInnermost, isWithin, listParents } from "../../base/index.ts";
 import { isChallenge, isGenerated } from "./by-products.ts";
+import { withSharedAcl } from "./choose-acl.ts";
 import {
   applyChanges,
   type ContentChange,
@@ -127,9 +128,13 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
       ...listSkipped(survey, scans, changes[target.node] ?? []),
       ...[...moving].map((path) => ({ path, why: "changing", differing: [] }) as const),
     ],
-    common: [...new Set([...ours.keys(), ...theirs.keys()])].flatMap(
-      (path) => (isSameEntry(ours.get(path), theirs.get(path)) ? ours : common).get(path) ?? [],
-    ),
+    common: [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((path) => {
+      const [entry, base] = [ours.get(path), common.get(path)];
+      if (entry === undefined || !isSameEntry(entry, theirs.get(path))) return base ?? [];
+      // A copy does not have the ACL of its original, so the scans count.
+      const [here, there] = [source.files.get(path), target.files.get(path)];
+      return withSharedAcl(entry, { here, there, base });
+    }),
     removed: [...common.keys()].filter(
       (path) => isListed(path) && !ours.has(path) && !theirs.has(path),
     ),

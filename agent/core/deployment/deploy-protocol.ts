@@ -126,6 +126,8 @@ export interface LeftAlone {
   }[];
   /** Included links of other users, which are copied without their targets. */
   readonly unfollowed?: readonly string[];
+  /** Folders that releases share, which both hosts have and which are not included. */
+  readonly ofReleases?: readonly string[];
 }
 
 /** The number of changes of each kind in a folder of the content. */

@@ -28,10 +28,12 @@ export interface FileEntry {
   /** The SELinux type; "": the host has none. */
   readonly label: string;
   /**
-   * The ACL's entries for names and for the owning group, such as `user:anna:r--`. It is neither
-   * compared nor copied. Absent where it could change no reader, and up to release 0.5.0.
+   * The ACL's entries for names and for the owning group, such as `user:anna:r--`. It is not
+   * compared. Absent where it could change no reader, and up to release 0.5.0.
    */
   readonly acl?: readonly string[];
+  /** Only in the common state: whom both hosts have had in the ACL, such as `user:anna`. */
+  readonly sharedAcl?: readonly string[];
   /** The SHA-256 of a file without its own time of writing, if it has one. No revision has it. */
   readonly undated?: string;
   /** Taken alone, out of a folder that others use too. Nothing beside it is removed. */

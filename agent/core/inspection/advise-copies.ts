@@ -66,8 +66,15 @@ export function adviseCopies(
       : `${ahead} has ${isAll(changed) ? "removed" : "changed"} ${named}`;
     // A deployment would stop at the other host's own edits, or overwrite them.
     const isContested = all.some((one) => one.changedOn !== changed && isOfConfiguration(one));
-    const fix = renderFix(files, changed, { ...facts, canDeploy: facts.canDeploy && !isContested });
-    const text = `${behind} is behind ${ahead}: ${how}`;
+    const canDeploy = facts.canDeploy && !isContested;
+    const copied = files.filter(({ foreignLink }) => foreignLink === undefined);
+    const fix = copied.length === 0 ? "" : renderFix(copied, changed, { ...facts, canDeploy });
+    const [link] = files.flatMap(({ foreignLink }) => foreignLink ?? []);
+    const hint =
+      link &&
+      `. Another user's link ${visibleLine(link)} leads nowhere there; ` +
+        `check its target, and copy that by hand`;
+    const text = `${behind} is behind ${ahead}: ${how}${hint ?? ""}`;
     return [{ ...about, node: behind, text, fix, choices: [] }];
   });
 }

@@ -5,7 +5,7 @@ import { execaSync } from "execa";
 import { REVISIONS_FOLDER } from "../../../agent/core/deployment/index.ts";
 import type { Cib } from "../../../agent/core/model/index.ts";
 import { type ClusterTexts, sealRecord } from "../../../agent/wire/index.ts";
-import { isObject, parseJson } from "../../../base/index.ts";
+import { type BackupGap, isObject, parseJson, visibleLine } from "../../../base/index.ts";
 import { failed } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
 import { renderCause } from "../../render/render-deployment.ts";
@@ -15,20 +15,55 @@ export const SECRET_MODE = 0o600;
 /** Room for the largest revision in base64, three times. */
 export const BYTES_MAX = 256 * 1024 * 1024;
 
+const GAPS: Readonly<Record<BackupGap["why"], string>> = {
+  "too-large": "it is too large",
+  "not-included": "it is not in deploy_include",
+  excluded: "it is in deploy_exclude or drift-ignore",
+  writable: "the server can write there",
+  shared: "it is on shared storage",
+  "foreign-link": "the target of this link of another user is not read",
+  undeployed: "its last change is not deployed",
+  unread: "it is too large, or cannot be read safely",
+};
+
 /** Writes the backup of a cluster that this host leaves, into its state folder. */
 export function saveBackup(file: string, texts: ClusterTexts, cib: Cib): void {
   replaceFile(file, sealBackup(texts, cib, dirname(file)).text, SECRET_MODE);
 }
 
-/** The text of a backup, and the content that is too large for it. */
-export function sealBackup(texts: ClusterTexts, cib: Cib, lib: string, host?: object) {
-  const saved: { readonly text: string; readonly leftOut: readonly string[] } | null = existsSync(
-    join(lib, REVISIONS_FOLDER),
-  )
-    ? JSON.parse(runDeployer(["save", lib], ""))
-    : null;
-  const more = { ...(saved && { revisions: saved.text }), ...(host && { host }) };
-  return { text: sealRecord(KIND, { texts, cib, ...more }), leftOut: saved?.leftOut ?? [] };
+/** The text of a backup, and the parts of `sites` that it lacks. */
+export function sealBackup(
+  texts: ClusterTexts,
+  cib: Cib,
+  lib: string,
+  { host, sites = {} }: { readonly host?: object; readonly sites?: object } = {},
+) {
+  const hasRevisions = existsSync(join(lib, REVISIONS_FOLDER));
+  const { text, gaps }: { readonly text: string; readonly gaps: readonly BackupGap[] } =
+    hasRevisions || Object.keys(sites).length > 0
+      ? JSON.parse(runDeployer(["save", lib], JSON.stringify(sites)))
+      : { text: "", gaps: [] };
+  const more = {
+    ...(hasRevisions && { revisions: text }),
+    ...(host && { host }),
+    ...(gaps.length > 0 && { gaps }),
+  };
+  return { text: sealRecord(KIND, { texts, cib, ...more }), gaps };
+}
+
+/** One warning for each path. A later release may have written a reason that is not known here. */
+export function renderGaps(gaps: readonly BackupGap[], when: "saving" | "restoring"): string[] {
+  return gaps.map(({ path, why }) => {
+    const reason = GAPS[why] ?? why;
+    const isEdit = why === "undeployed";
+    const advice =
+      when === "restoring"
+        ? "restore it separately"
+        : isEdit
+          ? "deploy first"
+          : "save it separately";
+    return visibleLine(`Warning: the backup leaves out ${path}; ${advice} (${reason})`);
+  });
 }
 
 /** `lb-deploy` alone knows the store of revisions. */

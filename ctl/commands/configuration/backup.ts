@@ -30,7 +30,14 @@ import type { Session } from "../../session.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
 import type { Call } from "../call.ts";
 import { refuseUnlessRoot, refuseWhileRunning, writeTexts } from "../cluster/found-cluster.ts";
-import { BYTES_MAX, KIND, runDeployer, SECRET_MODE, sealBackup } from "./backup-file.ts";
+import {
+  BYTES_MAX,
+  KIND,
+  renderGaps,
+  runDeployer,
+  SECRET_MODE,
+  sealBackup,
+} from "./backup-file.ts";
 import { findInForce, readKept } from "./kept-configurations.ts";
 
 const FOLDER_MODE = 0o750;
@@ -47,11 +54,14 @@ export async function writeBackup(
   if (file === "") throw refused("the file name is empty");
   const { config, authkey } = readClusterTexts(paths.etc);
   const [{ cib }] = readKept(paths.lib);
-  const { saveHost } = await import("../../init/restore-host.ts");
-  const host = await saveHost(paths, await parseConfigText(config), cib);
-  const { text, leftOut } = sealBackup({ config, authkey }, cib, paths.lib, host);
-  for (const path of leftOut)
-    terminal.err(`Warning: the backup leaves out ${path}; save it separately`);
+  const { describeSaved, saveHost } = await import("../../init/restore-host.ts");
+  const parsed = await parseConfigText(config);
+  const [host, sites] = [
+    await saveHost(paths, parsed, cib),
+    await describeSaved(paths, parsed, cib),
+  ];
+  const { text, gaps } = sealBackup({ config, authkey }, cib, paths.lib, { host, sites });
+  for (const line of renderGaps(gaps, "saving")) terminal.err(line);
   if (file === undefined || file === "-") {
     terminal.data(text.trimEnd());
     return;
@@ -74,7 +84,7 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   // pcs adds this ending to the name of a backup, and its users type it.
   const plain = file.replace(/\.tar\.bz2$/, "");
   const found = !existsSync(file) && existsSync(plain) ? plain : file;
-  const { texts, cib, revisions, host } = parseBackup(found);
+  const { texts, cib, revisions, host, gaps } = parseBackup(found);
   const config = await parseConfigText(texts.config);
   const local = requireLocalNode(config);
   const names = config.nodes.map(({ name }) => name);
@@ -85,11 +95,12 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   const { checkSavedHost, hasDeployedFiles, startRestored } = await import(
     "../../init/restore-host.ts"
   );
-  const { obstacles, prepareHost } = checkSavedHost(session, config, host);
+  const { obstacles, prepareHost } = checkSavedHost(session, config, host, gaps.length > 0);
   if (session.has("start")) refuseAll([...obstacles, ...(hasUnit() ? [] : [NO_UNIT])]);
   const wasEmpty = !hasCluster(paths.etc);
   const restored = revisions === "" ? "" : runDeployer(["restore", paths.lib], revisions);
   if (restored !== "") terminal.out(restored.trimEnd());
+  for (const line of renderGaps(gaps, "restoring")) terminal.err(line);
   writeCib(paths.lib, cib);
   writeTexts(paths.etc, texts);
   if (obstacles.length === 0) await prepareHost();
@@ -115,7 +126,8 @@ function parseBackup(file: string) {
       `${nameOf(file)}: ${opened.problem}; expected a file written by "lbctl config backup"`,
     );
   }
-  const { texts, cib, revisions, host } = {
+  const { texts, cib, revisions, host, gaps } = {
+    gaps: [],
     host: null,
     texts: null,
     cib: null,
@@ -127,7 +139,7 @@ function parseBackup(file: string) {
   if (!hasShape(TEXTS, texts) || parseAuthkeys(texts.authkey) === null) {
     throw refused(`${nameOf(file)}: contains no cluster files`);
   }
-  return { texts, cib: parsed.cib, revisions: String(revisions), host };
+  return { texts, cib: parsed.cib, revisions: String(revisions), host, gaps };
 }
 
 /** The existing file, even a damaged one, becomes an older generation, so that nothing is lost. */

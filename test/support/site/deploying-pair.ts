@@ -53,10 +53,10 @@ export class DeployingPair extends SitePair {
   included: readonly string[] = ["www"];
   readonly #deployers = { ip1: this.#openHost("ip1"), ip2: this.#openHost("ip2") };
 
-  constructor() {
-    super();
+  constructor(parent?: string) {
+    super(parent);
     this.isWatching = false;
-    this.input = () => ({ source: this.#source() });
+    this.input = () => ({ source: this.source() });
   }
 
   /** `lbctl resource deploy`, or with a `revision` `lbctl resource rollback`. */
@@ -148,7 +148,7 @@ export class DeployingPair extends SitePair {
     }
   }
 
-  #source(): SiteSource {
+  source(): SiteSource {
     const roles = Object.fromEntries(this.roots.map((root) => [root, "root"] as const));
     return this.site.source(roles, { included: this.included.map(this.site.at) });
   }
@@ -160,8 +160,8 @@ export class DeployingPair extends SitePair {
       ...{ isCloned: true, addresses: [], holders: ["ip1"], paths: [], protectsEdits: true },
     };
     const server = {
-      readSource: async () => this.#source(),
-      readScope: async (layout?: ContentLayout) => readScope(this.#source(), layout),
+      readSource: async () => this.source(),
+      readScope: async (layout?: ContentLayout) => readScope(this.source(), layout),
       readServed: async () => ({ listeners: [], groups: [], logs: [] }),
       readNeeds: async () => undefined,
       findUnread: async () => ({ paths: [], needsRestart: false }),

@@ -16,7 +16,7 @@ export type Host = "ip1" | "ip2";
 const INSPECTION = { resources: [{ resource: "web", findings: [], facts: [], hasSite: true }] };
 
 export class SitePair {
-  readonly site = new SiteFolder();
+  readonly site: SiteFolder;
   wallMs = 1_000_000;
   isDeploying = false;
   /** The number of jobs so far. */
@@ -26,10 +26,12 @@ export class SitePair {
   /** False: each comparison scans again, which saves the process that looks for changes. */
   isWatching = true;
   #current: Host | null = null;
-  readonly #disks = new SiteFolder();
-  readonly #hosts = { ip1: this.#open("ip1"), ip2: this.#open("ip2") };
+  readonly #disks: SiteFolder;
+  readonly #hosts: Record<Host, ComparedSite>;
 
-  constructor() {
+  constructor(parent?: string) {
+    [this.site, this.#disks] = [new SiteFolder(parent), new SiteFolder(parent)];
+    this.#hosts = { ip1: this.#open("ip1"), ip2: this.#open("ip2") };
     this.put("both", { "conf/main.conf": "" });
   }
 

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { setup, suite, teardown, test } from "mocha";
+import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
+import type { Host } from "../../test/support/site/site-pair.ts";
+
+const GRANT = "setfacl -m u:daemon:r $f";
+const CLOSE = "chmod 640 $f";
+
+for (const name of ["conf/users", "www/page"]) {
+  suite(`the readers of ${name} after it is replaced`, () => {
+    let pair: DeployingPair;
+    const run = (host: Host, script: string) =>
+      pair.on(host, () => execFileSync("sh", ["-ec", `f=${pair.site.at(name)}; ${script}`]));
+    /** The kernel decides. */
+    const listReaders = () =>
+      ["daemon", "bin"].filter((user) => {
+        const read = `setpriv --reuid ${user} --regid ${user} --clear-groups cat $f 2>&1 || :`;
+        return String(run("ip2", read)).startsWith("text");
+      });
+
+    setup(() => {
+      pair = new DeployingPair();
+      pair.put("both", { [name]: "text", "www/index": "", "": 0o755 });
+    });
+    teardown(() => pair.remove());
+
+    for (const [rule, source, target, change, readers] of [
+      [
+        "one that both hosts have added stays",
+        `${CLOSE}; ${GRANT}`,
+        `${CLOSE}; ${GRANT}`,
+        ":",
+        ["daemon"],
+      ],
+      ["so does one of the receiving host alone", CLOSE, `${CLOSE}; ${GRANT}`, ":", ["daemon"]],
+      [
+        "one that the source has removed goes",
+        `${CLOSE}; ${GRANT}`,
+        `${CLOSE}; ${GRANT}`,
+        "setfacl -b $f",
+        [],
+      ],
+      ["one that the source keeps by an ACL stays", ":", ":", `${CLOSE}; ${GRANT}`, ["daemon"]],
+      ["none is added", CLOSE, CLOSE, GRANT, []],
+      ["one that is kept out stays out", ":", "setfacl -m u:bin:- $f", ":", ["daemon"]],
+    ] as const) {
+      test(rule, async () => {
+        run("ip1", source);
+        run("ip2", target);
+        await pair.deploy("ip1");
+        await pair.compare();
+        run("ip1", `${change}; echo more >>$f`);
+        assert.equal((await pair.deploy("ip1")).stop, null);
+        assert.deepEqual([String(run("ip2", "cat $f")), listReaders()], ["textmore\n", readers]);
+      });
+    }
+
+    test("an undo brings back one that was removed", async () => {
+      for (const host of ["ip1", "ip2"] as const) run(host, `${CLOSE}; ${GRANT}`);
+      await pair.deploy("ip1");
+      run("ip1", "setfacl -b $f; echo more >>$f");
+      assert.equal((await pair.deploy("ip1", { breaksOn: "ip2" })).stop?.code, "pageBroken");
+      assert.deepEqual(listReaders(), ["daemon"]);
+    });
+  });
+}
