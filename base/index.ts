@@ -82,6 +82,16 @@ export {
 } from "./path-patterns.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export { isSameJson, rememberByText, rememberFor, rememberRecent } from "./remember.ts";
+export {
+  findWay,
+  type HostRouting,
+  isInPrefix,
+  type KernelRoute,
+  type RecentClient,
+  type RouteTables,
+  type RoutingRule,
+  type Way,
+} from "./route-tables.ts";
 export { type ClosedFolder, type RsyncCopy, renderRsync } from "./rsync-line.ts";
 export type { RuntimeEntry, RuntimeItem } from "./runtime-state.ts";
 export { overridePath, RUNTIME_UNITS } from "./runtime-units.ts";
@@ -124,7 +134,9 @@ export {
   type ServedLog,
   type ServedPage,
   type ServedParts,
+  type ServedSource,
 } from "./served-parts.ts";
+export { canProbeFrom, withSources } from "./served-sources.ts";
 export {
   type BackupGap,
   COPY_LISTS,

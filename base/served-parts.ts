@@ -18,6 +18,8 @@ export interface ServedPage {
   readonly canEject?: boolean;
   /** Connections to one backend above which the balancer sheds requests. Absent: no limit. */
   readonly connectionsMax?: number;
+  /** See `ServedSource.address`. Absent: the kernel chooses it. */
+  readonly source?: string;
 }
 
 /** A place where a server waits for clients. */
@@ -38,6 +40,19 @@ export interface ServedGroup {
   readonly members: readonly { readonly host: string; readonly port: number }[];
   /** Absent: HTTP. A backend of plain TCP may count a connection without a login against a host. */
   readonly speaks?: "tcp" | "udp";
+  /** See `ServedSource.address`. Absent: the kernel chooses it. */
+  readonly source?: string;
+}
+
+/** A line that chooses the address from which a server connects to a group. */
+export interface ServedSource {
+  readonly group: string;
+  /** An IP address; `client`: that of each client; `listener`: the one that it has connected to. */
+  readonly address: string;
+  /** The words of the line, for people. */
+  readonly line: string;
+  /** Where health checks use that address too: the time until a backend counts as up again. */
+  readonly riseMs?: number;
 }
 
 /** An access log that gets a line as soon as a request has ended. */
@@ -62,6 +77,7 @@ export interface ServedFolder {
 export interface ServedParts {
   readonly listeners: readonly ServedListener[];
   readonly groups: readonly ServedGroup[];
+  readonly sources?: readonly ServedSource[];
   readonly logs?: readonly ServedLog[];
   readonly folders?: readonly ServedFolder[];
   readonly counters?: ServedCounters;

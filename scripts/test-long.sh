@@ -58,7 +58,7 @@ case ${1:-}/$count in
     exec mocha --timeout 0 test/quick/hostile-*.test.ts "${@:2}"
     ;;
   sites/1) npm run -s build && mocha test/long/sites/sites.ts "${@:2}"; exit ;;
-  alarms/1) npm run -s build && mocha test/long/alarms/alarms.ts "${@:2}"; exit ;;
+  alarms/1) npm run -s build && mocha test/long/alarms/{alarms,sources}.ts "${@:2}"; exit ;;
   interruptions/1) npm run -s build && mocha test/long/interruptions/interruptions.ts "${@:2}"; exit ;;
   reference/1) npm run -s build && mocha test/lab/reference/sequences.ts "${@:2}"; exit ;;
   long-faults/1) npm run -s build && mocha test/long/long-faults/table.ts "${@:2}"; exit ;;

@@ -28,6 +28,7 @@ import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
 import { describeApplications, noteUncovered } from "./application-needs.ts";
 import { type FoundServer, type NamedServer, readServer } from "./look-at-servers.ts";
+import { noteSources } from "./note-sources.ts";
 import { findOwnLines } from "./own-lines.ts";
 import { command, type InitStep, type Note } from "./plan-steps.ts";
 import type { HostNeeds } from "./recipe.ts";
@@ -74,6 +75,9 @@ export async function readHostNeeds(
     ...(Object.keys(selinux).length > 0 && { selinux }),
     ...(Object.keys(applications).length > 0 && { applications }),
     notes: [
+      ...all.flatMap(({ sources, mainFiles, configs }) =>
+        noteSources(sources, [...mainFiles, ...configs], ips),
+      ),
       ...all.flatMap((one) => noteUncovered(one, copied)),
       ...all.flatMap((one) => [...findOwnLines(one, ips).notes, ...noteLeftOut(one, peer)]),
       ...(await noteUnsavedLabels(labelled)),

@@ -4,7 +4,14 @@ import { existsSync, realpathSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import type { NameValues } from "../../agent/core/model/index.ts";
-import { assert, isSameAddress, isWithin, OCF_STATUS, serverNamed } from "../../base/index.ts";
+import {
+  assert,
+  isSameAddress,
+  isWithin,
+  OCF_STATUS,
+  type ServedParts,
+  serverNamed,
+} from "../../base/index.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
 import {
   disableCommand,
@@ -206,7 +213,10 @@ export async function readServer(server: NamedServer, paths: Paths) {
   const named = pathsOf(source.paths ?? [], ...LOADED_ROLES).filter(existsSync);
   const described = await agent.describeFiles?.(context);
   const needs = (await described?.readNeeds()) ?? null;
-  const served = (await agent.describeServed?.(context)) ?? { listeners: [], groups: [] };
+  const served: ServedParts = (await agent.describeServed?.(context)) ?? {
+    listeners: [],
+    groups: [],
+  };
   const { listeners, groups } = served;
   const folder = folderOf(server);
   const isOwn = (path: string): boolean => path.startsWith(`${folder}/`);
@@ -217,6 +227,7 @@ export async function readServer(server: NamedServer, paths: Paths) {
     needs,
     backends: [...groups.flatMap(({ members }) => members), ...(needs?.plainBackends ?? [])],
     listeners,
+    sources: served.sources ?? [],
     applications: listApplications(served),
     named,
     configs: named.filter(isOwn),
@@ -226,6 +237,18 @@ export async function readServer(server: NamedServer, paths: Paths) {
       .filter(existsSync)
       .map((path) => realpathSync(path)),
   };
+}
+
+/** False if nothing in the servers' files can make them treat an address of this host apart. */
+export async function namesAddress(servers: readonly NamedServer[], ip: string, paths: Paths) {
+  const all = await Promise.all(servers.map((one) => readServer(one, paths)));
+  // httpd also takes a host name for an address, in a virtual host that is no listener.
+  const byName = /^[ \t]*<VirtualHost[ \t]+"?[a-z]/im;
+  return all.some(
+    ({ listeners, mainFiles, named }) =>
+      listeners.some((one) => isForClients(one) && !["*", "0.0.0.0", "::"].includes(one.host)) ||
+      [...mainFiles, ...named].map(readText).some((text) => text.includes(ip) || byName.test(text)),
+  );
 }
 
 /** The file for the status page, in the folder from which httpd reads all files; "": none. */

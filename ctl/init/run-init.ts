@@ -44,7 +44,13 @@ import {
   withOwnSources,
 } from "./live-address.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
-import { chooseServer, describeNew, describeServer, lookAtServer } from "./look-at-servers.ts";
+import {
+  chooseServer,
+  describeNew,
+  describeServer,
+  lookAtServer,
+  namesAddress,
+} from "./look-at-servers.ts";
 import {
   type Addition,
   command,
@@ -434,7 +440,10 @@ async function compareAddresses(
       here.some(({ address }) => isSameAddress(address, ip)) &&
       !adopted.some((one) => one.ip === ip);
     if (former === undefined || !isNew) continue;
-    const sites = await checkSites(paths, recipe.servers, [former, ip]);
+    const found = await checkSites(paths, recipe.servers, [former, ip]);
+    // A balancer may choose the backend by the source of a request, which differs here too.
+    const isOwn = found.findings.length > 0 && (await namesAddress(recipe.servers, former, paths));
+    const sites = isOwn ? found : { ...found, findings: [] };
     for (const line of renderSites(sites)) terminal.out(wrap(line).join("\n"));
     isSame &&= sites.findings.length === 0;
   }

@@ -3,9 +3,9 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import type { ClusterStatus } from "../../agent/core/model/index.ts";
+import { type ClusterStatus, renderFinding } from "../../agent/core/model/index.ts";
 import type { ClusterTexts } from "../../agent/wire/index.ts";
-import { digestText, isSameAddress } from "../../base/index.ts";
+import { digestText, isSameAddress, visibleLine } from "../../base/index.ts";
 import { isTooLargeToCopy } from "../../site/files/former-files.ts";
 import { Call, isRoot } from "../commands/call.ts";
 import { hasCommonKey, joinWith } from "../commands/cluster/join-cluster.ts";
@@ -23,6 +23,7 @@ import {
   requireAuthkeys,
 } from "../host/cluster-texts.ts";
 import { judgeStatus } from "../render/status/render-verdict.ts";
+import { causesOf } from "../render/status/status-sections.ts";
 import { openSession, type Session } from "../session.ts";
 import { showProgress, withProgress } from "../terminal/progress.ts";
 import { planJoinedCertbot } from "./adopt-certbot.ts";
@@ -338,6 +339,8 @@ export async function reportPair(
   };
   const sites = renderSites(early).length === 0 ? early : await compareAgain();
   for (const line of renderSites(sites)) terminal.out(line);
+  for (const found of causesOf(status).filter(({ code }) => code === "readiness-warning"))
+    terminal.out(`Warning: ${visibleLine(renderFinding(found))}`);
   if (sites.findings.length > 0) {
     terminal.out(`Serving on ${holder}. ${standby} would not serve the same sites.`);
     terminal.out("To compare the hosts again: lbctl doctor");

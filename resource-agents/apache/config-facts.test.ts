@@ -25,6 +25,7 @@ const NO_FACTS: ConfigFacts = {
   members: [],
   applications: [],
   backendGroups: [],
+  sources: [],
   includedFolders: [],
   usesDefaultMethod: false,
 };

@@ -1,5 +1,6 @@
 /** The facts that decide whether a server could start and where it shows its status. */
 
+import { isIP } from "node:net";
 import { dirname, isAbsolute, join } from "node:path";
 import {
   groupBy,
@@ -9,6 +10,7 @@ import {
   type ServedListener,
   type ServedLog,
   type ServedPage,
+  type ServedSource,
 } from "../../base/index.ts";
 import type { CertificatePair, WantedPort } from "../host-checks/index.ts";
 import { findLocalTarget } from "../server-process/local-applications.ts";
@@ -75,6 +77,7 @@ export interface ConfigFacts {
   readonly members: readonly string[];
   /** The backends of each balancer, and places that are proxied to without one. */
   readonly backendGroups: readonly BackendGroup[];
+  readonly sources: readonly ServedSource[];
   /** Folders whose files are included by a pattern, even if nothing matches yet. */
   readonly includedFolders: readonly string[];
   /** True when a balancer is used that names no method of its own. */
@@ -150,6 +153,7 @@ export function findConfigFacts(
     members: unique(directives.flatMap(backendOf)),
     applications: findApplications(directives, modules),
     backendGroups: findBackendGroups(directives),
+    sources: findSources(directives),
     includedFolders: unique(
       directives
         .filter(({ name }) => name === "include" || name === "includeoptional")
@@ -274,6 +278,20 @@ function uniquePairs(pairs: readonly CertificatePair[]): CertificatePair[] {
  */
 function findBackendGroups(directives: readonly Directive[]): readonly BackendGroup[] {
   return gatherGroups(directives.flatMap(backendsOf));
+}
+
+/** `ProxySourceAddress` counts for its virtual host, and outside of any for all of them. */
+function findSources(directives: readonly Directive[]): readonly ServedSource[] {
+  const hostOf = ({ sections }: Directive) =>
+    sections.find(({ name }) => name === "virtualhost")?.id;
+  const given = directives.filter(({ name }) => name === "proxysourceaddress");
+  return (given.length === 0 ? [] : directives).flatMap((one) => {
+    const own = given.findLast((each) => hostOf(each) === hostOf(one));
+    const address = (own ?? given.findLast((each) => hostOf(each) === undefined))?.args[0] ?? "";
+    if (isIP(address) === 0) return [];
+    const line = `ProxySourceAddress ${address}`;
+    return gatherGroups(backendsOf(one)).map(({ name: group }) => ({ group, address, line }));
+  });
 }
 
 function backendsOf(directive: Directive): FoundBackend[] {

@@ -1,6 +1,6 @@
 /** ocf:heartbeat:apache, see README.md of this folder. */
 
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS, withSources } from "../../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import { failed, SUCCEEDED } from "../contract.ts";
 import { withFile } from "../server-process/complaints.ts";
@@ -84,7 +84,7 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
     const { url, host } = findStatusPlace(server);
     const page = { kind: "page", url: new URL("?auto", url).href, host } as const;
     const counters = statusPages.length > 0 && url.protocol === "http:" ? { counters: page } : {};
-    return {
+    const parts = {
       listeners: served,
       groups: backendGroups,
       logs: accessLogs,
@@ -92,6 +92,7 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
       applications: server.config.facts.applications,
       ...counters,
     };
+    return withSources(parts, server.config.facts.sources);
   },
   describeFiles: (settings, context) => ({
     configs: [settings.configFile],

@@ -1,5 +1,6 @@
 /** ocf:lb:haproxy, see README.md of this folder. */
 
+import { withSources } from "../../base/index.ts";
 import type { ResourceAgent } from "../contract.ts";
 import { masterAgent } from "../server-process/master-agent.ts";
 import { HAPROXY_RESTART } from "../server-process/restart-rules.ts";
@@ -53,7 +54,8 @@ const SERVER = masterAgent({
   findDeep: async (context, settings) => findHaproxyDeep(await describeHaproxy(context, settings)),
   describeServed: async (context, settings) => {
     const server = await describeHaproxy(context, settings);
-    const parts = { listeners: server.config.served, groups: server.config.backendGroups };
+    const { served, backendGroups, sources } = server.config;
+    const parts = withSources({ listeners: served, groups: backendGroups }, sources);
     const master = masterSocket(server);
     const path = settings.statsSocket ?? master ?? server.config.statsSockets[0];
     // The master passes a command with this prefix on to its newest worker.

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { parseMs, type ServedPage } from "../../base/index.ts";
+import { parseMs, type ServedPage, type ServedSource } from "../../base/index.ts";
 import type { ResourceAgentContext, ServedListener } from "../contract.ts";
 import {
   areUnchanged,
@@ -12,6 +12,7 @@ import {
 } from "../host-checks/index.ts";
 import { joinListeners, toPages } from "../server-process/served-parts.ts";
 import { type BackendGroup, gatherGroups, originOf, parseBackend } from "../web-checks/index.ts";
+import { findSources } from "./find-sources.ts";
 import type { HaproxySettings } from "./settings.ts";
 
 const CACHED_MAX = 64;
@@ -59,6 +60,7 @@ export interface HaproxyConfig {
   readonly global: (keyword: string) => string | null;
   /** The servers of each backend and listen. */
   readonly backendGroups: readonly BackendGroup[];
+  readonly sources: readonly ServedSource[];
 }
 
 const cached = new Map<string, { readonly stamps: FileStamps; readonly config: HaproxyConfig }>();
@@ -171,6 +173,7 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
     unsharedTables: findUnsharedTables(enabled),
     peers: findPeers(enabled),
     backendGroups: findGroups(lines),
+    sources: findSources(lines),
   };
 }
 

@@ -1,6 +1,6 @@
 /** ocf:heartbeat:nginx, see README.md of this folder. */
 
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS, withSources } from "../../base/index.ts";
 import { failed, type ResourceAgent, SUCCEEDED } from "../contract.ts";
 import { findComplaint, markLog, readSince, reloadedBut } from "../server-process/complaints.ts";
 import { masterAgent, type ReloadLook } from "../server-process/master-agent.ts";
@@ -74,7 +74,7 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
       folders: config.servedFolders,
       applications: config.applications,
     };
-    return counters === null ? parts : { ...parts, counters };
+    return withSources(counters === null ? parts : { ...parts, counters }, config.sources);
   },
   describeFiles: (settings, context) => ({
     configs: [settings.configFile],

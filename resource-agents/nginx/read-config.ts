@@ -7,6 +7,7 @@ import type {
   ServedListener,
   ServedLog,
   ServedPage,
+  ServedSource,
 } from "../../base/index.ts";
 import {
   areUnchanged,
@@ -101,6 +102,7 @@ export interface NginxConfig {
   readonly modules: readonly string[];
   /** The servers of each upstream, and places that requests are passed on to without one. */
   readonly backendGroups: readonly BackendGroup[];
+  readonly sources: readonly ServedSource[];
 }
 
 interface Reader {
@@ -378,9 +380,11 @@ export function findServed(
   served: readonly ServedListener[];
   accessLogs: readonly ServedLog[];
   backendGroups: readonly BackendGroup[];
+  sources: readonly ServedSource[];
 } {
   const logs: (ServedLog | null)[] = [];
   const members: FoundBackend[] = [];
+  const sources: ServedSource[] = [];
   const all = (["http", "stream", "mail"] as const).flatMap((context) => {
     const outer = blocksNamed(directives, context).flat();
     const isHttp = context === "http";
@@ -400,6 +404,7 @@ export function findServed(
       const group = typeof target === "object" && target !== null ? showBackend(target) : target;
       const log = isHttp ? findLog(scopes, around) : null;
       logs.push(log);
+      sources.push(...findSource(pass, scopes, group));
       const backends = backendsOf.get(group ?? "") ?? [];
       const limits = {
         spacingMs: findSpacingMs(scopes),
@@ -433,7 +438,26 @@ export function findServed(
     });
   });
   const backendGroups = gatherGroups(members);
-  return { served: joinListeners(all), accessLogs: joinLogs(logs), backendGroups };
+  return { served: joinListeners(all), accessLogs: joinLogs(logs), backendGroups, sources };
+}
+
+const SOURCE_VARIABLES: ReadonlyMap<string, string> = new Map([
+  ["$remote_addr", "client"],
+  ["$server_addr", "listener"],
+]);
+
+/** The innermost `proxy_bind`, or its relative for another kind of `pass`. */
+function findSource(
+  pass: Directive | undefined,
+  scopes: readonly Block[],
+  group: string | null | undefined,
+): readonly ServedSource[] {
+  const name = pass?.name.replace(/_pass$/, "_bind") ?? "";
+  const { args = [] } = scopes.flatMap((scope) => named(scope, name)).at(-1) ?? {};
+  const given = (args[0] ?? "").replace(/^\[(.*)\].*|^([^:]*):[^:]*$/, "$1$2");
+  const other = args[1] === "transparent" ? "client" : undefined;
+  const address = isIP(given) === 0 ? (SOURCE_VARIABLES.get(given) ?? other) : given;
+  return group && address ? [{ group, address, line: [name, ...args].join(" ") }] : [];
 }
 
 /** True for FastCGI and its relatives, if the application runs on this host. */

@@ -73,3 +73,13 @@ suite("what nginx serves", () => {
     );
   });
 });
+
+test("the innermost proxy_bind is the source of a location", () => {
+  const sourceOf = (http: string, location = "") =>
+    pageOf(http, location).sources.map(({ address }) => address);
+  assert.deepEqual(sourceOf("proxy_bind 192.0.2.20:0;"), ["192.0.2.20"]);
+  assert.deepEqual(sourceOf("proxy_bind 2001:db8::20;"), ["2001:db8::20"]);
+  assert.deepEqual(sourceOf("proxy_bind 192.0.2.20;", "proxy_bind off;"), []);
+  assert.deepEqual(sourceOf("", "proxy_bind $remote_addr transparent;"), ["client"]);
+  assert.deepEqual(sourceOf("", "proxy_bind $server_addr;"), ["listener"]);
+});

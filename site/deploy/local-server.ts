@@ -18,16 +18,24 @@ import { withinMs } from "../../agent/shell/clock.ts";
 import { queryContext, reasonLine } from "../../agent/shell/executor/index.ts";
 import { BackendSample, probePage } from "../../agent/shell/service-probes/index.ts";
 import {
+  canProbeFrom,
   isSameAddress,
   isWithin,
   NOT_OF_A_SERVER,
   secretValues,
   withoutSecrets,
 } from "../../base/index.ts";
-import type { ServedGroup, ServedListener, ServedParts } from "../../resource-agents/contract.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ServedGroup,
+  ServedListener,
+  ServedParts,
+} from "../../resource-agents/contract.ts";
 import {
   explainRefusedPair,
   isInTheWay,
+  isReachedHere,
   isTouched,
   readHostsLines,
   readInterfaces,
@@ -141,14 +149,23 @@ export async function openServer(
     hasCertificateSocket: agent.runtime?.commitCertificates !== undefined,
     commitCertificates: async (paths: readonly string[]): Promise<number | string> =>
       (await agent.runtime?.commitCertificates?.(contextOf(), paths)) ?? "it needs a reload",
-    /** The verdicts of its own checks of backends. */
-    readChecks: async () => (await agent.backends?.read(contextOf()))?.checks ?? {},
+    readChecks: () => readChecks(agent, contextOf()),
     /** 0: it does not run. */
     findPid: async (): Promise<number> => {
       const [watch] = (await agent.watches?.(contextOf())) ?? [];
       return watch?.kind === "process" ? watch.pid : 0;
     },
   };
+}
+
+/** The verdicts of a server's own checks of backends, except those from an address elsewhere. */
+async function readChecks(agent: ResourceAgent, context: ResourceAgentContext) {
+  const { checks = {} } = (await agent.backends?.read(context)) ?? {};
+  const { groups = [] } = (await agent.describeServed?.(context)) ?? {};
+  const blind = groups
+    .filter(({ source = "" }) => !isReachedHere(source))
+    .flatMap(({ members }) => members.map(({ host, port }) => `${host}:${port}`));
+  return Object.fromEntries(Object.entries(checks).filter(([name]) => !blind.includes(name)));
 }
 
 /** The first fault of a certificate with its key; "": there is none. */
@@ -184,11 +201,12 @@ export function probePages(
   masked?: readonly string[],
 ): Promise<PageAnswer[]> {
   const own = Object.values(readInterfaces()).flatMap((all) => all ?? []);
+  const isOwn = (ip: string): boolean => own.some(({ address }) => isSameAddress(address, ip));
   const open = pages.some(({ speaks }) => speaks === "tcp") ? readListening() : [];
   const endsAtMs = performance.now() + PROBING_MAX_MS;
-  return inTurns(pages, async ({ host, path, ...target }): Promise<PageAnswer> => {
+  return inTurns(pages, async ({ host, path, source, ...target }): Promise<PageAnswer> => {
     const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
-    const isHere = ip.startsWith("127.") || own.some(({ address }) => isSameAddress(address, ip));
+    const isHere = (ip.startsWith("127.") || isOwn(ip)) && canProbeFrom(source, isOwn);
     const atMs = Math.max(nextProbeAtMs, performance.now());
     if (!isHere || atMs > endsAtMs) return null;
     if (target.speaks === "tcp") {

@@ -155,8 +155,9 @@ export async function runTrials(
 
 /** The backends of a configuration by their names. `plain`: the protocol of one without HTTP. */
 export function listBackends({ served, needs }: Reading) {
-  const http = served.groups.flatMap(({ members }) =>
-    members.map((one) => ({ ...one, plain: null })),
+  // A backend may admit only the server's source address, so it is left to the server's checks.
+  const http = served.groups.flatMap(({ members, source = "" }) =>
+    members.map((one) => ({ ...one, plain: isIP(source) === 0 ? null : ("tcp" as const) })),
   );
   const others = (needs?.plainBackends ?? []).map(
     ({ host, port, isUdp }) => ({ host, port, plain: isUdp ? "udp" : "tcp" }) as const,

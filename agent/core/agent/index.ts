@@ -72,6 +72,7 @@ export { type AgentState, initialAgent } from "./state/agent-state.ts";
 export type { AgentStart } from "./state/identity.ts";
 export { describeNode, isSettled } from "./status/describe-node.ts";
 export { looksTheSame } from "./status/describe-peer.ts";
+export { lacksWayBack } from "./status/describe-routing.ts";
 export { describeStatus } from "./status/describe-status.ts";
 export { agentDeadline, stepAgent } from "./step-agent.ts";
 export { foreseeLoss } from "./takeover/peer-lost.ts";

@@ -24,6 +24,8 @@ export interface ProbedPage {
   readonly speaks: "http" | "https" | "tcp";
   readonly site: string;
   readonly path: string;
+  /** See `ServedPage`. */
+  readonly source?: string;
 }
 
 /** A page that the operator adds. Without a port it is asked at each listener. */
@@ -35,7 +37,7 @@ export interface PageRequest {
 
 /** A place where a server waits for clients, with its proxied paths. */
 export interface Listener extends Pick<ProbedPage, "host" | "port" | "speaks"> {
-  readonly pages: readonly Pick<ProbedPage, "site" | "path">[];
+  readonly pages: readonly Pick<ProbedPage, "site" | "path" | "source">[];
 }
 
 /** An outcome of the service watch with its HTTP status, if any; null: it could not be asked. */
@@ -57,7 +59,18 @@ export function listPages(listeners: readonly Listener[], requests: readonly Pag
       .filter(({ port }) => port === null || port === place.port)
       .map((request) => ({ site: request.site ?? site, path: request.path }));
     const asked = place.speaks === "tcp" ? [] : [...requested, ...pages];
-    return [{ site, path: "/" }, ...asked].map((page) => ({ ...place, ...page }));
+    // A page has the source of the proxied path above it.
+    const sourceOf = (page: Pick<ProbedPage, "site" | "path">) => {
+      const above = pages.filter((one) => one.site === page.site && page.path.startsWith(one.path));
+      const { source } = above.sort((a, b) => b.path.length - a.path.length)[0] ?? {};
+      return source === undefined || place.speaks === "tcp" ? {} : { source };
+    };
+    const hasSource = pages.some(({ source }) => source !== undefined);
+    return [{ site, path: "/" }, ...asked].map((page) => ({
+      ...place,
+      ...page,
+      ...(hasSource && sourceOf(page)),
+    }));
   });
 }
 

@@ -19,6 +19,7 @@ import {
   type ResourceId,
   splitDriftEntries,
 } from "../model/index.ts";
+import { routesNameOf } from "./compare-routing.ts";
 
 /** The value of a fact that a node could not find out (`NOT_KNOWN` of the agents' contract). */
 const NOT_KNOWN = "?";
@@ -143,8 +144,17 @@ export function listUnusedEntries(
   const facts = inspections
     .flatMap(({ resources }) => resources)
     .flatMap(
-      ({ facts, runtime = [], pages = [], applications = [], unresolved = [], presented = {} }) => [
+      ({
+        resource,
+        facts,
+        runtime = [],
+        pages = [],
+        applications = [],
+        unresolved = [],
+        presented = {},
+      }) => [
         ...facts,
+        { kind: "sysctl", name: routesNameOf(resource) } as const,
         ...Object.keys(presented).map((name) => ({ kind: "certificate", name }) as const),
         ...pages.map(({ url }) => ({ kind: "page", name: url }) as const),
         ...[...applications.map(({ name }) => name), ...unresolved].map(

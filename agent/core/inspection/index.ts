@@ -11,6 +11,7 @@ export {
   listPlaceholders,
   listUnusedEntries,
 } from "./compare-inspections.ts";
+export { findMissingWay, type RoutedPair, routesNameOf } from "./compare-routing.ts";
 export { compareRuntime, labelOfRuntime, type RuntimeDifference } from "./compare-runtime.ts";
 export { explainSelfTest, listLackedFeatures } from "./explain-self-test.ts";
 export {

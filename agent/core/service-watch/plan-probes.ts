@@ -1,6 +1,8 @@
 /** The probes of one node, from its servers' files and the state of the cluster. */
 import {
+  canProbeFrom,
   hasLogField,
+  isSameAddress,
   looksLikeAction,
   type ServedFolder,
   type ServedGroup,
@@ -133,7 +135,7 @@ export function planProbes(
       return address ? toWays(address, { resource: "", port, speaks: "tcp" }, false) : [];
     }),
   ];
-  const groups = servers.flatMap(listGroups);
+  const groups = servers.flatMap((server) => listGroups(server, addresses));
   const pages = running.flatMap((server) => listPages(server, context)).slice(0, SUBJECTS_MAX);
   const kinds = [
     context.movesRoutes ? [] : listNetwork(addresses),
@@ -194,13 +196,18 @@ function listFolders(server: Server): readonly Probe[] {
   });
 }
 
-function listGroups(server: Server): readonly Probe[] {
+/** False for an address of the service that is elsewhere: no backend could answer it here. */
+function mayUse(ip: string, addresses: readonly Address[]): boolean {
+  return addresses.every((one) => one.holder === "here" || !isSameAddress(one.ip, ip));
+}
+
+function listGroups(server: Server, addresses: readonly Address[]): readonly Probe[] {
   const { resource, listeners, counters } = server;
   const pages = listeners.flatMap((one) => (one.speaks === "tcp" ? [] : one.pages));
   const mains = listeners.slice(0, SAMPLES).map((one) => mainPageOf(one.pages)?.group);
   return server.groups.flatMap((group, at) => {
     const { name, speaks } = group;
-    if (speaks === "udp") return [];
+    if (speaks === "udp" || !mayUse(group.source ?? "", addresses)) return [];
     // A group of no known page is used by a rule, whose requests may be counted under any part.
     const own = pages.filter((page) => page.group === name);
     const counted = (own.length > 0 || speaks ? own : pages).map((page) => partOf(server, page));
@@ -258,7 +265,10 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeContext):
     const loopback = served.every((one) => isSix(one.ip)) ? "::1" : "127.0.0.1";
     const ip = isWildcard(host) ? loopback : held;
     if (ip === undefined) return [];
-    const pages = choosePages(listener, paths).filter((page) => !isSkipped(page, skipped));
+    const pages = choosePages(listener, paths).filter(
+      (page) =>
+        !isSkipped(page, skipped) && canProbeFrom(page.source, (one) => mayUse(one, addresses)),
+    );
     return pages.slice(0, PAGES_MAX).map((page, rank) => {
       const site = page.site === "" ? (isSix(ip) ? `[${ip}]` : ip) : page.site;
       const name = `${speaks}://${site}${speaks === "tcp" ? "" : page.path}`;

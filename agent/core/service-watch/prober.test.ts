@@ -544,3 +544,32 @@ suite("the kernel's counts of a port", () => {
     });
   }
 });
+
+suite("a server that connects from an address of its choice", () => {
+  for (const [source, holder, expected] of [
+    ["192.0.2.20", "here", ["members", "page"]],
+    ["192.0.2.20", "there", []],
+    ["192.0.2.18", "there", ["members", "page"]],
+    ["client", "here", ["members"]],
+  ] as const) {
+    test(`from ${source}, while the service is ${holder}: [${expected}] are probed`, () => {
+      const usual = contextOf([{ pages: [pageOf("/", { source })] }]);
+      const probes = planProbes(
+        {
+          ...usual,
+          addresses: usual.addresses.map((one) => ({ ...one, holder })),
+          known: usual.known.map((one) => ({
+            ...one,
+            groups: [{ name: "app", members: [], source }],
+          })),
+        },
+        [],
+      );
+      const kinds = probes.map(({ subject }) => subject.kind);
+      assert.deepEqual(
+        kinds.filter((kind) => kind === "members" || kind === "page"),
+        expected,
+      );
+    });
+  }
+});

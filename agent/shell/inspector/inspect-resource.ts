@@ -121,6 +121,7 @@ async function describeServer(
   const unresolved = listUnresolved(paths ?? []);
   return {
     ...(listeners.length > 0 && listeners.length <= LISTED_MAX && { listeners }),
+    ...(served.sources?.some(({ address }) => address === "client") && { isTransparent: true }),
     ...(applications.length > 0 && { applications: applications.slice(0, LISTED_MAX) }),
     ...(unresolved.length > 0 && { unresolved: unresolved.slice(0, LISTED_MAX) }),
   };

@@ -25,6 +25,7 @@ import { untilAborted, untilBeatMs, withTimeLimit } from "../clock.ts";
 import { type ActionPorts, queryContext, reasonLine } from "../executor/index.ts";
 import { type HostLook, type HostPlan, openHostLooks, readHostFacts } from "./inspect-host.ts";
 import { FileDigests, inspectResource, type Look } from "./inspect-resource.ts";
+import { openRoutingLooks } from "./read-routing.ts";
 import { UnreadFiles } from "./unread-files.ts";
 
 /** Time between two inspections. The core calls a result that is four times as old unknown. */
@@ -68,6 +69,8 @@ export interface InspectorPorts extends ActionPorts {
   readonly listPages?: (resource: ResourceId) => ResourceInspection["pages"];
   /** See `Look`. */
   readonly needsSockets?: () => boolean;
+  /** True while the comparison with the peer finds that this host lacks a route. */
+  readonly lacksWayBack?: () => boolean;
   /** Repeats the self-test if that is due. */
   readonly testSelf?: (isAsked: boolean) => Promise<void>;
   /** Compares the servers' files with the peer's, for an operator who waits. */
@@ -132,6 +135,7 @@ export class Inspector {
   /** True while a folder is full: a check every second clears the warning with its cause. */
   #isHostAmiss = false;
   readonly #lookAtHost: () => Promise<HostLook>;
+  readonly #lookAtRouting = openRoutingLooks();
   #factsDueAtMs = 0;
   #glanceDueAtMs = 0;
   /** Ids of the latest request for an inspection, and of the latest one that was served. */
@@ -164,7 +168,7 @@ export class Inspector {
 
   async #tick(): Promise<void> {
     this.#timer = null;
-    this.#glanceAtLog();
+    this.#glance();
     if (!this.#ports.isBusy()) void this.#ports.testSelf?.(false);
     const occasion = this.#ports.occasion();
     const isAsked = this.#askedId > this.#begunId;
@@ -192,8 +196,10 @@ export class Inspector {
   }
 
   /** A full log disk loses the requests' lines at once, so it is noticed within seconds. */
-  #glanceAtLog(): void {
+  #glance(): void {
     if (this.#isHostAmiss || performance.now() < this.#glanceDueAtMs) return;
+    // Somebody may be adding that route.
+    if (this.#ports.lacksWayBack?.()) this.#dueAtMs = Math.min(this.#dueAtMs, performance.now());
     this.#glanceDueAtMs = Number.POSITIVE_INFINITY; // The disk may hang.
     statfs(this.#ports.host.logFolder, (error, space) => {
       this.#glanceDueAtMs = performance.now() + GLANCE_INTERVAL_MS;
@@ -226,8 +232,14 @@ export class Inspector {
       this.#dueAtMs = Math.min(this.#dueAtMs, performance.now() + AMISS_INTERVAL_MS);
     }
     const facts = await this.#readFacts(orders, disks);
+    const routing = await this.#readRouting(orders);
     if (this.#abort.signal.aborted) return;
-    this.#reported = { resources: withinLimit(resources), host, macs: listOwnMacs() };
+    this.#reported = {
+      resources: withinLimit(resources),
+      host,
+      macs: listOwnMacs(),
+      ...(routing && { routing }),
+    };
     this.#ports.onInspected(this.#reported, askId, ...facts);
   }
 
@@ -278,6 +290,12 @@ export class Inspector {
       resources.push(...found);
     }
     return resources;
+  }
+
+  async #readRouting(orders: readonly OperationRequest[]) {
+    const own = orders.filter(({ agent }) => isAddressAgent(agent));
+    const held = own.filter(({ resource }) => !this.#ports.isStoppedHere(resource));
+    return this.#lookAtRouting(addressesOf(own), addressesOf(held));
   }
 
   /** True when an operation or a change has overlapped the inspection. */

@@ -37,7 +37,8 @@ const LOOKUP_KEPT_MS = 3000;
 const SHEDDING_MS = 3000;
 
 /** Tries a port. Null: nothing is known. */
-type Connect = (host: string, port: number) => Promise<Reply | null>;
+type Local = { readonly localAddress?: string; readonly localPort?: number };
+type Connect = (host: string, port: number, from?: Local) => Promise<Reply | null>;
 type Means<Kind> = Probe["means"] & { readonly kind: Kind };
 
 /** Things that the probes of one host share. */
@@ -65,8 +66,10 @@ let knocks = 0;
 
 /** Makes the sender of a probe. That opens nothing. */
 export function makeSender({ subject, means }: Probe, around: SenderPorts): Sender {
-  const knock: Connect = (host, port) =>
-    around.withTable(() => connect(host, port, KNOCK_PORTS.first + (knocks++ % KNOCK_PORTS.count)));
+  const knock: Connect = (host, port, from) => {
+    const localPort = KNOCK_PORTS.first + (knocks++ % KNOCK_PORTS.count);
+    return around.withTable(() => connect(host, port, { ...from, localPort }));
+  };
   const server = () => around.findServer(subject.resource);
   switch (means.kind) {
     case "gateway":
@@ -84,8 +87,13 @@ export function makeSender({ subject, means }: Probe, around: SenderPorts): Send
       );
     case "folder":
       return () => probeFolder(means);
-    case "members":
-      return sendToGroup(means.group, means.group.speaks === "tcp" ? knock : connect, server);
+    case "members": {
+      const { speaks, source = "" } = means.group;
+      // Backends may admit only the address from which the server connects.
+      const from = isIP(source) === 0 ? {} : { localAddress: source };
+      const how: Connect = (host, port) => (speaks === "tcp" ? knock : connect)(host, port, from);
+      return sendToGroup(means.group, how, server);
+    }
     case "way":
       return sendToPeer({ ...means, ...subject, kind: subject.kind }, knock, around);
     case "workers": {
@@ -181,9 +189,9 @@ export async function probePage(
 }
 
 /** With a `localPort` it is a knock, and the table of the watch keeps it from being completed. */
-async function connect(host: string, port: number, localPort?: number): Promise<Reply | null> {
-  const until = localPort === undefined ? "connected" : "reset";
-  const place = localPort === undefined ? { host, port } : { host, port, localPort };
+async function connect(host: string, port: number, from: Local = {}): Promise<Reply | null> {
+  const until = from.localPort === undefined ? "connected" : "reset";
+  const place = { host, port, ...from };
   const answer = await askSocket(place, { timeoutMs: TIMEOUT.connectMs, until });
   return answer.kind === "answered" ? { outcome: "ok" } : answer.cause && { outcome: answer.cause };
 }

@@ -19,7 +19,8 @@ require("node:http").createServer(async (request, response) => {
   let text = "";
   for await (const part of request) text += part;
   const { authorization } = request.headers;
-  appendFileSync("posts", JSON.stringify({ authorization, ...JSON.parse(text) }) + "\\n");
+  const post = { authorization, arrivedAtMs: Date.now(), ...JSON.parse(text) };
+  appendFileSync("posts", JSON.stringify(post) + "\\n");
   response.end();
 }).listen(8090, address);
 require("node:net").createServer((socket) => {

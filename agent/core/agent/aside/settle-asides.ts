@@ -16,6 +16,7 @@ import {
   drainReportOf,
   drainsInBackground,
   findDrainProblem,
+  findTransparentServer,
   isDraining,
   mayDrain,
 } from "../queries/drains.ts";
@@ -218,6 +219,13 @@ function leave(state: AgentState, aside: Aside, now: Instant): Aside {
   if (failed !== undefined) {
     const text =
       `${failed.node} cannot keep open connections (${failed.problem}). ` +
+      "Nothing was moved; to move anyway, leave out --drain";
+    return enter(aside, "refused", now, { reason: "cannot-drain", text });
+  }
+  const transparent = findTransparentServer(state);
+  if (transparent !== null) {
+    const text =
+      `${transparent} connects from its clients' addresses, so a move resets open connections. ` +
       "Nothing was moved; to move anyway, leave out --drain";
     return enter(aside, "refused", now, { reason: "cannot-drain", text });
   }

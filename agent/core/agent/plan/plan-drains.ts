@@ -21,6 +21,7 @@ import { asideOf } from "../queries/asides.ts";
 import { listAvoided } from "../queries/avoided-hosts.ts";
 import {
   drainsInBackground,
+  findTransparentServer,
   isDraining,
   MIGRATIONS,
   ordersOf,
@@ -80,6 +81,7 @@ function listMetas(state: AgentState, actions: readonly Action[], source: NodeNa
 }
 
 function metaOf(state: AgentState, { parameters }: OperationRequest, usualMs: number): NameValues {
+  if (findTransparentServer(state) !== null) return { [DRAIN_LIMIT_META]: "0" };
   const seconds = parameters["handover_timeout"];
   const givenMs = seconds ? 1000 * Number(seconds) : null;
   const askedMs = wantedDrainMs(state);

@@ -91,6 +91,17 @@ export function findDrainProblem({ walk, localHistory, peerHistory }: AgentState
   return problems[0]?.reason ?? null;
 }
 
+/**
+ * A server that connects from its clients' addresses; null: there is none. Its backends' replies
+ * follow their gateway to the new host, so no old connection survives a move.
+ */
+export function findTransparentServer({ inspections }: AgentState): ResourceId | null {
+  const all = [inspections.here, inspections.there].flatMap(
+    (one) => one?.inspection.resources ?? [],
+  );
+  return all.find(({ isTransparent }) => isTransparent === true)?.resource ?? null;
+}
+
 /** The time that `--drain` asks for; 0: nobody does. */
 export function wantedDrainMs({ asides }: AgentState): number {
   const open = asides.filter((one) => isInForce(one) && one.phase !== "aside");

@@ -71,6 +71,7 @@ import {
   watchdogCoverage,
   witnessCoverage,
 } from "./describe-protection.ts";
+import { withMissingWays } from "./describe-routing.ts";
 import { withSelfTests } from "./describe-self-tests.ts";
 import {
   describeClients,
@@ -137,7 +138,9 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
     resourceCount: countInstances(resources),
     disabledCount: countInstances(resources.filter((resource) => resource.isDisabled)),
     blockedCount: countInstances(resources.filter((resource) => resource.isBlocked)),
-    readiness: describeReadiness(state, { nodes, resources, plan }, now),
+    readiness: describeReadiness(state, { nodes, resources, plan }, now).map((one) =>
+      withMissingWays(state, one, resources),
+    ),
     drift: describeDrift(state),
     fencings: state.fencing.records,
     coverage: coverageOf(state, isFenced, now),

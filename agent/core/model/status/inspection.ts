@@ -1,6 +1,7 @@
 import {
   coversPath,
   fitsPattern,
+  type HostRouting,
   type MechanismResult,
   type Obstacle,
   type RuntimeItem,
@@ -93,6 +94,8 @@ export interface ResourceInspection {
   readonly pages?: readonly DifferingPage[];
   /** Where a server's configuration listens; `host` as in `ServedListener`. Absent: not known. */
   readonly listeners?: readonly { readonly host: string; readonly port: number }[];
+  /** True for a server that connects to backends from its clients' addresses. */
+  readonly isTransparent?: boolean;
   /** Certificate files in whose place the server still serves one that expires sooner. */
   readonly servedUntil?: readonly ServedCertificate[];
   readonly presented?: PresentedCertificates;
@@ -160,6 +163,8 @@ export interface Inspection {
   readonly resources: readonly ResourceInspection[];
   /** Hardware addresses of the node, in lower case; an older release does not send them. */
   readonly macs?: readonly string[];
+  /** Absent: there is no address, the tables are too large, or the release does not send them. */
+  readonly routing?: HostRouting;
   /** Left out by releases that do not inspect the host. */
   readonly host?: HostInspection;
 }
