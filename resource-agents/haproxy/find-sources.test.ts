@@ -25,7 +25,8 @@ suite("the source addresses of HAProxy", () => {
     ["backend app; source 0.0.0.0 usesrc clientip; server a b:80 check", ["app client 0"]],
     ["backend app; source 0.0.0.0 usesrc 10.0.0.9; server a b:80 check", ["app 10.0.0.9 0"]],
     [
-      "defaults; source 10.0.0.9; default-server check downinter 200ms | backend app; server a b:80 | defaults | backend two; server a b:80",
+      "defaults; source 10.0.0.9; default-server check downinter 200ms | " +
+        "backend app; server a b:80 | defaults | backend two; server a b:80",
       ["app 10.0.0.9 400"],
     ],
   ] as const) {

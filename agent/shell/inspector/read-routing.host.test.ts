@@ -54,7 +54,8 @@ suite("the way back to clients", () => {
     `${RULE} priority 9; rule add table main suppress_prefixlength 0 priority 8`,
     `${RULE} priority 9; rule add goto 32766 priority 8`,
     `rule add from ${VIP} prohibit`,
-    "route add 203.0.113.0/24 via 10.1.0.3 metric 9; route add 203.0.113.0/24 via 10.1.0.4 metric 8",
+    "route add 203.0.113.0/24 via 10.1.0.3 metric 9; " +
+      "route add 203.0.113.0/24 via 10.1.0.4 metric 8",
   ]) {
     test(`is the kernel's, with: ${rules || "no rule"}`, () => {
       const host = `${twoNics(18)}; address add ${VIP}/32 dev eth1; ${DEFAULT}; ${other}; ${rules}`;
@@ -108,10 +109,12 @@ suite("the way back to clients", () => {
 
   test("so does one that lacks a rule of IPv6", () => {
     const host = (last: number) =>
-      `${nic("eth0", `fd00::${last}/64`)}; ${nic("eth1", `fd01::${last}/64`)}; route add ::/0 via fd00::1`;
+      `${nic("eth0", `fd00::${last}/64`)}; ${nic("eth1", `fd01::${last}/64`)}; ` +
+      "route add ::/0 via fd00::1";
     const rule = "route add ::/0 via fd01::1 table 50";
     const show =
-      "ip -6 rule add from fd01::/64 table 50; printf 'rule show\\nroute show table all\\n' | ip -6 -j -N -batch -";
+      "ip -6 rule add from fd01::/64 table 50; " +
+      "printf 'rule show\\nroute show table all\\n' | ip -6 -j -N -batch -";
     const tables = parseTables(runOnHost(`${host(18)}; ${rule}`, show), true) ?? assert.fail();
     const pair = {
       activeName: "ip1",
@@ -125,7 +128,8 @@ suite("the way back to clients", () => {
   });
 
   const ownSubnet = (third: number) =>
-    `${nic("eth0", `10.${third}.0.5/24`)}; ${nic("hb", `172.16.0.${third}/24`)}; route add default via 10.${third}.0.1`;
+    `${nic("eth0", `10.${third}.0.5/24`)}; ${nic("hb", `172.16.0.${third}/24`)}; ` +
+    `route add default via 10.${third}.0.1`;
   for (const [name, first, second] of [
     ["other names of interfaces", active, renamed],
     ["different subnets, and a shared link", ownSubnet(1), ownSubnet(2)],

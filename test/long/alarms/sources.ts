@@ -44,7 +44,8 @@ suite("servers that connect from the virtual IP", function () {
         const serve = (more: number, wanted = count("good") + more) =>
           untilTrue("requests", () => count("good") >= wanted);
         if (server === "nginx") assert.equal((await lab.client.run("nft", [ONLY_VIP])).status, 0);
-        for (const host of lab.hosts) await must(host, `ip route replace default via ${GATEWAY}`);
+        for (const host of lab.hosts)
+          await must(host, `mkdir -p /run/spool; ip route replace default via ${GATEWAY}`);
         await must(first, script);
         const words = `--peer 192.168.33.19 --server ${server} --profile vm --yes`;
         const said = await must(first, `lbctl init ${VIRTUAL_IP} ${words}`);

@@ -3,6 +3,7 @@
  * `--grep WORDS` chooses rows, and PROGRAMS=FOLDER tests another built checkout.
  */
 import { suite, test } from "mocha";
+import { openAlarmJudge } from "../../lab/long-faults/alarm-judge.ts";
 import { FAULT_NAMES } from "../../lab/long-faults/faults.ts";
 import { JUDGES } from "../../lab/long-faults/judges.ts";
 import { nameOf, type Row, runRow } from "../../lab/long-faults/run-row.ts";
@@ -24,7 +25,7 @@ suite("after a long fault a pair is no worse than a single server", function () 
     for (const hits of ["active", "standby", "both"] as const) {
       const length = kind.fault === "frozen-disk" ? DEFAULT : SHORT;
       const row = { ...kind, hits, ...length, ...(PROGRAMS && { programs: PROGRAMS }) };
-      test(nameOf(row), () => runRow(row, JUDGES));
+      test(nameOf(row), () => runRow(row, [...JUDGES, openAlarmJudge()]));
     }
   }
 });

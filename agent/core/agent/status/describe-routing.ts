@@ -56,8 +56,7 @@ function findMissingWays(
   const findOnce = openComparison({ activeName, active, standby });
   const found = missing.flatMap(({ id, address }) => {
     const fact = { kind: "sysctl", name: routesNameOf(id) } as const;
-    if (!address || ignored.some((one) => fitsDriftEntry(one, fact)))
-      return [];
+    if (!address || ignored.some((one) => fitsDriftEntry(one, fact))) return [];
     const obstacle = findOnce.find(address);
     return obstacle === null ? [] : findingOfObstacle(node, id, obstacle);
   });
