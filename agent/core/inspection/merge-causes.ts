@@ -75,6 +75,8 @@ function findBrokenOnBoth(status: StatusFacts, resource: string, all: readonly T
         found.resource === resource && found.code === "start-check" && found.severity === "blocks",
     ),
   );
+  // What is wrong with an address may have to be fixed on a third machine.
+  if (status.resources.some(({ id, address }) => id === resource && address)) return null;
   const own = all.filter((found) => found.resource === resource);
   const broken = own.filter(({ check }) => check === "start-check");
   if (one === undefined || one.text !== other?.text || broken.length < 2) return null;

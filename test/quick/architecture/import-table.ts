@@ -126,6 +126,8 @@ const IMPORT_TABLE: readonly Row[] = [
   { files: `${AGENT}*/`, mayImport: [] },
   { files: AGENT, mayImport: [CORE] },
   { files: "agent/core/*/", mayImport: [MODEL] },
+  // Compares the tables of real kernels.
+  { files: "agent/shell/inspector/read-routing.host.test.ts", mayImport: [CORE, "agent/shell/"] },
   { files: CORE, mayImport: [CORE] },
   { files: PORTS, mayImport: [MODEL] },
   { files: DRIVER, mayImport: [CORE, PORTS, WIRE] },
