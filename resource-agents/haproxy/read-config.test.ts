@@ -36,6 +36,18 @@ suite("configuration of haproxy", () => {
     );
   });
 
+  test("a frontend logs empty connections if it logs and lacks dontlognull", async () => {
+    const path = join(folder, "logging.cfg");
+    const lines = [
+      ...["defaults", "mode http", "log global", "frontend loud", "bind :80"],
+      ...["frontend quiet", "bind :81", "option dontlognull", "frontend off", "bind :82", "no log"],
+    ];
+    writeFileSync(path, lines.join("\n"));
+    const { served } = await readHaproxyConfig(contextOf({}), settingsOf({ conffile: path }));
+    const ports = served.flatMap((one) => (one.logsEmptyConnections ? one.port : []));
+    assert.deepEqual(ports, [80]);
+  });
+
   test("a stick table that keeps sessions needs peers, and one that counts does not", async () => {
     const path = join(folder, "tables.cfg");
     const table = "stick-table type ip size 1k";

@@ -39,7 +39,9 @@ suite("room on disk", () => {
         break; // None is left: that is what was wanted.
       }
     }
-    assert.match((await checkFolders([folder]))[0]?.problem ?? "", /no inode free/);
+    const [finding] = await checkFolders([folder]);
+    assert.match(finding?.problem ?? "", /no inode free/);
+    assert.equal(finding?.remedy, `df -i ${folder}`);
   });
 
   test("a read-only file system blocks", async () => {

@@ -208,7 +208,8 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
     },
     setOwnMac: async (nic) => {
       if (!NIC_NAME.test(nic)) return false;
-      const { shown } = await batch.ask(null, `address show dev ${nic}`);
+      // From a full listing `ip` also learns the index of the NIC, which else takes a new socket.
+      const { shown } = await batch.ask(null);
       const mac = parseJsonRecords(shown)?.find((link) => link["ifname"] === nic)?.["address"];
       if (typeof mac !== "string" || !MAC.test(mac)) return false;
       return (await batch.ask(`link set dev ${nic} address ${mac}`)).problem === "";

@@ -259,6 +259,16 @@ suite("nginx with a real server", function () {
     assert.match(reason, /port 18280 of 127\.0\.0\.1: no answer within 500 ms/);
   });
 
+  test("a monitor leaves no line in the logs", async () => {
+    const accessLog = join(web.folder, "logs", "access.log");
+    writeFileSync(web.siteFile, `server { listen 127.0.0.1:${PORT}; access_log ${accessLog}; }`);
+    await succeeds("start");
+    await succeeds("monitor");
+    await succeeds("stop");
+    assert.equal(readFileSync(accessLog, "utf8"), "");
+    assert.doesNotMatch(readFileSync(web.errorLog, "utf8"), /client/);
+  });
+
   test("level 10: dead members degrade, wrong pages fail, nothing given is fine", async () => {
     await succeeds("start");
     for (const checkLevel of [10, 20, 30]) await succeeds("monitor", { checkLevel });

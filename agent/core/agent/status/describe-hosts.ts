@@ -183,7 +183,7 @@ function findIgnoredEdit({ node, known }: KnownHost): readonly Finding[] {
 
 function findFullFolder({ node, known }: KnownHost): readonly Finding[] {
   const { stateFolder = "", logFolder = "" } = known?.inspection.host ?? {};
-  const lookAt = `on ${node}: df -h`;
+  const lookAt = `on ${node}: df -h; df -i`;
   const summary = `changes cannot be saved on ${node}`;
   const state = `Configuration changes cannot be saved on ${node}: ${stateFolder}`;
   const log = `lb-agent cannot write its log on ${node}: ${logFolder}`;

@@ -341,7 +341,7 @@ function explainFiles(state: AgentState): readonly Finding[] {
             node: state.identity.local.name,
             summary: "configuration not on disk",
             text: `The configuration is not safe on disk on ${local}: ${state.diskProblem}`,
-            lookAt: `on ${state.identity.local.name}: df -h; dmesg | tail`,
+            lookAt: `on ${state.identity.local.name}: df -h; df -i; dmesg | tail`,
           }),
         ];
   return [
