@@ -27,6 +27,7 @@ import {
   stopLeftWatchdog,
 } from "../shell/heartbeat-process/index.ts";
 import { type MessageTransport, openTransport } from "../shell/message-transport.ts";
+import { awaitOwnAddress } from "../shell/own-address.ts";
 import { isSupervised } from "../shell/supervisor.ts";
 import { EXIT_UNUSABLE_HOST, failNode } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";
@@ -78,11 +79,22 @@ function takeReport(parts: NodeParts, report: HeartbeatReport): void {
   if (report.kind === "fatal") failNode(parts, report.text, EXIT_UNUSABLE_HOST);
   if (report.kind === "linksOpened") parts.unopened.delete("tokens");
   if (report.kind === "ready") parts.transport = openMessages(parts, report.incarnation);
+  if (report.kind === "ready") checkOwnAddress(parts);
   if (report.kind === "watchdog") {
     markWatchdog(parts.settings.runFolder, parts.settings.start.config, report.facts);
   }
   if (report.kind === "linkChanged") parts.transport?.noteLink(report.link, report.isUp);
   post(parts, { kind: "heartbeat", report });
+}
+
+/** Begins before the first ring, in which the core could start something. */
+function checkOwnAddress(parts: NodeParts): void {
+  const { config, localNode } = parts.settings.start;
+  post(parts, { kind: "ownAddressChecked", isFound: false });
+  awaitOwnAddress(config.nodes.find(({ name }) => name === localNode)?.addresses ?? [], {
+    isNeeded: () => parts.driver?.state().wereBothSeen !== true,
+    onFound: () => post(parts, { kind: "ownAddressChecked", isFound: true }),
+  });
 }
 
 function openMessages(parts: NodeParts, incarnation: string): MessageTransport {

@@ -42,6 +42,7 @@ export const FINDING_MEANINGS: Readonly<Record<FindingCode, string>> = {
   "stopped-device": "a fence device could not be started, so it is not monitored",
   "failed-fencing": "the last attempt to fence a node failed",
   "witness-silent": "the witness does not answer: if a node is lost now, the service stops",
+  "witness-foreign-record": "a third machine, such as a copy of a host, writes to the witness",
   "witness-nearly-full": "the witness's etcd has used 80 % of its quota or more",
   "witness-check-failed": "a new connection to a member of the witness, or a write there, fails",
   "witness-certificate": "a certificate that is needed to reach the witness expires soon",

@@ -51,6 +51,22 @@ suite("quorum, votequorum(5)", () => {
     assert.equal(decideQuorum(evidence, STARTED_AT).isQuorate, true);
   });
 
+  test("a host without its node's address waits until it hears its peer, or is unblocked", () => {
+    const config = { ...TWO_NODES, waitsForAll: false, aloneAfterMs: 0 };
+    const alone = { config, votesPresent: 1, wereBothSeen: false, wasUnblocked: false };
+    const changes = [
+      {},
+      { wereBothSeen: true },
+      { wasUnblocked: true },
+      { lacksOwnAddress: false },
+    ];
+    const waits = changes.map((change) => {
+      const evidence = { ...alone, lacksOwnAddress: true, startedAt: STARTED_AT, ...change };
+      return decideQuorum(evidence, 3_600_000).isWaiting;
+    });
+    assert.deepEqual(waits, [true, false, false, false]);
+  });
+
   test("without two_node one of two votes is no quorum", () => {
     const config = { ...TWO_NODES, isTwoNode: false, waitsForAll: false, aloneAfterMs: 0 };
     const seen = { wereBothSeen: true, wasUnblocked: false, startedAt: STARTED_AT };

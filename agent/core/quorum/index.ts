@@ -10,6 +10,8 @@ export interface QuorumEvidence {
   readonly wereBothSeen: boolean;
   /** Somebody said `quorum unblock` since this agent started. */
   readonly wasUnblocked: boolean;
+  /** This host has not had an address of its node, so its wait does not end by time. */
+  readonly lacksOwnAddress?: boolean;
   readonly startedAt: Instant;
 }
 
@@ -32,8 +34,9 @@ export interface Quorum {
 export function decideQuorum(evidence: QuorumEvidence, now: Instant): Quorum {
   const { config, votesPresent, wereBothSeen, wasUnblocked, startedAt } = evidence;
   const votesNeeded = config.isTwoNode ? 1 : Math.floor(config.votesExpected / 2) + 1;
+  const isEndless = config.waitsForAll || evidence.lacksOwnAddress === true;
   const waitsUntilAt =
-    config.waitsForAll || config.aloneAfterMs === null ? null : startedAt + config.aloneAfterMs;
+    isEndless || config.aloneAfterMs === null ? null : startedAt + config.aloneAfterMs;
   const hasWaited = waitsUntilAt !== null && now >= waitsUntilAt;
   const isWaiting = !wereBothSeen && !wasUnblocked && !hasWaited && votesPresent < 2;
   return {

@@ -1,3 +1,4 @@
+export { hasForeignWriter } from "./foreign-records.ts";
 export { confirmInherited, inheritRight } from "./inherit-right.ts";
 export { exchangePromises, notePromisesWritten, type Promises, storePromises } from "./promises.ts";
 export { acceptAnswer, stepWitness, witnessDeadline } from "./step-witness.ts";

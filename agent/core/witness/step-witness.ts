@@ -7,6 +7,7 @@ import type {
   WitnessRecords,
   WitnessRight,
 } from "../model/index.ts";
+import { isRefuted, noteForeignWrites } from "./foreign-records.ts";
 import { awaitsGuard } from "./inherit-right.ts";
 import {
   isPeerGone,
@@ -36,7 +37,7 @@ export function stepWitness(
   facts: WitnessFacts,
   now: Instant,
 ): { readonly state: Witness; readonly order: WitnessOrder | null } {
-  const { life } = facts;
+  const { life, peerLife = null } = facts;
   const dueAt = askDueAt(state, facts);
   const isBusy = state.open !== null || awaitsGuard(state);
   if (life === null || isBusy || (dueAt !== null && now < dueAt)) return { state, order: null };
@@ -48,7 +49,8 @@ export function stepWitness(
   const query = decideQuery(state, facts, write, now);
   const askId = state.nextAskId;
   const apartSince = state.separation?.beganAt ?? null;
-  const open = { askId, sentAt: now, query, apartSince };
+  const lives = peerLife !== null && state.keepsRecords && { lives: [life, peerLife] };
+  const open = { askId, sentAt: now, query, apartSince, ...lives };
   const asking = yieldBefore(state, query);
   if (awaitsGuard(asking)) return { state: asking, order: null };
   return {
@@ -80,6 +82,7 @@ export function acceptAnswer(
     trouble: null,
     answeredAt: now,
     records,
+    foreignWritesAt: noteForeignWrites(state, records, now),
     peerSeenAt: isSame && state.records !== null ? state.peerSeenAt : now,
     inSightSince: hasForgotten(state, records, hasWritten) ? now : state.inSightSince,
     backAt: isOutOfSight(state, now) ? now : state.backAt,
@@ -208,6 +211,7 @@ function decideQuery(
   const { records } = state;
   // Read first: a write has to name the record that it replaces.
   if (records === null || isAhead(state, facts)) return { expected: {}, write: {} };
+  if (facts.mayBeCopy === true) return { expected: {}, write: {} };
   if (canTake(state, facts, now)) {
     const right = state.keepsRecords && isPeerGone(state, now) ? "sole" : "lease";
     return { expected: records, write: { own: write(right), peer: write("none") } };
@@ -287,10 +291,11 @@ function mayResume(state: Witness, now: Instant): boolean {
  * The peer has left this ring and taken over, and this node has not concluded that yet. That takes
  * an answer after the loss of the peer, and a write before it would erase the victory.
  */
-function isAhead({ records, separation, peer }: Witness, { ringSeq }: WitnessFacts): boolean {
+function isAhead(state: Witness, facts: WitnessFacts): boolean {
+  const { records, separation, peer } = state;
   const own = records?.own ?? null;
   if (own?.by !== peer || separation?.isPassed === true) return false;
-  return own.ring > (separation?.afterRing ?? ringSeq);
+  return own.ring > (separation?.afterRing ?? facts.ringSeq) && !isRefuted(own, state, facts);
 }
 
 function canTake(state: Witness, facts: WitnessFacts, now: Instant): boolean {

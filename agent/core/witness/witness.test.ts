@@ -3,6 +3,7 @@ import { canonicalJson } from "../../../base/index.ts";
 import type { RingReason, WitnessRecords } from "../model/index.ts";
 import {
   acceptAnswer,
+  hasForeignWriter,
   initialWitness,
   mayKeep,
   mayTakeOver,
@@ -67,6 +68,12 @@ class Pair {
 
   forget(): void {
     this.#records = { a: null, b: null };
+  }
+
+  /** An unblocked copy of host b wins. */
+  writeAsCopy(): void {
+    const record = { by: "b", life: "33", count: this.now, ring: 9 };
+    this.#records = { a: { ...record, right: "none" }, b: { ...record, right: "sole" } };
   }
 
   /** Returns the function that puts the copy back. */
@@ -488,4 +495,40 @@ test("the store keeps sole until the guard has recorded its end", () => {
   pair.change("a", (witness) => ({ ...witness, isInheritable: false }));
   pair.run(10);
   assert.equal(pair.rights()[0], "lease");
+});
+
+suite("witness: a copy of a host", () => {
+  test("is reported while it writes, and its victory is undone", () => {
+    const pair = whole();
+    pair.facts.a = { ...SERVES, peerLife: STANDS_BY.life };
+    pair.facts.b = { ...STANDS_BY, peerLife: SERVES.life };
+    const reportsAfterWrite = () => {
+      pair.writeAsCopy();
+      pair.run(3000);
+      return [hasForeignWriter(pair.nodes.a), hasForeignWriter(pair.nodes.b)];
+    };
+    assert.deepEqual([...reportsAfterWrite(), ...reportsAfterWrite()], [false, false, true, true]);
+    assert.deepEqual(pair.rights(), ["lease", "none"]);
+    pair.run(60_000);
+    assert.deepEqual(
+      [hasForeignWriter(pair.nodes.a), hasForeignWriter(pair.nodes.b)],
+      [false, false],
+    );
+  });
+
+  test("its victory stays while the peer has not written since", () => {
+    const pair = whole();
+    pair.facts.a = { ...SERVES, peerLife: STANDS_BY.life };
+    pair.cut.add("b");
+    pair.writeAsCopy();
+    pair.run(10_000);
+    assert.deepEqual(pair.rights(), ["none", "sole"]);
+  });
+
+  test("writes nothing while it lacks the address of its node", () => {
+    const pair = new Pair();
+    pair.facts.b = { ...WANTS, mayBeCopy: true };
+    pair.run(60_000);
+    assert.equal(pair.rights()[1], undefined);
+  });
 });

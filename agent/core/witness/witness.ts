@@ -89,6 +89,8 @@ interface OpenQuery {
   readonly query: WitnessQuery;
   /** Beginning of the separation in which it was asked; null: the nodes saw each other. */
   readonly apartSince: Instant | null;
+  /** The incarnations of both members; absent: the nodes were apart. */
+  readonly lives?: readonly string[];
 }
 
 /** All that is known of the witness, and what it allows. */
@@ -113,6 +115,8 @@ export interface Witness {
   readonly promiseTimeout: { readonly silentSince: Instant; readonly afterMs: number } | null;
   /** Null: never read. */
   readonly records: WitnessRecords | null;
+  /** Recent times at which a record was found that neither node has written. */
+  readonly foreignWritesAt?: readonly Instant[];
   /** Time since which the record of the peer has been the same. */
   readonly peerSeenAt: Instant;
   /** Time since which the store has answered every time, and has forgotten nothing. */
@@ -148,7 +152,11 @@ export interface Witness {
 export interface WitnessFacts {
   /** This incarnation of the heartbeat process; null: not known yet, and nothing is asked. */
   readonly life: string | null;
+  /** That of the peer; null or absent: it is no member. */
+  readonly peerLife?: string | null;
   readonly ringSeq: number;
+  /** This host may be a copy, which must not replace the records of the original. */
+  readonly mayBeCopy?: boolean;
   /** Something runs here, or is being started, that must not run twice. */
   readonly hasOwn: boolean;
   /** What this node has let go of would start here again as soon as it has a lease. */

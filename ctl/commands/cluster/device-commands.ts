@@ -27,6 +27,7 @@ const CHECK_CODES: readonly string[] = [
   "witness-certificate",
   "witness-stores-differ",
   "witness-nearly-full",
+  "witness-foreign-record",
 ] satisfies FindingCode[];
 
 export const DEVICE_COMMAND: CommandSpec = {

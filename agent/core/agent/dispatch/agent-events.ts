@@ -90,6 +90,7 @@ import { acceptOwners, reprobeAfterFailure } from "../takeover/give-way.ts";
 import { noteRightInherited, noteRightRecorded } from "../takeover/grant-right.ts";
 import {
   acceptProbe,
+  noteOwnAddress,
   notePeerHeard,
   notePeerSuspected,
   notePeerVoice,
@@ -155,6 +156,8 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
       return runOptional(noteNic(state, event, now), "watch", now, (next) =>
         withoutEffects(noteLinkChange(next, event.nic, now)),
       );
+    case "ownAddressChecked":
+      return noteOwnAddress(state, event.isFound);
     case "addressPlaced":
       return withoutEffects(noteAddress(state, event));
     case "sitesCompared":

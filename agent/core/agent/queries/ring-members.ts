@@ -65,6 +65,11 @@ export function isMeetingStranger({ identity, meeting }: AgentState): boolean {
   return areStrangers(here, { nodeId: identity.peer.id, hello: peerHello });
 }
 
+/** True while nothing shows that this host is its node, and not a copy (docs/decisions/0076). */
+export function mayBeCopy({ lacksOwnAddress, wereBothSeen, wasUnblocked }: AgentState): boolean {
+  return lacksOwnAddress && !wereBothSeen && !wasUnblocked;
+}
+
 export function countVotes(state: AgentState, now: Instant): Quorum {
   const { config, startedAt } = state.identity;
   return decideQuorum(
@@ -73,6 +78,7 @@ export function countVotes(state: AgentState, now: Instant): Quorum {
       votesPresent: hasPeer(state) ? 2 : 1,
       wereBothSeen: state.wereBothSeen,
       wasUnblocked: state.wasUnblocked,
+      lacksOwnAddress: state.lacksOwnAddress,
       startedAt,
     },
     now,

@@ -32,6 +32,7 @@ import {
   explainUnsteadyPeer,
   hasPeer,
   isMeetingOver,
+  mayBeCopy,
 } from "../queries/ring-members.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -42,6 +43,7 @@ import {
   explainSetAside,
   isPeerRefused,
 } from "./describe-configuration.ts";
+import { explainForeignWriter, explainPossibleCopy } from "./describe-copies.ts";
 import { explainDeclinedMoves, explainLoss, explainPaths, explainPauses } from "./describe-peer.ts";
 import {
   explainFailedFencing,
@@ -67,6 +69,7 @@ export function findTroubles(state: AgentState, now: Instant): readonly Finding[
     ...explainQuorum(state, now),
     ...explainWitness(state, now),
     ...explainWitnessSpace(state),
+    ...explainForeignWriter(state),
     ...explainWitnessChecks(state),
     ...explainWatchdogs(state),
     ...explainPaths(state, true),
@@ -285,6 +288,7 @@ function explainMessages({ channel, identity }: AgentState, now: Instant): reado
 function explainQuorum(state: AgentState, now: Instant): readonly Finding[] {
   const quorum = countVotes(state, now);
   const peer = state.identity.peer.name;
+  if (quorum.isWaiting && mayBeCopy(state)) return [explainPossibleCopy(state)];
   if (quorum.isWaiting) {
     const until = quorum.waitsUntilAt;
     const left = until === null ? "" : ` for ${Math.ceil((until - now) / 1000)} s more`;

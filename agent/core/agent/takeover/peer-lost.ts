@@ -297,6 +297,11 @@ export function settleQuorum(state: AgentState, now: Instant): AgentStep {
   return perform(doubtPeer(changed, { reason: "started", hasPeerReleased: false }, now), line);
 }
 
+/** Notes whether this host has an address of its node. */
+export function noteOwnAddress(state: AgentState, isFound: boolean): AgentStep {
+  return withoutEffects({ ...state, lacksOwnAddress: !isFound });
+}
+
 /** An operator confirms that the other node is off, so this one need not wait for it. */
 export function unblockQuorum(state: AgentState): AgentState {
   return { ...notePlaced(overruleWitness(state), listOnlyMarked(state)), wasUnblocked: true };

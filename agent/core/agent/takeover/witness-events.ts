@@ -24,7 +24,7 @@ import { isFencingFirst, isFencingOffAlone, witnessInForce } from "../queries/fe
 import { listLeftHere, listUnmarked } from "../queries/left-at-loss.ts";
 import { listLeased } from "../queries/ownership.ts";
 import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
-import { countVotes, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
+import { countVotes, hasPeer, isMeetingOver, mayBeCopy } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { NOTHING_OWN } from "../state/takeover-part.ts";
 import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
@@ -156,6 +156,8 @@ function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
 function factsOf(state: AgentState, now: Instant): WitnessFacts {
   return {
     life: state.heartbeat.incarnation,
+    peerLife: hasPeer(state) ? (state.ring?.peerIncarnation ?? null) : null,
+    mayBeCopy: mayBeCopy(state),
     ringSeq: state.ring?.ring.seq ?? 0,
     hasOwn: listLeased(state, "local").length > 0 || isActing(state) || isAboutToTake(state, now),
     wouldResume: wouldResume(state),

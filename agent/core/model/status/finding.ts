@@ -32,6 +32,7 @@ const STAKES = {
   "failed-fencing": "failover",
   "witness-silent": "failover",
   "witness-nearly-full": "failover",
+  "witness-foreign-record": "failover",
   "witness-check-failed": "failover",
   "witness-certificate": "failover",
   "witness-stores-differ": "failover",
