@@ -93,7 +93,7 @@ export function openInspection(parts: InspectionParts): Inspector {
         ...checkClusterFiles(configFolder, files),
         cibFile: checkCib(),
         hasSecondKey: files.authkeys.otherAuthkeyHex !== null,
-        ...checkStartFiles(configFolder),
+        ...checkStartFiles(configFolder, start.config),
       }),
       listFaults: (folders) => ({
         selfTest: selfTest.results(),

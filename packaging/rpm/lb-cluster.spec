@@ -53,6 +53,9 @@ happened and how long clients waited. Moves services and tries failovers.
 %package pacemaker-tools
 Summary:        Names of Pacemaker's tools for lb-cluster
 Requires:       %{name} = %{version}
+# The old guide types both, and a minimal installation of EL 9 or 10 has neither.
+Recommends:     (initscripts-service or initscripts)
+Recommends:     chkconfig
 Conflicts:      corosync
 Conflicts:      pacemaker
 Conflicts:      pacemaker-cli

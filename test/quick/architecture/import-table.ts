@@ -178,7 +178,7 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "agent/shell/inspector/",
     mayImport: ["agent/shell/", SITE_INDEX, MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE],
   },
-  { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE] },
+  { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, XML, ...OUTSIDE] },
   // The composition roots give the resource agents to the ports that run them.
   {
     files: "agent/",

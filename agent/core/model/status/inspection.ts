@@ -150,7 +150,7 @@ export interface HostInspection {
   readonly witnessFaults?: readonly WitnessFault[];
   /** The state of lb-agent's unit, if systemd would not start it at boot. */
   readonly bootGap?: "disabled" | "masked" | "absent";
-  /** True: cluster.conf was edited after the cluster had been made from it. */
+  /** True: a later edit of cluster.conf asks for something that the cluster does not do. */
   readonly isOldFileEdited?: boolean;
   /** Addresses that its hosts file gives to the nodes that it names. */
   readonly names: readonly { readonly node: NodeName; readonly ip: string }[];

@@ -1,6 +1,7 @@
 /** The guide for a cman pair from top to bottom, with mod_ssl, where httpd has never run. */
 import { monotonicMs } from "../../../lab/clock.ts";
 import { CCS_LINES, GUIDE_COMMANDS, VIRTUAL_IP } from "../../../lab/guide-commands.ts";
+import { askStatus } from "../../../lab/pair/watch-status.ts";
 import { endChild, mustRun } from "../../../lab/run-command.ts";
 import { BACKEND, startBackend } from "../init/balancers.ts";
 import type { Step } from "../installed.ts";
@@ -11,6 +12,7 @@ import { LIMIT_MS, type Pair, show, statusOn, until, untilReady } from "../pair.
 import { NEW_HOST } from "./new-host.ts";
 
 const TENANT = "/etc/httpd/conf.d/loadbalancer_tenant1.conf";
+const CONF = "/etc/cluster/cluster.conf";
 const CERTIFICATE = "/etc/pki/tls/certs/localhost.crt";
 /** In place of the guide's `yum` line, and for a firewall that the guide does not mention. */
 const INSTALL = `dnf module enable -qy nodejs:22
@@ -34,6 +36,7 @@ ProxySet stickysession=ROUTEID
 </Proxy>
 ProxyPass /t1/api balancer://t1rws/api
 END
+echo 'Include ${TENANT}' >>/etc/httpd/conf/httpd.conf
 echo 'SSLProxyEngine on' >>/etc/httpd/conf.d/ssl.conf
 chkconfig httpd off
 printf '192.168.33.18 ip1\\n192.168.33.19 ip2\\n' >>/etc/hosts
@@ -42,6 +45,9 @@ echo "CMAN_QUORUM_TIMEOUT=0" >> /etc/sysconfig/cman`;
 const START =
   "service cman start && service pacemaker start && " +
   "chkconfig --level 345 cman on && chkconfig --level 345 pacemaker on";
+const CMAN = '<cman transport="udpu" two_node="1" expected_votes="1"/>';
+/** The optional step for unicast. As an editor does, `sed -i` writes the file in any case. */
+const UNICAST = `sed -i 's|<cman .*/>|${CMAN}|' ${CONF}`;
 
 /** Each step builds on the earlier ones. */
 export const GUIDE_STEPS: readonly Step[] = [
@@ -70,11 +76,24 @@ async function typeGuide(pair: Pair): Promise<void> {
   // The one step that the guide lacks: the cluster's key.
   await show(pair, second, "pcs cluster join -", await first.must(["pcs", "cluster", "token"]));
   await show(pair, second, START);
+  for (const machine of pair.machines) await show(pair, machine, UNICAST);
+  await Promise.all(pair.machines.map((machine) => reboot(pair, machine)));
   for (const line of GUIDE_COMMANDS) await show(pair, first, line.replace(/^lbctl/, "pcs"));
   await untilQuiet(pair);
   for (const line of ["pcs status", "crm_mon -o -1", "pcs cluster cib --config | lbctl verify -"])
     await show(pair, first, line);
   await mustRun(["curl", "-fsSk", "--noproxy", "*", `https://${VIRTUAL_IP}/t1/api`]);
+}
+
+async function reboot(pair: Pair, machine: Machine): Promise<void> {
+  const before = machine.initPid;
+  pair.say(`[${machine.name}]# reboot`);
+  await machine.run(["systemctl", "reboot"]);
+  await until(`${machine.name} has booted, and sees both nodes`, LIMIT_MS, async () => {
+    if (machine.initPid === null || machine.initPid === before) return false;
+    const { value } = await askStatus(machine);
+    return value?.nodes.every(({ state }) => state === "online") ?? false;
+  });
 }
 
 /** A certificate that a running site loses is no first start. */

@@ -41,7 +41,7 @@ echo 'disable *' | put /usr/lib/systemd/system-preset/99-default-disable.preset
 # Without udev NetworkManager leaves a veth alone.
 printf '[main]\nno-auto-default=*\n[device-lab]\nmatch-device=interface-name:eth*\nmanaged=1\n' |
   put /etc/NetworkManager/conf.d/lab.conf
-for path in /etc/debian_version /usr/bin/apt-get /usr/bin/arping /usr/sbin/{apache2,nginx,haproxy} \
+for path in /etc/debian_version /usr/bin/apt-get /usr/bin/arping /usr/sbin/{apache2,nginx,haproxy,service} \
   {/usr/lib/systemd/system,/etc/systemd/system/multi-user.target.wants}/{nginx,haproxy}.service \
   /etc/{init.d,default,logrotate.d}/{nginx,haproxy}; do
   hide "$path"

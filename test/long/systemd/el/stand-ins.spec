@@ -35,6 +35,12 @@ Summary: Stand-in
 AutoReqProv: no
 %description -n haproxy
 
+# The boxes of AlmaLinux 9 and 10 lack `service`.
+%package -n initscripts-service
+Summary: Stand-in
+AutoReqProv: no
+%description -n initscripts-service
+
 %package -n nodejs
 Summary: Stand-in
 Epoch: 1
@@ -78,6 +84,7 @@ for host in ip1 ip2; do
 done
 install -D -t usr/sbin %{_sourcedir}/chkconfig
 install -D -t usr/sbin %{tree}/usr/bin/arping %{tree}/usr/sbin/nginx %{tree}/usr/sbin/haproxy
+install -t usr/sbin %{tree}/usr/sbin/service
 mkdir -p etc/nginx etc/haproxy/conf.d etc/sysconfig
 echo 'OPTIONS=""' >etc/sysconfig/haproxy
 
@@ -122,6 +129,9 @@ systemctl try-restart --no-block httpd.service
 /etc/sysconfig/haproxy
 /usr/lib/systemd/system/haproxy.service
 /usr/sbin/haproxy
+
+%files -n initscripts-service
+/usr/sbin/service
 
 %files -n nodejs
 
