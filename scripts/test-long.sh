@@ -34,9 +34,10 @@
 #   documents             the commands of the recipes and the installation page, under systemd
 #   node-22, node-packaged  `npm test` and the drill on that Node.js
 #   npm-git               `npm install -g` of the last commit, from a git URL
-#   vagrant               two emulated machines
+#   vagrant               the two commands of the Vagrantfile, on three emulated machines
+#   vagrant-containers    the same on containers, with the build on the client and all default drills
 # Without a word all of them, as root on Debian. The last line is `N passed, N failed`.
-# These take options of their own, and run alone: systemd, guest, vagrant, corpus, oracle,
+# These take options of their own, and run alone: systemd, guest, both of Vagrant, corpus, oracle,
 # cib-export, cluster-import, packets; `words` prints an example of every message.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
@@ -50,6 +51,7 @@ case ${1:-}/$count in
   corpus/* | oracle/* | cib-export/* | cluster-import/* | packets/* | vagrant/1)
     exec bash "scripts/test-$1.sh" "${@:2}"
     ;;
+  vagrant-containers/1) exec bash scripts/systemd-drill.sh --vagrant "${@:2}" ;;
   words/*) exec node --import=tsx test/quick/words/main.ts "${@:2}" ;;
   sim-mixed/1 | sim-releases/1) exec node --import=./scripts/typescript.mjs test/sim/mixed-pair.ts "$1" ;;
   fuzz/1)
@@ -84,7 +86,7 @@ case ${1:-}/$count in
 esac
 shopt -s nullglob
 all=(sim sim-watch sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
-  ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults draining programs vagrant)
+  ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults draining programs vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
