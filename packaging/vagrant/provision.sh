@@ -60,4 +60,4 @@ printf '[Manager]\nRuntimeWatchdogSec=30\n' >/etc/systemd/system.conf.d/lb-watch
 systemctl daemon-reexec
 if [ -e /dev/watchdog0 ]; then say "watchdog: /dev/watchdog0"; else say "no watchdog here"; fi
 # The drill cuts the power, and the host has to boot with all of this.
-sync
+sync --file-system /
