@@ -87,7 +87,8 @@ function stretched(ms: number, slowness: number): number {
 
 /**
  * Watches for at least `ms`, longer on slower hosts, and so many token timeouts; then until the
- * client is served again, at most as long as anything may take.
+ * client is served again, at most as long as anything may take. A run has to end with this:
+ * otherwise one slow request in its last moments looks like an outage without end.
  */
 export async function observe(
   { watch, pings, slowness, tokenMs }: DrillContext,

@@ -109,6 +109,7 @@ async function watchReturn(
   const active = await untilReady(context.pair, limitMs);
   const what = `both nodes are online, the service is on ${active}`;
   const marks = [back, { at: monotonicMs(), what }];
+  await observe(context, { ms: 0 });
   return { faultAt, countFrom: "fault", untilAt: monotonicMs(), marks, notes: [] };
 }
 

@@ -105,8 +105,8 @@ export const bothAgentsHang: FaultScenario = {
     await Promise.all(agents.map(({ host, pid }) => mustShow(host, `kill -STOP ${pid}`, context)));
     await observe(context, { ms: 4_000, tokens: 2 });
     const notes = await Promise.all(agents.map(({ host, pid }) => resume(context, host, pid)));
-    await observe(context, { ms: 1_000 });
     await untilReady(context.pair, limitFor(context.slowness));
+    await observe(context, { ms: 1_000 });
     return { faultAt, countFrom: "client", untilAt: monotonicMs(), notes: notes.flat() };
   },
   async restore() {},
@@ -148,6 +148,7 @@ export const switchover: FaultScenario = {
     const isKept = await finishDownload?.();
     // An address that is handed over answers all the time: the end is not seen from outside.
     await lbctl(context, active, ["status", "wait"]);
+    await observe(context, { ms: 0 });
     const tookMs = Math.round(result.endedAt - result.startedAt);
     const notes = [`lbctl node standby ${active.name} took ${tookMs} ms`];
     const download = isKept === undefined ? {} : ({ download: isKept ? "kept" : "cut" } as const);
