@@ -173,6 +173,7 @@ guest,vagrant                     mke2fs              e2fsprogs              -
 test,guest,vagrant,provision      ssh                 openssh-client         openssh-clients
 test                              rsync               rsync                  rsync
 test                              getfacl             acl                    acl
+test                              visudo              sudo                   sudo
 test                              sshd                openssh-server         openssh-server
 TABLE
 }
