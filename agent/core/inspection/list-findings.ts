@@ -323,7 +323,7 @@ export function tellProblem(
   }
   const isRunning = state === "active";
   const { fix, lookAt } = told(node);
-  if (finding.code === "port-closed" || finding.code === "standby-cannot-serve") {
+  if (["port-closed", "standby-cannot-serve", "waits-for-disk"].includes(finding.code)) {
     const text = `${node} would not serve clients: ${problem}`;
     return [{ ...finding, summary: notReady(node, problem), text, fix, lookAt }];
   }

@@ -212,6 +212,17 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
       ],
     }),
   ],
+  "the copy on the standby waits for its disk": [
+    configured({ resources: [VIP, { kind: "clone", id: "webs", child: WEB, meta: {} }] }),
+    within("peerHistory", {
+      resources: [
+        { resource: WEB.id, records: [{ ...EXAMPLE_RECORD, waitsForDisk: true }], repairs: 0 },
+      ],
+    }),
+    within("ownership", {
+      local: [{ resource: VIP.id, state: "held", wasActive: true, isPromoted: false, ip: null }],
+    }),
+  ],
   "neither host can ping": [
     configured({ resources: [VIP, PING], constraints: [NEEDS_PING] }),
     STOPPED,
@@ -327,6 +338,7 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
     set({ isFencingDue: true }),
   ],
   "the witness is silent": [witness(NO_WITNESS)],
+  "a copy of a host writes to the witness": [witness({ foreignWritesAt: [NOW, NOW] })],
   "the witness is nearly full": [witness({ space: { usedBytes: 9, quotaBytes: 10 } })],
   "the checks of the witness find faults": [inspected("here", { witnessFaults: WITNESS_FAULTS })],
   "without the other node and the witness": [

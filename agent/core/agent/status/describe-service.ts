@@ -276,8 +276,8 @@ export function explainDiskWaits(state: AgentState): readonly Finding[] {
     const node = nameOf(state, isHere);
     const about = { node, resource, severity: "blocks", lookAt: `on ${node}: dmesg` } as const;
     if (isForEveryNode(state.cib, resource) && isServing(state, isHere ? "peer" : "local")) {
-      const text = "it waits for its disk, and gives no answer";
-      return findingOf("waits-for-disk", { ...about, affects: "failover", text });
+      const text = `${resource} waits for its disk, and gives no answer`;
+      return findingOf("waits-for-disk", { ...about, affects: "failover", text, lookAt: "dmesg" });
     }
     const summary = `${resource} on ${node} waits for its disk`;
     const text = `Clients are not served: ${summary}. It will go on when the disk is back`;
