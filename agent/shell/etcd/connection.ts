@@ -50,11 +50,6 @@ export class Connection {
     this.#config = config;
   }
 
-  /** True once the member has completed a handshake. */
-  get wasEstablished(): boolean {
-    return this.#socket?.authorized === true;
-  }
-
   /** Posts `body`, or gets the path if it is null. Only `close` ends a request that hangs. */
   async send(path: string, body: string | null, token = ""): Promise<Reply> {
     if (this.#isClosed) throw new Error("the connection is closed");

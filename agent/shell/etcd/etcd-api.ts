@@ -10,7 +10,7 @@ import {
   readEtcdToken,
   type WitnessKeys,
 } from "../../wire/index.ts";
-import { type Connection, type Endpoint, keyOf, type Reply, readSecret } from "./connection.ts";
+import { type Connection, keyOf, type Reply, readSecret } from "./connection.ts";
 
 const STATUS_OK = 200;
 const STATUS_NOT_FOUND = 404;
@@ -58,7 +58,7 @@ export class EtcdApi {
     const reply = await connection.send(path, body, known ?? (await this.#joinLogin(connection)));
     if (reply.status === STATUS_OK) return reply.text;
     if (findEtcdRemedy(reply.text) !== "logIn") throw refusalOf(reply);
-    this.forget(connection.endpoint);
+    this.#tokens.delete(keyOf(connection.endpoint));
     const again = await connection.send(path, body, await this.#joinLogin(connection));
     if (again.status === STATUS_OK) return again.text;
     throw refusalOf(again, { isFinal: findEtcdRemedy(again.text) !== "askAnother" });
@@ -75,10 +75,6 @@ export class EtcdApi {
     if (token === null) throw refusalOf(reply, { user });
     this.#tokens.set(keyOf(connection.endpoint), token);
     return token;
-  }
-
-  forget(endpoint: Endpoint): void {
-    this.#tokens.delete(keyOf(endpoint));
   }
 
   #joinLogin(connection: Connection): Promise<string> {

@@ -198,10 +198,18 @@ suite("a query to etcd ends in one answer", () => {
     };
     const ask = open(asUser());
     await ask(1);
-    // Only the client's reaction to a failed query may bring the new token.
-    ask.store.check = async () => {};
-    await ask(2, 2000);
-    assert.equal((await ask(3)).kind, "answered");
+    while ((await ask(2, 500)).kind === "failed");
+    assert.notEqual(said.at(-1)?.token, "t1");
+  });
+
+  test("a query that times out keeps its token, so that it needs no slow login", async () => {
+    reply = ({ path }) => (path.includes("auth") ? { status: 200, text: '{"token":"t"}' } : OK);
+    const ask = open(asUser());
+    await ask(1);
+    reply = () => null;
+    await ask(2, 1000);
+    reply = ({ path }) => (path.includes("auth") ? null : OK);
+    assert.equal((await ask(3, LIMIT_MS)).kind, "answered");
   });
 
   test("a new agent uses the stored address, and waits for no name server", async () => {

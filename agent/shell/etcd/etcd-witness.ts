@@ -107,11 +107,7 @@ export class EtcdWitness implements WitnessStore {
       lateMs: Math.max(limitMs * LATE_SHARE, 2 * usualMs),
       limitMs: limitMs - waitedMs,
     });
-    if (result.kind === "failed") {
-      // A restored etcd neither refuses nor answers a token that is newer than its snapshot.
-      for (const endpoint of result.stalled) this.#api.forget(endpoint);
-      return { kind: "failed", problem: result.problem };
-    }
+    if (result.kind === "failed") return result;
     const { value, connection, tookMs, wasRepeated } = result;
     this.#open = connection;
     this.#answerTimesMs = [...this.#answerTimesMs, tookMs].slice(-ANSWER_TIMES_KEPT);
@@ -154,7 +150,10 @@ export class EtcdWitness implements WitnessStore {
     return turned.toSorted((a, b) => isOpen(a) - isOpen(b));
   }
 
-  /** A check may find the cure: a new address, or a token whose login takes longer than a query. */
+  /**
+   * A check may bring the cure: a new address, or a new token. The old token stays until then,
+   * because logins in every query would keep an overloaded etcd from recovering.
+   */
   #noteFailedQuery(): void {
     this.#turn += 1;
     this.#queryFailedAt = performance.now();

@@ -27,12 +27,7 @@ export type RaceResult<Value> =
       /** True when the request was sent more than once. */
       readonly wasRepeated: boolean;
     }
-  | {
-      readonly kind: "failed";
-      readonly problem: string;
-      /** Endpoints that accepted a new connection, and then left the request unanswered. */
-      readonly stalled: readonly Endpoint[];
-    };
+  | { readonly kind: "failed"; readonly problem: string };
 
 /** Ends with the first answer, when no answer can come any more, or at the limit. */
 export function raceMembers<Value>(plan: RacePlan<Value>): Promise<RaceResult<Value>> {
@@ -114,10 +109,7 @@ class Race<Value> {
   }
 
   #fail(problem: string): void {
-    const stalled = [...this.#waiting]
-      .filter((one) => one !== this.#plan.open && one.wasEstablished)
-      .map(({ endpoint }) => endpoint);
-    this.#end({ kind: "failed", problem, stalled });
+    this.#end({ kind: "failed", problem });
   }
 
   #end(result: RaceResult<Value>): void {

@@ -39,6 +39,7 @@ export async function typeWitnessRecipe(pair: Pair): Promise<Outcome> {
     }
     await typeSection(run, "Add it");
     const complaints = await tryStrangers(pair);
+    await loseKey(pair);
     await reboot(third);
     for (const machine of pair.machines) {
       await until(`${machine.name} reaches the witness after its reboot`, LIMIT_MS, async () => {
@@ -94,4 +95,19 @@ async function tryStrangers({ machines: [host] }: Pair): Promise<readonly string
     ...complain(keyless.status === 0, "etcd answers without a client certificate"),
     ...complain(mode !== "600 root", `the key has mode and owner ${mode}`),
   ];
+}
+
+/** The open connection goes on working, so only the periodic check can notice this. */
+async function loseKey(pair: Pair): Promise<void> {
+  const [first, second] = pair.machines;
+  await show(pair, second, "mv /etc/lb-cluster/witness-client.key /root/");
+  const at = monotonicMs();
+  for (const machine of pair.machines) {
+    await until(`${machine.name} warns of the missing key`, LIMIT_MS, async () =>
+      (await statusOn(machine)).findings.some(({ code }) => code === "witness-check-failed"),
+    );
+  }
+  pair.say(`both hosts warn after ${Math.round(monotonicMs() - at)} ms`);
+  await show(pair, first, "lbctl quorum device status");
+  await show(pair, second, "mv /root/witness-client.key /etc/lb-cluster/");
 }
