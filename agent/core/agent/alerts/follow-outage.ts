@@ -45,8 +45,8 @@ export interface OutageContext {
   readonly role: "alone" | "dc" | "other";
   readonly now: Instant;
   readonly wallAheadMs: number;
-  /** The length of the outage since this time, by the timeline; null: it does not know. */
-  readonly measure: (sinceWallMs: number) => string | null;
+  /** The length of the outage with these bad ratings, by the timeline; null: it does not know. */
+  readonly measure: (seen: { fromWallMs: number; untilWallMs: number }) => string | null;
 }
 
 /** The outage afterwards, the news to send now, and when to rate the pair again. */
@@ -139,7 +139,8 @@ function describeEnd({ bad, sinceAt, reported }: FollowedOutage, context: Outage
   if (rating.level === "disabled") return `the outage is no longer reported: ${rating.summary}`;
   const { fromAt, untilAt } = bad ?? { fromAt: sinceAt, untilAt: sinceAt };
   const seen = reported === "not-served" ? `at least ${renderSeconds(untilAt - fromAt)}` : null;
-  const length = measure(fromAt + wallAheadMs) ?? seen;
+  const span = { fromWallMs: fromAt + wallAheadMs, untilWallMs: untilAt + wallAheadMs };
+  const length = measure(span) ?? seen;
   return length === null ? "clients are served" : `clients are served again, after ${length}`;
 }
 

@@ -19,6 +19,8 @@ import {
 
 /** Events from which interruptions are found. */
 const RECENT_MAX = 1000;
+/** The rating may lag behind the timeline by this much. */
+const SEEN_WITHIN_MS = 10_000;
 
 /** All that is remembered to make news. */
 export interface NewsState {
@@ -93,12 +95,16 @@ function contextOf(
 ): OutageContext {
   const { identity, peerFacts, wallAheadMs } = agent;
   const isAlone = !hasPeer(agent) || (peerFacts?.release ?? identity.release) !== identity.release;
-  const measure = (sinceWallMs: number): string | null => {
+  const measure = (seen: { fromWallMs: number; untilWallMs: number }): string | null => {
     const all = findOutages(inOrder(agent, recent), outageFacts(agent.cib, status.resources));
     const ended = all.filter(
-      ({ untilWallMs }) => untilWallMs !== null && untilWallMs >= sinceWallMs,
+      ({ untilWallMs }) => untilWallMs !== null && untilWallMs >= seen.fromWallMs,
     );
-    return ended.length === 0 ? null : describeLength(ended);
+    // After a disk has hung, the recent events may show only a part of the outage.
+    const isWhole =
+      ended.some(({ fromWallMs }) => fromWallMs <= seen.fromWallMs + SEEN_WITHIN_MS) &&
+      ended.some(({ untilWallMs }) => (untilWallMs ?? 0) >= seen.untilWallMs - SEEN_WITHIN_MS);
+    return isWhole ? describeLength(ended) : null;
   };
   const role = isAlone ? "alone" : isDcHere(agent) ? "dc" : "other";
   return { rating: ratePair(status), node: identity.local.name, role, now, wallAheadMs, measure };
