@@ -16,6 +16,8 @@ export const GATE = [
   // Daily work.
   ...["guide", "corpus", "host/conformance", "lab/reference/short"],
   ...pair("start", "status", "draining", "rolling", "service-watch"),
+  // Recovery when a fault has passed.
+  "lab/long-faults/short",
   // What is released. `quick` opens the stored state of every release.
   `upgrades/${RELEASES.at(-1).commit}`,
   `commands-${RELEASES.length}`,
