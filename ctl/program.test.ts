@@ -211,8 +211,9 @@ Ticket Constraints:
     const whole: unknown = JSON.parse(await mustRun("status --output-format json"));
     const verdict = "Serving on p1.";
     const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
-    const verdictParts = { state: verdict, ongoing: "", past: "", tone: "good" };
-    assert.deepEqual(whole, { ...EXAMPLE_STATUS, verdict, verdictParts, timeZone });
+    const rating = "protected";
+    const verdictParts = { state: verdict, ongoing: "", past: "", tone: "good", rating };
+    assert.deepEqual(whole, { ...EXAMPLE_STATUS, rating, verdict, verdictParts, timeZone });
     const part: unknown = JSON.parse(await mustRun("status quorum --output-format=json"));
     assert.deepEqual(part, EXAMPLE_STATUS);
   });

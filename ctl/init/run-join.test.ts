@@ -8,7 +8,7 @@ suite("join", () => {
     const empty = await NOBODY.getCib();
     const cibs = [empty, empty, { ...empty, resources: [Object({ id: "virtual_ip" })] }];
     const agent = { ...NOBODY, getCib: async () => cibs.shift() ?? empty };
-    await awaitMember({ withAgent: (use) => use(agent) }, Object({}));
+    await awaitMember({ withAgent: (use) => use(agent) }, Object({ peer: { name: "ip1" } }));
     assert.deepEqual(cibs, []);
   });
 });
