@@ -198,7 +198,7 @@ suite("IPaddr2 on a real link", function () {
     const noNic = `nic "eth9": not found on this host, expected one of lo, eth0`;
     assert.deepEqual(
       await findings({ ip: IP, nic: "eth9" }),
-      blocks(noNic, "ip link show", { onlyShows: true }),
+      blocks(noNic, "lbctl resource update conformance nic="),
     );
     const away = "in no subnet of eth0; give cidr_netmask to use it anyway";
     assert.deepEqual(
