@@ -5,6 +5,7 @@ import type { ResourceAgentContext, ServedListener } from "../contract.ts";
 import {
   areUnchanged,
   type CertificatePair,
+  canOpenFiles,
   type FileStamps,
   readText,
   stampFiles,
@@ -86,7 +87,8 @@ export async function readHaproxyConfig(
     ...listStored(lines, config.global).map(({ file }) => file),
   ]);
   if (cached.size >= CACHED_MAX) cached.clear();
-  if (isAnswered) cached.set(key, { stamps: new Map([...sources, ...stamps]), config });
+  if (isAnswered && canOpenFiles())
+    cached.set(key, { stamps: new Map([...sources, ...stamps]), config });
   return config;
 }
 

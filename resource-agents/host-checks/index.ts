@@ -53,6 +53,7 @@ export { parseArping } from "./parse-arping.ts";
 export { isPlaceholder } from "./placeholder-certificates.ts";
 export {
   areUnchanged,
+  canOpenFiles,
   type FileStamps,
   isDebian,
   isOlder,

@@ -1,7 +1,9 @@
 /** Reads of files that may be missing or unreadable, such as those of a process that has ended. */
 import {
+  closeSync,
   existsSync,
   lstatSync,
+  openSync,
   readdirSync,
   readFileSync,
   readlinkSync,
@@ -16,6 +18,16 @@ export function readText(path: string): string {
     return readFileSync(path, "utf8");
   } catch {
     return "";
+  }
+}
+
+/** False while this process lacks file descriptors. What it reads then must not be cached. */
+export function canOpenFiles(): boolean {
+  try {
+    closeSync(openSync("/dev/null", "r"));
+    return true;
+  } catch {
+    return false;
   }
 }
 

@@ -12,6 +12,7 @@ import type {
 import {
   areUnchanged,
   type CertificatePair,
+  canOpenFiles,
   type FileStamps,
   readText,
   stampFile,
@@ -126,7 +127,7 @@ export function readNginxConfig(settings: NginxSettings, build: NginxBuild): Ngi
   const { directives, ...reader } = readNginxTree(settings, build);
   const config = summarize(directives, reader, build);
   if (cached.size >= CACHED_MAX) cached.clear();
-  cached.set(key, { stamps: reader.stamps, config });
+  if (canOpenFiles()) cached.set(key, { stamps: reader.stamps, config });
   return config;
 }
 
