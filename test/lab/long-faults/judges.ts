@@ -49,12 +49,9 @@ function printFigures(record: RowRecord): readonly string[] {
 }
 
 /** The time for which the pair's clients failed while those of the single server did not. */
-function findWorseMs({ row, fault, pairDown, singleDown }: RowRecord): number {
-  // A documented limit: a lease ends while both heartbeat processes wait for memory.
-  const isLimit = row.fault === "little-memory" && row.hits === "both";
-  const excused = isLimit ? [...singleDown, fault] : singleDown;
+function findWorseMs({ pairDown, singleDown }: RowRecord): number {
   const shared = pairDown.flatMap((own) =>
-    excused.map(({ fromAt, untilAt }) => ({
+    singleDown.map(({ fromAt, untilAt }) => ({
       fromAt: Math.max(own.fromAt, fromAt),
       untilAt: Math.min(own.untilAt, untilAt),
     })),
