@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares takeovers with those of keepalived: `npm run bench -- takeover --runs 10`.
+# Compares takeovers with those of keepalived and Pacemaker: `npm run bench -- takeover --runs 10`.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 PATH=$PATH:/usr/sbin:/sbin
@@ -7,6 +7,7 @@ PATH=$PATH:/usr/sbin:/sbin
 needs=(drill keepalived nginx bench)
 # Without --parts, all parts run.
 if [[ $* != *--parts* || $* == *witness* ]]; then needs+=(witness); fi
+if [[ $* != *--only* || $* == *pacemaker* ]]; then needs+=(pacemaker); fi
 bash scripts/setup.sh "${needs[@]}" >&2
 unset NODE_EXTRA_CA_CERTS # Read anew by every Node.js start, which costs 25 ms each time.
 exec node --import=tsx test/drill/takeover-main.ts "$@"

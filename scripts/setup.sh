@@ -3,7 +3,8 @@
 # what is missing, so calling it again costs nothing.
 #   test      everything that `npm test` runs
 #   drill     two hosts made of namespaces, with httpd; each SERVER: also nginx, haproxy,
-#             keepalived, fencing (IPMI), witness (etcd), certbot (with pebble), wrk or routed (FRR)
+#             keepalived, pacemaker, fencing (IPMI), witness (etcd), certbot (with pebble), wrk or
+#             routed (FRR)
 #   sim       Node.js alone
 #   planner   crm_simulate, which the scheduler is compared with
 #   export    pcs and Pacemaker's tools, which read exported configurations
@@ -44,11 +45,11 @@ case $purpose in
 esac
 for server in "${@:2}"; do
   case $server in
-    apache | nginx | haproxy | keepalived | fencing | witness | certbot | routed | wrk) ;;
+    apache | nginx | haproxy | keepalived | pacemaker | fencing | witness | certbot | routed | wrk) ;;
     export | sign | systemd | bench | provision) ;;
     *)
-      fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, fencing," \
-        "witness, certbot, routed or wrk"
+      fail "unknown server \"$server\": expected apache, nginx, haproxy, keepalived, pacemaker," \
+        "fencing, witness, certbot, routed or wrk"
       ;;
   esac
 done
@@ -138,9 +139,9 @@ test,witness,systemd              etcd                etcd-server            -
 test,witness,systemd,bench        curl                curl                   curl
 test                              ha_cluster_exporter prometheus-hacluster-exporter -
 test                              modprobe            kmod                   kmod
-test,planner,export,import        crm_simulate        pacemaker-cli-utils    -
+test,planner,export,import,pacemaker crm_simulate        pacemaker-cli-utils    -
 test,export                       xmllint             libxml2-utils          libxml2
-test                              ocf-tester          resource-agents        -
+test,pacemaker                    ocf-tester          resource-agents        -
 test                              chromium            chromium               -
 test                              cockpit-bridge      cockpit-bridge         cockpit-bridge
 test                              /usr/lib/cockpit/cockpit-ws  cockpit-ws    -
@@ -158,9 +159,9 @@ test                              groff               groff                  -
 test                              zsh                 zsh                    zsh
 test                              fish                fish                   fish
 test,vagrant,provision            vagrant             vagrant                -
-export,import                     pcs                 pcs                    -
-import                            corosync            corosync               -
-import                            pacemakerd          pacemaker              -
+export,import,pacemaker           pcs                 pcs                    -
+import,pacemaker                  corosync            corosync               -
+import,pacemaker                  pacemakerd          pacemaker              -
 vagrant                           virsh               libvirt-clients        -
 vagrant                           libvirtd            libvirt-daemon-system  -
 vagrant                           dnsmasq             dnsmasq-base           -

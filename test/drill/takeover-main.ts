@@ -1,5 +1,6 @@
 // `bench takeover`: how long clients are without the service when its host crashes or its
-// server is killed, and how often the address moves for nothing, beside keepalived on one machine.
+// server is killed, and how often the address moves for nothing, beside keepalived and Pacemaker
+// on one machine.
 import { type ChildProcess, spawn } from "node:child_process";
 import { availableParallelism, loadavg } from "node:os";
 import { createInterface } from "node:readline";
@@ -9,12 +10,13 @@ import {
   killGroup,
   killQuietly,
   type Lab,
+  monotonicMs,
   openLab,
   pause,
   repositoryRoot,
   VIRTUAL_IP,
 } from "../lab/index.ts";
-import { holds, untilTrue } from "../lab/pair/pair.ts";
+import { holds, must, untilTrue } from "../lab/pair/pair.ts";
 import { findOutages, Watch } from "../lab/watch/index.ts";
 import { expectPrograms } from "./bench/expect-programs.ts";
 import { OLDER_OPTION, unpackRelease } from "./bench/older-release.ts";
@@ -26,6 +28,7 @@ import { LAB_PLACE } from "./drill-pair.ts";
 import { LOOK_SEC, startKeepalived } from "./keepalived-pair.ts";
 import { spreadOf } from "./measure.ts";
 import { parseOptions } from "./options.ts";
+import { AS_IN_THE_GUIDE, revivePacemaker, startPacemaker, TUNED } from "./pacemaker-pair.ts";
 import { makePrinter } from "./printer.ts";
 import { protect } from "./protection.ts";
 import { costOf, sampleCost } from "./scenarios/process-cost.ts";
@@ -39,16 +42,20 @@ const SETTLED_MS = 20_000;
 const STOPPED_MS = 50;
 /** The pause of a live migration. */
 const PAUSE_MS = 1500;
-/** By name: the seconds between keepalived's advertisements, or null for a profile of ours. */
+const STATUS_WARM_UPS = 2;
+const OURS = { tool: "ours" } as const;
+/** Our profiles, and the other tools with their settings. */
 const ENTRANTS = {
-  instant: null,
-  fast: null,
-  lan: null,
-  guest: null,
-  vm: null,
-  "keepalived-10": 0.01,
-  "keepalived-50": 0.05,
-  "keepalived-1000": 1,
+  instant: OURS,
+  fast: OURS,
+  lan: OURS,
+  guest: OURS,
+  vm: OURS,
+  "keepalived-10": { tool: "keepalived", advertSec: 0.01 },
+  "keepalived-50": { tool: "keepalived", advertSec: 0.05 },
+  "keepalived-1000": { tool: "keepalived", advertSec: 1 },
+  pacemaker: { tool: "pacemaker", settings: AS_IN_THE_GUIDE },
+  "pacemaker-tuned": { tool: "pacemaker", settings: TUNED },
 } as const;
 const PARTS = [
   "crash",
@@ -59,27 +66,38 @@ const PARTS = [
   "witness",
   "lone-boot",
   "planned-move",
+  "status",
 ] as const;
-/** The parts in which keepalived has nothing to compare. */
-const OURS_ONLY: readonly string[] = ["lone-boot"];
+/** The parts that each tool takes part in. */
+const PARTS_OF: Readonly<Record<Entrant["tool"], readonly Part[]>> = {
+  ours: PARTS,
+  keepalived: PARTS.filter((part) => part !== "lone-boot" && part !== "status"),
+  pacemaker: ["crash", "server", "memory", "planned-move", "status"],
+};
+const PROGRAMS = {
+  ours: [],
+  keepalived: ["keepalived"],
+  pacemaker: ["corosync", "pacemakerd", "pcs"],
+};
 const LOADS = ["cores", "wrk", "stops"] as const;
 
 type Name = keyof typeof ENTRANTS;
+type Entrant = (typeof ENTRANTS)[Name];
+type Part = (typeof PARTS)[number];
 
 interface Settings {
   readonly older?: string;
   readonly runs: number;
   readonly seconds: number;
   readonly only: readonly Name[];
-  readonly parts: readonly (typeof PARTS)[number][];
+  readonly parts: readonly Part[];
   readonly loads: readonly (typeof LOADS)[number][];
 }
 
 /** A pair that takes part. */
 interface Contestant {
   readonly name: string;
-  /** As in `ENTRANTS`. */
-  readonly advertSec: number | null;
+  readonly entrant: Entrant;
   readonly lab: Lab;
   /** After a host was switched on again, or its server was killed. */
   readonly revive: (host: Host, fault: "crash" | "server") => Promise<unknown>;
@@ -89,7 +107,9 @@ async function main(): Promise<void> {
   const choose = (flags: string, text: string, all: readonly string[]) =>
     new Option(flags, text).choices(all).default(all, "all");
   const settings: Settings = new Command("npm run bench -- takeover --")
-    .description("crashes hosts, kills servers and counts false moves, beside keepalived")
+    .description(
+      "crashes hosts, kills servers and counts false moves, beside keepalived and Pacemaker",
+    )
     .option("--runs <n>", "faults of each kind", wholeNumber, 10)
     .option("--seconds <n>", "time in which false moves are counted", wholeNumber, 600)
     .addOption(choose("--only <names...>", "who takes part", Object.keys(ENTRANTS)))
@@ -106,14 +126,12 @@ async function main(): Promise<void> {
     const loads: ChildProcess[] = [];
     const ends: (() => Promise<void>)[] = [];
     try {
-      const isOursOnly = OURS_ONLY.includes(part);
-      const names = settings.only.filter((name) => !isOursOnly || ENTRANTS[name] === null);
-      for (const name of names) {
+      for (const name of listNames(settings, part)) {
         contestants.push(await open(name, part === "server"));
-        if (older === null || ENTRANTS[name] !== null) continue;
+        if (older === null || ENTRANTS[name] !== OURS) continue;
         contestants.push({ ...(await open(name, false, older)), name: `${name}, older` });
       }
-      const ours = contestants.filter(({ advertSec }) => advertSec === null);
+      const ours = contestants.filter(({ entrant }) => entrant === OURS);
       for (const { lab } of part === "witness" ? ours : []) {
         ends.push(await protect(lab, "witness", async () => {}));
         await untilReady(lab, READY_LIMIT_MS);
@@ -121,7 +139,8 @@ async function main(): Promise<void> {
       if (part === "false-moves" || "loaded" in settings)
         loads.push(...load(contestants, settings));
       if (part === "false-moves") await countFalseMoves(contestants, settings);
-      else if (part === "planned-move") await countKeptDownloads(contestants, settings.runs);
+      else if (part === "planned-move") await measureMoves(contestants, settings.runs);
+      else if (part === "status") await timeStatus(contestants, settings.runs);
       else if (part === "memory") await measureMemory(contestants);
       else if (part === "pauses") await countPauseMoves(contestants, settings.runs);
       else if (part === "lone-boot") await measureLoneBoots(contestants, settings.runs);
@@ -135,14 +154,17 @@ async function main(): Promise<void> {
   }
 }
 
+function listNames({ only }: Settings, part: Part): readonly Name[] {
+  return only.filter((name) => PARTS_OF[ENTRANTS[name].tool].includes(part));
+}
+
 /** The programs that each chosen part runs. */
 function listNeeds(settings: Settings): Record<string, readonly string[]> {
-  const hasKeepalived = settings.only.some((name) => ENTRANTS[name] !== null);
-  const needsOf = (part: Settings["parts"][number]): readonly string[] => {
+  const needsOf = (part: Part): readonly string[] => {
     const isLoaded = part === "false-moves" || "loaded" in settings;
     return [
       "nginx",
-      ...(hasKeepalived && !OURS_ONLY.includes(part) ? ["keepalived"] : []),
+      ...new Set(listNames(settings, part).flatMap((name) => PROGRAMS[ENTRANTS[name].tool])),
       ...(isLoaded && settings.loads.includes("wrk") ? ["wrk"] : []),
       ...(part === "witness" ? ["etcd", "openssl", "curl"] : []),
       ...(part === "planned-move" ? ["curl"] : []),
@@ -157,15 +179,22 @@ async function open(
   programs = repositoryRoot(),
 ): Promise<Contestant> {
   const lab = await openLab({ programs });
-  const advertSec = ENTRANTS[name];
-  if (advertSec !== null) {
+  const entrant = ENTRANTS[name];
+  if (entrant.tool === "pacemaker") {
+    const { settings } = entrant;
+    await startPacemaker(lab, settings);
+    const revive: Contestant["revive"] = (...words) => revivePacemaker({ lab, settings }, ...words);
+    return { name, entrant, lab, revive };
+  }
+  if (entrant.tool === "keepalived") {
+    const { advertSec } = entrant;
     const start = (host: Host) => startKeepalived(lab, host, { advertSec, tracksServer });
     for (const host of lab.hosts) start(host);
     const revive: Contestant["revive"] = async (host, fault) => {
       await (fault === "crash" ? start(host) : host.run("nginx"));
       await pause(4000 * advertSec + (tracksServer ? 1000 * LOOK_SEC : 0));
     };
-    return { name, advertSec, lab, revive };
+    return { name, entrant, lab, revive };
   }
   const options = parseOptions(["--form", "warm", "--server", "nginx", "--profile", name]);
   const printer = { ...makePrinter("text"), say: () => {} };
@@ -175,7 +204,7 @@ async function open(
     await host.run("lbctl", fault === "crash" ? ["cluster", "start"] : ["resource", "cleanup"]);
     await untilReady(lab, READY_LIMIT_MS);
   };
-  return { name, advertSec, lab, revive };
+  return { name, entrant, lab, revive };
 }
 
 function load(contestants: readonly Contestant[], { loads }: Settings): ChildProcess[] {
@@ -303,28 +332,65 @@ async function measureLoneBoots(all: readonly Contestant[], runs: number): Promi
   }
 }
 
-/** A planned move during a download. keepalived is stopped for that, and its nginx runs on. */
-async function countKeptDownloads(all: readonly Contestant[], runs: number): Promise<void> {
-  for (const { name, advertSec, lab } of all) {
+/** A planned move during a download, and the longest time in which new requests have failed. */
+async function measureMoves(all: readonly Contestant[], runs: number): Promise<void> {
+  for (const { name, entrant, lab } of all) {
+    const watch = new Watch(lab, { address: VIRTUAL_IP });
+    const outagesMs: number[] = [];
     let kept = 0;
     for (let run = 0; run < runs; run++) {
       await pause(5000); // keepalived has chosen its owner, and the backup listens.
       const active = (await holds(lab.hosts[0])) ? lab.hosts[0] : lab.hosts[1];
       const finish = await beginDownload(lab, active, VIRTUAL_IP);
       if (finish === null) throw new DrillError(`${name}: nginx does not serve the download`);
-      const peer = lab.peerOf(active);
-      if (advertSec === null)
-        await active.run("lbctl", ["resource", "move", "virtual_ip", peer.name]);
-      else for (const pid of listManagers(active)) killQuietly(pid, "SIGTERM");
+      const [peer, movedAt] = [lab.peerOf(active), monotonicMs()];
+      await moveAddress(entrant, { active, peer });
       await untilTrue("the address has moved", () => holds(peer));
       await pause(3000);
       kept += Number(await finish());
-      if (advertSec === null) continue;
+      await watch.untilHealthy({ forMs: HEALTHY_MS, limitMs: READY_LIMIT_MS });
+      const gapsMs = findOutages(watch.probes, movedAt).map(
+        ({ lastGoodAt, recoveredAt = monotonicMs() }) => recoveredAt - lastGoodAt,
+      );
+      outagesMs.push(Math.max(0, ...gapsMs));
+      if (entrant.tool !== "keepalived") continue;
       await active.crash();
       await active.boot();
-      startKeepalived(lab, active, { advertSec, tracksServer: false });
+      startKeepalived(lab, active, { advertSec: entrant.advertSec, tracksServer: false });
     }
-    console.log(`planned-move: ${name.padEnd(16)} ${kept} of ${runs} downloads arrived whole`);
+    await watch.close();
+    const outage = `outage ${showSpread(spreadOf(outagesMs), runs)} ms`;
+    console.log(`planned-move: ${name.padEnd(16)} ${kept} of ${runs} downloads whole, ${outage}`);
+  }
+}
+
+/** keepalived has no command for that. It is stopped, and its nginx runs on. */
+async function moveAddress({ tool }: Entrant, { active, peer }: Record<"active" | "peer", Host>) {
+  if (tool === "keepalived") for (const pid of listManagers(active)) killQuietly(pid, "SIGTERM");
+  else
+    await must(
+      active,
+      `${tool === "ours" ? "lbctl" : "pcs"} resource move virtual_ip ${peer.name}`,
+    );
+}
+
+/** The time of each status command, with that of entering the host. The commands take turns. */
+async function timeStatus(all: readonly Contestant[], runs: number): Promise<void> {
+  const rows = all.flatMap(({ name, entrant, lab }) =>
+    (entrant === OURS ? ["lbctl status"] : ["pcs status", "crm_mon -1"]).map((line) => {
+      const timesMs: number[] = [];
+      return { name, line, host: lab.hosts[0], timesMs };
+    }),
+  );
+  for (let run = -STATUS_WARM_UPS; run < runs; run++) {
+    for (const { host, line, timesMs } of rows) {
+      const beganAt = monotonicMs();
+      await must(host, line);
+      if (run >= 0) timesMs.push(monotonicMs() - beganAt);
+    }
+  }
+  for (const { name, line, timesMs } of rows) {
+    console.log(`status: ${name.padEnd(16)} ${line}: ${showSpread(spreadOf(timesMs), runs)} ms`);
   }
 }
 
@@ -343,7 +409,9 @@ async function measureMemory(all: readonly Contestant[]): Promise<void> {
 /** The pids of the programs that are compared. */
 function listManagers(host: Host | undefined): number[] {
   return (host?.processes() ?? [])
-    .filter(({ command }) => /lb-agent|lb-heartbeat|^keepalived/.test(command.join(" ")))
+    .filter(({ command }) =>
+      /lb-agent|lb-heartbeat|^(keepalived|corosync|pacemakerd)/.test(command.join(" ")),
+    )
     .map(({ pid }) => pid);
 }
 

@@ -41,13 +41,17 @@ export async function prepareHosts({ lab }: { readonly lab: Lab }): Promise<void
 }
 
 /** Starts corosync and Pacemaker on both hosts, and waits until each sees the other. */
-export async function startOldDaemons({ first, lab }: Pair): Promise<void> {
+export async function startOldDaemons(
+  { first, lab }: Pair,
+  { tokenMs, linkCount } = { tokenMs: 4000, linkCount: 2 },
+): Promise<void> {
+  const nets = [33, 34].slice(0, linkCount);
   const nodes = lab.hosts
-    .map(({ name }, index) => `${name} addr=192.168.33.${18 + index} addr=192.168.34.${18 + index}`)
+    .flatMap(({ name }, index) => [name, ...nets.map((net) => `addr=192.168.${net}.${18 + index}`)])
     .join(" ");
   await must(
     first,
-    `pcs cluster setup webcluster ${nodes} totem token=4000 --force` +
+    `pcs cluster setup webcluster ${nodes} totem token=${tokenMs} --force` +
       ` --corosync_conf ${OLD_FILES.corosync}`,
   );
   const text = await must(first, `cat ${OLD_FILES.corosync}`);
@@ -70,13 +74,15 @@ export async function startOldPair(pair: Pair): Promise<void> {
   await must(first, `cibadmin -Q > ${OLD_FILES.cib}`);
 }
 
-async function startDaemons(host: Host, corosyncConf: string): Promise<void> {
+/** Starts corosync and Pacemaker on one host. */
+export async function startDaemons(host: Host, corosyncConf: string): Promise<void> {
   await must(host, "cat > /etc/corosync/corosync.conf", corosyncConf);
-  host.spawn("sh", ["-c", "exec corosync -f >/tmp/corosync.log 2>&1"]);
+  // Below a shell: `nsenter` stops for good when its own child is stopped.
+  host.spawn("sh", ["-c", "corosync -f >/tmp/corosync.log 2>&1; exit"]);
   await untilTrue("corosync answers", async () => {
     return (await run(host, "corosync-cfgtool -s")).status === 0;
   });
-  host.spawn("sh", ["-c", "exec pacemakerd -f >/tmp/pacemaker.log 2>&1"]);
+  host.spawn("sh", ["-c", "pacemakerd -f >/tmp/pacemaker.log 2>&1; exit"]);
 }
 
 /** Stops it in order: resources first, then Pacemaker, then corosync. */
