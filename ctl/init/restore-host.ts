@@ -29,7 +29,7 @@ import {
   listMissingSoftware,
   lookAtServer,
 } from "./look-at-servers.ts";
-import { command, planAgent, planBoot, planFirewall, planHost } from "./plan-steps.ts";
+import { command, type Note, planAgent, planBoot, planFirewall, planHost } from "./plan-steps.ts";
 import { listAddresses, listServers, pairOf } from "./read-pair.ts";
 import { HOST_NEEDS, SERVER } from "./recipe.ts";
 import { reportPair } from "./run-join.ts";
@@ -123,11 +123,14 @@ export function checkSavedHost(
       text: `${path}: the backup has none for this host; put it in place`,
       command: "",
     }));
-    // The saved host may be lost, so nothing can be copied from it.
-    const notes = saved.needs.notes.filter((one) => !hasGaps || one.command === "");
-    showNotes(call, [...missing, ...notes]);
+    showNotes(call, [...missing, ...selectSavedNotes(saved.needs.notes, hasGaps)]);
   };
   return { obstacles, prepareHost };
+}
+
+/** The list of gaps replaces the advice to copy from the saved host, which may be lost. */
+export function selectSavedNotes(notes: readonly Note[], hasGaps: boolean): readonly Note[] {
+  return notes.filter((one) => !hasGaps || !one.command.startsWith("rsync "));
 }
 
 /** True if each server is installed here, and has a revision of its files. */
