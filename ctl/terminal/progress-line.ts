@@ -45,9 +45,11 @@ export class ProgressLine {
     const [cells, text, originMs] = [this.#cells, this.#text, this.#originMs];
     const workerData: Shared = { cells, text, fd: screen.fd, originMs, constants: CONSTANTS };
     const code = `(${draw})(require("node:fs"), require("node:worker_threads").workerData)`;
-    const thread = new Worker(code, { eval: true, execArgv: [], workerData });
-    // A host that cannot start a thread must still be able to run the command.
-    thread.on("error", () => {}).unref();
+    try {
+      new Worker(code, { eval: true, execArgv: [], workerData }).on("error", () => {}).unref();
+    } catch {
+      // A host that cannot start a thread must still be able to run the command.
+    }
   }
 
   /** "" removes the line. With `isSameStep`, its clock goes on. */

@@ -62,6 +62,16 @@ suite("the progress line", () => {
     assert.ok(written.includes(`Go on? y\n${ERASE}Planning... `), written);
   });
 
+  test("a host that cannot start a thread runs the command without the line", () => {
+    // The limit of processes counts threads too, and does not apply to root.
+    const written = play(`const { execFileSync } = await import("node:child_process");
+      execFileSync("prlimit", ["--pid", String(process.pid), "--nproc=1"]);
+      if (process.getuid() === 0) process.setuid(65534);
+      enableProgress(screen);
+      await withProgress("Stopping", async () => terminal.out("stopped"));`);
+    assert.equal(written, "stopped\n");
+  });
+
   test("without a terminal nothing is added", () => {
     assert.equal(play(`showProgress("Copying"); block(1500); terminal.err("done");`), "done\n");
   });
