@@ -18,7 +18,7 @@ import { type AlertPorts, runAlert } from "../shell/run-alert.ts";
 import type { NodeSettings } from "./node-parts.ts";
 
 const TIMEOUT_MS = 30_000;
-/** Events wait for the disk, and an outage may be the very fault of that disk. */
+/** The rating can change without an event, as when a move makes no progress. */
 const RATED_EVERY_MS = 10_000;
 const TIMESTAMP_FORMAT = "%H:%M:%S.%06N";
 

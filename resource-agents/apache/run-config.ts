@@ -2,6 +2,7 @@ import { dirname, isAbsolute } from "node:path";
 import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
 import {
   areUnchanged,
+  canOpenFiles,
   type FileStamps,
   isOlder,
   stampFile,
@@ -130,8 +131,10 @@ export async function readRunConfig(
     pair.keyFile ?? pair.certificateFile,
   ]);
   const watched = [settings.binary, ...files, ...keyFiles, ...facts.includedFolders];
-  keep(key, { kind: "config", config }, watched, before);
-  lastKnown.set(serverKey(settings), config);
+  if (canOpenFiles()) {
+    keep(key, { kind: "config", config }, watched, before);
+    lastKnown.set(serverKey(settings), config);
+  }
   return { kind: "config", config };
 }
 

@@ -10,6 +10,7 @@ import {
   type Stats,
   statSync,
 } from "node:fs";
+import { isShortage } from "../../base/index.ts";
 import type { LoadedServer } from "../contract.ts";
 
 /** The text of a file; "" when it cannot be read. */
@@ -26,8 +27,8 @@ export function canOpenFiles(): boolean {
   try {
     closeSync(openSync("/dev/null", "r"));
     return true;
-  } catch {
-    return false;
+  } catch (error) {
+    return !isShortage(error);
   }
 }
 

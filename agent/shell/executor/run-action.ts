@@ -1,7 +1,5 @@
-import { closeSync, openSync } from "node:fs";
 import {
   InvariantError,
-  isShortage,
   messageOf,
   OCF_STATUS,
   oneLine,
@@ -18,6 +16,7 @@ import {
   type RunOptions,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
+import { canOpenFiles } from "../../../resource-agents/host-checks/index.ts";
 import { waitMs } from "../../../resource-agents/index.ts";
 import type { ActionEnd } from "../../core/execution/index.ts";
 import { type OperationRequest, PROVE_STOPPED, type ResourceId } from "../../core/model/index.ts";
@@ -133,7 +132,7 @@ export async function runAction(call: ActionCall, ports: ActionPorts): Promise<A
       ...(result.waitsForDisk && { waitsForDisk: true }),
       ...(order.intervalMs > 0 &&
         result.status === OCF_STATUS.error &&
-        isShort() && { wasShort: true }),
+        !canOpenFiles() && { wasShort: true }),
     };
   } finally {
     clearTimeout(timer);
@@ -176,16 +175,6 @@ async function callResourceAgent(
     if (error instanceof InvariantError) throw error;
     // One agent's mistake is the failure of its resource, not of the cluster.
     return { status: OCF_STATUS.error, reason: messageOf(error) };
-  }
-}
-
-/** True while this process cannot open a file, so that no monitor can work. */
-function isShort(): boolean {
-  try {
-    closeSync(openSync("/dev/null", "r"));
-    return false;
-  } catch (error) {
-    return isShortage(error);
   }
 }
 
