@@ -32,6 +32,16 @@ suite("deployments between two trees", () => {
     assert.deepEqual([status, read("ip2", "conf/users")], [0, "ann\n"]);
   });
 
+  test("single included pages of a root are deployed, unless all of them are lost", async () => {
+    pair.included = ["www/a", "www/b"];
+    await pair.deploy("ip1", { isForced: true });
+    pair.put("ip1", { "www/a": "2", "www/b": null });
+    assert.equal((await pair.deploy("ip1")).status, 0);
+    assert.deepEqual([read("ip2", "www/a"), read("ip2", "www/b")], ["2", false]);
+    edit("ip1", "www", null);
+    assert.deepEqual([(await pair.deploy("ip1")).status, read("ip2", "www/a")], [1, "2"]);
+  });
+
   for (const [change, text] of [
     ["a new line", "ann\nbob\n"],
     ["a removal", null],

@@ -76,7 +76,8 @@ export function mergeContent(sides: ContentSides) {
   // A root that is gone or empty is a fault, such as a missing mount, and no publication.
   const [ours, theirs] = [listFilled(source), listFilled(target)];
   for (const root of served.source) {
-    if (!source.has(root) || (!ours.has(root) && theirs.has(root) && !sides.isOverwritten(root)))
+    // A root of which only parts are included is not in the list itself.
+    if (!ours.has(root) && (!source.has(root) || (theirs.has(root) && !sides.isOverwritten(root))))
       keep(root, "emptied");
     if (!ours.has(root) || theirs.has(root) || target.get(root)?.kind === "link") continue;
     for (const path of [...kept.keys()]) if (isWithin(path, root)) kept.delete(path);
