@@ -97,6 +97,7 @@ export function renderLeft(
           `The release links to this, which is not copied: ${renderPaths(shared)}`,
           `  To deploy it too: ${renderInclude(id, [...left.included, ...shared].join(" "))}`,
         ]),
+    ...renderUncopied(left, id, renderPaths),
     ...(keptCount > kept.length ? [`More paths that are kept: ${keptCount - kept.length}`] : []),
     ...skipped.flatMap((one) => renderSkipped(one, left, id)),
   ].map(visibleLine);
@@ -119,6 +120,28 @@ export function renderDropped(id: string, former: string, value: string): string
   if (dropped.length === 0) return "";
   const whole = renderInclude(id, [...dropped, ...after].join(" "));
   return visibleLine(`deployments no longer copy ${dropped.join(", ")}; to keep that: ${whole}`);
+}
+
+function renderUncopied(
+  { uncopied = [], included, peer }: LeftAlone,
+  id: string,
+  renderPaths: (paths: readonly string[]) => string,
+): readonly string[] {
+  if (uncopied.length === 0) return [];
+  const words = uncopied.flatMap(({ path, canInclude }) => (canInclude ? path : []));
+  const others = uncopied.filter(({ canInclude }) => !canInclude);
+  const rsync = renderRsync({
+    to: peer,
+    paths: others.map(({ path }) => path),
+    gates: others.flatMap(({ gates = [] }) => gates),
+  });
+  const include = renderInclude(id, [...included, ...words].join(" "));
+  const paths = renderPaths(uncopied.map(({ path }) => path));
+  return [
+    `Not copied, because it is not in deploy_include: ${paths}`,
+    ...(words.length === 0 ? [] : [`  To deploy it too: ${include}`]),
+    ...(others.length === 0 ? [] : [`  If this host has the newer files: ${rsync}`]),
+  ];
 }
 
 function renderSkipped(

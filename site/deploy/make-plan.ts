@@ -54,6 +54,7 @@ import {
   withUndated,
 } from "./survey-content.ts";
 import { type Known, type Surveyed, surveyHosts } from "./survey-hosts.ts";
+import { listUncopied } from "./uncopied-pages.ts";
 
 /** The plan, and its form for people; or the news that both hosts have these files already. */
 export async function makePlan(host: Host, request: DeployRequest) {
@@ -63,7 +64,8 @@ export async function makePlan(host: Host, request: DeployRequest) {
   const found = await readSites(host, cluster, { ...request, resource });
   const { current, restored, server, here, there, files, owned, outside, content, site } = found;
   const { gone, changes: configured, areBothEdited } = site;
-  const remarks = { outside, drafts: listDrafts(host, resource), ...describeLeft(host, found) };
+  const left = await describeLeft(host, found);
+  const remarks = { outside, drafts: listDrafts(host, resource), ...left };
   const isRestartUnread = [here, there].some(({ unread }) => unread?.needsRestart);
   const isEqual = configured.length === 0;
   const stale = isEqual || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
@@ -256,10 +258,12 @@ function isDueAnyway(
   );
 }
 
-function describeLeft(
+async function describeLeft(
   { peer }: Host,
-  { here, there, content, renewals, site, pair }: Found,
-): Pick<ShownPlan, "data" | "left"> {
+  { here, there, content, renewals, site, pair, server, restored }: Found,
+): Promise<Pick<ShownPlan, "data" | "left">> {
+  const hasChanges = site.changes.length + content.patch.length > 0;
+  const uncopied = restored ? [] : listUncopied(await server.readSource(), hasChanges);
   const own = new Set([here, there].flatMap(({ scope }) => scope.data ?? []));
   const listGates = openGateLister();
   const skipped = [
@@ -277,6 +281,7 @@ function describeLeft(
         pair.content?.target.existing.includes(path),
       ),
       unfollowed: pair.content?.source.unfollowed ?? [],
+      ...(uncopied.length > 0 && { uncopied: uncopied.slice(0, NAMED_MAX) }),
     },
   };
 }

@@ -128,6 +128,13 @@ export interface LeftAlone {
   readonly unfollowed?: readonly string[];
   /** Folders that releases share, which both hosts have and which are not included. */
   readonly ofReleases?: readonly string[];
+  readonly uncopied?: readonly UncopiedPages[];
+}
+
+/** A document root, or a part of one, that is not in `deploy_include`. */
+export interface UncopiedPages extends Pick<SkippedContent, "path" | "gates"> {
+  /** False: it is too large, or `deploy_include` cannot name it. */
+  readonly canInclude: boolean;
 }
 
 /** The number of changes of each kind in a folder of the content. */

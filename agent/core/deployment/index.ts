@@ -54,6 +54,7 @@ export {
   type SkippedContent,
   type StepNote,
   type ToDeployer,
+  type UncopiedPages,
 } from "./deploy-protocol.ts";
 export type { DeployStop, StopCode } from "./deploy-stop.ts";
 export { findOwnLine, findUnmet, type Wanted } from "./objections.ts";

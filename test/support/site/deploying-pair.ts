@@ -10,6 +10,7 @@ import {
   type DeployRequest,
   type DeployStop,
   isUnmetNote,
+  type LeftAlone,
   listSteps,
   type StepNote,
   stepDeployment,
@@ -45,6 +46,8 @@ export interface Ending {
   readonly newRoots: readonly string[];
   /** True if it has made a revision. */
   readonly isRevision: boolean;
+  /** What its plan has left alone. */
+  readonly left?: LeftAlone;
 }
 
 export class DeployingPair extends SitePair {
@@ -77,12 +80,13 @@ export class DeployingPair extends SitePair {
       (error: unknown) => ({ kind: "stopped", stop: toStop(error, node) }) as const,
     );
     if (made.kind === "stopped") return end(made.stop);
-    if (made.kind === "same") return end(null, made.left?.unmet);
+    if (made.kind === "same") return { ...end(null, made.left.unmet), left: made.left };
     const newRoots = (made.shown.newRoots ?? []).map(({ word }) => this.site.short(word));
     if (newRoots.length > 0) return { ...end(null), newRoots };
     meanwhile?.();
     const stop = await this.#walk(node, made.plan, { ...command, notes });
-    return { ...end(stop, made.shown.left.unmet), isRevision: stop === null };
+    const { left } = made.shown;
+    return { ...end(stop, left.unmet), isRevision: stop === null, left };
   }
 
   store(node: Node): RevisionStore {
