@@ -46,6 +46,21 @@ suite("the paths that a configuration names", () => {
     ]);
   });
 
+  test("httpd: a RewriteRule names a root only if httpd takes its target for a file", () => {
+    const www = site.at("www");
+    const found = apache(`RewriteRule ^/(news.*) ${www}/other/$1?a=b [L]
+      RewriteRule ^/logo$ /usr/share/logo.png
+      RewriteRule ^/a/(.*) /no-such-folder/$1
+      RewriteRule ^/b/(.*) ${www}/b/$1 [L,R=301]
+      RewriteRule ^/c/(.*) ${www}/c/$1 [passthrough]
+      RewriteRule ^/d/(.*) /$1
+      RewriteRule ^/e/(.*) http://backend/$1 [P]
+      <Directory /srv>
+        RewriteRule (.*) ${www}/f/$1
+      </Directory>`);
+    assert.deepEqual(found, ["variable-root www/other/$1", "guessed /usr/share/logo.png"]);
+  });
+
   test("nginx: locations name no files, and serve only their part of a root", () => {
     const found = nginx(`server { ssl_certificate /etc/ssl/$ssl_server_name.pem;
       location /etc/passwd { deny all; } location /img/ { root /data; }

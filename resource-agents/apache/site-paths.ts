@@ -1,4 +1,5 @@
 /** The paths that an httpd configuration names. */
+import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import type { ResourceAgentContext } from "../contract.ts";
 import {
@@ -27,6 +28,9 @@ const WRITTEN = /^(?:(?:custom|error|transfer|global|forensic)log|davlockdb|jk(?
 /** Directives whose words are parts of URLs, or files that the server reports itself. */
 const NOT_GUESSED =
   /^(?:rewrite(?:rule|cond)|redirect|proxypass|server|include|define|use$|sslcertificate|addicon)/;
+/** Flags of a RewriteRule with which it serves no file, and sections in which it gives a URL. */
+const URL_FLAG = /[[,](?:r|redirect|p|proxy|pt|passthrough|f|forbidden|g|gone)[=,\]]/i;
+const PER_DIRECTORY = /^(?:(?:directory|location|files|proxy)(?:match)?|if|elseif|else)$/;
 /** A DBM database is one file or two, depending on its library. */
 const DBM_ENDINGS = ["", ".db", ".dir", ".pag"];
 
@@ -98,10 +102,12 @@ export function hostOf({ sections }: Directive): string {
   return sections.find(({ name }) => name === "virtualhost")?.id ?? "";
 }
 
-function pathsIn({ name, args }: Directive, serverRoot: string): readonly SitePath[] {
+function pathsIn(directive: Directive, serverRoot: string): readonly SitePath[] {
+  const { name, args } = directive;
   const [first, second = ""] = args;
   if (first === undefined) return [];
   if (WRITTEN.test(name)) return pathsOfLog(first, serverRoot);
+  if (name === "rewriterule") return pathsOfRewrite(directive);
   if (name === "rewritemap") return pathsOfMap(second, serverRoot);
   const path = resolve(serverRoot, name === "wsgiscriptalias" ? second : (args.at(-1) ?? ""));
   if (name === "wsgiscriptalias") return [{ path, role: "root" }];
@@ -121,6 +127,19 @@ function pathsOfLog(target: string, serverRoot: string): readonly SitePath[] {
   const logs = words.filter((word) => /^(?:\/|logs\/)/.test(word));
   const folders = logs.map((path) => dirname(resolve(serverRoot, path.replace(/%.*/, "x"))));
   return [...guessPaths("", [program], serverRoot), ...withRole("folder", folders)];
+}
+
+/**
+ * Outside of directories, mod_rewrite serves a substitution as a file if its first name exists at
+ * the top of the file system. A flag can make it a URL all the same.
+ */
+function pathsOfRewrite({ args, sections }: Directive): readonly SitePath[] {
+  const [, substitution = "", flags = ""] = args;
+  const [path = ""] = substitution.split("?");
+  const [top] = /^\/[^/$%]+(?=\/)/.exec(path) ?? [];
+  const isUrl = URL_FLAG.test(flags) || sections.some(({ name }) => PER_DIRECTORY.test(name));
+  if (top === undefined || isUrl || !existsSync(top)) return [];
+  return /[$%]/.test(path) ? [{ path, role: "variable-root" }] : guessPaths("", [path], "/");
 }
 
 function pathsOfMap(source: string, serverRoot: string): readonly SitePath[] {
