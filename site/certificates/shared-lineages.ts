@@ -1,7 +1,7 @@
 /** Follows the lineages that both hosts have had, and removes those that the peer has deleted. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { isWithin, shellWord } from "../../base/index.ts";
+import { shellWord } from "../../base/index.ts";
 import {
   CERTBOT_FOLDER,
   isAdopting,
@@ -9,16 +9,14 @@ import {
   renewalFileOf,
 } from "../../resource-agents/certbot/index.ts";
 import { readCertificates } from "../../resource-agents/host-checks/index.ts";
-import { runCommand } from "../../resource-agents/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { findTree } from "../inventory/index.ts";
 import type { Fate, SharedLineages } from "../plan/deleted-lineages.ts";
 import type { LocalSite } from "./local-certificates.ts";
+import { findOtherUse } from "./other-users.ts";
 import { installParcel, packRemoval } from "./parcels.ts";
 import { changeDuties, changeRecord, readDuties, readRecord } from "./record.ts";
-
-const SEARCH_MAX_MS = 20_000;
 
 /** The lineages that are adopted or have been. */
 export function listShared(store: RevisionStore, site: LocalSite): SharedLineages {
@@ -47,12 +45,14 @@ export async function followDeletions(
   fates: Readonly<Record<string, Fate>>,
 ) {
   const { store, node, peer } = host;
+  const own = site.servers.flatMap(({ server }) => server.configs.map(findTree));
+  const places = { top: "/etc", certbot: CERTBOT_FOLDER, own };
   const lines: string[] = [];
   const notices: Record<string, string> = {};
   const ended = Object.keys(fates).filter((name) => !/missed|waiting/.test(fates[name] ?? ""));
   for (const name of ended.filter((one) => fates[one] !== "forgotten")) {
     const reason =
-      fates[name] === "kept" ? "it was renewed here since" : await findOtherUse(site, name);
+      fates[name] === "kept" ? "it was renewed here since" : await findOtherUse(name, places);
     if (reason === "") {
       const trees = ["live", "archive"].map((folder) => join(CERTBOT_FOLDER, folder, name));
       installParcel(host, packRemoval(store, { trees, files: [renewalFileOf(name)] }));
@@ -69,16 +69,4 @@ export async function followDeletions(
   const lineages = Object.fromEntries(shared.map(([name, one]) => [name, one.fingerprint]));
   changeRecord(store, { lineages });
   return { lines, notices };
-}
-
-/** A mail server on this host may share the certificate. "": no other configuration names it. */
-async function findOtherUse({ servers }: LocalSite, name: string): Promise<string> {
-  const words = ["-rlsIF", "--devices=skip", "--", `${CERTBOT_FOLDER}/live/${name}/`, "/etc"];
-  const found = await runCommand("grep", words, { timeoutMs: SEARCH_MAX_MS });
-  if (found.kind !== "exited") return "other programs may use it";
-  const own = [CERTBOT_FOLDER, ...servers.flatMap(({ server }) => server.configs.map(findTree))];
-  const [path] = found.stdout
-    .split("\n")
-    .filter((one) => one !== "" && !own.some((folder) => isWithin(one, folder)));
-  return path === undefined ? "" : `${path} uses it`;
 }
