@@ -80,6 +80,21 @@ suite("a deployment of certificates", () => {
     assert.equal(decideBundle(unused, unused, FACTS).kind, "warn");
   });
 
+  test("checks the names and dates of one that another tool has brought to both hosts", () => {
+    const decide = (one: BundleState, facts: Partial<ExchangeFacts> = {}) =>
+      decideBundle(one, one, { ...FACTS, ...facts }).kind;
+    const other = has(90, 50, { certificate: issued(90, ["b.example"]) });
+    assert.deepEqual([decide(other), decide(has(101, 50))], ["refuse", "refuse"]);
+    const passing = [
+      decide(has(90, 50)),
+      decide(other, { isForced: true }),
+      decide(other, { cause: "background" }),
+      decide({ ...other, isAutomatic: true }),
+      decide({ ...other, before: null }),
+    ];
+    assert.deepEqual(new Set(passing), new Set(["same"]));
+  });
+
   const trial = { failure: "", isTrusted: false, defect: "", issuers: ["CN=first"] };
   const whole = has(50, 50, { certificate: { ...issued(50), authority: "CN=root" } });
   for (const [rule, more, facts, expected] of [

@@ -104,7 +104,8 @@ function decideWay(
   facts: ExchangeFacts,
 ): BundleDecision {
   if (there?.digest === here.digest) {
-    if (facts.cause !== "command" || here.problem === "") return { kind: "same" };
+    if (facts.cause !== "command") return { kind: "same" };
+    if (here.problem === "") return decideShared(here, facts);
     // Another tool has brought bad files to both hosts. Old ones may be unused, and stop nothing.
     const isReplaced = here.before !== null && (here.certificate === null || isNew(here));
     return { kind: isReplaced ? "refuse" : "warn", reason: here.problem };
@@ -120,6 +121,15 @@ function decideWay(
   // An operator may be about to deploy the older one. Only a further renewal overrules that.
   const isHeld = isPutBack || isRefusedByClock(winner, loser, facts);
   return { kind: !isFit(winner) || isHeld ? "leave" : wins ? "send" : "fetch" };
+}
+
+/** A certificate that another tool has put on both hosts is checked before it is loaded. */
+function decideShared(here: BundleState, facts: ExchangeFacts): BundleDecision {
+  const { certificate, before, isAutomatic } = here;
+  if (certificate === null || before === null || !isNew(here) || isAutomatic || facts.isForced)
+    return { kind: "same" };
+  const reason = explainUnfit(certificate, before, facts);
+  return reason === "" ? { kind: "same" } : { kind: "refuse", reason };
 }
 
 function decideCommanded(
