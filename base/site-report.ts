@@ -111,5 +111,6 @@ export interface BackupGap {
     | "shared"
     | "foreign-link"
     | "undeployed"
-    | "unread";
+    | "unread"
+    | "acl";
 }

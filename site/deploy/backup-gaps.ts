@@ -6,8 +6,9 @@ import {
   isExcluded,
   listEdits,
 } from "../../agent/core/deployment/index.ts";
-import { type BackupGap, findInnermost, isWithin } from "../../base/index.ts";
+import { type BackupGap, findInnermost, groupBy, isWithin } from "../../base/index.ts";
 import { STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
+import { readAcls } from "../files/read-acls.ts";
 import { unlessChanged } from "../files/real-paths.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { listOwnFiles, withoutPackaged } from "../inventory/choose-files.ts";
@@ -17,6 +18,9 @@ import { listOutermost } from "../plan/content-layout.ts";
 
 /** A directive that is not known may name a log or a file of the running server. */
 const OF_A_RUN = /^\/(?:run|var\/(?:run|log|cache)|dev|proc|sys)\//;
+
+/** With more ACLs in one saved folder, that folder stands for them. */
+const ACLS_NAMED_MAX = 3;
 
 /** What a backup has of one server. */
 export interface Holdings {
@@ -69,6 +73,19 @@ export function listGaps(source: SiteSource, saved: Holdings): readonly BackupGa
     ...unfollowed.map((path): BackupGap => ({ path, why: "foreign-link" })),
     ...listOutermost(listUndeployed(saved)).map((path): BackupGap => ({ path, why: "undeployed" })),
   ];
+}
+
+/** The outermost paths with an ACL, among the saved ones and the folders above them. */
+export function listAcls({ revision, content }: Holdings): readonly BackupGap[] {
+  const saved = [...(revision?.files ?? []), ...content].filter(({ kind }) => kind !== "link");
+  const above = saved.flatMap(({ parents = [] }) => parents);
+  const paths = listOutermost([...readAcls([...above, ...saved].map(({ path }) => path)).keys()]);
+  // Each file of a root may have one, although the root has none.
+  const tops = listOutermost(saved.map(({ path }) => path));
+  const byTop = groupBy(paths, (path) => tops.find((top) => isWithin(path, top)) ?? path);
+  return [...byTop]
+    .flatMap(([top, own]) => (own.length > ACLS_NAMED_MAX ? top : own))
+    .map((path) => ({ path, why: "acl" }));
 }
 
 /** Logs, modules and the system's files are no part of a site. The unit's files are saved. */

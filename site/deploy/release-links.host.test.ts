@@ -72,6 +72,14 @@ suite("a site whose releases link to a shared folder", () => {
     assert.deepEqual((await pair.compare()).warnings, []);
   });
 
+  test("a backup names the ACLs that a restore would not bring back", () => {
+    run("ip1", "setfacl -m u:bin:r conf/main.conf; setfacl -d -m u:bin:r app/releases/1");
+    const listAcls = () => listGaps().filter((one) => one.endsWith(" acl"));
+    assert.deepEqual(listAcls(), ["app/releases/1 acl", "conf/main.conf acl"]);
+    run("ip1", "setfacl -m u:bin:x app");
+    assert.deepEqual(listAcls(), ["app acl", "conf/main.conf acl"]);
+  });
+
   test("a backup names that folder, a link that it does not follow, and an edit", () => {
     pair.put("ip1", { "conf/main.conf": "edited" });
     assert.deepEqual(listGaps(), [`${SHARED} not-included`, "conf/main.conf undeployed"]);

@@ -23,7 +23,7 @@ import { scanFiles } from "../files/scan-files.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import { mergeContent } from "../plan/content-changes.ts";
 import { type ContentLayout, joinLayouts } from "../plan/content-layout.ts";
-import { type Holdings, listGaps } from "./backup-gaps.ts";
+import { type Holdings, listAcls, listGaps } from "./backup-gaps.ts";
 import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
 
 const NOTHING: Holdings = { revision: null, content: [], large: [] };
@@ -102,7 +102,8 @@ export function saveRevisions(
   // The scans know of these also if the server refuses its configuration.
   const unread = leftOut.map((path): BackupGap => ({ path, why: "unread" }));
   const gaps = new Map([...unread, ...found].map((one) => [one.path, one]));
-  return { text: JSON.stringify(saved), gaps: [...gaps.values()] };
+  const acls = new Map([...holdings.values()].flatMap(listAcls).map((one) => [one.path, one]));
+  return { text: JSON.stringify(saved), gaps: [...gaps.values(), ...acls.values()] };
 }
 
 /** Puts the files of saved sites in place, and says so in a line for each. */

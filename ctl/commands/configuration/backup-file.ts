@@ -5,7 +5,13 @@ import { execaSync } from "execa";
 import { REVISIONS_FOLDER } from "../../../agent/core/deployment/index.ts";
 import type { Cib } from "../../../agent/core/model/index.ts";
 import { type ClusterTexts, sealRecord } from "../../../agent/wire/index.ts";
-import { type BackupGap, isObject, parseJson, visibleLine } from "../../../base/index.ts";
+import {
+  type BackupGap,
+  isObject,
+  parseJson,
+  shellWord,
+  visibleLine,
+} from "../../../base/index.ts";
 import { failed } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
 import { renderCause } from "../../render/render-deployment.ts";
@@ -15,7 +21,7 @@ export const SECRET_MODE = 0o600;
 /** Room for the largest revision in base64, three times. */
 export const BYTES_MAX = 256 * 1024 * 1024;
 
-const GAPS: Readonly<Record<BackupGap["why"], string>> = {
+const GAPS: Readonly<Record<Exclude<BackupGap["why"], "acl">, string>> = {
   "too-large": "it is too large",
   "not-included": "it is not in deploy_include",
   excluded: "it is in deploy_exclude or drift-ignore",
@@ -54,6 +60,13 @@ export function sealBackup(
 /** One warning for each path. A later release may have written a reason that is not known here. */
 export function renderGaps(gaps: readonly BackupGap[], when: "saving" | "restoring"): string[] {
   return gaps.map(({ path, why }) => {
+    if (why === "acl") {
+      const advice =
+        when === "restoring"
+          ? "set them again with setfacl"
+          : `save them separately: getfacl -Rsp ${shellWord(path)}`;
+      return visibleLine(`Warning: the backup leaves out the ACLs in ${path}; ${advice}`);
+    }
     const reason = GAPS[why] ?? why;
     const isEdit = why === "undeployed";
     const advice =
