@@ -21,7 +21,7 @@ import {
   renderPage,
   type SiteComparison,
 } from "../../agent/core/deployment/index.ts";
-import { addressFamily, groupBy, isWithin, looksLikeAction } from "../../base/index.ts";
+import { addressFamily, isWithin, looksLikeAction } from "../../base/index.ts";
 import { listFolder, readText as readFile } from "../../resource-agents/host-checks/index.ts";
 import { readText } from "../files/read-changes.ts";
 import { realOf } from "../files/real-paths.ts";
@@ -30,7 +30,7 @@ import { readUndated } from "../files/time-of-writing.ts";
 import { diffContent, toFileChange } from "../plan/content-changes.ts";
 import { openScans } from "../plan/plan-content.ts";
 import { ask, fetchObjects, type Host, type Outline, type Survey } from "./deploy-host.ts";
-import { readPages, writePages } from "./differing-pages.ts";
+import { readPages, toRecorded, writePages } from "./differing-pages.ts";
 import {
   canEject,
   EJECTED_MS,
@@ -52,15 +52,12 @@ const CONFIRMING_MAX_MS = 30_000;
 
 /** A clock on a page has moved on after this time, so the page shows as dynamic. */
 const CLOCK_STEP_MS = 1100;
-const RECORDED_MAX = 20;
-const DIGEST_CHARACTERS = 12;
 
 /** A host, and the address at which it is asked; absent: that of each listener. */
 type Place = { readonly node: string; readonly ip?: string };
 type Side = Outline & Place;
 type Sides<One = Side> = readonly [One, One];
 type Requester = (side: Place, pages: readonly ProbedPage[]) => Promise<readonly PageAnswer[]>;
-type Compared = Awaited<ReturnType<typeof comparePages>>;
 
 /**
  * Changes nothing but the store. A comparison of both hosts also renews the record of differing
@@ -217,27 +214,6 @@ async function record(host: Host, resource: string, next: RecordedPages): Promis
 function unlessStopped(error: unknown): null {
   if (error instanceof Stopped) return null;
   throw error;
-}
-
-/** One entry for the same answers under several names. `at`: the side that is this host. */
-function toRecorded(
-  all: readonly (Pick<Compared[number], "page"> & {
-    readonly difference: PageDifference;
-    readonly source: string | undefined;
-  })[],
-  at: 0 | 1,
-): RecordedPages["pages"] {
-  const named = all.toSorted((a, b) => Number(a.page.site === "") - Number(b.page.site === ""));
-  const groups = groupBy(named, ({ page, difference }) => `${page.path} ${difference.values}`);
-  const firsts = [...groups.values()].flatMap((group) => group.slice(0, 1));
-  return firsts
-    .slice(0, RECORDED_MAX)
-    .map(({ page, difference: { what, values }, source = "" }) => {
-      const show = (value: string): string =>
-        what === "body" ? `a page with the digest ${value.slice(0, DIGEST_CHARACTERS)}` : value;
-      const [own, other] = [show(values[at]), show(values[at === 0 ? 1 : 0])];
-      return { page, found: { url: renderPage(page), own, other, source } };
-    });
 }
 
 /** The pages that both sides have answered, each with its confirmed difference. */

@@ -4,10 +4,17 @@
  */
 import {
   DIFFERING_PAGES,
+  type PageDifference,
   type PageRecords,
+  type ProbedPage,
   type RecordedPages,
+  renderPage,
 } from "../../agent/core/deployment/index.ts";
+import { groupBy } from "../../base/index.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
+
+const RECORDED_MAX = 20;
+const DIGEST_CHARACTERS = 12;
 
 export function readPages(store: RevisionStore, resource: string): RecordedPages | null {
   return readServers(store)[resource] ?? null;
@@ -22,6 +29,32 @@ export function writePages(store: RevisionStore, resource: string, next: Recorde
   const records: PageRecords = { format: 1, servers };
   store.writeNamed(DIFFERING_PAGES, Object.keys(servers).length === 0 ? null : records);
   return true;
+}
+
+/** One entry for a site that gives the same answers on several ports. `at`: the side that is this host. */
+export function toRecorded(
+  all: readonly {
+    readonly page: ProbedPage;
+    readonly difference: PageDifference;
+    readonly source: string | undefined;
+  }[],
+  at: 0 | 1,
+): RecordedPages["pages"] {
+  const groups = groupBy(all, ({ page, difference }) => `${page.path} ${difference.values}`);
+  const firsts = [...groups.values()].flatMap((group) => {
+    const sites = groupBy(group, ({ page }) => page.site);
+    return [...sites].flatMap(([site, same]) =>
+      site === "" && sites.size > 1 ? [] : same.slice(0, 1),
+    );
+  });
+  return firsts
+    .slice(0, RECORDED_MAX)
+    .map(({ page, difference: { what, values }, source = "" }) => {
+      const show = (value: string): string =>
+        what === "body" ? `a page with the digest ${value.slice(0, DIGEST_CHARACTERS)}` : value;
+      const [own, other] = [show(values[at]), show(values[at === 0 ? 1 : 0])];
+      return { page, found: { url: renderPage(page), own, other, source } };
+    });
 }
 
 /** A damaged record counts as none: each comparison finds the same pages again. */
