@@ -366,7 +366,7 @@ export function noteDrafts(resource: string, drafts: Drafts, isUntouched: boolea
   const [path] = isUntouched ? Object.keys(drafts.refused?.stamps ?? {}) : [];
   const refused: ResourceNote = {
     kind: "edit-refused",
-    text: `A deployment refused the edit of ${path}, and the next reload would load it. Correct it`,
+    text: `A deployment refused the edit of ${path}, and every reload loads it. Correct it`,
     fix: `lbctl resource deploy ${resource}`,
   };
   const last = drafts.takenBack.at(-1);
