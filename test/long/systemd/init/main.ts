@@ -12,6 +12,7 @@ import { CERTBOT_CASES } from "./certbot-cases.ts";
 import { HOST_CASES } from "./host-cases.ts";
 import { INIT_CASES, type InitCase } from "./init-cases.ts";
 import { LIFE_CASES } from "./life-cases.ts";
+import { RESTORE_CASES } from "./restore-cases.ts";
 import { type Hosts, install, OF_THE_LAB, reset, type } from "./two-hosts.ts";
 
 const FLAG = { type: "boolean", default: false } as const;
@@ -21,7 +22,13 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { ...ROOM_OPTIONS, packages: ROOM_OPTIONS.base, el: FLAG, "fence-agent": FLAG },
 });
-const CASES = [...INIT_CASES, ...LIFE_CASES, ...HOST_CASES, ...(values.el ? [] : CERTBOT_CASES)];
+const CASES = [
+  ...INIT_CASES,
+  ...LIFE_CASES,
+  ...RESTORE_CASES,
+  ...HOST_CASES,
+  ...(values.el ? [] : CERTBOT_CASES),
+];
 const names = CASES.map(({ name }) => name);
 const unknown = positionals.find((name) => !names.includes(name));
 if (unknown !== undefined || values.packages === "") {
