@@ -2,7 +2,9 @@
 import type { CertificateChoice } from "../../base/index.ts";
 import { renewalFileOf } from "../../resource-agents/certbot/index.ts";
 import { explainRefusedPair, readText } from "../../resource-agents/host-checks/index.ts";
+import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import type { Host } from "../deploy/deploy-host.ts";
+import { realOf } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { type BundleState, isNew, type SettingsState } from "../plan/certificate-exchange.ts";
 import type { SharedLineages } from "../plan/deleted-lineages.ts";
@@ -61,6 +63,7 @@ export async function surveyCertificates(
       isAutomatic: bundle.isAutomatic,
       lineage,
       isLineage: isLineage(bundle),
+      ...(isNew(state) && (await isUnread(site, bundle)) && { isUnread: true }),
       ...(isTried && {
         trial: await tryBundle(bundle, readText),
         problem: await explainLocked(bundle, test),
@@ -99,6 +102,15 @@ export function openDeployed(store: RevisionStore, { deployed }: CertificateReco
 export async function listSites({ servers }: LocalSite): Promise<readonly string[]> {
   const needs = await Promise.all(servers.map(({ server }) => server.readNeeds()));
   return needs.flatMap((one) => one?.sites ?? []);
+}
+
+async function isUnread({ servers }: LocalSite, { chain }: Bundle): Promise<boolean> {
+  const files = new Set(chain.map(realOf));
+  for (const { server, paths } of servers) {
+    const own = pathsOf(paths, "certificate").filter((path) => files.has(realOf(path)));
+    if (own.length > 0 && (await server.findUnread(own)).paths.length > 0) return true;
+  }
+  return false;
 }
 
 /** Only the server's own test knows whether it has the pass phrase of a key. */

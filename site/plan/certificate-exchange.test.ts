@@ -82,7 +82,7 @@ suite("a deployment of certificates", () => {
 
   test("checks the names and dates of one that another tool has brought to both hosts", () => {
     const decide = (one: BundleState, facts: Partial<ExchangeFacts> = {}) =>
-      decideBundle(one, one, { ...FACTS, ...facts }).kind;
+      decideBundle({ isUnread: true, ...one }, one, { ...FACTS, ...facts }).kind;
     const other = has(90, 50, { certificate: issued(90, ["b.example"]) });
     assert.deepEqual([decide(other), decide(has(101, 50))], ["refuse", "refuse"]);
     const passing = [
@@ -91,6 +91,7 @@ suite("a deployment of certificates", () => {
       decide(other, { cause: "background" }),
       decide({ ...other, isAutomatic: true }),
       decide({ ...other, before: null }),
+      decide({ ...other, isUnread: false }),
     ];
     assert.deepEqual(new Set(passing), new Set(["same"]));
   });

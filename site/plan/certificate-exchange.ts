@@ -35,6 +35,8 @@ export interface BundleState {
   readonly isAutomatic?: boolean;
   /** Only files that are about to be copied or loaded are tried. */
   readonly trial?: Trial;
+  /** True if it is new, and a running server has not loaded it yet. */
+  readonly isUnread?: boolean;
 }
 
 /** The outcome for one bundle. With `send`, an absent peer gets it later. `doubt` is a warning. */
@@ -123,10 +125,13 @@ function decideWay(
   return { kind: !isFit(winner) || isHeld ? "leave" : wins ? "send" : "fetch" };
 }
 
-/** A certificate that another tool has put on both hosts is checked before it is loaded. */
+/**
+ * A certificate that another tool has put on both hosts is checked before it is loaded. One that
+ * clients get already must not hold up the renewal of another.
+ */
 function decideShared(here: BundleState, facts: ExchangeFacts): BundleDecision {
-  const { certificate, before, isAutomatic } = here;
-  if (certificate === null || before === null || !isNew(here) || isAutomatic || facts.isForced)
+  const { certificate, before, isAutomatic, isUnread } = here;
+  if (certificate === null || before === null || !isUnread || isAutomatic || facts.isForced)
     return { kind: "same" };
   const reason = explainUnfit(certificate, before, facts);
   return reason === "" ? { kind: "same" } : { kind: "refuse", reason };
