@@ -16,6 +16,7 @@ import { withRole } from "../../resource-agents/server-process/site-path.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { recordCommonState } from "../drift/baseline.ts";
 import { checkContent, putContent, readContent, scanContent } from "../files/content-files.ts";
+import { withoutLostAcls } from "../files/keep-acls.ts";
 import { checkPutting, putFiles } from "../files/put-files.ts";
 import { readBytes } from "../files/read-entry.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
@@ -113,12 +114,17 @@ export function restoreRevisions(
   { stateFolder, closed }: { readonly stateFolder: string; readonly closed: readonly string[] },
 ): string {
   const saved: readonly Saved[] = JSON.parse(text);
-  const lines = saved.map(({ resource, revision, scope, objects, content }) => {
+  const lines = saved.map(({ resource, revision, scope, objects, content: recorded }) => {
+    const content = recorded && {
+      ...recorded,
+      files: withoutLostAcls(recorded.files),
+      data: withoutLostAcls(recorded.data),
+    };
     for (const one of objects) store.addBytes(gunzipSync(Buffer.from(one, "base64")));
     store.settle();
     const { number } = revision;
     const keeping = { known: [], keptFolder: store.keptFolder(resource, number) };
-    const files = withRenewals(store, scope, store.readFiles(revision.files));
+    const files = withoutLostAcls(withRenewals(store, scope, store.readFiles(revision.files)));
     const singles = files.flatMap(({ path, isSingle }) => (isSingle ? path : []));
     checkPutting({ scope, files }, scanFiles(scope, singles).files);
     const restoring = content && planRestore(content, { excluded: scope.excluded, closed });

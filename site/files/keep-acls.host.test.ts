@@ -3,6 +3,7 @@ import { execFileSync } from "node:child_process";
 import { setup, suite, teardown, test } from "mocha";
 import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
 import type { Host } from "../../test/support/site/site-pair.ts";
+import { restoreRevisions, saveRevisions } from "../deploy/saved-revisions.ts";
 
 const GRANT = "setfacl -m u:daemon:r $f";
 const CLOSE = "chmod 640 $f";
@@ -53,6 +54,28 @@ for (const name of ["conf/users", "www/page"]) {
         run("ip1", `${change}; echo more >>$f`);
         assert.equal((await pair.deploy("ip1")).stop, null);
         assert.deepEqual([String(run("ip2", "cat $f")), listReaders()], ["textmore\n", readers]);
+      });
+    }
+
+    for (const [rule, acl] of [
+      ["lets one user in", `chown :bin $f; chmod 600 $f; ${GRANT}`],
+      ["keeps one user out", "setfacl -m u:bin:- $f"],
+      ["opens its folder to one user", "d=${f%/*}; chown :bin $d; setfacl -m g::-,o::-,u:1:x $d"],
+    ] as const) {
+      test(`a restore without the ACL that ${rule} adds no reader`, async () => {
+        for (const host of ["ip1", "ip2"] as const) run(host, acl);
+        assert.equal((await pair.deploy("ip1")).stop, null);
+        const { text } = pair.on("ip1", () => saveRevisions(pair.store("ip1"), [], {}));
+        const saved = String(run("ip2", "getfacl -Rsp ${f%/*}"));
+        const host = { stateFolder: pair.stateFolder("ip2"), closed: [] };
+        const restore = () => pair.on("ip2", () => restoreRevisions(pair.store("ip2"), text, host));
+        restore();
+        assert.deepEqual(listReaders(), ["daemon"], "a host that still has the ACL keeps it");
+        pair.put("ip2", { conf: null, www: null });
+        restore();
+        assert.deepEqual(listReaders(), []);
+        run("ip2", `echo '${saved}' | setfacl --restore=-`);
+        assert.deepEqual(listReaders(), ["daemon"]);
       });
     }
 

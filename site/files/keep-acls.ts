@@ -3,11 +3,11 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Access, FileEntry } from "../../agent/core/deployment/index.ts";
-import { groupBy } from "../../base/index.ts";
+import { groupBy, listParents } from "../../base/index.ts";
 import { findProgram } from "../../resource-agents/find-program.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/index.ts";
 import { chooseAcl } from "../plan/choose-acl.ts";
-import type { Members } from "../plan/new-readers.ts";
+import { type Members, withPlainMode } from "../plan/new-readers.ts";
 import { readAcls } from "./read-acls.ts";
 import { lstatOf } from "./real-paths.ts";
 
@@ -60,6 +60,23 @@ export function planAcls(facts: AclFacts): ReadonlyMap<string, PlannedAcl> {
     return [path, { acl, former, isInherited }] as const;
   });
   return new Map(planned);
+}
+
+/**
+ * For a restore, which brings no ACLs back: entries whose ACL this host lacks get narrower modes.
+ * The writer would otherwise refuse them all, because more users could read one of them.
+ */
+export function withoutLostAcls(files: readonly FileEntry[]): readonly FileEntry[] {
+  const all = files.flatMap((one) => [one, ...(one.parents ?? [])]);
+  const ways = all.flatMap(({ path, acl }) => (acl?.length ? [...listParents(path), path] : []));
+  const present = readAcls([...new Set(ways)]);
+  const adapt = <One extends Access>(one: One): One => {
+    const isInherited = listParents(one.path).some((path) => present.get(path)?.inherited.length);
+    return isInherited || present.get(one.path)?.own.length ? one : withPlainMode(one);
+  };
+  return files.map((one) =>
+    one.parents ? { ...adapt(one), parents: one.parents.map(adapt) } : adapt(one),
+  );
 }
 
 /** Replaces the ACL of an open file. Its mode has to be set afterwards. */

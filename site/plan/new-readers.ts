@@ -56,6 +56,24 @@ export function isOpenToAll({ mode, acl = [] }: Access, kind: "file" | "folder")
   return acl.length === 0 && (mode & right) !== 0 && (mode & (right << 3)) !== 0;
 }
 
+/**
+ * Replaces an ACL by a mode that admits nobody whom it kept out. Without its entry, a user or group
+ * gets the rights of the owning group or those of others.
+ */
+export function withPlainMode<One extends Access>(access: One): One {
+  const { mode, acl = [] } = access;
+  if (acl.length === 0) return access;
+  const commonRights = (entries: readonly string[]): number =>
+    entries.reduce((all, entry) => all & parseRights(entry.slice(-3)), mode >> 3) & 0o7;
+  const named = acl.filter((entry) => !entry.startsWith("group::"));
+  const others = named.length === 0 ? mode & 0o7 : mode & commonRights(named);
+  return { ...access, acl: [], mode: (mode & ~0o077) | (commonRights(acl) << 3) | others };
+}
+
+function parseRights(text: string): number {
+  return [...text].reduce((bits, letter) => (bits << 1) | Number(letter !== "-"), 0);
+}
+
 /** All whom these entries treat differently. A group of another directory counts as one user. */
 function listUsers(all: readonly Access[], members: Members) {
   const named = (kind: "user" | "group"): readonly string[] => {
