@@ -1,8 +1,9 @@
 /** Looks for other programs that use a lineage of certbot, such as a mail server. */
-import { existsSync, realpathSync } from "node:fs";
 import { join, relative } from "node:path";
 import { isWithin } from "../../base/index.ts";
 import { runCommand } from "../../resource-agents/index.ts";
+import { openResolver } from "../files/real-paths.ts";
+import { listSharedMounts } from "../inventory/shared-mounts.ts";
 
 const UNKNOWN = "other programs may use it";
 const SEARCH = { timeoutMs: 20_000 };
@@ -22,6 +23,12 @@ export async function findOtherUse(name: string, places: SearchedPlaces): Promis
     path !== "" && ![certbot, ...own].some((folder) => isWithin(path, folder));
   const listed = await runCommand("find", ["-H", top, "-type", "l", "-print0"], SEARCH);
   if (listed.kind !== "exited") return UNKNOWN;
+  const mounts = listSharedMounts();
+  const follow = openResolver((path) => mounts.some((mount) => isWithin(path, mount)));
+  const endOf = (path: string): string => {
+    const { real, end = real } = follow(path);
+    return end;
+  };
   const links = listed.stdout
     .split("\0")
     .filter(isOther)
@@ -39,9 +46,4 @@ export async function findOtherUse(name: string, places: SearchedPlaces): Promis
   if (found.kind !== "exited") return UNKNOWN;
   const path = found.stdout.split("\n").find(isOther);
   return path === undefined ? "" : `${path} uses it`;
-}
-
-/** Nothing is read there, so the links of all users are followed. */
-function endOf(path: string): string {
-  return existsSync(path) ? realpathSync(path) : path;
 }

@@ -31,7 +31,7 @@ export function writePages(store: RevisionStore, resource: string, next: Recorde
   return true;
 }
 
-/** One entry for a site that gives the same answers on several ports. `at`: the side that is this host. */
+/** One entry for a site with the same answers on several ports. `at`: this host's side. */
 export function toRecorded(
   all: readonly {
     readonly page: ProbedPage;

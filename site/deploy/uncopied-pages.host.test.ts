@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { truncateSync } from "node:fs";
 import { setup, suite, teardown, test } from "mocha";
-import { renderLeft } from "../../ctl/render/render-left-alone.ts";
 import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
 import { SiteFolder } from "../../test/support/site/site-folder.ts";
 
@@ -10,9 +9,9 @@ suite("pages that are not in deploy_include", () => {
   let [pair, database]: [DeployingPair, SiteFolder] = Object([]);
   const deploy = async () => {
     const { status, left } = await pair.deploy("ip1");
-    const text = pair.site.short(renderLeft(left, "web").join("\n"));
-    assert.equal(status, 0, text);
-    return text;
+    assert.equal(status, 0);
+    const { uncopied = [] } = left ?? {};
+    return pair.site.short(uncopied.map(({ path, canInclude }) => `${path} ${canInclude}`).join());
   };
 
   setup(async () => {
@@ -36,17 +35,16 @@ suite("pages that are not in deploy_include", () => {
 
   test("a new one beside included pages is reported, with or without another change", async () => {
     pair.put("ip1", { "www/new": "page", "www/a": "changed" });
-    const expected = /not in deploy_include: www\/new\n.*deploy_include='www\/a www\/new'$/;
-    assert.match(await deploy(), expected);
-    assert.match(await deploy(), expected);
+    assert.equal(await deploy(), "www/new true");
+    assert.equal(await deploy(), "www/new true");
     pair.included = ["www/a", "www/new"];
     assert.equal(await deploy(), "");
   });
 
-  test("one that is too large to be included gets an rsync command", async () => {
+  test("one that is too large is reported, and cannot be included", async () => {
     pair.put("ip1", { "www/film": "" });
     pair.on("ip1", () => truncateSync(pair.site.at("www/film"), 68_000_000));
-    assert.match(await deploy(), /not in deploy_include: www\/film\n.*rsync .*film/);
+    assert.equal(await deploy(), "www/film false");
   });
 
   test("a root that is left out as a whole is reported only if nothing is deployed", async () => {
@@ -54,6 +52,6 @@ suite("pages that are not in deploy_include", () => {
     pair.put("both", { "other/index": "by rsync" });
     pair.put("ip1", { "www/a": "changed" });
     assert.equal(await deploy(), "");
-    assert.match(await deploy(), /not in deploy_include: other\n/);
+    assert.equal(await deploy(), "other true");
   });
 });
