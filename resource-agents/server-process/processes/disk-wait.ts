@@ -12,6 +12,8 @@ const SAMPLE_MS = 250;
 const SAMPLES_LEAST = 5;
 /** With more threads than this, the first ones stand for all. */
 const THREADS_MAX = 4000;
+/** A scan of all processes stops the agent, so the next one waits this many times as long. */
+const REST_FACTOR = 10;
 
 /**
  * Runs a monitor, and marks its failure if one of the server's processes has waited for a disk
@@ -28,11 +30,12 @@ export async function noticingDiskWait(
   const seen: { waiting?: string | undefined } = {};
   const sample = async (): Promise<ResourceAgentResult | null> => {
     let counts = new Map<string, number>();
+    const listWaiting = paceScans(() => listBlocked(parentId), isBlocked);
     for (;;) {
       await sleep(SAMPLE_MS, null, { signal: over.signal }).catch(() => null);
       if (over.signal.aborted || context.signal.aborted) return null;
       const before = counts;
-      counts = new Map(listBlocked(parentId).map((one) => [one, (before.get(one) ?? 0) + 1]));
+      counts = new Map(listWaiting().map((one) => [one, (before.get(one) ?? 0) + 1]));
       seen.waiting ??= [...counts].find(([, count]) => count >= SAMPLES_LEAST)?.[0];
       const isLate = performance.now() + SAMPLE_MS >= endsAt;
       if (isLate && seen.waiting !== undefined) return failed(OCF_STATUS.error, "no answer");
@@ -46,6 +49,27 @@ export async function noticingDiskWait(
   return { ...result, reason, waitsForDisk: true };
 }
 
+/** Returns a function that scans, or during the rest after a scan only checks what that found. */
+export function paceScans<Found>(
+  scan: () => readonly Found[],
+  isStillSo: (one: Found) => boolean,
+  nowMs = () => performance.now(),
+): () => readonly Found[] {
+  let found: readonly Found[] = [];
+  let restsUntilMs = 0;
+  return () => {
+    const beganMs = nowMs();
+    const isResting = beganMs < restsUntilMs;
+    found = isResting ? found.filter(isStillSo) : scan();
+    if (!isResting) restsUntilMs = nowMs() + REST_FACTOR * (nowMs() - beganMs);
+    return found;
+  };
+}
+
+function isBlocked(thread: string): boolean {
+  return readState(thread) === "D";
+}
+
 /** The uninterruptible threads of a process and its descendants, such as a piped logger. */
 function listBlocked(parentId: number): readonly string[] {
   const all = listFolder("/proc").flatMap((name) => {
@@ -55,5 +79,5 @@ function listBlocked(parentId: number): readonly string[] {
   return listFamily(parentId, all)
     .flatMap((pid) => listFolder(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`))
     .slice(0, THREADS_MAX)
-    .filter((thread) => readState(thread) === "D");
+    .filter(isBlocked);
 }

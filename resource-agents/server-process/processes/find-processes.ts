@@ -8,7 +8,7 @@ import {
   rmSync,
 } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { isShortage, messageOf } from "../../../base/index.ts";
+import { groupBy, isShortage, messageOf } from "../../../base/index.ts";
 import type { ResourceAgentContext } from "../../contract.ts";
 import { readLink, readText, statOf } from "../../host-checks/index.ts";
 
@@ -76,8 +76,11 @@ function readRunning(pid: number, wanted: string): RunningProcess | null {
 
 /** The ids of a parent and its descendants among these processes. */
 export function listFamily(parentId: number, all: readonly ServerProcess[]): number[] {
-  const children = all.filter(({ parentPid }) => parentPid === parentId);
-  return [parentId, ...children.flatMap(({ pid }) => listFamily(pid, all))];
+  const childrenOf = groupBy(all, ({ parentPid }) => parentPid);
+  const family = new Set([parentId]);
+  // A set also visits what is added while it is iterated.
+  for (const id of family) for (const { pid } of childrenOf.get(id) ?? []) family.add(pid);
+  return [...family];
 }
 
 /** True when any process of that id is alive, whoever owns it. */
