@@ -31,6 +31,7 @@ function withShellFindings(status: ClusterStatus): ClusterStatus {
     called: null,
     calledAt: [],
     notBefore: 0,
+    urgentUntil: 0,
     awaitsEnd: false,
   };
   const lines = new Map([["admins", { ...idle, failures: 3, problem: "connection refused" }]]);

@@ -222,6 +222,20 @@ suite("news for people", () => {
     assert.deepEqual([node.silent(), node.wakeAt()], [[], null]);
   });
 
+  test("news of an outage is tried each minute for an hour, and then like other news", () => {
+    const node = open([MAIL], () => "status 500");
+    const countCalls = (fromMs: number, untilMs: number): number => {
+      const before = node.calls.length;
+      for (let now = fromMs; now < untilMs; now += 30_000) node.pass(now);
+      return node.calls.length - before;
+    };
+    node.happen(CRASH_AND_KILL.slice(1, 7));
+    assert.equal(countCalls(0, 3_600_000), 60);
+    assert.equal(countCalls(3_600_000, 14_400_000), 3);
+    node.happen(CRASH_AND_KILL.slice(7), 14_400_000);
+    assert.equal(countCalls(14_400_000, 15_000_000), 10);
+  });
+
   test("a storm is six messages in ten minutes, and the last one has all the rest", () => {
     const node = open([MAIL]);
     for (let each = 0; each < 60; each++) node.happen([`${each + 1} ip1 ${LOST}`], each * 1000);

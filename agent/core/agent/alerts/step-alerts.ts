@@ -45,6 +45,8 @@ const PACES = {
 } as const;
 /** News that did not arrive is sent again, after a delay that doubles with each failure. */
 const RETRY_MS = { first: 30_000, last: 3_600_000, lastOfOutage: 60_000 } as const;
+/** News of an outage is urgent for this long. A recipient may get what it answers with an error. */
+const URGENT_MS = 3_600_000;
 
 /** Number of consecutive failed calls that make a finding. */
 const SILENT_AFTER = 3;
@@ -62,6 +64,7 @@ interface Line {
   /** True when the last news about clients that has arrived was the start of an outage. */
   readonly awaitsEnd: boolean;
   readonly notBefore: Instant;
+  readonly urgentUntil: Instant;
   /** Calls that have failed one after the other, and the reason of the last one. */
   readonly failures: number;
   readonly problem: string;
@@ -109,6 +112,7 @@ const EMPTY_LINE: Line = {
   calledAt: [],
   awaitsEnd: false,
   notBefore: 0,
+  urgentUntil: 0,
   failures: 0,
   problem: "",
 };
@@ -205,9 +209,11 @@ function wait(line: Line, more: readonly AlertMessage[], now: Instant): Line {
   const all = [...line.waiting, ...more];
   const waiting = keepNewest(all, (message) => newsIn([message]).some(isOfOutage));
   const joined = line.joined + all.length - waiting.length;
+  if (!newsIn(more).some(isOfOutage)) return { ...line, waiting, joined };
   // A recipient that was out of reach an hour ago may be back.
-  const isUrgent = newsIn(more).some(({ code }) => code === "clientsUnserved");
-  return { ...line, waiting, joined, notBefore: isUrgent ? now : line.notBefore };
+  const isStart = newsIn(more).some(({ code }) => code === "clientsUnserved");
+  const notBefore = isStart ? now : Math.min(line.notBefore, now + RETRY_MS.lastOfOutage);
+  return { ...line, waiting, joined, notBefore, urgentUntil: now + URGENT_MS };
 }
 
 /** The newest items, among which the last important one always is. */
@@ -238,7 +244,7 @@ function endCall(
   const isOk = problem === "";
   const again = !isOk && called?.message.kind === "news" ? [called.message] : [];
   const last = newsIn(called === null ? [] : [called.message]).findLast(isOfOutage);
-  const isUrgent = newsIn([...again, ...line.waiting]).some(isOfOutage);
+  const isUrgent = now < line.urgentUntil && newsIn([...again, ...line.waiting]).some(isOfOutage);
   const restMaxMs = isUrgent ? RETRY_MS.lastOfOutage : RETRY_MS.last;
   const restMs = Math.min(RETRY_MS.first * 2 ** failures, restMaxMs);
   const next: Line = {
