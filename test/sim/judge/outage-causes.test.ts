@@ -7,5 +7,8 @@ test("the judge excuses an outage for exactly the causes that the manual lists",
   const sections = readFileSync("docs/reference/failures.md", "utf8").split(/^## /m);
   const section = sections.find((text) => text.startsWith("No owner")) ?? "";
   const firstCells = [...section.matchAll(/^\| (.+?) \|/gm)].map(([, cell]) => cell);
-  assert.deepEqual(firstCells.slice(1), OUTAGE_CAUSES);
+  assert.deepEqual(
+    firstCells.filter((cell) => cell !== "cause"),
+    OUTAGE_CAUSES,
+  );
 });

@@ -56,8 +56,7 @@ const CAUSES: Readonly<Record<string, (one: Case) => boolean>> = {
   "An operator has excluded it": isExcluded,
   "It has no working agent": (one) => !hasAgent(one.host) && !mustGuardServe(one),
   "A resource fails there": (one) => hasAgent(one.host) && hasFailure(one),
-  "The other host keeps restarting its server": isRestartedThere,
-  "A resource cannot be stopped, or an operation hangs": isStuck,
+  "A resource still runs after its stop, or an operation hangs": isStuck,
   "It has no quorum": ({ sim, host }) => hasAgent(host) && !sim.checks.mayStart(host),
   "The cluster network is unreliable": isUnreliable,
   "The other host may still hold the VIP": isHeldByPeer,
@@ -65,6 +64,9 @@ const CAUSES: Readonly<Record<string, (one: Case) => boolean>> = {
   "The witness cannot decide": lacksWitness,
   "Fencing is not confirmed": lacksFencing,
   "The provider fails": ({ own, nowMs }) => nowMs - own.providerFaultAtMs <= PROVIDER_WAIT_MS,
+  // Not in a pair as `lbctl init` makes it.
+  "A failed stop awaits a cleanup": awaitsCleanup,
+  "The other host keeps restarting its server": isRestartedThere,
 };
 
 export const OUTAGE_CAUSES: readonly string[] = Object.keys(CAUSES);
@@ -186,15 +188,23 @@ function isLeftOnPeer(one: Case): boolean {
 }
 
 function isStuck(one: Case): boolean {
-  const { sim, own, theirs, nowMs } = one;
-  return (arePaired(one) || hasPeerLease(one) ? [own, theirs] : [own]).some((record) => {
-    const { host } = record;
-    const blocks = (id: ResourceId): boolean => host.active.has(id) || !takesProof(sim, record);
-    return (
-      nowMs <= Math.max(...host.hangsUntilMs.values()) ||
-      sim.checks.listBlockedByStop(host).some(blocks)
-    );
-  });
+  return listBlocking(one).some(
+    ({ host }) =>
+      one.nowMs <= Math.max(...host.hangsUntilMs.values()) ||
+      one.sim.checks.listBlockedByStop(host).some((id) => host.active.has(id)),
+  );
+}
+
+function awaitsCleanup(one: Case): boolean {
+  const { sim } = one;
+  return listBlocking(one).some(
+    (record) => !takesProof(sim, record) && sim.checks.listBlockedByStop(record.host).length > 0,
+  );
+}
+
+/** The hosts whose operations can keep this one from serving. */
+function listBlocking(one: Case): readonly HostRecord[] {
+  return arePaired(one) || hasPeerLease(one) ? [one.own, one.theirs] : [one.own];
 }
 
 /** True when a failed stop has to end on this host once its resource has. */
