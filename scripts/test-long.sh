@@ -6,7 +6,7 @@
 #   sim-settings          those of up to two, in every layout, protection and spacing
 #   sim-instant           those of up to two, with the profile instant
 #   sim-triples           those of up to three faults of agents and the witness, and a lasting crash
-#   sim-mixed             faults of agents in a pair with 0.3.0 or 0.4.0, which are taken from git
+#   sim-mixed             faults of agents in a pair with an older release, which is taken from git
 #   sim-releases          where those releases recover from two events, this one has to as well
 #   sim-defects           each planted defect has to be found
 #   sim-calm              60 seeds with calm times between faults, some with watchdogs

@@ -17,7 +17,12 @@ import { listScenarios } from "./search.ts";
 import type { AgentProcess } from "./world/agent-process.ts";
 import type { Side } from "./world/network.ts";
 
-const RELEASES = { "0.5.0": "b419b3c2", "0.4.0": "95316526", "0.3.0": "f7565553" };
+const RELEASES = {
+  "0.6.0": "7c47e93a",
+  "0.5.0": "b419b3c2",
+  "0.4.0": "95316526",
+  "0.3.0": "f7565553",
+};
 /** The releases roll different dice, so a hang may be noticed one ping later. */
 const CHANCE_MS = 1100;
 /** With a witness, a node outwaits a restart of its peer, and 0.3.0 does not: decision 0028. */
