@@ -5,6 +5,7 @@ import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { messageOf } from "../base/index.ts";
 import type { CommandResult, RunOptions } from "./contract.ts";
+import { runInShell } from "./query-shell.ts";
 
 /** Output kept of each stream; the rest is read and dropped, so that the child never blocks. */
 const OUTPUT_MAX_BYTES = 64 * 1024;
@@ -31,6 +32,23 @@ export async function runCommand(
   command: string,
   args: readonly string[],
   options: CommandOptions = {},
+): Promise<CommandResult> {
+  const { input = "", signal, timeoutMs, outputBytesMax = OUTPUT_MAX_BYTES } = options;
+  const words = [command, ...args];
+  const fitsScript = options.isQuery === true && ![input, ...words].join().includes("\0");
+  if (fitsScript && timeoutMs !== undefined && signal?.aborted !== true) {
+    const environment = childEnvironment(options.environment);
+    const query = { words, environment, input, timeoutMs, outputBytesMax, signal };
+    const result = await runInShell(query);
+    if (result !== null) return result;
+  }
+  return spawnCommand(command, args, options);
+}
+
+async function spawnCommand(
+  command: string,
+  args: readonly string[],
+  options: CommandOptions,
 ): Promise<CommandResult> {
   const { input, signal, timeoutMs } = options;
   if (signal?.aborted === true) return { kind: "timedOut", stdout: "", stderr: "" };

@@ -402,6 +402,11 @@ export interface RunOptions {
   readonly input?: string;
   /** Standard output that is kept, where the usual 64 KiB are too little. */
   readonly outputBytesMax?: number;
+  /**
+   * True for a routine check that changes nothing and leaves no process behind. With a time limit
+   * it is started by a running shell, which is cheaper. It may then run twice.
+   */
+  readonly isQuery?: boolean;
 }
 
 /**

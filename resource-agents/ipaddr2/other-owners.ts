@@ -220,7 +220,7 @@ async function arping(
     places.length === 1
       ? ["arping", ...option, "-c", "1", "-I", nic, ip]
       : ["sh", "-c", ARPING_EACH, "sh", nic, option.join(""), ...places.map((each) => each.ip)];
-  const result = await context.run(program, args, { timeoutMs: ARPING_MAX_MS });
+  const result = await context.run(program, args, { timeoutMs: ARPING_MAX_MS, isQuery: true });
   const isMissing = result.kind === "exited" && result.status === NOT_FOUND;
   return result.kind === "notSpawned" || isMissing ? null : result.stdout;
 }

@@ -18,6 +18,7 @@ import { inRounds } from "../in-rounds.ts";
 import { explainNetmask, type Place } from "./place.ts";
 import type { IpSettings } from "./settings.ts";
 
+const IP_MAX_MS = 10_000;
 /** Sysctls that exist for each NIC and for "all": the kernel uses the larger value. */
 const SWITCHES_IPV4: readonly string[] = ["rp_filter", "arp_ignore", "arp_announce"];
 
@@ -83,7 +84,7 @@ type Runner = Pick<ResourceAgentContext, "run">;
 /** The IPv4 routes without a gateway, of all tables; null: they could not be read. */
 const readDirectRoutes = inRounds(async ([first]: readonly Runner[]) => {
   const words = ["-json", "-4", "route", "list", "table", "all", "scope", "link"];
-  const result = await first?.run("ip", words);
+  const result = await first?.run("ip", words, { timeoutMs: IP_MAX_MS, isQuery: true });
   return result?.kind === "exited" && result.status === 0 ? parseJsonRecords(result.stdout) : null;
 });
 

@@ -98,7 +98,8 @@ export class LocalSite {
   }
 
   async #holds(watch: Watch | null): Promise<boolean> {
-    return watch === null || (await this.#run(watch.words, {})).startsWith(watch.expected);
+    if (watch === null) return true;
+    return (await this.#run(watch.words, { isQuery: true })).startsWith(watch.expected);
   }
 
   async #runJob<Result>(job: SiteJob): Promise<Result> {

@@ -129,7 +129,7 @@ export class SourceRoutes {
 
   async #look(): Promise<void> {
     const losses = this.#losses;
-    const shown = parseRoutes(await runBatch(SHOW_ROUTES));
+    const shown = parseRoutes(await runBatch(SHOW_ROUTES, { isQuery: true }));
     // An address that went meanwhile took its routes along: what was read then is incomplete.
     await this.#ports.list();
     if (losses !== this.#losses) return;
@@ -196,9 +196,9 @@ function hasGateway(route: string): boolean {
 }
 
 /** Resolves to the output. A route that exists already is no failure. */
-async function runBatch(input: string): Promise<string> {
+async function runBatch(input: string, { isQuery = false } = {}): Promise<string> {
   const words = ["-4", "-oneline", "-force", "-batch", "-"];
-  const result = await runCommand("ip", words, { input, timeoutMs: IP_MAX_MS });
+  const result = await runCommand("ip", words, { input, timeoutMs: IP_MAX_MS, isQuery });
   if (result.kind === "notSpawned") throw new Error(result.reason);
   if (result.kind === "timedOut") throw new Error(`ip: no answer within ${IP_MAX_MS} ms`);
   const problem = result.stderr

@@ -20,7 +20,7 @@ import {
 
 /** A host with more, as from BGP, is not compared: the tables travel with each inspection. */
 const ENTRIES_MAX = 1000;
-const IP_LIMITS = { timeoutMs: 5000, outputBytesMax: 2 ** 20 };
+const IP_LIMITS = { timeoutMs: 5000, outputBytesMax: 2 ** 20, isQuery: true };
 const CLIENTS_MAX = 16;
 const CLIENT_KEPT_MS = 24 * 3_600_000;
 /** A busy host has hundreds of thousands of connections, and any of them is a good sample. */

@@ -87,6 +87,7 @@ async function stampOf(programs: readonly string[]): Promise<string> {
   if (tried.length === 0) return stamp.join();
   const started = await runCommand("sh", ["-c", START_EACH, "sh", ...tried], {
     timeoutMs: START_MAX_MS,
+    isQuery: true,
   });
   return [...stamp, started.kind === "exited" ? started.stdout : started.kind].join();
 }

@@ -450,7 +450,7 @@ async function ping({ ip, nic }: Route, count: number, more: readonly string[] =
  * seconds, and so do those of ping on Enterprise Linux 8, which takes less than one for none.
  */
 async function send(program: string, words: readonly string[], ms: number): Promise<string> {
-  const options = { timeoutMs: COMMAND_MAX_MS, environment: { LC_ALL: "C" } };
+  const options = { timeoutMs: COMMAND_MAX_MS, environment: { LC_ALL: "C" }, isQuery: true };
   const result = await runCommand(
     "timeout",
     ["-s", "INT", `${ms / 1000}`, program, ...words],
