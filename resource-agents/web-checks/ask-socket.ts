@@ -130,10 +130,19 @@ export function readServedCertificate(
   site: string,
   timeout: number,
 ): Promise<X509Certificate | undefined> {
-  const socket = connectTls({ ...place, ...unverifiedTls(), timeout, servername: site });
-  return new Promise<X509Certificate | undefined>((resolve) => {
-    const none = (): void => resolve(undefined);
-    socket.on("error", none).once("timeout", none);
-    socket.once("secureConnect", () => resolve(socket.getPeerX509Certificate()));
-  }).finally(() => socket.destroy());
+  const socket = connectTls({ ...place, ...unverifiedTls(), servername: site });
+  let served: X509Certificate | undefined;
+  socket.once("secureConnect", () => {
+    served = socket.getPeerX509Certificate();
+    // The server's side of the handshake is not over yet, and it would log a reset as a failure.
+    socket.resume().end();
+  });
+  socket.on("error", () => {});
+  const limit = setTimeout(() => socket.destroy(), timeout);
+  return new Promise((resolve) => {
+    socket.once("close", () => {
+      clearTimeout(limit);
+      resolve(served);
+    });
+  });
 }

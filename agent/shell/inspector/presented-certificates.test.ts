@@ -46,4 +46,35 @@ suite("the certificates that a server presents", () => {
       folder.remove();
     }
   });
+
+  test("each handshake is completed, and not repeated where the server logs that", async () => {
+    const { pem, key } = issueCertificate("filed.test");
+    const folder = new SiteFolder();
+    folder.put({ "filed.pem": pem });
+    let [completed, nowMs] = [0, 0];
+    const server = createServer({ cert: pem, key }, (socket) => {
+      completed += 1;
+      socket.resume();
+    }).listen(0, "127.0.0.1");
+    try {
+      await once(server, "listening");
+      const { port } = Object(server.address());
+      const names = new PresentedNames(() => nowMs);
+      const countAfter = async (generation: string, logging = {}): Promise<number> => {
+        nowMs += 3_600_000;
+        await names.find({
+          ...{ resource: "web", generation, isAsked: false },
+          facts: [{ kind: "certificate", name: folder.at("filed.pem"), value: "1" }],
+          listeners: [{ host: "*", port, speaks: "https", pages: [], ...logging }],
+        });
+        return completed;
+      };
+      assert.deepEqual([await countAfter("1"), await countAfter("1")], [1, 2]);
+      const logging = { logsEmptyConnections: true };
+      assert.deepEqual([await countAfter("1", logging), await countAfter("2", logging)], [2, 3]);
+    } finally {
+      server.close();
+      folder.remove();
+    }
+  });
 });

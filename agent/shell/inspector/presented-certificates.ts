@@ -34,6 +34,11 @@ type Answers = Map<string, { readonly atMs: number; readonly value: string | nul
 
 export class PresentedNames {
   readonly #known = new Map<string, { readonly inputs: string; readonly answers: Answers }>();
+  readonly #nowMs: () => number;
+
+  constructor(nowMs = () => performance.now()) {
+    this.#nowMs = nowMs;
+  }
 
   async find(server: Presenting): Promise<PresentedCertificates> {
     const files = server.facts.filter(({ kind }) => kind === "certificate");
@@ -43,12 +48,16 @@ export class PresentedNames {
     });
     const places = listPlaces(server.listeners, leaves);
     const answers = this.#answersOf(server, files);
-    const nowMs = performance.now();
+    const nowMs = this.#nowMs();
     const askedAtMs = (site: string): number => answers.get(site)?.atMs ?? -REST_MS;
     const inTurn = [...places].sort(([a], [b]) => askedAtMs(a) - askedAtMs(b));
     // An old worker may have answered just after a reload, so such a name does not rest.
     const unfiled = inTurn.filter(([site]) => answers.get(site)?.value).slice(0, ASKED_MAX / 2);
-    const rested = inTurn.filter(([site]) => server.isAsked || nowMs - askedAtMs(site) >= REST_MS);
+    // HAProxy may log each handshake as an error, and its socket shows what changes at run time.
+    const rested = inTurn.filter(([site, { logsEmptyConnections }]) => {
+      const isSettled = logsEmptyConnections === true && answers.get(site)?.value === "";
+      return server.isAsked || (!isSettled && nowMs - askedAtMs(site) >= REST_MS);
+    });
     const due = [...new Set([...unfiled, ...rested])];
     const own = new Set(leaves.map(({ fingerprint }) => fingerprint));
     for (const [site, listener] of due.slice(0, ASKED_MAX)) {
