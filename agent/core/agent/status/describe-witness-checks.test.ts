@@ -34,6 +34,17 @@ for (const [what, edits, expected] of [
   });
 }
 
+test("members that fail for the same cause share a warning", () => {
+  const faults = Object.entries({ a: "no key", b: "refused", c: "no key" }).map(
+    ([subject, detail]) => ({ kind: "member", subject, detail }) as const,
+  );
+  const findings = explainWitnessChecks(pairWith(inspected("here", { witnessFaults: faults })));
+  assert.deepEqual(
+    findings.map(({ text }) => text.replace("A test of the witness at ", "")),
+    ["a, c fails on ip1: no key", "b fails on ip1: refused"],
+  );
+});
+
 test("the standby warns when only the owner has lost the witness", () => {
   const codes = [true, false].map((isPeerAnswered) => {
     const pair = pairWith(PASSIVE, witness({ separation: null, isPeerAnswered }));

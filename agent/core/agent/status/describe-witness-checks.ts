@@ -16,9 +16,17 @@ export function explainWitnessChecks(state: AgentState): readonly Finding[] {
     (known?.inspection.host?.witnessFaults ?? []).map((fault) => ({ node, fault })),
   );
   const groups = groupBy(found, ({ fault }) => `${fault.kind} ${fault.subject}`);
-  return [...groups.values()].flatMap((same) => {
+  const faults = [...groups.values()].flatMap((same) => {
     const nodes = same.map(({ node }) => node).join(" and ");
-    return same.slice(0, 1).flatMap(({ fault }) => explainFault(fault, nodes));
+    return same.slice(0, 1).map(({ fault }) => ({ ...fault, nodes }));
+  });
+  // A missing key or a firewall makes the tests of all members fail alike.
+  const causes = groupBy(faults, (one) =>
+    one.kind === "member" ? `${one.nodes} ${one.detail}` : one,
+  );
+  return [...causes.values()].flatMap((same) => {
+    const subject = same.map((one) => one.subject).join(", ");
+    return same.slice(0, 1).flatMap((one) => explainFault({ ...one, subject }, one.nodes));
   });
 }
 
