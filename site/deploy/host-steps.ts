@@ -103,7 +103,11 @@ export async function put(context: StepContext): Promise<readonly LeftPath[]> {
 /** Makes the server use the files. One that should run here, and could not, gets a new try. */
 export async function load(context: StepContext): Promise<void> {
   const { host, plan } = context;
-  const pid = await (await serverOf(host, plan.resource)).findPid();
+  const { findPid } = await serverOf(host, plan.resource);
+  // A new server may still be starting with files that lack its status page. That start will fail.
+  if (host.store.readList(plan.resource).inForce === 0 && (await findPid()) !== 0)
+    await until(context, ({ isBusy }) => !isBusy);
+  const pid = await findPid();
   if (pid !== 0) return renew(context, pid);
   if ((await host.link.describe(plan.resource)).isCloned) await command(context, "cleanup");
 }
