@@ -27,6 +27,7 @@ import {
   requireLocalNode,
 } from "../../host/cluster-texts.ts";
 import type { Session } from "../../session.ts";
+import { withProgress } from "../../terminal/progress.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
 import type { Call } from "../call.ts";
 import { refuseUnlessRoot, refuseWhileRunning, writeTexts } from "../cluster/found-cluster.ts";
@@ -98,7 +99,7 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   const { obstacles, prepareHost } = checkSavedHost(session, config, host, gaps.length > 0);
   if (session.has("start")) refuseAll([...obstacles, ...(hasUnit() ? [] : [NO_UNIT])]);
   const wasEmpty = !hasCluster(paths.etc);
-  const restored = revisions === "" ? "" : runDeployer(["restore", paths.lib], revisions);
+  const restored = revisions === "" ? "" : await restoreFiles(paths.lib, revisions);
   if (restored !== "") terminal.out(restored.trimEnd());
   for (const line of renderGaps(gaps, "restoring")) terminal.err(line);
   writeCib(paths.lib, cib);
@@ -117,6 +118,11 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
     `Next: "lbctl cluster start"; if ${other} was lost too, restore it the same way first`,
   );
   if (wasEmpty && hasUnit()) terminal.out('To start at boot too: "lbctl cluster enable"');
+}
+
+function restoreFiles(lib: string, revisions: string): Promise<string> {
+  const step = `Restoring the files: ${(revisions.length / 1e6).toFixed(1)} MB of the backup`;
+  return withProgress(step, async () => runDeployer(["restore", lib], revisions));
 }
 
 function parseBackup(file: string) {
