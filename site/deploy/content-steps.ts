@@ -15,7 +15,7 @@ import { checkContent, locateContent, putContent } from "../files/content-files.
 import { listContents } from "../files/revision-store.ts";
 import { checkWriting } from "../files/write-entries.ts";
 import { withSharedAcl } from "../plan/choose-acl.ts";
-import { type ContentChange, diffContent } from "../plan/content-changes.ts";
+import { diffContent } from "../plan/content-changes.ts";
 import { type ContentPlan, NO_CONTENT } from "../plan/plan-content.ts";
 import { listAgreed, withoutLeft } from "../plan/record-outcome.ts";
 import { fetchObjects, type Host, type Plan } from "./deploy-host.ts";
@@ -26,21 +26,21 @@ export async function prepareContent(host: Host, plan: Plan): Promise<readonly F
   const { content, revision } = plan;
   if (content === undefined) return [];
   await fetchObjects(host, [content.plan, ...[revision.content || revision.pages || []].flat()]);
-  const changes = listOwn(host, plan);
+  const { changes, folders } = readOwn(host, plan);
   checkContent(content.layout, changes, host.closed);
   const written = changes.flatMap(({ to }) => to ?? []);
   await fetchObjects(
     host,
     listContents([...written, ...changes.flatMap(({ from }) => from ?? [])]),
   );
-  const [files, locate] = [[...listFolders(host, plan), ...written], locateContent(content.layout)];
+  const [files, locate] = [[...folders, ...written], locateContent(content.layout)];
   checkWriting({ written, files, locate, mayExpose: plan.wish.isForced });
   return written;
 }
 
 /** `isKept`: there are copies of files that only this host had. */
 export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putContent> {
-  const changes = listOwn(host, plan);
+  const { changes, folders } = readOwn(host, plan);
   if (plan.content === undefined || changes.length === 0) return { isKept: false, left: [] };
   const { common } = readShared(host, plan.resource);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
@@ -48,7 +48,7 @@ export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putCont
     known: [...common.values()],
     common: plan.revision.restores === 0 ? common : undefined,
     keptFolder,
-    folders: listFolders(host, plan),
+    folders,
     mayExpose: plan.wish.isForced,
     onLateEdit: "leave",
   } as const;
@@ -57,7 +57,8 @@ export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putCont
 
 /** Takes back what `putOwnContent` has done, however far that got. */
 export function undoContent(host: Host, plan: Plan): void {
-  const changes = listOwn(host, plan).map(({ path, from, to }) => ({ path, from: to, to: from }));
+  const made = readOwn(host, plan).changes;
+  const changes = made.map(({ path, from, to }) => ({ path, from: to, to: from }));
   if (plan.content === undefined || changes.length === 0) return;
   const known = changes.flatMap(({ from }) => from ?? []);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
@@ -146,14 +147,14 @@ function withSharedAcls(host: Host, { hosts, revision, resource }: Plan): readon
   );
 }
 
-/** A leader of release 0.5.0 names only the folders that are the same on both hosts. */
-function listFolders(host: Host, plan: Plan): readonly FileEntry[] {
-  const { folders, common } = readContentPlan(host, plan);
-  return folders ?? common.filter(({ kind }) => kind === "folder");
-}
-
-function listOwn(host: Host, plan: Plan): readonly ContentChange[] {
-  return readContentPlan(host, plan).changes[host.node] ?? [];
+/** This host's changes, and the source's folders above them. */
+function readOwn(host: Host, plan: Plan) {
+  const { changes, folders, common } = readContentPlan(host, plan);
+  return {
+    changes: changes[host.node] ?? [],
+    // A leader of release 0.5.0 names only the folders that are the same on both hosts.
+    folders: folders ?? common.filter(({ kind }) => kind === "folder"),
+  };
 }
 
 /** A follower may be stopped before it has fetched the plan. */

@@ -21,6 +21,15 @@ export interface Readable {
   readonly locate: (path: string) => string;
 }
 
+/** False if all users can read the originals, so that no copy can have more readers. */
+export function hasClosedFile({ written, files }: Readable): boolean {
+  const folders = [...listRecorded(files).values()].flat();
+  return (
+    folders.some((one) => !isOpenToAll(one, "folder")) ||
+    written.some((one) => one.kind === "file" && !isOpenToAll(one, "file"))
+  );
+}
+
 /** Throws if somebody could read a written file here who cannot read it on the source host. */
 export function checkReaders(readable: Readable, planned: ReadonlyMap<string, PlannedAcl>): void {
   const recorded = listRecorded(readable.files);

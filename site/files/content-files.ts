@@ -183,8 +183,9 @@ export function putContent(
   );
   const created = new Set<string>();
   const places = new Set(changes.map(({ path }) => locate(path)));
+  const real = new Set([...new Set([...places].map(dirname))].filter(isRealFolder));
   const hasFolder = (path: string): boolean =>
-    layout.tops.includes(path) || created.has(dirname(path)) || isRealFolder(dirname(locate(path)));
+    layout.tops.includes(path) || created.has(dirname(path)) || real.has(dirname(locate(path)));
   const due = changes.filter(({ path, from, to }) => {
     if (!hasFolder(path)) return false;
     unlessChanged(() => removeTemporary(locate(path)));

@@ -23,7 +23,7 @@ import {
 import { assert } from "../../base/index.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
-import { flush } from "./flush.ts";
+import { flush, flushCreated } from "./flush.ts";
 import { digestFile } from "./read-entry.ts";
 import { inFolder, namingFolder, placeOf, withOpen } from "./real-paths.ts";
 import { Stopped } from "./stopped.ts";
@@ -83,7 +83,7 @@ export class RevisionStore {
     const parts = [...this.#unsettled];
     this.#unsettled.clear();
     if (parts.length === 0) return;
-    flush(parts.map(([, part]) => part));
+    flushCreated(parts.map(([, part]) => part));
     for (const [digest, part] of parts) fs.renameSync(part, this.pathOf(digest));
     flush([join(this.#folder, "objects")]);
   }

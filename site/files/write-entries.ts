@@ -11,8 +11,8 @@ import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
 import { codeOf, groupBy, listParents } from "../../base/index.ts";
 import { readAccounts } from "../../resource-agents/host-checks/index.ts";
 import { isByProduct } from "../plan/by-products.ts";
-import { checkReaders, type Readable } from "./check-readers.ts";
-import { flush } from "./flush.ts";
+import { checkReaders, hasClosedFile, type Readable } from "./check-readers.ts";
+import { flush, flushCreated } from "./flush.ts";
 import { type AclFacts, type PlannedAcl, planAcls, setAcl } from "./keep-acls.ts";
 import { listMissingParents } from "./parent-folders.ts";
 import {
@@ -80,12 +80,12 @@ export interface Replaced {
   readonly isKept: boolean;
 }
 
-/** Throws for all that the writer would refuse. Gives the numbers of the owners, and the ACLs. */
-export function checkWriting(writing: Writing) {
+/** Throws for all that the writer would refuse. Gives the numbers of the owners. */
+export function checkWriting(writing: Writing, acls?: ReadonlyMap<string, PlannedAcl>) {
   const owners = findOwners(writing.written);
-  const acls = planAcls(writing);
-  if (writing.mayExpose !== true) checkReaders(writing, acls);
-  return { owners, acls };
+  if (writing.mayExpose !== true && hasClosedFile(writing))
+    checkReaders(writing, acls ?? planAcls(writing));
+  return owners;
 }
 
 /** The numbers of the owners. Throws for one that this host lacks. */
@@ -106,7 +106,8 @@ export function findOwners(files: readonly FileEntry[]) {
  */
 export function replaceEntries(originals: Originals, replacing: Replacing): Replaced {
   const { files, written, lost, locate } = replacing;
-  const { owners, acls } = checkWriting(replacing);
+  const acls = planAcls(replacing);
+  const owners = checkWriting(replacing, acls);
   let isKept = keepCopies(originals, replacing);
   const newPlace = ({ path, kind }: FileEntry): string =>
     kind === "folder" ? locate(path) : temporaryOf(locate(path));
@@ -122,7 +123,7 @@ export function replaceEntries(originals: Originals, replacing: Replacing): Repl
       inFolder(place, (held) => write(originals, entry, held, access));
     }
     if (hasLabels()) setLabels(written.map((one) => ({ ...one, path: newPlace(one) })));
-    flush(written.filter(({ kind }) => kind === "file").map(newPlace));
+    flushCreated(written.filter(({ kind }) => kind === "file").map(newPlace));
     const late = listLateEdits(replacing);
     for (const path of chooseLeft(late, replacing)) {
       outcomes.set(path, "changed");
