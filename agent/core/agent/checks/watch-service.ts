@@ -39,6 +39,8 @@ import {
   awaitsAddress,
   hasClients,
   holdsAddress,
+  isOfDeleted,
+  isOutdated,
   isPeerWatching,
   judgeClients,
   listWatchedIds,
@@ -129,7 +131,8 @@ export function settleServiceWatch(state: AgentState, now: Instant): AgentStep {
   const isDue = dueAt !== null && dueAt <= now;
   const isUntold = !state.isWatchShared && isPeerWatching(state) && isMeetingOver(state);
   const isOpen = focus.length > 0 || Boolean(departure?.hold) || state.unserved !== null;
-  if (!isDue && !isUntold && !isOpen) return withoutEffects(state);
+  const isVoid = departure !== null && isOfDeleted(state, departure.cause.subject);
+  if (!isDue && !isUntold && !isOpen && !isVoid) return withoutEffects(state);
   return inTurn(state, [
     (next) => (isUntold ? shareAll(next, now) : withoutEffects(next)),
     (next) => (isDue || isUntold ? review(next, now) : withoutEffects(next)),
@@ -175,11 +178,14 @@ function judge(state: AgentState, now: Instant): AgentStep {
   if (!isDcHere(state)) return withoutEffects(state);
   const mayMove = watchMode(state, now) === "move";
   // Without the peer's view no verdict is made, but the last one still has to end.
-  if (mayMove && !state.isWatchShared && !before?.hold) return withoutEffects(state);
+  const isVoid = before !== null && isOfDeleted(state, before.cause.subject);
+  if (mayMove && !state.isWatchShared && !before?.hold && !isVoid) return withoutEffects(state);
   const hosts = [describeHost(state, true), describeHost(state, false)] as const;
-  const departure = mayMove ? decideMove(before, hosts, now) : null;
+  const departure = mayMove && !isVoid ? decideMove(before, hosts, now) : null;
   if (departure === before) return withoutEffects(state);
   const isBegun = departure?.hold === "leaving" && before?.hold !== "leaving";
+  const isHere = departure?.node === state.identity.local.name;
+  if (isBegun && isOutdated(state, isHere, departure.cause.subject)) return withoutEffects(state);
   if (isBegun && isLeftToOperator(state, departure, now)) {
     const quietUntilAt = now + MONITORS_FIRST_MS;
     return withoutEffects(withWatch(state, { ...state.serviceWatch, quietUntilAt }));

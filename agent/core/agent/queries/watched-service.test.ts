@@ -107,11 +107,13 @@ suite("the verdict of the service watch", () => {
     const answers = { kind: "answers", resource: "web", name: "*", port: 0 } as const;
     const areHarmless = (faults: readonly ProbeState[]): readonly boolean[] => {
       const state = stateOf([]);
+      const web = { ...SECOND, id: "web", agent: { ...SECOND.agent, type: "apache" } };
+      const cib = { ...state.cib, resources: [...state.cib.resources, web] };
       const resources = [{ resource: "vip", records: [EXAMPLE_RECORD], repairs: 0 }];
       const probeStates = new Map(faults.map((one) => [subjectKey(one.subject), one]));
       const serviceWatch = { ...NOT_WATCHED, here: { probeStates, clients: null } };
       const localHistory = { ...state.localHistory, resources };
-      return explainService({ ...state, localHistory, serviceWatch }, NOW).map(({ text }) =>
+      return explainService({ ...state, cib, localHistory, serviceWatch }, NOW).map(({ text }) =>
         text.includes("No failed client request"),
       );
     };

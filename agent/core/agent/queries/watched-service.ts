@@ -10,6 +10,7 @@ import {
   type ResourceId,
   readProperty,
   type WatchedService,
+  type WatchTarget,
 } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
 import {
@@ -22,10 +23,10 @@ import {
   type View,
 } from "../../service-watch/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { hasSucceeded, historyOf, isActive, listActiveIds, newestRecord } from "./active.ts";
+import { hasSucceeded, historyOf, isActive, listActiveIds, newestRecord, newestRecordOf } from "./active.ts";
 import { listAddressIds } from "./addresses-elsewhere.ts";
 import { asideOf } from "./asides.ts";
-import { propertiesOf, viewAt } from "./effective-values.ts";
+import { findPrimitive, propertiesOf, viewAt } from "./effective-values.ts";
 import { isWell } from "./hanging-copies.ts";
 import { isWorkUnderWay } from "./inspected.ts";
 import { traitsIn } from "./network-paths.ts";
@@ -42,6 +43,9 @@ const PEER_CLIENTS_MS = 60_000;
 const FLAP_MS = 5000;
 /** Once the peer has been away this long, a link that flaps is better than no service. */
 const FLAP_WAIT_MAX_MS = 30_000;
+
+/** What is also probed for a server that is stopped. */
+const NEED_NO_SERVER: readonly WatchTarget["kind"][] = ["members", "largePackets", "wayBack"];
 
 const FAULT_LEVELS = ["failing", "unknown", "degraded"] as const;
 
@@ -179,13 +183,29 @@ export function hasClients(state: AgentState, isHere: boolean): boolean {
 }
 
 /** The faults that the watch has found on a node, causes first. */
-export function listServiceFaults({ serviceWatch }: AgentState, isHere: boolean): readonly Fault[] {
-  const { here, there } = serviceWatch;
+export function listServiceFaults(state: AgentState, isHere: boolean): readonly Fault[] {
+  const { here, there } = state.serviceWatch;
   const faults = isHere ? listFaults(here, there) : listFaults(there, here);
   // A link that flaps, and a deep check, have findings and outages of their own.
   return faults.filter(({ probeState: { subject, outcome } }) => {
+    if (isOutdated(state, isHere, subject)) return false;
     return subject.kind !== "deepCheck" && (subject.kind !== "link" || outcome === "noCarrier");
   });
+}
+
+/**
+ * True for a probe of a server that is deleted, or that the cluster has stopped on this node. Each
+ * host withdraws such probes by itself, and until both have, their results look like a fault.
+ */
+export function isOutdated(state: AgentState, isHere: boolean, subject: WatchTarget): boolean {
+  if (isOfDeleted(state, subject)) return true;
+  const newest = newestRecordOf(historyOf(state, isHere), subject.resource);
+  return newest?.operation === "stop" && !NEED_NO_SERVER.includes(subject.kind);
+}
+
+/** True for a subject whose server is no longer in the configuration. */
+export function isOfDeleted({ cib }: AgentState, { resource }: WatchTarget): boolean {
+  return resource !== "" && findPrimitive(cib, resource) === null;
 }
 
 /**
