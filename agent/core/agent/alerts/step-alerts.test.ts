@@ -21,8 +21,13 @@ const LOST = "ringChanged ring=1.3 members=ip1 reason=tokenLost silentForMs=1000
 const JOINED = 'ringChanged ring=1.2 members="ip1 ip2" reason=joined';
 
 /** Node ip1 with these alerts; each call ends as `answer` says, "" being well. */
-function open(alerts: readonly Alert[], answer: (call: AlertCall) => string | null = () => "") {
-  const agent = initialAgent({ ...EXAMPLE_START, cib: { ...EXAMPLE_START.cib, alerts } }, 0, 0);
+function open(
+  alerts: readonly Alert[],
+  answer: (call: AlertCall) => string | null = () => "",
+  dc: string | null = null,
+) {
+  const cib = { ...EXAMPLE_START.cib, alerts };
+  const agent = { ...initialAgent({ ...EXAMPLE_START, cib }, 0, 0), dc };
   let state = NO_ALERTS;
   let wakeAt: number | null = null;
   const calls: AlertCall[] = [];
@@ -138,6 +143,16 @@ suite("news for people", () => {
     ]);
   });
 
+  test("after dead backends, the message names them, and not an address that never failed", () => {
+    const node = open([MAIL]);
+    const fault = "cause=members resource=web name=app port=0 outcome=refused";
+    node.happen([
+      `10000 ip1 clientsUnserved node=ip1 ${fault} clients=most failedMsAgo=0 servedMsAgo=0`,
+      "12000 ip1 clientsServed node=ip1 servedMsAgo=0",
+    ]);
+    assert.match(textsOf(node.calls).join(), /^clients were not served for 2.0 s: .*\bapp\b/);
+  });
+
   test("an interruption that somebody wanted is none, whichever node tells it first", () => {
     const node = open([MAIL]);
     node.happen([
@@ -176,6 +191,42 @@ suite("news for people", () => {
     node.pass(200_000);
     assert.deepEqual(node.calls, []);
   });
+
+  const LEFT = "1000 ip1 ringChanged ring=1.3 members=ip1 reason=goodbye peer=ip2";
+  test("a node that is stopped, and is back within ten minutes, is no news", () => {
+    const node = open([MAIL], () => "", "ip1");
+    node.happen([LEFT]);
+    node.pass(590_000);
+    node.happen([BACK], 595_000);
+    node.pass(2_000_000);
+    assert.deepEqual(node.calls, []);
+  });
+
+  test("a node that is stopped and forgotten is news, and so is its return", () => {
+    const node = open([MAIL], () => "", "ip1");
+    node.happen([LEFT]);
+    node.pass(600_000);
+    node.happen([`700000 ip1 ${JOINED}`], 700_000);
+    assert.deepEqual(textsOf(node.calls), [
+      "ip2 left the cluster, and is not back after 10 min: ip1 has no standby",
+      "ip1 and ip2 see each other",
+    ]);
+  });
+
+  for (const [bootedMsAgo, count] of [
+    [20_000, 1],
+    [86_400_000, 0],
+  ]) {
+    test(`both agents start ${bootedMsAgo} ms after a boot: ${count} messages`, () => {
+      const node = open([MAIL], () => "", "ip1");
+      node.happen([
+        `1000 ip1 agentStarted bootedMsAgo=${bootedMsAgo}`,
+        "1100 ip1 ringChanged ring=1.1 members=ip1 reason=started",
+      ]);
+      node.happen([BACK], 3000);
+      assert.equal(node.calls.length, count);
+    });
+  }
 
   test("the two interruptions of a drill are none", () => {
     const node = open([MAIL]);
