@@ -94,9 +94,12 @@ export async function lookAtHost(query: HostQuery) {
 }
 
 /** Without it, the status would warn as soon as the address is there. */
-function noteAnnouncer({ addresses }: Pick<Recipe, "addresses">): readonly Note[] {
+export function noteAnnouncer(
+  { addresses }: Pick<Recipe, "addresses">,
+  find: (program: string) => string | null = findProgram,
+): readonly Note[] {
   const isNeeded = addresses.some(({ ip, nic }) => addressFamily(ip) === 6 && nic !== "lo");
-  if (!isNeeded || findProgram("ndptool") !== null) return [];
+  if (!isNeeded || find("ndptool") !== null) return [];
   const { remedy } = missingAnnouncer("ndptool");
   const text = "ndptool announces an IPv6 address after a move; to install it, on both hosts";
   return [{ text, command: remedy }];

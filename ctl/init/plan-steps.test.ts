@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { renderStep } from "../doctor/doctor-finding.ts";
-import { readOtherFirewall } from "./look-at-host.ts";
+import { noteAnnouncer, readOtherFirewall } from "./look-at-host.ts";
 import {
   choosePorts,
   type HostLook,
   type InitStep,
+  noteNodeName,
   planAddresses,
   planBoot,
   planFirewall,
@@ -131,4 +132,25 @@ suite("init: other firewalls", () => {
       assert.equal(readOtherFirewall(all, 5405)?.name, found);
     });
   }
+});
+
+test("the plan names ndptool if an IPv6 address needs it, and it is missing", () => {
+  const count = (ip: string, path: string | null): number =>
+    noteAnnouncer({ addresses: [{ id: "vip", ip, nic: "eth0" }] }, () => path).length;
+  assert.deepEqual(
+    [count("fd33::20", null), count("fd33::20", "/usr/bin/ndptool"), count("192.0.2.20", null)],
+    [1, 0, 0],
+  );
+});
+
+test("the plan says when a node will keep the name of its address", () => {
+  const count = (lacksUnit: boolean, name: string): number =>
+    noteNodeName(
+      { isRunning: false, isDisabled: false, lacksUnit },
+      { name, addresses: ["fd33::19"] },
+    ).length;
+  assert.deepEqual(
+    [count(true, "fd33--19"), count(true, "ip2"), count(false, "fd33--19")],
+    [1, 0, 0],
+  );
 });

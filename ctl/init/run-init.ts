@@ -56,6 +56,7 @@ import {
   command,
   type InitStep,
   noteBoot,
+  noteNodeName,
   planAddresses,
   planAgent,
   planBoot,
@@ -321,10 +322,11 @@ async function makePlan(call: Call, work: Work) {
     pair.peer.addresses[0] ?? "",
   );
   const needs = { ...read.needs, notes: [...read.needs.notes, ...noteUnitFiles(read.unitFiles)] };
+  const ofUnit = [...noteBoot(agent), ...(work.founding ? noteNodeName(agent, pair.peer) : [])];
   const plan = {
     title,
     steps,
-    notes: [...needs.notes, ...work.notes, ...notes, ...certbot.notes, ...noteBoot(agent)],
+    notes: [...needs.notes, ...work.notes, ...notes, ...certbot.notes, ...ofUnit],
     sequel,
   };
   return { plan, look, needs, isJoined, renewals: certbot.needs, recipe: { ...wanted, servers } };
