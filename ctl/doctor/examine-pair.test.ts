@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { findingOfObstacle } from "../../agent/core/model/index.ts";
+import { findingOf, findingOfObstacle } from "../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { failed } from "../ctl-error.ts";
@@ -29,6 +29,19 @@ test("doctor: a node of an older release, and a damaged answer, are told as such
     assert.equal(findings[0]?.code, "peer-silent");
     assert.match(findings[0].text, says);
   }
+});
+
+test("doctor: people get one finding for a cause, and programs every code", async () => {
+  const findings = (["disk-failed", "state-folder"] as const).map((code) =>
+    findingOf(code, { node: EXAMPLE_STATUS.localNode, text: code }),
+  );
+  const nodes = EXAMPLE_STATUS.nodes.filter(({ name }) => name === EXAMPLE_STATUS.localNode);
+  const agent = {
+    ...agentWith(async () => []),
+    getStatus: async () => ({ ...EXAMPLE_STATUS, nodes, findings }),
+  };
+  assert.equal((await examineByAgent(agent, OWN, "causes")).findings.length, 1);
+  assert.equal((await examineByAgent(agent, OWN, "every code")).findings.length, 2);
 });
 
 test("doctor: a server that records nothing gets the line that would help", () => {

@@ -1,5 +1,6 @@
 /** Examines both hosts: through the agents, or by meeting the `lbctl doctor` of the other one. */
 
+import { mergeCauses } from "../../agent/core/inspection/index.ts";
 import {
   type ClusterStatus,
   DOCTOR_FILE,
@@ -45,11 +46,15 @@ export async function examineByMeeting(
 }
 
 /** Asks the agents, which measure links, stalls and clocks all the time. */
-export async function examineByAgent(agent: Asked, own: HostReport): Promise<Beside> {
+export async function examineByAgent(
+  agent: Asked,
+  own: HostReport,
+  listed: "every code" | "causes" = "every code",
+): Promise<Beside> {
   const status = await agent.getStatus();
   const peer = status.nodes.find(({ name }) => name !== status.localNode);
   // Their texts and commands name the node already.
-  const told = status.findings
+  const told = (listed === "causes" ? mergeCauses(status, status.findings) : status.findings)
     .filter((one) => !isTestedAgain(one, own))
     .map((one) => ({ ...one, node: "" }));
   const found = [...told, ...checkRecords(status)];

@@ -3,6 +3,7 @@
  * without those that only follow from another one. The most urgent of a cause always stays, so the
  * exit status of monitoring does not depend on this.
  */
+import { parseSelinuxName } from "../../../base/index.ts";
 import {
   type ClusterStatus,
   type DriftRemedy,
@@ -18,6 +19,11 @@ const OF_A_CERTIFICATE: readonly string[] = ["placeholder-certificate", "certifi
 const OF_THE_WATCH: readonly string[] = ["standby-cannot-serve", "port-closed"];
 /** Answers of a standby that lacks a name, a certificate, a page or a port of the other host. */
 const OF_OLD_FILES: readonly string[] = ["wrongName", "expired", "notFound", "refused"];
+const OF_A_DISK: readonly string[] = ["disk-failed", "state-folder", "log-folder"];
+const STANDSTILLS: readonly string[] = [
+  ...["waits-for-peer", "witness-withholds", "no-quorum"],
+  ...["both-standby", "switched-on", "no-fence-device"],
+];
 
 /** The findings of one cause. The first one is shown, in the form `shown`. */
 interface Cause {
@@ -31,13 +37,32 @@ interface Traced extends Finding {
   readonly original: Finding;
 }
 
+/** Finds one cause among the findings that are left; `resource` is "" for those of the pair. */
+type Rule = (status: StatusFacts, resource: string, all: readonly Traced[]) => Cause | null;
+
 /** The findings as people should read them, in the same order. */
 export function mergeCauses(status: StatusFacts, findings: readonly Finding[]): readonly Finding[] {
+  return mergeBy(status, findings, {
+    pair: [findStandstill, findRefusedPeer, findWitness, findWatchdog, findDisk, findSelinux],
+    resource: [findApart, findBrokenOnBoth, findBroken, findUndeployed, findBarred, findBlocked],
+  });
+}
+
+/** The same for the line of `mon -s`. Scripts search it, so it keeps its released words. */
+export function mergeForMonitoring(status: StatusFacts, findings: readonly Finding[]) {
+  return mergeBy(status, findings, { pair: [], resource: [findApart, findBroken, findUndeployed] });
+}
+
+function mergeBy(
+  status: StatusFacts,
+  findings: readonly Finding[],
+  rules: Readonly<Record<"pair" | "resource", readonly Rule[]>>,
+): readonly Finding[] {
   if (findings.length < 2) return findings;
   let left = trace(status, findings);
   const shown = new Map<Finding, Finding | null>();
-  for (const resource of new Set(findings.flatMap((one) => one.resource || []))) {
-    for (const find of [findApart, findBrokenOnBoth, findBroken, findUndeployed]) {
+  for (const resource of new Set(["", ...findings.map((one) => one.resource)])) {
+    for (const find of resource === "" ? rules.pair : rules.resource) {
       const cause = find(status, resource, left);
       if (cause === null) continue;
       for (const [at, one] of cause.findings.entries())
@@ -57,6 +82,119 @@ function trace(status: StatusFacts, findings: readonly Finding[]): readonly Trac
     ),
   );
   return findings.map((one) => ({ ...one, check: checks.get(one.text) ?? "", original: one }));
+}
+
+/** A state of the pair in which nothing may run, with all that is stopped because of it. */
+function findStandstill(
+  { resources, isMaintenance }: StatusFacts,
+  _: string,
+  all: readonly Traced[],
+) {
+  const stopped = all.filter(
+    ({ code }) => code === "stopped-resource" || code === "stopped-device",
+  );
+  const [first] = stopped;
+  if (first === undefined || resources.some(({ nodes }) => nodes.length > 0)) return null;
+  // These two codes have other meanings, too.
+  const isOther: Readonly<Record<string, boolean>> = {
+    "switched-on": isMaintenance,
+    "no-fence-device": resources.some(({ agent }) => agent.startsWith("stonith:")),
+  };
+  const cause = all.find(({ code }) => STANDSTILLS.includes(code) && !isOther[code]);
+  if (cause === undefined) return null;
+  const unready = cause.code === "witness-withholds" ? all.filter(isOfWitness) : [];
+  const [{ affects, severity } = cause] = sortFindings([cause, first]);
+  return causeOf([first, cause, ...stopped, ...unready], { ...cause.original, affects, severity });
+}
+
+/** A peer that is away because its packets are refused. */
+function findRefusedPeer(_status: StatusFacts, _: string, all: readonly Traced[]): Cause | null {
+  const away = all.find(({ code }) => code === "peer-away");
+  const refused = all.find(({ code, node }) => code === "refused-packets" && node === away?.node);
+  if (away === undefined || refused === undefined) return null;
+  return causeOf([away, refused], withRemedy(away, refused));
+}
+
+/** A silent witness, and the standby that could not take over without it. */
+function findWitness(_status: StatusFacts, _: string, all: readonly Traced[]): Cause | null {
+  const silent = all.find(({ code }) => code === "witness-silent");
+  const unready = all.filter(({ check }) => check === "witness-silent");
+  return silent === undefined ? null : causeOf([silent, ...unready], silent.original);
+}
+
+function isOfWitness({ check }: Traced): boolean {
+  return check === "witness-silent" || check === "witness-withholds";
+}
+
+/** The watchdog of one host, and the other host that could not take over without it. */
+function findWatchdog(_status: StatusFacts, _: string, all: readonly Traced[]): Cause | null {
+  const unready = all.find((one) => one.check === "watchdog-trouble" && one.severity === "blocks");
+  const told = all.find((one) => one.code === "watchdog-trouble" && one.node !== unready?.node);
+  return unready && told ? causeOf([unready, told], unready.original) : null;
+}
+
+/** A disk that cannot be written shows in a failed write, and in the checks of both folders. */
+function findDisk({ nodes }: StatusFacts, _: string, all: readonly Traced[]): Cause | null {
+  const [own = []] = nodes
+    .map(({ name }) =>
+      OF_A_DISK.flatMap((code) => all.find((one) => one.node === name && one.code === code) ?? []),
+    )
+    .filter(({ length }) => length > 1);
+  const [first] = own;
+  if (first === undefined) return null;
+  // The log may be on another disk.
+  const log = own.find(({ code }) => code === "log-folder")?.text ?? "";
+  return causeOf(own, { ...first.original, text: inSentences(first.text, log) });
+}
+
+/** Settings of SELinux also count as differences between the hosts. */
+function findSelinux({ drift }: StatusFacts, _: string, all: readonly Traced[]): Cause | null {
+  const differs = all.find(({ code }) => code === "selinux-differs");
+  const isAll = drift.differences.every(({ name }) => parseSelinuxName(name) !== null);
+  if (differs === undefined || !isAll) return null;
+  return causeOf([differs, ...all.filter(({ code }) => code === "drift")], differs.original);
+}
+
+/** A ban or a rule that keeps a resource off one host, or off both and so stops it. */
+function findBarred(status: StatusFacts, resource: string, all: readonly Traced[]): Cause | null {
+  const own = all.filter((one) => withoutNumber(one.resource) === resource);
+  const barred = own.filter(({ check }) => check === "forbidden");
+  const [first] = barred;
+  if (first === undefined) return null;
+  // A ban names the clone or the group, and the check each of its members.
+  const { clone, group } = status.resources.find(({ id }) => withoutNumber(id) === resource) ?? {};
+  const isByCommand = barred.some(({ fix }) => fix === `lbctl resource clear ${resource}`);
+  const left = all.filter(
+    (one) =>
+      isByCommand &&
+      one.code === "left-by-command" &&
+      [resource, clone, group].includes(one.resource),
+  );
+  const stopped = own.find(({ code }) => code === "stopped-resource");
+  if (stopped === undefined || barred.every(({ node }) => node === first.node))
+    return causeOf([first, ...left], first.original);
+  const remedy = barred.every(({ fix }) => fix === first.fix) && first.fix !== "";
+  const findings = [stopped, ...barred, ...left, ...listDependent(status, all)];
+  return causeOf(findings, { ...stopped.original, ...(remedy && { fix: first.fix }) });
+}
+
+/** A failed stop leaves a resource failed and blocked, and no other host may start it. */
+function findBlocked(_status: StatusFacts, resource: string, all: readonly Traced[]): Cause | null {
+  const own = all.filter((one) => one.resource === resource);
+  const [failed, blocked] = ["failed-resource", "blocked-resource"].map((wanted) =>
+    own.find(({ code }) => code === wanted),
+  );
+  return failed && blocked ? causeOf([failed, blocked], withRemedy(failed, blocked)) : null;
+}
+
+/** The stopped resources that have no failure, no failed check and no ban of their own. */
+function listDependent({ failures }: StatusFacts, all: readonly Traced[]): readonly Traced[] {
+  const hasOwnCause = (id: string): boolean =>
+    failures.some((failure) => withoutNumber(failure.resource) === id) ||
+    all.some((one) => one.resource === id && ["start-check", "forbidden"].includes(one.check));
+  return all.filter(
+    ({ code, resource }) => code === "stopped-resource" && !hasOwnCause(withoutNumber(resource)),
+  );
 }
 
 /** Constraints that keep a server from its address also keep each from the other's node. */
@@ -81,13 +219,7 @@ function findBrokenOnBoth(status: StatusFacts, resource: string, all: readonly T
   const broken = own.filter(({ check }) => check === "start-check");
   if (one === undefined || one.text !== other?.text || broken.length < 2) return null;
   const stopped = own.filter(({ code }) => code === "stopped-resource");
-  const hasOwnCause = (id: string): boolean =>
-    status.failures.some((failure) => withoutNumber(failure.resource) === withoutNumber(id)) ||
-    all.some((found) => found.resource === id && found.check === "start-check");
-  const dependent = all.filter(
-    (found) =>
-      stopped.length > 0 && found.code === "stopped-resource" && !hasOwnCause(found.resource),
-  );
+  const dependent = stopped.length > 0 ? listDependent(status, all) : [];
   const effects = own.filter(({ check }) => check === "forbidden" || UNREAD.includes(check));
   const findings = [...stopped, ...broken.filter(({ severity }) => severity === "blocks")];
   const [first] = findings;
@@ -181,8 +313,9 @@ function remediesOf({ drift }: StatusFacts, resource: string): readonly DriftRem
   return (drift.remedies ?? []).filter((one) => one.resource === resource);
 }
 
-function withRemedy({ original }: Traced, { text, fix }: DriftRemedy): Finding {
-  return { ...original, text: inSentences(original.text, text), fix, lookAt: "" };
+function withRemedy({ original }: Traced, { text, fix }: Pick<Finding, "text" | "fix">): Finding {
+  const lookAt = fix === "" ? original.lookAt : "";
+  return { ...original, text: inSentences(original.text, text), fix, lookAt };
 }
 
 function causeOf(findings: readonly Traced[], shown: Finding): Cause {

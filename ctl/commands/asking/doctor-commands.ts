@@ -17,7 +17,6 @@ import type { Beside } from "../../doctor/render-doctor.ts";
 import { parseWhole } from "../../parse/parse-values.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { type Comparisons, renderDriftReport } from "../../render/status/render-drift.ts";
-import type { Session } from "../../session.ts";
 import { inLines } from "../../shown-facts.ts";
 import { showProgress } from "../../terminal/progress.ts";
 import { type Call, isRoot } from "../call.ts";
@@ -156,7 +155,7 @@ interface Known {
 }
 
 /** Examines the other host and the links: through the agents, or with a `doctor` running there. */
-async function examinePair(session: Session, known: Known): Promise<Beside> {
+async function examinePair(session: Call, known: Known): Promise<Beside> {
   const { own, request, port, typed, cluster, isAgentHere } = known;
   const { examineByAgent, examineByMeeting } = await import("../../doctor/examine-pair.ts");
   const alone = { hosts: [own.report.name], ways: [], roundTrips: [], findings: [] };
@@ -166,7 +165,7 @@ async function examinePair(session: Session, known: Known): Promise<Beside> {
     return session.withAgent(async (agent) => {
       // The last inspection may be a minute old. A node that cannot repeat it is a finding itself.
       await inspectNodes(agent, { ...session.terminal, err: () => {} });
-      return examineByAgent(agent, own.report);
+      return examineByAgent(agent, own.report, session.isJson() ? "every code" : "causes");
     });
   }
   const { linksOf, waysOf } = await import("../../doctor/find-ways.ts");

@@ -1,12 +1,11 @@
 /** `lbctl mon`, in the form of `crm_mon`. */
 
-import { ratePair } from "../../../agent/core/inspection/index.ts";
+import { mergeForMonitoring, ratePair } from "../../../agent/core/inspection/index.ts";
 import { type ClusterStatus, isAboutClients } from "../../../agent/core/model/index.ts";
 import { counted, joinSections, titled } from "../render-agents.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
 import { amissSection } from "./render-readiness.ts";
 import {
-  causesOf,
   clusterSummary,
   failedActions,
   findingsOf,
@@ -67,7 +66,8 @@ export function chosenParts(status: ClusterStatus, options: MonOptions) {
  * One line for monitoring systems: `CLUSTER OK: 2 nodes online, 2 resource instances configured`.
  */
 export function renderMonLine(status: ClusterStatus): { line: string; isOk: boolean } {
-  const findings = causesOf(status).filter(({ affects }) => affects !== "nothing");
+  const merged = mergeForMonitoring(status, findingsOf(status));
+  const findings = merged.filter(({ affects }) => affects !== "nothing");
   // Clients come first, and with the time since when they are not served.
   const troubles = [
     ...findings.filter(isAboutClients).map(({ text }) => text),

@@ -15,6 +15,7 @@ import { CLUSTER_METRICS, renderMetrics } from "../../../ctl/render/render-metri
 import { renderMonLine, renderRatedLine } from "../../../ctl/render/status/render-mon.ts";
 import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
 import { ended as endedLine, exampleEvents } from "../../support/agent/example-events.ts";
+import { EXAMPLE_NOW_MS } from "../../support/ctl/example-status.ts";
 import { listStatuses } from "./examples.ts";
 import {
   alone,
@@ -24,6 +25,7 @@ import {
   healthyPair,
   NOW,
   obstacles,
+  SECOND_ADDRESS,
   STOPPED,
   set,
   VIP,
@@ -100,6 +102,58 @@ suite("the rating of a pair", () => {
         ["on both hosts: nginx -t"],
       );
     }
+  });
+
+  for (const [name, ...codes] of [
+    ["banned from the standby", "standby-not-ready"],
+    ["banned from both nodes", "stopped-resource"],
+    ["neither host can ping", "stopped-resource"],
+    ["both in standby", "both-standby"],
+    ["all resources are kept stopped", "switched-on"],
+    ["fencing without a device", "no-fence-device"],
+    ["no quorum", "no-quorum", "peer-away"],
+    ["without the other node and the witness", "witness-withholds", "peer-away"],
+    ["a stop has failed", "failed-resource"],
+    ["another key", "peer-away"],
+    ["packets of a stranger", "peer-away", "refused-packets"],
+    ["the witness is silent", "witness-silent"],
+    ["a watchdog does not work", "standby-not-ready"],
+    ["the disk is read-only", "disk-failed"],
+    ["the standby lacks an SELinux boolean", "selinux-differs"],
+  ] as const) {
+    test(`${name}: one warning for each cause`, () => {
+      const status = describeStatus(stateOf(...named(name)[1]), NOW);
+      const shown = mergeCauses(status, status.findings);
+      assert.deepEqual(
+        shown.map(({ code }) => code),
+        codes,
+      );
+      assert.equal(shown[0]?.affects, status.findings[0]?.affects);
+    });
+  }
+
+  test("an address that is added later does not change since when the pair serves", () => {
+    const added: Edit = (state) => {
+      const resources = state.localHistory.resources.map((one) => {
+        const records = one.records.map((record) => ({
+          ...record,
+          changedAtWallMs: EXAMPLE_NOW_MS,
+        }));
+        return one.resource === "second_ip" ? { ...one, records } : one;
+      });
+      return within("localHistory", { resources })(state);
+    };
+    const [before, after] = [[], [SECOND_ADDRESS, added]].map((edits) => {
+      const status = { ...describeStatus(stateOf(...edits), NOW), nowWallMs: EXAMPLE_NOW_MS };
+      return judgeStatus(status).state;
+    });
+    assert.match(before ?? "", /^Serving on ip1 since /);
+    assert.equal(after, before);
+  });
+
+  test("mon -s keeps its released words for what follows from a cause", () => {
+    const status = describeStatus(stateOf(...BOTH_STANDBY), NOW);
+    assert.match(renderMonLine(status).line, /stopped resource: virtual_ip, .*are in standby/);
   });
 
   test("the headline, mon -s --critical and the metric agree in every situation", () => {

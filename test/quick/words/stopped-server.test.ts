@@ -3,7 +3,16 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { settleServiceWatch } from "../../../agent/core/agent/checks/watch-service.ts";
 import { type AgentState, describeStatus } from "../../../agent/core/agent/index.ts";
-import { configured, type Edit, ended, healthyPair, NOW, set, VIP, watched } from "./pair-states.ts";
+import {
+  configured,
+  type Edit,
+  ended,
+  healthyPair,
+  NOW,
+  set,
+  VIP,
+  watched,
+} from "./pair-states.ts";
 
 const stateOf = (...edits: readonly Edit[]): AgentState =>
   edits.reduce((next, edit) => edit(next), set({ isWatchShared: true })(healthyPair()));

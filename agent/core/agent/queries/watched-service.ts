@@ -23,7 +23,14 @@ import {
   type View,
 } from "../../service-watch/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { hasSucceeded, historyOf, isActive, listActiveIds, newestRecord, newestRecordOf } from "./active.ts";
+import {
+  hasSucceeded,
+  historyOf,
+  isActive,
+  listActiveIds,
+  newestRecord,
+  newestRecordOf,
+} from "./active.ts";
 import { listAddressIds } from "./addresses-elsewhere.ts";
 import { asideOf } from "./asides.ts";
 import { findPrimitive, propertiesOf, viewAt } from "./effective-values.ts";

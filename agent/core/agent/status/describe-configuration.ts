@@ -41,7 +41,8 @@ export function explainRefused(state: AgentState): readonly Finding[] {
   return ordered
     .map((one) => {
       const fix = isPeer(one) ? bringTogether(state, one.cause) : "";
-      return findingOf("refused-packets", { text: tell(one), fix });
+      const node = isPeer(one) ? identity.peer.name : "";
+      return findingOf("refused-packets", { node, text: tell(one), fix });
     })
     .filter(({ text }) => text !== "");
 }
