@@ -58,6 +58,7 @@ class Host {
   readonly pages: { readonly path: string; readonly at: number; readonly wantsBody: boolean }[] =
     [];
   readonly answers: ServiceAnswer[] = [];
+  #count = { arrived: 0, answered: 0, acknowledged: 0 };
   #reply: (probe: Probe) => Reply["outcome"] | null = () => "ok";
 
   constructor(context: ProbeContext) {
@@ -101,6 +102,25 @@ class Host {
     return this;
   }
 
+  plan(context: ProbeContext): this {
+    this.#step({ kind: "planned", context });
+    return this;
+  }
+
+  /** For some seconds, ten clients a second come to port 80, and a server answers them or none. */
+  knock(seconds: number, isAnswered: boolean): this {
+    for (let second = 0; second < seconds; second++) {
+      this.now += 1000;
+      this.#step({ kind: "beat", peer: null });
+      const kernel = { opened: isAnswered ? 10 : 0, dropped: 0, sent: 0, resent: 0 };
+      this.#step({ kind: "sampled", sample: { kernel, servers: [] } });
+      const answered = this.#count.answered + kernel.opened;
+      this.#count = { arrived: this.#count.arrived + 10, answered, acknowledged: answered };
+      this.#step({ kind: "counted", ports: [{ ip: "192.0.2.20", port: 80, ...this.#count }] });
+    }
+    return this;
+  }
+
   /** The last word on a kind of subject. */
   last(kind: string, name = ""): string {
     const answer = this.answers.findLast(
@@ -129,6 +149,23 @@ const ofPages = (outcome: Reply["outcome"] | null) => (probe: Probe) =>
 suite("the probes of a node", () => {
   const listPages = (context: ProbeContext) =>
     planProbes(context, []).flatMap(({ subject }) => (subject.kind === "page" ? subject : []));
+
+  for (const [name, more] of [
+    ["deleted", { servers: [], known: [] }],
+    ["disabled", { servers: [{ resource: "web", runsHere: false, runsThere: false }] }],
+  ] as const) {
+    test(`the clients of a ${name} server are not taken for those of an unknown one`, () => {
+      const host = new Host(contextOf([{}])).knock(30, true);
+      host.plan(contextOf([{}], more)).knock(20, false);
+      assert.deepEqual(host.prober.otherPorts, []);
+    });
+  }
+
+  test("the port of a deleted server is watched again once another program serves there", () => {
+    const host = new Host(contextOf([{}])).knock(30, true);
+    host.plan(contextOf([{}], { servers: [], known: [] })).knock(20, false);
+    assert.deepEqual(host.knock(700, true).prober.otherPorts, [{ ip: "192.0.2.20", port: 80 }]);
+  });
 
   test("only listeners that clients of the service reach are probed", () => {
     const hosts = ["*", "0.0.0.0", "::", "127.0.0.1", "192.0.2.20", "192.0.2.18"];

@@ -20,6 +20,7 @@ import {
 } from "../model/index.ts";
 import { type FailedProbe, impactOf, isStuck, listErring } from "./client-impact.ts";
 import { type PortCount, percentBad } from "./client-meters.ts";
+import { type ClosedPort, followServers, withoutReopened } from "./closed-ports.ts";
 import {
   LANES,
   mayLearn,
@@ -145,6 +146,7 @@ interface OpenProbe {
 export interface Prober {
   readonly context: ProbeContext | null;
   readonly otherPorts: ClientReport["otherPorts"];
+  readonly closedPorts: readonly ClosedPort[];
   /** Broken pages from this host's logs, at most one for each server. */
   readonly learned: readonly { readonly page: BrokenPage; readonly seenAt: Instant }[];
   /** The last successes of probes that have ended, so that they outlast a restart of the server. */
@@ -175,6 +177,7 @@ export interface ProberStep {
 export const NO_PROBES: Prober = {
   context: null,
   otherPorts: [],
+  closedPorts: [],
   learned: [],
   formerGoodAts: new Map(),
   turns: new Map(),
@@ -194,8 +197,11 @@ export const NO_PROBES: Prober = {
 export function stepProber(prober: Prober, event: ProberEvent, now: Instant): ProberStep {
   const step = { prober, orders: [], answers: [] };
   switch (event.kind) {
-    case "planned":
-      return plan(change(step, { context: event.context }), prober.otherPorts, now);
+    case "planned": {
+      const contexts = { before: prober.context, next: event.context };
+      const closedPorts = followServers(prober.closedPorts, contexts, now);
+      return plan(change(step, { context: event.context, closedPorts }), prober.otherPorts, now);
+    }
     case "focused":
       return sendDue(change(step, { focus: event.focus }), now);
     case "beat": {
@@ -269,12 +275,14 @@ function plan(step: ProberStep, otherPorts: Prober["otherPorts"], now: Instant):
 
 /** Clients are counted where an address is. The peer tells what to expect of them. */
 function followAddress(step: ProberStep, peer: ClientReport | null, now: Instant): ProberStep {
-  const { context, traffic: before, otherPorts, beatDueAt } = step.prober;
+  const { context, traffic: before, otherPorts, closedPorts, beatDueAt } = step.prober;
   const isHolder = context?.addresses.some(({ holder }) => holder === "here") === true;
   const traffic = isHolder ? (before ?? startTraffic(peer, now)) : null;
   const isLate = beatDueAt !== null && now - beatDueAt > STOOD_STILL_MS;
   const noted = change(step, { traffic, ...(isLate && { stoodStillAt: now }) });
-  const ports = [...(traffic?.otherPorts ?? []), ...(peer?.otherPorts ?? [])];
+  const ports = [...(traffic?.otherPorts ?? []), ...(peer?.otherPorts ?? [])].filter(({ port }) =>
+    closedPorts.every((one) => one.port !== port),
+  );
   const isSame = ports.length + otherPorts.length === 0;
   const next = isSame || isSameContent(ports, otherPorts) ? noted : plan(noted, ports, now);
   return tellErring(next);
@@ -467,6 +475,8 @@ function notePorts(step: ProberStep, ports: readonly PortCount[], now: Instant):
   const { traffic: before, turns } = step.prober;
   if (before === null || countMs(step.prober, now) === null) return step;
   const traffic = addPorts(before, ports, { now, probes: listProbes(turns) });
+  const readings = { before: before.ports, next: traffic.ports };
+  const closedPorts = withoutReopened(step.prober.closedPorts, readings);
   return [...turns.values()].reduce(
     (next, turn) => {
       const { kind, name: ip, port, resource } = turn.probe.subject;
@@ -478,7 +488,7 @@ function notePorts(step: ProberStep, ports: readonly PortCount[], now: Instant):
       const askedAt = outcome === "dropped" ? now - UNANSWERED.overMs : now;
       return tell(next, turn, { outcome, askedAt }, now);
     },
-    change(step, { traffic }),
+    change(step, { traffic, closedPorts }),
   );
 }
 
