@@ -145,10 +145,7 @@ test("the plan names ndptool if an IPv6 address needs it, and it is missing", ()
 
 test("the plan says when a node will keep the name of its address", () => {
   const count = (lacksUnit: boolean, name: string): number =>
-    noteNodeName(
-      { isRunning: false, isDisabled: false, lacksUnit },
-      { name, addresses: ["fd33::19"] },
-    ).length;
+    noteNodeName(!lacksUnit, { name, addresses: ["fd33::19"] }).length;
   assert.deepEqual(
     [count(true, "fd33--19"), count(true, "ip2"), count(false, "fd33--19")],
     [1, 0, 0],

@@ -146,11 +146,11 @@ export function noteBoot({ lacksUnit }: AgentLook): readonly Note[] {
 
 /** The join renames the second node with a restart of this agent, which only systemd can do. */
 export function noteNodeName(
-  { lacksUnit }: AgentLook,
+  hasUnit: boolean,
   { name, addresses: [address = ""] }: { name: string; addresses: readonly string[] },
 ): readonly Note[] {
   const text = `without lb-agent.service the other node keeps the name ${name}; to choose one, add`;
-  return lacksUnit && name === provisionalName(address)
+  return !hasUnit && name === provisionalName(address)
     ? [{ text, command: "--peer-name NAME" }]
     : [];
 }

@@ -12,7 +12,7 @@ import { listAddressWarnings } from "../commands/cluster/weak-options.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";
 import { badUsage, failed, refused, unreachable } from "../ctl-error.ts";
 import { checkSites, renderSites, wakeDeployer } from "../doctor/check-sites.ts";
-import { renderWitnessTrial, tryWitness } from "../host/agent-process.ts";
+import { hasSystemd, renderWitnessTrial, tryWitness } from "../host/agent-process.ts";
 import { hasCluster, readClusterTexts } from "../host/cluster-texts.ts";
 import { judgeStatus } from "../render/status/render-verdict.ts";
 import { planCertbot, shareCertbot } from "./adopt-certbot.ts";
@@ -322,7 +322,8 @@ async function makePlan(call: Call, work: Work) {
     pair.peer.addresses[0] ?? "",
   );
   const needs = { ...read.needs, notes: [...read.needs.notes, ...noteUnitFiles(read.unitFiles)] };
-  const ofUnit = [...noteBoot(agent), ...(work.founding ? noteNodeName(agent, pair.peer) : [])];
+  const hasUnit = hasSystemd() && !agent.lacksUnit;
+  const ofUnit = [...noteBoot(agent), ...(work.founding ? noteNodeName(hasUnit, pair.peer) : [])];
   const plan = {
     title,
     steps,
