@@ -98,6 +98,12 @@ suite("one message for one cause", () => {
     assert.deepEqual(shown, [["standby-not-ready", "on ip2: dnf install -y nginx"]]);
   });
 
+  test("a missing file that the server's test and our own check both report", () => {
+    const both = [blocks(`cannot load "${FILE}"`), blocks(`key "${FILE}": not found`)];
+    assert.deepEqual(after([], both, BEHIND).shown, [["standby-not-ready", DEPLOY]]);
+    assert.equal(after([], [...both, blocks("port 80: taken")], BEHIND).shown.length, 2);
+  });
+
   test("two causes stay two messages", () => {
     const { shown } = after([], [blocks("port 80: taken by python3")], BEHIND);
     assert.deepEqual(

@@ -25,10 +25,10 @@ const STANDSTILLS: readonly string[] = [
   ...["both-standby", "switched-on", "no-fence-device"],
 ];
 
-/** The findings of one cause. The first one is shown, in the form `shown`. */
+/** The findings of one cause. The first one is shown, in the form `shown`; null: none is. */
 interface Cause {
   readonly findings: readonly Finding[];
-  readonly shown: Finding;
+  readonly shown: Finding | null;
 }
 
 /** A finding with the code that the check of readiness has given it; "": it has another source. */
@@ -44,7 +44,10 @@ type Rule = (status: StatusFacts, resource: string, all: readonly Traced[]) => C
 export function mergeCauses(status: StatusFacts, findings: readonly Finding[]): readonly Finding[] {
   return mergeBy(status, findings, {
     pair: [findStandstill, findRefusedPeer, findWitness, findWatchdog, findDisk, findSelinux],
-    resource: [findApart, findBrokenOnBoth, findBroken, findUndeployed, findBarred, findBlocked],
+    resource: [
+      ...[findApart, findBrokenOnBoth, findRepeated, findBroken],
+      ...[findUndeployed, findBarred, findBlocked],
+    ],
   });
 }
 
@@ -172,10 +175,10 @@ function findBarred(status: StatusFacts, resource: string, all: readonly Traced[
   );
   const stopped = own.find(({ code }) => code === "stopped-resource");
   if (stopped === undefined || barred.every(({ node }) => node === first.node))
-    return causeOf([first, ...left], first.original);
-  const remedy = barred.every(({ fix }) => fix === first.fix) && first.fix !== "";
+    return causeOf([first, ...left], { ...first.original, fix: left[0]?.fix ?? first.fix });
+  const shared = barred.every(({ fix }) => fix === first.fix) ? first.fix : "";
   const findings = [stopped, ...barred, ...left, ...listDependent(status, all)];
-  return causeOf(findings, { ...stopped.original, ...(remedy && { fix: first.fix }) });
+  return causeOf(findings, { ...stopped.original, fix: left[0]?.fix ?? shared });
 }
 
 /** A failed stop leaves a resource failed and blocked, and no other host may start it. */
@@ -233,6 +236,21 @@ function findBrokenOnBoth(status: StatusFacts, resource: string, all: readonly T
     fix: onBoth(one.fix),
     lookAt: onBoth(one.lookAt),
   });
+}
+
+/** The server's own test and our checks report the same files, which the host lacks. */
+function findRepeated(status: StatusFacts, resource: string, all: readonly Traced[]): Cause | null {
+  const [first, ...others] = all.filter(
+    (one) => one.resource === resource && one.check === "start-check" && one.severity === "blocks",
+  );
+  const differing = status.drift.differences.map(({ name }) => name);
+  const named = differing.filter((name) => first?.text.includes(name));
+  if (first === undefined || named.length === 0) return null;
+  const isBehind = remediesOf(status, resource).some(({ node, fix }) => node === first.node && fix);
+  const cured = isBehind ? differing : named;
+  const isRepeated = ({ node, text }: Traced): boolean =>
+    node === first.node && cured.some((name) => text.includes(name));
+  return causeOf(others.filter(isRepeated), null);
 }
 
 /** A fault of one host's server: a typo, a missing file or package, a wrong certificate. */
@@ -318,6 +336,6 @@ function withRemedy({ original }: Traced, { text, fix }: Pick<Finding, "text" | 
   return { ...original, text: inSentences(original.text, text), fix, lookAt };
 }
 
-function causeOf(findings: readonly Traced[], shown: Finding): Cause {
+function causeOf(findings: readonly Traced[], shown: Finding | null): Cause {
   return { findings: [...new Set(findings.map(({ original }) => original))], shown };
 }
