@@ -22,6 +22,7 @@ import {
   attribute,
   configured,
   type Edit,
+  ended,
   healthyPair,
   NOW,
   obstacles,
@@ -44,6 +45,10 @@ const grouped = (...members: readonly Primitive[]): Edit =>
   configured({ resources: [{ kind: "group", id: "site", members, meta: {} }] });
 const HELPER = { ...WEB, id: "shipper", agent: { ...WEB.agent, type: "Dummy" } };
 const BOTH_STANDBY = [attribute("standby", "ip1", "ip2"), STOPPED];
+const RESTARTING = [
+  ended({ outcome: { kind: "exited", status: 1 }, changedAt: NOW }),
+  set({ isPlanDue: true }),
+];
 const FIREWALL = watched({ kind: "page" }, { here: "refused", there: "ok" });
 
 suite("the rating of a pair", () => {
@@ -77,6 +82,12 @@ suite("the rating of a pair", () => {
       "not-served",
     ],
     ["a start is due after a new ring", [STOPPED, within("meeting", { beganAt: NOW })], "unknown"],
+    ["a server that has failed is restarted", RESTARTING, "unknown"],
+    [
+      "the same, after clients were seen to fail",
+      [...RESTARTING, set({ servedAgainAt: NOW })],
+      "not-served",
+    ],
     ["a start has been due for minutes", [STOPPED], "not-served"],
     ["a lone node's server fails", [FIREWALL, alone("goodbye", "gone")], "not-served"],
     [
@@ -177,7 +188,7 @@ suite("messages about an outage", () => {
 
   /** A node whose situation changes, and the codes of the news in each of its messages. */
   function open(...always: readonly Edit[]) {
-    const messages: string[] = [];
+    const [messages, texts]: [string[], string[]] = [[], []];
     let [alerts, now, problem] = [NO_ALERTS, NOW, ""];
     let agent = stateOf();
     const take = (event: AlertsEvent): void => {
@@ -186,6 +197,7 @@ suite("messages about an outage", () => {
       for (const call of next.calls) {
         const news = call.message.kind === "news" ? call.message.news : [];
         if (problem === "") messages.push(news.map(({ code }) => code).join(" "));
+        texts.push(...news.map(({ text }) => text));
         take({ kind: "ended", line: lineOf(call), problem });
       }
     };
@@ -196,7 +208,7 @@ suite("messages about an outage", () => {
     const happen = (line: string): void =>
       take({ kind: "happened", events: exampleEvents(`${now + agent.wallAheadMs} ${line}`) });
     stay(1);
-    return { messages, stay, happen, fail: (why: string) => (problem = why) };
+    return { messages, texts, stay, happen, fail: (why: string) => (problem = why) };
   }
   const TYPO = "ip1 readinessChanged isReady=false problem=typo";
   const FAILURE = endedLine("start", "webserver", 'outcome="exited 1"');
@@ -225,6 +237,28 @@ suite("messages about an outage", () => {
       return node.messages;
     });
     assert.deepEqual(sent, [["operationFinished operationFinished clientsUnserved", "outage"], []]);
+  });
+
+  test("a move that does not help is part of the outage, and gets no message of its own", () => {
+    const subject = { kind: "page", resource: WEB.id, name: "/", port: 80 } as const;
+    const cause = { subject, outcome: "refused", detail: "" } as const;
+    const trial = { hold: "away", percent: 0, result: null, futile: [] } as const;
+    const moved = within("serviceWatch", {
+      departure: { node: "ip2", cause, at: NOW, count: 1, ...trial },
+    });
+    const node = open();
+    node.stay(1, moved);
+    node.happen("ip1 serviceLeaves node=ip2");
+    node.stay(4, moved);
+    node.stay(10, moved, FIREWALL);
+    assert.deepEqual(node.messages, ["serviceLeaves clientsUnserved"]);
+  });
+
+  test("a host that is ready again says if the other one is not", () => {
+    const node = open(...(SITUATIONS["the standby lacks a key"] ?? []));
+    node.happen("ip1 readinessChanged isReady=true");
+    node.stay(10);
+    assert.deepEqual(node.texts, ["ready to take over again, but ip2 still fails its check"]);
   });
 
   test("a site that keeps flapping gets 12 messages in ten minutes, and is not called well", () => {

@@ -40,6 +40,8 @@ export interface FollowedOutage {
 /** What a step needs to know of the pair. */
 export interface OutageContext {
   readonly rating: Rating;
+  /** True while the service watch does not know yet whether its move has helped. */
+  readonly isMoveTried: boolean;
   readonly node: string;
   /** `alone`: the other node is away, or has another release. `dc`: this node reports for both. */
   readonly role: "alone" | "dc" | "other";
@@ -63,7 +65,7 @@ export function followOutage(
   context: OutageContext,
 ): OutageStep {
   const { rating, now } = context;
-  const isSuspect = isBad(rating) || rating.basis === "under-way";
+  const isSuspect = isBad(rating) || rating.basis === "under-way" || context.isMoveTried;
   if (before === null && !isSuspect) return release(news, context);
   const known = before ?? { ...NOTHING_KNOWN, sinceAt: now };
   const bad = isBad(rating) ? { fromAt: known.bad?.fromAt ?? now, untilAt: now } : known.bad;

@@ -12,7 +12,7 @@ import type { SubjectNews } from "./read-news.ts";
  * The wait for an agent that is gone, for one that is expected back, for its events, and for a node
  * that was stopped: long enough for an update and a reboot.
  */
-const WAIT_MS = { gone: 10_000, expected: 120_000, events: 15_000, stopped: 600_000 } as const;
+const WAIT_MS = { gone: 30_000, expected: 120_000, events: 15_000, stopped: 600_000 } as const;
 /** An agent that starts this long after the boot of its host was started by a command. */
 const BOOT_MS = 180_000;
 /** A busy agent ends this long after it has logged its restart; the clocks may differ, too. */
@@ -36,6 +36,8 @@ interface RestartContext {
   readonly peer: string;
   /** True while the other node's heartbeat process waits for the next agent. */
   readonly isAwaited: boolean;
+  /** True when a message about clients goes out now. It takes the news of its cause along. */
+  readonly isOutageTold: boolean;
   readonly now: Instant;
 }
 
@@ -67,7 +69,9 @@ export function followRestart(
   if (now >= dueAt && known.wasStopped)
     return { restart: null, news: [...held.map(tellStaysAway), ...others] };
   if (now >= dueAt || reason === "tokenLost") return { restart: null, news: [...held, ...others] };
-  return { restart: { ...known, isBack, dueAt, held }, news: others };
+  const restart = { ...known, isBack, dueAt, held };
+  if (!context.isOutageTold || known.wasStopped) return { restart, news: others };
+  return { restart: { ...restart, held: [] }, news: [...held, ...others] };
 }
 
 function begin(gone: ClusterEvent, { recent, isAwaited, now }: RestartContext): FollowedRestart {

@@ -7,6 +7,7 @@ import { hasPeer, isDcHere } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 import { type FollowedOutage, followOutage, type OutageContext } from "./follow-outage.ts";
+import { followReadiness, type WaitingNews } from "./follow-readiness.ts";
 import { type FollowedRestart, followRestart } from "./follow-restart.ts";
 import {
   describeLength,
@@ -31,6 +32,7 @@ export interface NewsState {
   /** Outages that began before this time are covered by the message about the last one's end. */
   readonly reportedUntilWallMs: number;
   readonly restart: FollowedRestart | null;
+  readonly waiting: readonly WaitingNews[];
   /** When there may be news without an event; null: never. */
   readonly wakeAt: Instant | null;
 }
@@ -42,6 +44,7 @@ export const NO_NEWS: NewsState = {
   outage: null,
   reportedUntilWallMs: Number.MIN_SAFE_INTEGER,
   restart: null,
+  waiting: [],
   wakeAt: null,
 };
 
@@ -59,27 +62,40 @@ export function gatherNews(
       ? { outages: [], settled: before.settled }
       : findEndedOutages(agent, { ...before, recent }, status.resources);
   const unreported = outages.filter(({ fromWallMs }) => fromWallMs > before.reportedUntilWallMs);
-  const all = events.flatMap((event) => readNews(agent, event, recent));
-  const ofNodes = followRestart(
-    before.restart,
-    all.filter((one) => one.node === local.name && !isOfResources(one)),
-    {
-      ...{ own: events.filter(({ node }) => node === local.name), recent, peer: peer.name, now },
-      isAwaited: agent.peerFacts?.stance === "keeps",
-    },
+  const { waiting, news: all } = followReadiness(
+    before.waiting,
+    events.flatMap((event) => readNews(agent, event, recent)),
+    { agent, recent, now },
   );
   const { outage, news, wakeAt } = followOutage(
     before.outage,
     [...all.filter(isOfResources), ...tellOutages(unreported, recent, local.name)],
     contextOf(agent, { status, recent }, now),
   );
+  const ofNodes = followRestart(
+    before.restart,
+    all.filter((one) => one.node === local.name && !isOfResources(one)),
+    {
+      ...{ own: events.filter(({ node }) => node === local.name), recent, peer: peer.name, now },
+      isAwaited: agent.peerFacts?.stance === "keeps",
+      isOutageTold: news.some(({ code }) => code === "outage" || code === "clientsUnserved"),
+    },
+  );
   const { restart } = ofNodes;
   const servedAt = outage === null && before.outage?.reported ? before.outage.servedAt : null;
   const reportedUntilWallMs =
     servedAt === null ? before.reportedUntilWallMs : servedAt + agent.wallAheadMs;
-  const dues = [wakeAt ?? [], restart?.dueAt ?? []].flat();
+  const dues = [wakeAt ?? [], restart?.dueAt ?? [], waiting[0]?.dueAt ?? []].flat();
   return {
-    state: { recent, settled, outage, reportedUntilWallMs, restart, wakeAt: earliest(dues) },
+    state: {
+      recent,
+      settled,
+      outage,
+      reportedUntilWallMs,
+      restart,
+      waiting,
+      wakeAt: earliest(dues),
+    },
     news: [...ofNodes.news, ...news],
   };
 }
@@ -107,5 +123,8 @@ function contextOf(
     return isWhole ? describeLength(ended) : null;
   };
   const role = isAlone ? "alone" : isDcHere(agent) ? "dc" : "other";
-  return { rating: ratePair(status), node: identity.local.name, role, now, wallAheadMs, measure };
+  const { departure } = agent.serviceWatch;
+  const isMoveTried = Boolean(departure?.hold) && departure?.result === null;
+  const node = identity.local.name;
+  return { rating: ratePair(status), isMoveTried, node, role, now, wallAheadMs, measure };
 }

@@ -24,10 +24,10 @@ const JOINED = 'ringChanged ring=1.2 members="ip1 ip2" reason=joined';
 function open(
   alerts: readonly Alert[],
   answer: (call: AlertCall) => string | null = () => "",
-  dc: string | null = null,
+  { dc = null, localNode = "ip1" }: { dc?: string | null; localNode?: string } = {},
 ) {
   const cib = { ...EXAMPLE_START.cib, alerts };
-  const agent = { ...initialAgent({ ...EXAMPLE_START, cib }, 0, 0), dc };
+  const agent = { ...initialAgent({ ...EXAMPLE_START, cib, localNode }, 0, 0), dc };
   let state = NO_ALERTS;
   let wakeAt: number | null = null;
   const calls: AlertCall[] = [];
@@ -178,6 +178,60 @@ suite("news for people", () => {
     });
   }
 
+  test("a slow restart of the standby's agent is no news, though its events come late", () => {
+    const node = open([MAIL]);
+    node.happen(["1000 ip1 ringChanged ring=1.3 members=ip1 reason=peerUnwell peer=ip2"]);
+    node.pass(20_000);
+    node.happen([BACK, "990 ip2 restarting"], 21_000);
+    node.pass(200_000);
+    assert.deepEqual(node.calls, []);
+  });
+
+  test("an agent that is gone, and the takeover that follows, are one message", () => {
+    const node = open([MAIL]);
+    node.happen(CRASH_AND_KILL.slice(1, 7).map((line) => line.replace("tokenLost", "peerUnwell")));
+    node.pass(200_000);
+    assert.deepEqual([node.calls.length, textsOf(node.calls).length], [1, 2]);
+  });
+
+  test("a start that fails, and the check that finds the same, are one message", () => {
+    const node = open([MAIL]);
+    node.happen([`1000 ip1 ${ended("start", "web", 'outcome="exited 1" reason=typo')}`]);
+    node.happen(['6000 ip1 readinessChanged isReady=false problem="web: typo"'], 5000);
+    node.happen(['9000 ip1 readinessChanged isReady=false problem="web: no key"'], 8000);
+    assert.deepEqual(textsOf(node.calls), ["start of web failed: typo", "not ready: web: no key"]);
+  });
+
+  for (const [laterMs, sender] of [
+    [-20_000, "ip2"],
+    [-1000, "ip1"],
+    [0, "ip1"],
+    [20_000, "ip1"],
+    [600_000, "ip1 ip2"],
+  ] as const) {
+    test(`ip2 finds the same typo ${laterMs} ms after ip1: ${sender} reports it`, () => {
+      const found = [["ip1", 50_000] as const, ["ip2", 50_000 + laterMs] as const];
+      const senders = ["ip1", "ip2"].filter((localNode) => {
+        const node = open([MAIL], () => "", { localNode });
+        // The event of the other node takes a while.
+        const arrivals = found.map(([name, at]) => ({
+          name,
+          at,
+          late: name === localNode ? 0 : 1500,
+        }));
+        for (const { name, at, late } of arrivals.toSorted(
+          (a, b) => a.at + a.late - b.at - b.late,
+        )) {
+          node.pass(at + late);
+          node.happen([`${at} ${name} readinessChanged isReady=false problem=typo`], at + late);
+        }
+        node.pass(1_000_000);
+        return node.calls.length > 0;
+      });
+      assert.equal(senders.join(" "), sender);
+    });
+  }
+
   test("an agent that a command has restarted may take a minute", () => {
     const node = open([MAIL]);
     node.happen([
@@ -194,7 +248,7 @@ suite("news for people", () => {
 
   const LEFT = "1000 ip1 ringChanged ring=1.3 members=ip1 reason=goodbye peer=ip2";
   test("a node that is stopped, and is back within ten minutes, is no news", () => {
-    const node = open([MAIL], () => "", "ip1");
+    const node = open([MAIL], () => "", { dc: "ip1" });
     node.happen([LEFT]);
     node.pass(590_000);
     node.happen([BACK], 595_000);
@@ -203,7 +257,7 @@ suite("news for people", () => {
   });
 
   test("a node that is stopped and forgotten is news, and so is its return", () => {
-    const node = open([MAIL], () => "", "ip1");
+    const node = open([MAIL], () => "", { dc: "ip1" });
     node.happen([LEFT]);
     node.pass(600_000);
     node.happen([`700000 ip1 ${JOINED}`], 700_000);
@@ -218,7 +272,7 @@ suite("news for people", () => {
     [86_400_000, 0],
   ]) {
     test(`both agents start ${bootedMsAgo} ms after a boot: ${count} messages`, () => {
-      const node = open([MAIL], () => "", "ip1");
+      const node = open([MAIL], () => "", { dc: "ip1" });
       node.happen([
         `1000 ip1 agentStarted bootedMsAgo=${bootedMsAgo}`,
         "1100 ip1 ringChanged ring=1.1 members=ip1 reason=started",

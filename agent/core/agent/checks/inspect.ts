@@ -178,7 +178,7 @@ export function checksAfterRing({
   inspections,
   slowServers,
   serviceWatch,
-}: ChecksPart): Omit<ChecksPart, "deepQueries" | "unserved" | "doubtsLogged"> {
+}: ChecksPart): Omit<ChecksPart, "deepQueries" | "unserved" | "servedAgainAt" | "doubtsLogged"> {
   return {
     serviceWatch: watchAfterRing(serviceWatch),
     isWatchShared: false,

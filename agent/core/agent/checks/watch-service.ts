@@ -276,7 +276,8 @@ function logClients(state: AgentState, now: Instant): AgentStep {
   const { name: node } = hasMoved === wasHere ? identity.peer : identity.local;
   const servedAt = hasMoved ? now : recoveredAt(state, before.cause.subject, before.at);
   const seen = servedAt === null ? {} : { servedMsAgo: now - servedAt };
-  return tell({ ...state, unserved: null }, log("info", "clientsServed", { node, ...seen }));
+  const served = { ...state, unserved: null, servedAgainAt: now };
+  return tell(served, log("info", "clientsServed", { node, ...seen }));
 }
 
 /** The time of the first good answer after a fault; null: none has been seen. */

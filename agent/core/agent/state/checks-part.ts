@@ -140,6 +140,8 @@ export interface ChecksPart {
     readonly cause: ProbeState;
     readonly at: Instant;
   } | null;
+  /** The time at which the last such outage seemed to end; null: there was none. */
+  readonly servedAgainAt: Instant | null;
   /** Doubts about clients that were logged lately, by level and subject. */
   readonly doubtsLogged: readonly { readonly key: string; readonly at: Instant }[];
 }
@@ -152,5 +154,6 @@ export const NOTHING_CHECKED: ChecksPart = {
   serviceWatch: NOT_WATCHED,
   isWatchShared: false,
   unserved: null,
+  servedAgainAt: null,
   doubtsLogged: [],
 };

@@ -87,7 +87,9 @@ function openJudge(state: AgentState, { resources, failures, isBusy }: Facts, no
     if (isAllStopped || one.isDisabled) return "ordered";
     const failure = lastFailure(failures, one);
     const cannotStart = failure?.operation === "start";
-    if (isBusy && !cannotStart && isProgressing(state, now)) return "underWay";
+    // The watch ends its outage when the failed server is stopped, and clients are no better off.
+    const goesOn = failure !== undefined && wereClientsFailing(state, now);
+    if (isBusy && !cannotStart && isProgressing(state, now)) return goesOn ? "outage" : "underWay";
     // After a failed stop or a failed deep check, the server may well answer.
     if (listStartedNodes(one).length > 0 && !cannotStart)
       return failure?.status === OCF_STATUS.notRunning ? "outage" : "unknown";
@@ -95,6 +97,10 @@ function openJudge(state: AgentState, { resources, failures, isBusy }: Facts, no
     heldBack ??= listRunningIfEnabled(state, now);
     return heldBack.has(withoutNumber(one.id)) ? "ordered" : "outage";
   };
+}
+
+function wereClientsFailing({ unserved, servedAgainAt }: AgentState, now: Instant): boolean {
+  return unserved !== null || (servedAgainAt !== null && now - servedAgainAt < UNDER_WAY_MS);
 }
 
 /** True shortly after an operation, a change of the configuration or a new ring. */
