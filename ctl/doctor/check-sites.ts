@@ -105,7 +105,7 @@ function explainUnasked({ unasked }: SiteComparison): string {
       "Each has a login or a rate limit, or may start an action. " +
       "To name a safe path: lbctl property set service-watch-paths=PATH",
     proxied: "It proxies all of them.",
-    unanswered: "None could be requested on both sides; it may listen only on a virtual IP.",
+    unanswered: "None could be requested on both sides; it may depend on a virtual IP.",
   }[why];
 }
 

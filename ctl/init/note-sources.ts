@@ -21,7 +21,8 @@ export function noteSources(
     });
 }
 
-function describeCost({ address, riseMs }: ServedSource, ips: readonly string[]): string | null {
+function describeCost(source: ServedSource, ips: readonly string[]): string | null {
+  const { address, riseMs, line } = source;
   if (address === "client") {
     return (
       "the server connects from its clients' addresses, so each move resets all open " +
@@ -30,8 +31,12 @@ function describeCost({ address, riseMs }: ServedSource, ips: readonly string[])
   }
   if (address !== "listener" && !ips.some((ip) => isSameAddress(ip, address))) return null;
   const start = "the server connects from the virtual IP";
+  // httpd keeps such connections by default, and answers 502 on one that a move has broken.
+  const condition = line.startsWith("ProxySourceAddress")
+    ? ` if httpd keeps no connections to its backends open; see ${RECIPE}`
+    : "";
   return riseMs === undefined
-    ? `${start}, so the standby's proxied pages cannot be tested. A move costs no request`
+    ? `${start}, so the standby's proxied pages cannot be tested. A move costs no request${condition}`
     : `${start}, so its health checks fail on the standby. After each move or failover, clients ` +
         `get errors for up to ${Math.ceil(riseMs / 1000)} s. To avoid that, see ${RECIPE}`;
 }

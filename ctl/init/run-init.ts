@@ -434,6 +434,7 @@ async function compareAddresses(
   );
   const adopted = listAdopted(paths);
   let isSame = true;
+  const noted = new Set<string>();
   for (const { ip } of addresses) {
     const sameFamily = own.filter(
       (one) => !one.internal && !one.scopeid && addressFamily(one.address) === addressFamily(ip),
@@ -447,7 +448,11 @@ async function compareAddresses(
     // A balancer may choose the backend by the source of a request, which differs here too.
     const isOwn = found.findings.length > 0 && (await namesAddress(recipe.servers, former, paths));
     const sites = isOwn ? found : { ...found, findings: [] };
-    for (const line of renderSites(sites)) terminal.out(wrap(line).join("\n"));
+    // Each warning comes with its fix, and a note is the same for all addresses.
+    for (const line of renderSites(sites)) {
+      if (!noted.has(line)) terminal.out(wrap(line).join("\n"));
+      if (sites.untried.includes(line)) noted.add(line);
+    }
     isSame &&= sites.findings.length === 0;
   }
   return isSame;

@@ -10,9 +10,13 @@ import { type DrawnSite, renderServer } from "../sites/draw-site.ts";
 import { CLIENTS, renderTraffic } from "../sites/site-traffic.ts";
 
 const PAGE = readFileSync("docs/recipes/source-addresses.md", "utf8");
-const RECIPE = (/```text\n([^`]*)```/.exec(PAGE)?.[1] ?? "")
-  .replaceAll("192.168.33.2:8080", `${GATEWAY}:8080`)
-  .replaceAll("192.168.33.3:8080", `${GATEWAY}:8081`);
+const [OF_HAPROXY = "", OF_HTTPD = ""] = [...PAGE.matchAll(/```text\n([^`]*)```/g)].map(
+  ([, text]) => text,
+);
+const RECIPE = OF_HAPROXY.replaceAll("192.168.33.2:8080", `${GATEWAY}:8080`).replaceAll(
+  "192.168.33.3:8080",
+  `${GATEWAY}:8081`,
+);
 const SITE: DrawnSite = {
   ...{ server: "haproxy", log: "usual", backends: "answer", firewall: "open" },
   ...{ perSecond: 20, keepAlive: false, odd: "none" },
@@ -26,6 +30,11 @@ const SERVERS = {
   haproxy: `${renderServer(SITE)}
     sed -i '/^backend app/,$d' ${HAPROXY}; cat >>${HAPROXY} <<'END'\n${RECIPE}END`,
   nginx: renderServer({ ...SITE, server: "nginx", more: `proxy_bind ${VIRTUAL_IP};` }),
+  httpd: renderServer({
+    ...SITE,
+    server: "apache",
+    more: `LoadModule env_module modules/mod_env.so\n${OF_HTTPD}`,
+  }),
 };
 
 suite("servers that connect from the virtual IP", function () {
@@ -43,15 +52,16 @@ suite("servers that connect from the virtual IP", function () {
         const count = (word: string): number => lines.filter((one) => one === word).length;
         const serve = (more: number, wanted = count("good") + more) =>
           untilTrue("requests", () => count("good") >= wanted);
-        if (server === "nginx") assert.equal((await lab.client.run("nft", [ONLY_VIP])).status, 0);
+        if (server !== "haproxy") assert.equal((await lab.client.run("nft", [ONLY_VIP])).status, 0);
         for (const host of lab.hosts)
           await must(host, `mkdir -p /run/spool; ip route replace default via ${GATEWAY}`);
         await must(first, script);
-        const words = `--peer 192.168.33.19 --server ${server} --profile vm --yes`;
+        const config = server === "httpd" ? "--config /etc/httpd/conf/httpd.conf" : "";
+        const words = `--peer 192.168.33.19 --server ${server} ${config} --profile vm --yes`;
         const said = await must(first, `lbctl init ${VIRTUAL_IP} ${words}`);
         assert.match(
           said.replace(/\s+/g, " "),
-          /"(source|proxy_bind) [\d.]+" \(.*costs no request/,
+          /"(source|proxy_bind|ProxySourceAddress) [\d.]+" \(.*costs no request/,
         );
         await must(second, "lbctl join -", `${/^lbc\d+:\S+$/m.exec(said)?.[0]}\n`);
         child.stdin?.write("\n");
@@ -69,5 +79,28 @@ suite("servers that connect from the virtual IP", function () {
         await lab.close();
       }
     });
+  }
+});
+
+test("init does not blame the address when HAProxy picks a backend by the source", async function () {
+  this.timeout(900_000);
+  const { lab, first } = await openPair({ clientAddresses: [`${GATEWAY}/24`] });
+  const program = `for (const port of [8080, 8081]) require("node:http")
+    .createServer((_, answer) => answer.end("page of " + "ab"[port - 8080])).listen(port);`;
+  const child = lab.client.spawn("node", ["-e", program]);
+  try {
+    const isUp = async () => (await run(first, `curl -fs ${GATEWAY}:8081`)).status === 0;
+    await untilTrue("the backends", isUp);
+    const stick = "balance roundrobin\\nstick-table type ip size 1k\\nstick on src\\n";
+    await must(first, `${renderServer(SITE)}\nprintf '${stick}' >>${HAPROXY}`);
+    const words = "--peer 192.168.33.19 --server haproxy --profile vm --yes";
+    const said = await must(first, `lbctl init ${VIRTUAL_IP} ${words}`);
+    const pageAt = (ip: string) => must(first, `curl -fs ${ip}`);
+    assert.notEqual(await pageAt(VIRTUAL_IP), await pageAt("192.168.33.18"));
+    assert.match(said, /^Serving on ip1\. There is no failover/m);
+    assert.doesNotMatch(said, /not the same sites/);
+  } finally {
+    killGroup(child);
+    await lab.close();
   }
 });
