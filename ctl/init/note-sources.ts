@@ -36,7 +36,8 @@ function describeCost(source: ServedSource, ips: readonly string[]): string | nu
     ? ` if httpd keeps no connections to its backends open; see ${RECIPE}`
     : "";
   return riseMs === undefined
-    ? `${start}, so the standby's proxied pages cannot be tested. A move costs no request${condition}`
+    ? `${start}, so the standby's proxied pages cannot be tested. ` +
+        `A move costs no request${condition}`
     : `${start}, so its health checks fail on the standby. After each move or failover, clients ` +
         `get errors for up to ${Math.ceil(riseMs / 1000)} s. To avoid that, see ${RECIPE}`;
 }

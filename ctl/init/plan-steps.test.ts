@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { renderStep } from "../doctor/doctor-finding.ts";
 import { noteAnnouncer, readOtherFirewall } from "./look-at-host.ts";
+import { noteNodeName } from "./note-node-name.ts";
 import {
   choosePorts,
   type HostLook,
   type InitStep,
-  noteNodeName,
   planAddresses,
   planBoot,
   planFirewall,

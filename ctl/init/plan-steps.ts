@@ -11,7 +11,6 @@ import {
 } from "../../agent/core/model/index.ts";
 import { addressFamily } from "../../base/index.ts";
 import type { ClosedZone } from "../doctor/check-firewall.ts";
-import { provisionalName } from "./greet-peer.ts";
 import type { AddressRecipe, ServerRecipe } from "./recipe.ts";
 
 const NONLOCAL_FILE = "/etc/sysctl.d/99-z-lb-cluster-bind.conf";
@@ -142,17 +141,6 @@ export function noteBoot({ lacksUnit }: AgentLook): readonly Note[] {
     "lb-agent.service is missing or masked, so the cluster does not start at boot and the " +
     "server's unit stays as it is; install the deb or RPM package, and run lbctl init again";
   return lacksUnit ? [{ text, command: "" }] : [];
-}
-
-/** The join renames the second node with a restart of this agent, which only systemd can do. */
-export function noteNodeName(
-  hasUnit: boolean,
-  { name, addresses: [address = ""] }: { name: string; addresses: readonly string[] },
-): readonly Note[] {
-  const text = `without lb-agent.service the other node keeps the name ${name}; to choose one, add`;
-  return !hasUnit && name === provisionalName(address)
-    ? [{ text, command: "--peer-name NAME" }]
-    : [];
 }
 
 /** Changes both configurations of firewalld, because a reload would drop runtime rules. */

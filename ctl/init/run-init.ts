@@ -51,12 +51,12 @@ import {
   lookAtServer,
   namesAddress,
 } from "./look-at-servers.ts";
+import { noteNodeName } from "./note-node-name.ts";
 import {
   type Addition,
   command,
   type InitStep,
   noteBoot,
-  noteNodeName,
   planAddresses,
   planAgent,
   planBoot,

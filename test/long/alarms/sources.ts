@@ -82,7 +82,7 @@ suite("servers that connect from the virtual IP", function () {
   }
 });
 
-test("init does not blame the address when HAProxy picks a backend by the source", async function () {
+test("init does not blame the address for the backends of stick on src", async function () {
   this.timeout(900_000);
   const { lab, first } = await openPair({ clientAddresses: [`${GATEWAY}/24`] });
   const program = `for (const port of [8080, 8081]) require("node:http")

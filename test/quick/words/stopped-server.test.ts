@@ -1,8 +1,7 @@
 /** Probes learn late that a server was stopped on purpose, and the two hosts at different times. */
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { settleServiceWatch } from "../../../agent/core/agent/checks/watch-service.ts";
-import { type AgentState, describeStatus } from "../../../agent/core/agent/index.ts";
+import { type AgentState, describeStatus, stepAgent } from "../../../agent/core/agent/index.ts";
 import {
   configured,
   type Edit,
@@ -18,7 +17,7 @@ const stateOf = (...edits: readonly Edit[]): AgentState =>
   edits.reduce((next, edit) => edit(next), set({ isWatchShared: true })(healthyPair()));
 const settle = (state: AgentState): AgentState => {
   const serviceWatch = { ...state.serviceWatch, focus: [{ key: "any", everyMs: 1000 }] };
-  return settleServiceWatch({ ...state, serviceWatch }, NOW).state;
+  return stepAgent({ ...state, serviceWatch }, { kind: "timePassed" }, NOW).state;
 };
 const codesOf = (state: AgentState) => describeStatus(state, NOW).findings.map(({ code }) => code);
 
@@ -45,7 +44,7 @@ suite("the service watch and a server that an operator stops", () => {
     const departure = { ...begun, hold: null, result: "same", futile: ["page"] } as const;
     const state = stateOf(set({ serviceWatch: { ...healthyPair().serviceWatch, departure } }));
     assert.ok(codesOf(state).includes("move-did-not-help"));
-    const after = settleServiceWatch(DELETED(state), NOW).state;
+    const after = stepAgent(DELETED(state), { kind: "timePassed" }, NOW).state;
     assert.equal(after.serviceWatch.departure, null);
   });
 });
