@@ -145,9 +145,8 @@ function findDisk({ nodes }: StatusFacts, _: string, all: readonly Traced[]): Ca
     .filter(({ length }) => length > 1);
   const [first] = own;
   if (first === undefined) return null;
-  // The log may be on another disk.
-  const log = own.find(({ code }) => code === "log-folder")?.text ?? "";
-  return causeOf(own, { ...first.original, text: inSentences(first.text, log) });
+  // The log may be on another disk, so each keeps its sentence.
+  return causeOf(own, { ...first.original, text: inSentences(...own.map(({ text }) => text)) });
 }
 
 /** Settings of SELinux also count as differences between the hosts. */

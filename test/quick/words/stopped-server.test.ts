@@ -13,11 +13,12 @@ import {
   watched,
 } from "./pair-states.ts";
 
+const TIME = { kind: "timePassed", wallMs: NOW + healthyPair().wallAheadMs } as const;
 const stateOf = (...edits: readonly Edit[]): AgentState =>
   edits.reduce((next, edit) => edit(next), set({ isWatchShared: true })(healthyPair()));
 const settle = (state: AgentState): AgentState => {
   const serviceWatch = { ...state.serviceWatch, focus: [{ key: "any", everyMs: 1000 }] };
-  return stepAgent({ ...state, serviceWatch }, { kind: "timePassed" }, NOW).state;
+  return stepAgent({ ...state, serviceWatch }, TIME, NOW).state;
 };
 const codesOf = (state: AgentState) => describeStatus(state, NOW).findings.map(({ code }) => code);
 
@@ -44,7 +45,7 @@ suite("the service watch and a server that an operator stops", () => {
     const departure = { ...begun, hold: null, result: "same", futile: ["page"] } as const;
     const state = stateOf(set({ serviceWatch: { ...healthyPair().serviceWatch, departure } }));
     assert.ok(codesOf(state).includes("move-did-not-help"));
-    const after = stepAgent(DELETED(state), { kind: "timePassed" }, NOW).state;
+    const after = stepAgent(DELETED(state), TIME, NOW).state;
     assert.equal(after.serviceWatch.departure, null);
   });
 });
