@@ -4,7 +4,8 @@
  * be traced to it.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { messageOf } from "../../base/index.ts";
+import { isShortage, messageOf } from "../../base/index.ts";
+import { canOpenFiles } from "../../resource-agents/host-checks/index.ts";
 import type { AgentEvent, OptionalPart } from "../core/model/index.ts";
 
 const STACK_FRAMES = 4;
@@ -80,10 +81,11 @@ export class FaultBoundary {
       }
       const frames = (error instanceof Error ? (error.stack ?? "") : "").split("\n    at ");
       const stack = frames.slice(1, 1 + STACK_FRAMES).join(" < ");
+      // Not every error of Node.js has a code, such as that of `networkInterfaces`.
+      const wasShort = isShortage(error) || !canOpenFiles();
+      const thrown = { part, problem: messageOf(error), stack, ...(wasShort && { wasShort }) };
       // Later, because the part may have been called from within a turn of the core.
-      setImmediate(() =>
-        this.#ports?.report({ kind: "partFailed", part, problem: messageOf(error), stack }),
-      );
+      setImmediate(() => this.#ports?.report({ kind: "partFailed", ...thrown }));
     });
   }
 }

@@ -171,6 +171,7 @@ export type AgentEvent =
   /** An optional part has thrown an exception outside the core. `stack` is for the log. */
   | {
       readonly kind: "partFailed";
+      readonly wasShort?: true;
       readonly part: OptionalPart;
       readonly problem: string;
       readonly stack: string;

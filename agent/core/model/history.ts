@@ -51,6 +51,8 @@ export interface OperationRecord {
   readonly ranAs?: string;
   /** True for a monitor whose server is left to wait for its disk. Since release 0.7.0. */
   readonly waitsForDisk?: true;
+  /** True for a monitor that lacked file descriptors or memory. Since release 0.7.0. */
+  readonly wasShort?: true;
   /** True for the kept copy of a failure beside the last result of the same operation. */
   readonly isKeptFailure?: boolean;
   /** Digest over the parameters that need a restart, and which ones those are (or are not). */

@@ -1,5 +1,6 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import {
+  canOpenFiles,
   readListening,
   readListenRows,
   socketsOf,
@@ -109,7 +110,8 @@ export class AcceptQueues {
 
   #findNewSockets(): void {
     const found = [...this.#servers].filter(([, server]) => !holdsAny(server));
-    if (found.length === 0) return;
+    // Without file descriptors no socket is seen. The tables stay open, and still show the queues.
+    if (found.length === 0 || !canOpenFiles()) return;
     for (const [owner, server] of found) {
       const hadPorts = server.sockets !== null;
       this.#findSockets(server);

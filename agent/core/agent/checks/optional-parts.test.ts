@@ -3,6 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import type { AgentEvent } from "../../model/index.ts";
 import { type AgentState, initialAgent, isPartOff, stepAgent } from "../index.ts";
+import { explainFailedParts } from "../queries/failed-parts.ts";
 import { findReadiness } from "../status/describe-status.ts";
 import { optionalDeadline } from "./optional-parts.ts";
 
@@ -32,6 +33,13 @@ suite("an exception in an optional part", () => {
     });
     assert.deepEqual(seconds, [1, 2, 4, 8, 16, 32, 60, 60, 60, 60, 60]);
     assert.deepEqual(passTime(state, now + 600_000).failedParts.here, []);
+  });
+
+  test("a shortage is not called a bug, and is forgotten soon after it has passed", () => {
+    const { state } = stepAgent(FRESH, { ...FAILED, wasShort: true }, 0);
+    const [text = ""] = explainFailedParts(state).map((one) => one.text);
+    assert.match(text, /ran out of file descriptors or memory: planted.*still works$/);
+    assert.deepEqual(passTime(passTime(state, 1000), 11_000).failedParts.here, []);
   });
 
   test("evidence that the watch cannot digest switches off the watch, and is reported", () => {

@@ -23,6 +23,8 @@ const BACKOFF_FIRST_MS = 1000;
 const BACKOFF_MAX_MS = 60_000;
 /** A restarted part is reported, and keeps its backoff, until it has run for this long. */
 const STABLE_AFTER_MS = 600_000;
+/** The same after a lack of file descriptors or memory, which shows again at once. */
+const SHORTAGE_OVER_MS = 10_000;
 const PROBLEM_MAX_CHARACTERS = 200;
 
 /** The parts whose data a status shows. */
@@ -46,17 +48,21 @@ export function runOptional(
 /** Switches a part off until its backoff is over. */
 export function switchOff(
   state: AgentState,
-  thrown: { readonly part: OptionalPart; readonly problem: string; readonly stack?: string },
+  thrown: Pick<PartFailure, "problem" | "wasShort"> & {
+    readonly part: OptionalPart;
+    readonly stack?: string;
+  },
   now: Instant,
 ): AgentStep {
-  const { part, stack = "" } = thrown;
+  const { part, stack = "", wasShort } = thrown;
   if (isPartOff(state, part)) return withoutEffects(state);
   const { here } = state.failedParts;
   const last = here.find(({ failure }) => failure.part === part);
   const count = (last?.failure.count ?? 0) + 1;
   const problem = oneLine(thrown.problem, PROBLEM_MAX_CHARACTERS);
   const backoffMs = Math.min(BACKOFF_MAX_MS, BACKOFF_FIRST_MS * 2 ** (count - 1));
-  const entry = { failure: { part, problem, count, isOff: true }, dueAt: now + backoffMs };
+  const failure = { part, problem, count, isOff: true, ...(wasShort && { wasShort }) };
+  const entry = { failure, dueAt: now + backoffMs };
   const off = withHere(forgetOwn(state, part), [...here.filter((one) => one !== last), entry]);
   return perform(off, log("error", "partFailed", { part, problem, backoffMs, stack }));
 }
@@ -81,7 +87,7 @@ export function settleOptional(state: AgentState, now: Instant): AgentStep {
     .filter(({ failure }) => failure.isOff)
     .map(({ failure }) => ({
       failure: { ...failure, isOff: false },
-      dueAt: now + STABLE_AFTER_MS,
+      dueAt: now + (failure.wasShort ? SHORTAGE_OVER_MS : STABLE_AFTER_MS),
     }));
   const lines = restarted.map(({ failure: { part } }) => log("info", "partRestarted", { part }));
   return inTurn(withHere(state, [...here.filter((one) => !due.includes(one)), ...restarted]), [

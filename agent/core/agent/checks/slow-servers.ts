@@ -11,7 +11,7 @@ import type { Instant } from "../../../../base/index.ts";
 import { readDurationMs } from "../../configuration/index.ts";
 import type { OperationReport, ResourceId } from "../../model/index.ts";
 import { historyOf, latestResultOf } from "../queries/active.ts";
-import { listDiskWaits } from "../queries/disk-waits.ts";
+import { listDiskWaits, listStarved } from "../queries/disk-waits.ts";
 import { findPrimitive, metaOf } from "../queries/effective-values.ts";
 import { isFailingThere } from "../queries/hanging-copies.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -40,8 +40,8 @@ export function acceptWaiting(
   const share = (next: AgentState): AgentStep => send(next, news, now);
   if (!isSlow) {
     const over = known?.isConfirmed ? [log("info", "serverTakesConnections", { resource })] : [];
-    const hasWaited = latestResultOf(state.localHistory, resource)?.waitsForDisk === true;
-    const check = hasWaited ? [{ kind: "monitorNow", resource } as const] : [];
+    const { waitsForDisk, wasShort } = latestResultOf(state.localHistory, resource) ?? {};
+    const check = waitsForDisk || wasShort ? [{ kind: "monitorNow", resource } as const] : [];
     return inTurn(withEnd(state, resource, true), [
       (next) => perform(next, ...over, ...check),
       share,
@@ -126,8 +126,9 @@ function findSlow(
 function withEnd(state: AgentState, resource: ResourceId, isHere: boolean): AgentState {
   const known = findSlow(state, resource, isHere);
   const ended = without(state, resource, isHere);
-  // Clients of a copy that waits for its disk can come here now.
-  const isWanted = listDiskWaits(state).some((one) => one.isHere !== isHere);
+  // Clients of a copy that waits can come here now.
+  const waits = [...listDiskWaits(state), ...listStarved(state)];
+  const isWanted = waits.some((one) => one.isHere !== isHere);
   const rest = isWanted ? withPlanDue(ended, "result") : ended;
   if (known === undefined || !isFailingThere(historyOf(state, isHere), resource)) return rest;
   return withSlow(rest, { ...known, isBeingStopped: true });
@@ -142,5 +143,6 @@ function without(state: AgentState, resource: ResourceId, isHere: boolean): Agen
 
 function withSlow(state: AgentState, slow: SlowServer): AgentState {
   const { slowServers } = without(state, slow.resource, slow.isHere);
-  return { ...state, slowServers: [...slowServers, slow] };
+  const next = { ...state, slowServers: [...slowServers, slow] };
+  return listStarved(next).length > listStarved(state).length ? withPlanDue(next, "result") : next;
 }

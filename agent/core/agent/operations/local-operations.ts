@@ -299,6 +299,7 @@ interface Result {
   readonly reason: string;
   readonly restartParameters?: readonly string[];
   readonly waitsForDisk?: true;
+  readonly wasShort?: true;
   readonly now: Instant;
   readonly wallMs: number;
 }
@@ -318,6 +319,7 @@ function recordOutcome(state: AgentState, open: OpenOrder, result: Result): Agen
     ranForMs: result.ranForMs,
     reason: result.reason,
     ...(result.waitsForDisk && { waitsForDisk: result.waitsForDisk }),
+    ...(result.wasShort && { wasShort: result.wasShort }),
     ...(hasFailed ? { definition: digestOrder(order) } : {}),
     ...(order.migration === undefined ? {} : { migration: order.migration }),
     ...describeRestart(order, result.restartParameters),

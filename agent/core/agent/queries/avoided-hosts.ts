@@ -15,7 +15,7 @@ import {
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { isInForce } from "./asides.ts";
-import { listLeaving } from "./disk-waits.ts";
+import { listDiskWaits, listLeaving, listStarved } from "./disk-waits.ts";
 import { cloneOf, findPrimitive } from "./effective-values.ts";
 import { listCrashing, listHanging, withoutHandover } from "./hanging-copies.ts";
 import { listPathTroubles } from "./network-paths.ts";
@@ -29,6 +29,7 @@ export interface Avoided {
   readonly cause:
     | "hanging"
     | "waiting"
+    | "starved"
     | "starting"
     | "ending"
     | "unsteady"
@@ -44,7 +45,8 @@ export function listAvoided(state: AgentState, now: Instant): readonly Avoided[]
   const { cib, identity } = state;
   const copies = [
     ["hanging", listHanging(state)],
-    ["waiting", listLeaving(state, now)],
+    ["waiting", listLeaving(state, listDiskWaits(state), now)],
+    ["starved", listLeaving(state, listStarved(state), now)],
     ["starting", state.slowStarts],
     ["ending", listCrashing(state, now)],
   ] as const;
@@ -117,7 +119,8 @@ function toConstraint({ cib, identity }: AgentState, avoided: Avoided): Location
     const { name } = node === identity.local.name ? identity.peer : identity.local;
     return [{ ...base, resource, node: name, score }];
   }
-  if (cause === "waiting") return [{ ...base, resource, node, score: -score }];
+  if (cause === "waiting" || cause === "starved")
+    return [{ ...base, resource, node, score: -score }];
   const clone = cloneOf(cib, findPrimitive(cib, resource)?.id ?? "");
   return clone === null ? [] : [{ ...base, resource: clone.clone.id, node, score: -score }];
 }

@@ -1,6 +1,6 @@
 /**
- * Servers that are left to wait for their disk, and the addresses that go to the other copy
- * meanwhile (docs/decisions/0070).
+ * Servers that are left to wait for their disk, or for file descriptors or memory, and the
+ * addresses that go to the other copy meanwhile (docs/decisions/0070).
  */
 
 import { earliest, type Instant } from "../../../../base/index.ts";
@@ -35,9 +35,21 @@ export function listDiskWaits(state: AgentState): readonly DiskWait[] {
   });
 }
 
-/** The resources that have to leave a copy that waits, because the other copy works. */
-export function listLeaving(state: AgentState, now: Instant): readonly DiskWait[] {
-  return listDiskWaits(state)
+/** The servers that leave connections waiting, on a host that lacks the means to check them. */
+export function listStarved(state: AgentState): readonly DiskWait[] {
+  return state.slowServers
+    .filter(({ isHere, isConfirmed }) => isConfirmed && (isHere || hasPeer(state)))
+    .filter(({ resource, isHere }) => latestResultOf(historyOf(state, isHere), resource)?.wasShort)
+    .map(({ resource, isHere }) => ({ resource, isHere }));
+}
+
+/** The resources that have to leave these copies, because the other copy works. */
+export function listLeaving(
+  state: AgentState,
+  waits: readonly DiskWait[],
+  now: Instant,
+): readonly DiskWait[] {
+  return waits
     .filter((wait) => now >= (leavesAt(state, wait) ?? now + 1))
     .flatMap(({ resource, isHere }) =>
       listColocated(state.cib, resource).map((id) => ({ resource: id, isHere })),
@@ -46,7 +58,9 @@ export function listLeaving(state: AgentState, now: Instant): readonly DiskWait[
 
 /** The next time at which that list grows without an event; null: never. */
 export function nextLeavingAt(state: AgentState, now: Instant): Instant | null {
-  const times = listDiskWaits(state).map((wait) => leavesAt(state, wait));
+  const times = [...listDiskWaits(state), ...listStarved(state)].map((wait) =>
+    leavesAt(state, wait),
+  );
   return earliest(times.filter((at) => at !== null && at > now));
 }
 
@@ -57,7 +71,7 @@ function leavesAt(state: AgentState, { resource, isHere }: DiskWait): Instant | 
     (one) => one.resource === resource && one.isHere !== isHere,
   );
   const latest = isBetter && !isSlow ? latestResultOf(other, resource) : null;
-  return latest && latest.changedAt + WELL_FOR_MS;
+  return latest === null || latest.wasShort ? null : latest.changedAt + WELL_FOR_MS;
 }
 
 /** The resources that have to be beside a copy. Clones stay, because they run on both nodes. */

@@ -26,15 +26,16 @@ export function explainFailedParts({ failedParts, identity }: AgentState): reado
   ];
 }
 
-function explain(node: string, { part, problem, count, isOff }: PartFailure): Finding {
+function explain(node: string, { part, problem, count, isOff, wasShort }: PartFailure): Finding {
   const errors = count === 1 ? "an internal error" : `${count} internal errors`;
+  const cause = wasShort ? "ran out of file descriptors or memory" : `had ${errors}`;
   return findingOf("part-failed", {
     node,
     summary: `${describePart(part)} failed on ${node}`,
     text: inSentences(
-      `On ${node}, ${describePart(part)} had ${errors}: ${problem}`,
+      `On ${node}, ${describePart(part)} ${cause}: ${problem}`,
       isOff ? "It is retried automatically, and failover still works" : "It has been restarted",
-      "Please report this bug",
+      ...(wasShort ? [] : ["Please report this bug"]),
     ),
     lookAt: `on ${node}: journalctl -u lb-agent`,
   });

@@ -11,7 +11,7 @@ import {
 } from "../../model/index.ts";
 import { isWay } from "../../service-watch/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { listDiskWaits } from "./disk-waits.ts";
+import { listDiskWaits, listStarved } from "./disk-waits.ts";
 import { listPathTroubles } from "./network-paths.ts";
 import { listServiceFaults } from "./watched-service.ts";
 
@@ -54,6 +54,8 @@ function findObstacle(state: AgentState, isHere: boolean): StandbyVerdict["obsta
   if (down !== undefined) return { problem: down.text };
   const wait = listDiskWaits(state).find((one) => one.isHere === isHere);
   if (wait !== undefined) return { problem: `${wait.resource} waits for its disk` };
+  const starved = listStarved(state).find((one) => one.isHere === isHere);
+  if (starved !== undefined) return { problem: `${starved.resource} takes no connections` };
   // The last inspection may include resources that were deleted since.
   const exists = (resource: string) => listPrimitives(cib).some(({ id }) => id === resource);
   const blocking = checked.flatMap(({ resource, findings }) =>

@@ -29,7 +29,7 @@ import {
 } from "../../service-watch/index.ts";
 import { historyOf } from "../queries/active.ts";
 import { isInForce } from "../queries/asides.ts";
-import { listDiskWaits } from "../queries/disk-waits.ts";
+import { listDiskWaits, listStarved } from "../queries/disk-waits.ts";
 import { isForEveryNode } from "../queries/effective-values.ts";
 import { isFailingThere, isWell } from "../queries/hanging-copies.ts";
 import { isServing } from "../queries/ownership.ts";
@@ -52,6 +52,7 @@ export function explainService(state: AgentState, now: Instant): readonly Findin
     ...judgeClients(state).flatMap((verdict) => explainClients(state, verdict, now)),
     ...[true, false].flatMap((isHere) => explainMaintenance(state, isHere)),
     ...explainDiskWaits(state).filter(({ affects }) => affects === "service"),
+    ...explainStarved(state),
     ...explainCrashLoops(state, now),
     ...explainDeparture(state),
     ...state.asides.filter(isInForce).map(explainAside),
@@ -234,13 +235,13 @@ const TOLD_FOR_MS = 5000;
 /** A start of a server that has not ended by then is worth a warning. */
 const SLOW_START_MS = 5000;
 
-/** Slow servers of both nodes as of now, except those that wait for a disk. */
+/** Slow servers of both nodes as of now, except those whose cause is known. */
 export function listSlow(
   state: AgentState,
   now: Instant,
 ): readonly { readonly resource: ResourceId; readonly node: NodeName; readonly forMs: number }[] {
   const { slowServers, identity } = state;
-  const waits = listDiskWaits(state);
+  const waits = [...listDiskWaits(state), ...listStarved(state)];
   return slowServers
     .filter(
       (slow) => !waits.some((one) => one.resource === slow.resource && one.isHere === slow.isHere),
@@ -283,6 +284,20 @@ export function explainDiskWaits(state: AgentState): readonly Finding[] {
     const text = `Clients are not served: ${summary}. It will go on when the disk is back`;
     return findingOf("clients-not-served", { ...about, summary, text });
   });
+}
+
+/** Servers that starve where clients come. On the standby they are only degraded. */
+function explainStarved(state: AgentState): readonly Finding[] {
+  return listStarved(state)
+    .filter(({ isHere }) => isServing(state, isHere ? "local" : "peer"))
+    .map(({ resource, isHere }) => {
+      const node = nameOf(state, isHere);
+      const summary = `${resource} on ${node} takes no connections`;
+      const text = `Clients are not served: ${summary}. Its host lacks file descriptors or memory`;
+      const lookAt = `on ${node}: journalctl -u lb-agent`;
+      const about = { node, resource, severity: "blocks", lookAt } as const;
+      return findingOf("clients-not-served", { ...about, summary, text });
+    });
 }
 
 /** Starts under way of copies whose twin on the other node works. */

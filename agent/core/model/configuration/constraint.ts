@@ -218,6 +218,7 @@ const CAUSES = {
   },
   hanging: { mark: "-hangs-on-", words: ["the server hangs on ", ""] },
   waiting: { mark: "-waits-for-disk-on-", words: ["the server waits for its disk on ", ""] },
+  starved: { mark: "-starves-on-", words: ["file descriptors or memory have run out on ", ""] },
   starting: { mark: "-starts-slowly-on-", words: ["the server is still being started on ", ""] },
   ending: { mark: "-keeps-ending-on-", words: ["the server keeps crashing on ", ""] },
   unserved: { mark: "-serves-badly-on-", words: ["clients were not served on ", ""] },
