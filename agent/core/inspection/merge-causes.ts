@@ -161,11 +161,13 @@ function findSelinux({ drift }: StatusFacts, _: string, all: readonly Traced[]):
 function findBarred(status: StatusFacts, resource: string, all: readonly Traced[]): Cause | null {
   const own = all.filter((one) => withoutNumber(one.resource) === resource);
   const barred = own.filter(({ check }) => check === "forbidden");
-  const [first] = barred;
+  // A failure may keep it off a host as well, and has another cure.
+  const banned = barred.find(({ fix }) => fix === `lbctl resource clear ${resource}`);
+  const first = banned ?? barred[0];
   if (first === undefined) return null;
   // A ban names the clone or the group, and the check each of its members.
   const { clone, group } = status.resources.find(({ id }) => withoutNumber(id) === resource) ?? {};
-  const isByCommand = barred.some(({ fix }) => fix === `lbctl resource clear ${resource}`);
+  const isByCommand = banned !== undefined;
   const left = all.filter(
     (one) =>
       isByCommand &&
