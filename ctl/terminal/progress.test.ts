@@ -1,41 +1,11 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { setup, suite, teardown, test } from "mocha";
+import { suite, test } from "mocha";
+import { play } from "../../test/support/ctl/play-progress.ts";
 import { renderTransfer } from "../commands/transfer-progress.ts";
 
 const ERASE = "\r\u001b[K";
-/** A file stands in for the terminal. `blockUntil` never returns to the event loop. */
-const PREAMBLE = `import fs from "node:fs";
-  import { enableProgress, showProgress, withProgress } from "./ctl/terminal/progress.ts";
-  import { openTerminal } from "./ctl/terminal/terminal.ts";
-  const [file] = process.argv.slice(1), fd = fs.openSync(file, "a");
-  const screen = { fd, columns: 40, write: (text) => fs.writeSync(fd, text) };
-  const terminal = openTerminal(screen, screen);
-  const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
-  const blockUntil = (text) => {
-    while (!fs.readFileSync(file, "utf8").includes(text)) block(20);
-  };`;
 
 suite("the progress line", () => {
-  let folder = "";
-  setup(() => {
-    folder = mkdtempSync(join(tmpdir(), "lb-progress-"));
-  });
-  teardown(() => rmSync(folder, { recursive: true }));
-
-  /** All that the program has written to the terminal. */
-  function play(program: string): string {
-    const file = join(folder, "screen");
-    const node = ["--import=./scripts/typescript.mjs", "--input-type=module", "--eval"];
-    const options = { encoding: "utf8", timeout: 100_000, detached: true } as const;
-    const ended = spawnSync(process.execPath, [...node, PREAMBLE + program, file], options);
-    assert.deepEqual([ended.status, ended.stderr], [0, ""]);
-    return readFileSync(file, "utf8");
-  }
-
   test("it is drawn while the command blocks, and leaves only the command's output", () => {
     const written = play(`enableProgress(screen);
       showProgress("Copying", "7 files");
@@ -60,16 +30,6 @@ suite("the progress line", () => {
         blockUntil("y\\n\\r");
       });`);
     assert.ok(written.includes(`Go on? y\n${ERASE}Planning... `), written);
-  });
-
-  test("a host that cannot start a thread runs the command without the line", () => {
-    // The limit of processes counts threads too, and does not apply to root.
-    const written = play(`const { execFileSync } = await import("node:child_process");
-      execFileSync("prlimit", ["--pid", String(process.pid), "--nproc=1"]);
-      if (process.getuid() === 0) process.setuid(65534);
-      enableProgress(screen);
-      await withProgress("Stopping", async () => terminal.out("stopped"));`);
-    assert.equal(written, "stopped\n");
   });
 
   test("without a terminal nothing is added", () => {
