@@ -337,7 +337,7 @@ export class SimulatedRunner implements OperationRunner {
     } else if (trouble === "hangs") {
       host.noteOperationHangs(order);
       life.after(order.timeoutMs, () => this.#timeOut(job, done));
-    } else if (order.operation === "monitor" && host.troubles.has(`${order.resource} look`)) {
+    } else if (order.operation === "monitor" && host.troubles.has(`${order.resource} files`)) {
       life.after(1, () => done({ ...endOf("too many open files"), wasShort: true }));
     } else if (order.operation === "monitor" && standsStill(host, order.resource)) {
       life.after(STILL_MS, () => done(endOf("no answer, and none of its processes")));
