@@ -6,7 +6,8 @@ import { openResolver } from "../files/real-paths.ts";
 import { listSharedMounts } from "../inventory/shared-mounts.ts";
 
 const UNKNOWN = "other programs may use it";
-const SEARCH = { timeoutMs: 20_000 };
+/** The list of all links below /etc can be longer than the output that a command usually keeps. */
+const SEARCH = { timeoutMs: 20_000, outputBytesMax: 16 * 1024 * 1024 };
 
 export interface SearchedPlaces {
   /** The folder that is searched, and certbot's folder. */
