@@ -13,6 +13,7 @@ export {
 } from "./compare-hosts.ts";
 export { decideMove, verdictDeadline, type WatchedHost } from "./decide-move.ts";
 export { DECISIONS } from "./decision-table.ts";
+export { boundOutageStart } from "./outage-start.ts";
 export {
   type KnownServer,
   type Probe,

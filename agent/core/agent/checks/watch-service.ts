@@ -17,6 +17,7 @@ import {
   withoutNumber,
 } from "../../model/index.ts";
 import {
+  boundOutageStart,
   decideMove,
   forgetTold,
   gradeOf,
@@ -55,11 +56,6 @@ import { send } from "../updates/ring-updates.ts";
 /** After maintenance the monitors get this long to put right in place what was left stopped. */
 const MONITORS_FIRST_MS = 3000;
 
-/** Before clients were first seen to fail they may have done so for this long: most, or some. */
-const SAMPLE_MS = 1000;
-const UNNOTICED_MS = 3000;
-/** A fault that is so much older than the first failure of a client had spared them until then. */
-const UNMET_MS = 10_000;
 /** A doubt about clients is logged once it has lasted, and the same one not again for a while. */
 const DOUBT = { afterMs: 5000, againMs: 3_600_000, mostKept: 16 } as const;
 /** A link counts as dead a moment after the peer would have been lost over it. */
@@ -247,17 +243,15 @@ function logClients(state: AgentState, now: Instant): AgentStep {
     isDcHere(state) ? perform(next, line) : withoutEffects(next);
   if (before === null && found !== undefined) {
     const { here, there, turnedAt } = serviceWatch;
-    const isSilent = [here, there].some(({ clients }) => (clients?.silentMs ?? 0) > 0);
-    // Probes are rare, so the last good answer to a client tells better when it began.
-    const seenAt = isSilent ? turnedAt : now;
-    const { sinceAt } = found.cause;
-    const failedAt = seenAt - sinceAt > UNMET_MS ? seenAt : Math.min(seenAt, sinceAt);
+    const reports = [here.clients, there.clients];
+    const probedAt = found.cause.sinceAt;
+    const { servedAt, failedAt } = boundOutageStart({ reports, turnedAt, probedAt }, now);
     const line = log("error", "clientsUnserved", {
       node: found.node,
       ...serviceCauseFields(found.cause),
       clients: worst?.fault.impact ?? "",
       failedMsAgo: now - failedAt,
-      servedMsAgo: now - failedAt + (isSilent ? SAMPLE_MS : UNNOTICED_MS),
+      servedMsAgo: now - servedAt,
     });
     return tell({ ...state, unserved: { ...found, at: now } }, line);
   }
