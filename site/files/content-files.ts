@@ -16,7 +16,7 @@ import type { ContentChange } from "../plan/content-changes.ts";
 import { type ContentLayout, type ContentScan, isUnnameable } from "../plan/content-layout.ts";
 import { isSameEntry } from "../plan/three-way.ts";
 import { describeParents, describeWay, withAcls } from "./parent-folders.ts";
-import { kindOf, readEntry, readLabels, withPlainFile } from "./read-entry.ts";
+import { kindOf, readLabels, readPlace, withPlainFile } from "./read-entry.ts";
 import {
   inFolder,
   isRealFolder,
@@ -132,7 +132,7 @@ export function storeContent(store: RevisionStore, layout: Places, entries: read
   const changed = entries
     .filter(({ kind }) => kind === "file")
     .filter(
-      ({ path, content }) => unlessChanged(() => store.addFile(locate(path), content)) === null,
+      ({ path, content }) => unlessChanged(() => store.addFile(path, content, locate)) === null,
     );
   store.settle();
   return changed.map(({ path }) => path);
@@ -234,8 +234,9 @@ export function locateContent({ tops, followed }: Places): (path: string) => str
 
 function readEntries(layout: Places, paths: readonly string[]): readonly FileEntry[] {
   const [locate, nameOf, tops] = [locateContent(layout), openOwnerNames(), new Set(layout.tops)];
-  const read = (path: string): FileEntry => {
-    const entry = inFolder(locate(path), (held) => readEntry(held, fs.lstatSync(held), nameOf));
+  const read = (path: string): FileEntry | null => {
+    const entry = readPlace(locate(path), nameOf);
+    if (entry === null) return null;
     if (!tops.has(path)) return { path, ...entry };
     const describe = entry.kind === "link" ? describeParents : describeWay;
     return { path, ...entry, parents: describe(path, nameOf) };

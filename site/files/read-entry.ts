@@ -43,6 +43,14 @@ export function readEntry(
   };
 }
 
+/** The entry at a real place; null: there is none. An exception for each new file is slow. */
+export function readPlace(place: string, nameOf: OwnerNames): KeyedEntry | null {
+  return inFolder(place, (held) => {
+    const stat = fs.lstatSync(held, { throwIfNoEntry: false });
+    return stat === undefined ? null : readEntry(held, stat, nameOf);
+  });
+}
+
 /** If a link's target is not UTF-8, each byte above ASCII becomes a lone surrogate. */
 function readTarget(held: string): string {
   const bytes = fs.readlinkSync(held, "buffer");

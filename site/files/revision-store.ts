@@ -62,7 +62,9 @@ export class RevisionStore {
 
   /** The name of a file that `adopt` will take. */
   newPart(): string {
-    return this.#made("objects", `${randomUUID()}.part`);
+    const name = `${randomUUID()}.part`;
+    const hasFolder = this.#unsettled.size > 0;
+    return hasFolder ? join(this.#folder, "objects", name) : this.#made("objects", name);
   }
 
   /** Takes a file as an object. It is durable after `settle`. */
@@ -71,11 +73,11 @@ export class RevisionStore {
     this.#unsettled.set(digest, part);
   }
 
-  /** Keeps a copy of a file. */
-  addFile(path: string, digest: string): void {
+  /** Keeps a copy of a file. `locate` gives its real place. */
+  addFile(path: string, digest: string, locate = placeOf): void {
     if (this.has(digest)) return;
     const part = this.newPart();
-    if (copyOut(placeOf(path), part) !== digest) throw new Stopped("changed");
+    if (copyOut(locate(path), part) !== digest) throw new Stopped("changed");
     this.#unsettled.set(digest, part);
   }
 

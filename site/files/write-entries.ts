@@ -20,8 +20,8 @@ import {
   encodeTarget,
   hasLabels,
   kindOf,
-  readEntry,
   readLabels,
+  readPlace,
   runForAll,
 } from "./read-entry.ts";
 import {
@@ -150,8 +150,7 @@ export function isTemporary(path: string): boolean {
 /** What somebody has written in the way while the new files were prepared, which may take long. */
 function listLateEdits({ written, lost, locate }: Replacing): readonly FileEntry[] {
   return [...byPath([...written, ...lost]).values()].flatMap(({ path, content }) => {
-    const read = (held: string) => readEntry(held, fs.lstatSync(held), () => "");
-    const now = unlessChanged(() => inFolder(locate(path), read));
+    const now = unlessChanged(() => readPlace(locate(path), () => ""));
     return now === null || now.content === content ? [] : { ...now, path };
   });
 }
