@@ -32,6 +32,8 @@ export {
   type ListeningSocket,
   readListening,
   readListenRows,
+  readSocketLink,
+  socketLinksOf,
   socketsOf,
   type WantedPort,
 } from "./listening.ts";

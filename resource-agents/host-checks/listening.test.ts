@@ -48,6 +48,18 @@ suite("listening sockets", () => {
     });
   }
 
+  test("all listeners are found, however many pages of the table they fill", async () => {
+    const ports: number[] = [];
+    while (ports.length < 60) {
+      ports.push(await listen("127.0.0.1"));
+      const found = new Set(readListening().map(({ port }) => port));
+      assert.deepEqual(
+        ports.filter((port) => !found.has(port)),
+        [],
+      );
+    }
+  });
+
   test("the connections of a busy host are not read", async () => {
     const port = await listen("127.0.0.1");
     const clients = Array.from({ length: 400 }, () => connect(port, "127.0.0.1"));

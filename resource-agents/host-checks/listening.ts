@@ -41,7 +41,9 @@ export interface SocketOwner {
   readonly name: string;
 }
 
+/** The kernel fills a page at a time, with whole rows. */
 const CHUNK_BYTES = 4096;
+const ROW_MAX_BYTES = 512;
 /** A remote port, and a state that is not 0A, LISTEN. */
 const CONNECTION = /:[0-9A-F]{4} (?!0A)[0-9A-F]{2} /;
 /**
@@ -229,13 +231,25 @@ export function readListenRows(file: number, limitBytes = Number.POSITIVE_INFINI
     const wanted = Math.min(CHUNK_BYTES, limitBytes - text.length);
     const part = chunk.toString("latin1", 0, readSync(file, chunk, 0, wanted, text.length));
     text += part;
-    if (part === "" || CONNECTION.test(part)) break;
+    // A read at the end of the table would make the kernel walk all its buckets once more.
+    const isAtEnd = part === "" || part.length < wanted - ROW_MAX_BYTES;
+    if (isAtEnd || CONNECTION.test(part)) break;
   }
   return text;
 }
 
 /** Inodes of the sockets of a process, by the numbers of its files; none once it has ended. */
 export function* socketsOf(pid: number): Generator<string> {
+  for (const { inode } of socketLinksOf(pid)) yield inode;
+}
+
+/** The inode of the socket that a link in /proc leads to; null: it leads to none. */
+export function readSocketLink(link: string): string | null {
+  return /^socket:\[([0-9]+)\]$/.exec(readLink(link) ?? "")?.[1] ?? null;
+}
+
+/** The sockets of a process, each with its link in /proc. */
+export function* socketLinksOf(pid: number): Generator<{ link: string; inode: string }> {
   const path = `/proc/${pid}/fd`;
   let folder: Dir | null = null;
   try {
@@ -244,9 +258,9 @@ export function* socketsOf(pid: number): Generator<string> {
     for (let count = 0; count < FILES_MAX; count++) {
       const entry = folder.readSync();
       if (entry === null) return;
-      const target = readLink(`${path}/${entry.name}`) ?? "";
-      const inode = /^socket:\[([0-9]+)\]$/.exec(target)?.[1];
-      if (inode !== undefined) yield inode;
+      const link = `${path}/${entry.name}`;
+      const inode = readSocketLink(link);
+      if (inode !== null) yield { link, inode };
     }
   } catch {
     // It has ended meanwhile.

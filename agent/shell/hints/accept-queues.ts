@@ -3,6 +3,8 @@ import {
   canOpenFiles,
   readListening,
   readListenRows,
+  readSocketLink,
+  socketLinksOf,
   socketsOf,
 } from "../../../resource-agents/host-checks/index.ts";
 import { untilBeatMs } from "../clock.ts";
@@ -30,6 +32,8 @@ interface Server {
   sockets: ReadonlySet<string> | null;
   /** The processes that had them open: itself, or its workers. */
   holders: readonly number[];
+  /** The link in /proc at which one of them was last found. */
+  link?: string;
   /** Time since which these processes are watched, or their sockets were last looked up again. */
   readonly sinceMs: number;
   /** The last time at which no connection waited. */
@@ -123,6 +127,7 @@ export class AcceptQueues {
   }
 
   #findSockets(server: Server): void {
+    delete server.link;
     server.holders = server.pids;
     server.sockets = this.#listeningOf(server.holders);
     if (server.sockets.size > 0) return;
@@ -208,10 +213,16 @@ export class AcceptQueues {
 }
 
 /** False when the sockets have to be looked up. Reads a few links: ports are opened first. */
-function holdsAny({ sockets, holders }: Server): boolean {
+function holdsAny(server: Server): boolean {
+  const { sockets, holders } = server;
   if (sockets === null) return false;
+  if (server.link !== undefined && sockets.has(readSocketLink(server.link) ?? "")) return true;
   for (const pid of sockets.size === 0 ? [] : holders) {
-    for (const inode of socketsOf(pid)) if (sockets.has(inode)) return true;
+    for (const { link, inode } of socketLinksOf(pid)) {
+      if (!sockets.has(inode)) continue;
+      server.link = link;
+      return true;
+    }
   }
   return sockets.size === 0;
 }
