@@ -22,6 +22,7 @@
 #   --guide     with --installed, on Debian 13: only the commands of docs/guide, as they are printed
 #   --documents runs the commands of the other pages for operators as they are printed
 #   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps
+#   --idle      with --installed: measures an idle pair for --seconds N, after --warm SECONDS
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
 #               selinux-alone, selinux, itco, i6300esb; in selinux-join the first host is emulated too
 #   --vagrant   real Vagrant provisions and drills three containers like Enterprise Linux
@@ -55,6 +56,7 @@ while [ $# -gt 0 ]; do
     --packages) built=$(readlink -m "${2:?--packages needs a folder}"); shift ;;
     --documents) main=test/long/systemd/documents/main.ts ;;
     --init) main=test/long/systemd/init/main.ts ;;
+    --idle) main=test/long/systemd/idle-main.ts ;;
     --guest) main=test/long/guest/main.ts guest=yes ;;
     --vagrant) main=test/long/vagrant/main.ts vagrant=yes release=el ;;
     --help | -h) sed -n '2,/^# All runs/{/^# All runs/!s/^# \{0,1\}//p}' "$0"; exit 0 ;;

@@ -26,7 +26,7 @@ async function main(): Promise<void> {
     .addOption(
       new Option("--parts <names...>", "what is measured").choices(parts).default(parts, "all"),
     )
-    .option("--runs <n>", "moves and crashes of many addresses", wholeNumber, 5)
+    .option("--runs <n>", "moves and crashes of many addresses, and deployments", wholeNumber, 5)
     .option("--warm <seconds>", "time before memory and processor time are read", wholeNumber, 120)
     .option("--seconds <n>", "time over which they are read", wholeNumber, 60)
     .option(

@@ -21,7 +21,18 @@ import { parseOptions } from "../options.ts";
 import { makePrinter } from "../printer.ts";
 import { costOf, sampleCost, totalCpuMs } from "../scenarios/process-cost.ts";
 import { untilReady } from "../status.ts";
-import { CHANGE_FILE, FILL_ROOT, MAKE_SITES, ROOT, SITE_COUNT } from "./large-site.ts";
+import {
+  CHANGE_FILE,
+  DIGEST_PAGES,
+  FILL_ROOT,
+  MAKE_SITES,
+  ROOT,
+  SERVE_BOTH_ROOTS,
+  SITE_COUNT,
+  WRITE_ARCHIVE,
+  WRITE_PAGES,
+} from "./large-site.ts";
+import { measurePeaks, readLiveHeapMib } from "./program-memory.ts";
 
 const LIMIT_MS = 120_000;
 /** Time between two moves or crashes, for the announcements and inspections after the first. */
@@ -50,7 +61,7 @@ interface Bench {
   readonly note: (name: string, value: number) => void;
 }
 
-export const COST_PARTS = { setup, idle, connections, addresses, moves, sites, content };
+export const COST_PARTS = { setup, idle, connections, addresses, moves, sites, content, files };
 
 /** With the timing that each release chooses by itself on this machine. */
 async function setup({ lab, note }: Bench): Promise<void> {
@@ -92,6 +103,31 @@ async function content(bench: Bench): Promise<void> {
     (await statusOf(first)).drift.differences.some(({ name }) => name.startsWith(ROOT)),
   );
   note("until a changed file is reported, s", (monotonicMs() - changedAt) / 1000);
+}
+
+/** A site of 20,000 files, of which `join` and each deployment copy half. */
+async function files(bench: Bench): Promise<void> {
+  const { lab, settings, note } = bench;
+  const [first, second] = lab.hosts;
+  const copyPages = async (name: string, work: () => Promise<unknown>): Promise<void> => {
+    await must(first, "sh -e", WRITE_PAGES);
+    for (const [program, mib] of await measurePeaks(lab, work)) {
+      note(`${name}, peak of ${program}, MiB`, mib);
+    }
+    if ((await must(first, DIGEST_PAGES)) !== (await must(second, DIGEST_PAGES))) {
+      throw new DrillError(`${name}: the pages have not arrived`);
+    }
+  };
+  await Promise.all(lab.hosts.map((host) => must(host, "sh -e", WRITE_ARCHIVE)));
+  await must(first, "sh -e", SERVE_BOTH_ROOTS);
+  await copyPages("init and join", () => setup(bench));
+  for (let run = 0; run < settings.runs; run++) {
+    await copyPages("deploy", async () => {
+      const beganAt = monotonicMs();
+      await mustShow(first, "lbctl resource deploy webserver --yes", QUIET);
+      note("deploy, s", (monotonicMs() - beganAt) / 1000);
+    });
+  }
 }
 
 async function waitFor(what: string, holds: () => Promise<boolean>): Promise<void> {
@@ -203,11 +239,18 @@ async function moves({ lab, settings, note }: Bench): Promise<void> {
     const { resources } = await waitUntilStable(agent, LIMIT_MS);
     const nodes = resources.find(({ id }) => id === "virtual_ip")?.nodes.join();
     if (nodes !== target.name) throw new DrillError(`move ${move}: the address is on "${nodes}"`);
+    await must(target, "nginx -s reload");
     // Memory rises and falls with each collection, so the last twenty moves are read.
     const end = move <= tenth ? tenth : settings.moves;
     for (const host of end - move < 20 ? lab.hosts : []) {
       const sample = sampleCost(host);
       note(`memory of ${host.name} after ${end} moves, MiB`, costOf(sample, sample).pss_mib);
+    }
+    if (move !== Math.ceil(settings.moves / 2) && move !== settings.moves) continue;
+    // Until the moves pause, the recorder holds up to 2,000 steps that it has not written.
+    await pause(REST_MS);
+    for (const host of lab.hosts) {
+      note(`live heap of ${host.name} after ${move} moves, MiB`, await readLiveHeapMib(host));
     }
   }
   agent.close();

@@ -25,3 +25,19 @@ done`;
 /** Changes the middle of a file, and keeps its size and its time. */
 export const CHANGE_FILE = `cd ${ROOT}/200; cp -p 100.jpg /tmp/old
 echo changed | dd of=100.jpg bs=1 seek=50000 conv=notrunc status=none; touch -r /tmp/old 100.jpg`;
+
+const writeFiles = (name: string, hundreds: number, text: string) => `text=${text}
+for folder in $(seq -f /var/www/${name}/%g ${hundreds}); do
+  mkdir -p $folder
+  for n in $(seq 100); do echo $text $folder $n >$folder/$n.html; done
+done`;
+
+/** 9,900 pages with new texts, which is nearly all that a deployment can take. */
+export const WRITE_PAGES = writeFiles("pages", 99, "$(date +%s%N)");
+export const DIGEST_PAGES = "cat /var/www/pages/*/* | sha256sum";
+/** 10,100 files of a second root, which are only compared. */
+export const WRITE_ARCHIVE = writeFiles("archive", 101, "old");
+export const SERVE_BOTH_ROOTS = `for name in pages archive; do
+  sed -i "s|^http {|& server { listen 80; server_name $name.example; root /var/www/$name; }|" \\
+    /etc/nginx/nginx.conf
+done`;
