@@ -335,6 +335,8 @@ END
     assert.equal(stdout.trim().replaceAll(",", ""), others);
     const host = new Overlay("stopped");
     try {
+      // The init script of pcsd fails to stop a daemon that does not run.
+      host.must("printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin /usr/sbin/policy-rc.d");
       host.must(`for name in ${others}; do
           if dpkg -s $name >/dev/null 2>&1; then dpkg --force-depends -r $name 2>&1; fi
         done`);
