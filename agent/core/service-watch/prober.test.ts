@@ -13,6 +13,7 @@ import {
 } from "./client-meters.ts";
 import { type Probe, type ProbeContext, planProbes, SUBJECTS_MAX } from "./plan-probes.ts";
 import { beatMs, NO_PROBES, type ProberEvent, type Reply, stepProber } from "./prober.ts";
+import { addAnswer, type Track } from "./tracks.ts";
 import { areSuccessesCounted, type TrafficSample } from "./traffic.ts";
 
 const LOG = { file: "log", format: [{ field: "path" } as const] };
@@ -160,6 +161,18 @@ suite("the probes of a node", () => {
       assert.deepEqual(host.prober.otherPorts, []);
     });
   }
+
+  test("a lasting fault is confirmed even if no burst follows its first probe", () => {
+    const host = new Host(contextOf([{}])).run(30_000);
+    host.run(600_000, {}, ({ means }) => (means.kind === "way" ? "noAnswer" : "ok"));
+    const answers = host.answers.filter(({ subject }) => subject.kind === "wayBack");
+    const track = answers.reduce<Track | undefined>(
+      (known, answer, at) => addAnswer(known, answer, at * 10_000),
+      undefined,
+    );
+    assert.equal(track?.outcome, "noAnswer");
+    assert.ok(answers.length < 10, `${answers.length} reports of 60 probes`);
+  });
 
   test("the port of a deleted server is watched again once another program serves there", () => {
     const host = new Host(contextOf([{}])).knock(30, true);

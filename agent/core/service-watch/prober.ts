@@ -666,7 +666,9 @@ function tell(
   const impact = judged === "unknown" && isAsBefore ? "most" : judged;
   const told = { outcome, detail, impact };
   const isNews = !isSameContent(told, before);
-  const isReported = isNews || isSuspect;
+  // Only a run confirms a fault. Soon after another burst, the routine probes have to supply it.
+  const mayBeUnconfirmed = isBad && turn.failures > 0 && turn.failures <= RUN.unseen;
+  const isReported = isNews || isSuspect || mayBeUnconfirmed;
   // A result that the agent has not heard proves nothing to it.
   const streak = isReported ? turn.streak : Math.min(0, turn.streak);
   const next = withTurn(step, { ...turn, bad, told, streak });
