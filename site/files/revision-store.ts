@@ -62,9 +62,7 @@ export class RevisionStore {
 
   /** The name of a file that `adopt` will take. */
   newPart(): string {
-    const name = `${randomUUID()}.part`;
-    const hasFolder = this.#unsettled.size > 0;
-    return hasFolder ? join(this.#folder, "objects", name) : this.#made("objects", name);
+    return this.#made("objects", `${randomUUID()}.part`);
   }
 
   /** Takes a file as an object. It is durable after `settle`. */

@@ -5,8 +5,8 @@ import { boundOutageStart } from "./outage-start.ts";
 
 const [LAST_GOOD_AT, NOW] = [50_000, 60_000];
 
-function reportOf(state: ClientCounts["state"]): ClientReport {
-  const counts = [{ resource: "web", state, percent: 0, good: 0, bad: 0, usual: 5000 }];
+function reportOf(state: ClientCounts["state"], resource = "web"): ClientReport {
+  const counts = [{ resource, state, percent: 0, good: 0, bad: 0, usual: 5000 }];
   const silentMs = state === "served" ? 0 : NOW - LAST_GOOD_AT;
   return { counts, silentMs, drops: 0, unrecorded: [], otherPorts: [] };
 }
@@ -24,4 +24,10 @@ suite("the start of an outage", () => {
       assert.deepEqual(boundOutageStart(evidence, NOW), { servedAt, failedAt });
     });
   }
+
+  test("connections that have stopped date it before the first probe", () => {
+    const reports = [reportOf("missing", "")];
+    const evidence = { reports, turnedAt: LAST_GOOD_AT, probedAt: 58_000 };
+    assert.equal(boundOutageStart(evidence, NOW).failedAt, LAST_GOOD_AT);
+  });
 });

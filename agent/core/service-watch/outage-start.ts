@@ -1,4 +1,4 @@
-/** When an outage began that the watch has just found. */
+/** The start of an outage that the watch has just found. */
 import type { Instant } from "../../../base/index.ts";
 import type { ClientCounts, ClientReport } from "../model/index.ts";
 
@@ -34,8 +34,8 @@ export function boundOutageStart(
 }
 
 /**
- * Errors do, and so do connections that the kernel misses. A log that merely stops does not: httpd
- * answers first, and then waits for the log's disk.
+ * True if errors were counted, or the kernel (the resource "") completes no more connections. A log
+ * that merely stops is no proof: httpd answers first, and then waits for the log's disk.
  */
 function provesFailure({ resource, state }: ClientCounts): boolean {
   return state === "failing" || (resource === "" && state === "missing");

@@ -666,7 +666,7 @@ function tell(
   const impact = judged === "unknown" && isAsBefore ? "most" : judged;
   const told = { outcome, detail, impact };
   const isNews = !isSameContent(told, before);
-  // Only a run confirms a fault. Soon after another burst, the routine probes have to supply it.
+  // It takes several failures to confirm a fault, and no burst may be due to supply them.
   const mayBeUnconfirmed = isBad && turn.failures > 0 && turn.failures <= RUN.unseen;
   const isReported = isNews || isSuspect || mayBeUnconfirmed;
   // A result that the agent has not heard proves nothing to it.
