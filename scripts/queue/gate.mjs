@@ -21,5 +21,5 @@ export const GATE = [
   // What is released. `quick` opens the stored state of every release.
   `upgrades/${RELEASES.at(-1).commit}`,
   `commands-${RELEASES.length}`,
-  ...pair("released-backup", "released-site", "released-pages"),
+  ...pair("released-backup", "released-site", "released-pages", "released-history"),
 ];

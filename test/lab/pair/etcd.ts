@@ -26,13 +26,21 @@ interface EtcdRoom {
   readonly client: Pick<Lab["client"], "run" | "spawn">;
 }
 
+/** Where it listens, and the DNS name that its certificate has besides that address. */
+interface EtcdNames {
+  readonly address: string;
+  readonly name?: string;
+}
+
 /** A real etcd, whose process and data a test may take away. */
 export class Etcd {
   readonly #lab: EtcdRoom;
   readonly #folder: string;
+  readonly #names: EtcdNames;
   #process: ReturnType<Lab["client"]["spawn"]> | null = null;
 
-  constructor(lab: EtcdRoom) {
+  constructor(lab: EtcdRoom, names: EtcdNames = { address: ADDRESS }) {
+    this.#names = names;
     this.#lab = lab;
     this.#folder = join(lab.folder, "etcd");
   }
@@ -40,7 +48,9 @@ export class Etcd {
   /** Makes its certificate, gives both hosts that of the authority, and starts it. */
   async open(): Promise<void> {
     mkdirSync(this.#folder, { recursive: true });
-    writeFileSync(join(this.#folder, "names"), `subjectAltName=IP:${ADDRESS}\n`);
+    const { address, name } = this.#names;
+    const names = `IP:${address}${name === undefined ? "" : `,DNS:${name}`}`;
+    writeFileSync(join(this.#folder, "names"), `subjectAltName=${names}\n`);
     await this.#openssl(
       "req",
       "-x509",
@@ -67,7 +77,7 @@ export class Etcd {
 
   /** Starts it with the data that it has, and waits until it answers. */
   async start(): Promise<void> {
-    const url = `https://${ADDRESS}:2379`;
+    const url = `https://${this.#names.address}:2379`;
     const args = [
       "--data-dir",
       "data",

@@ -6,14 +6,12 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { KEPT } from "../../quick/released/stored-state.ts";
 import { VIRTUAL_IP } from "../index.ts";
 import { must, openPair, type Pair, stopBoth, untilStatus, untilTrue } from "./pair.ts";
-import { installStoredSite, startOnFirst } from "./stored-site.ts";
+import { installStoredSite, startOnFirst, startPhp } from "./stored-site.ts";
 
 const NEWS = "/srv/blog/news.html";
 const INDEX = "/srv/blog/index.html";
 const NGINX_CONF = "/etc/nginx/nginx.conf";
 const BLOG_PEM = "/etc/ssl/blog/cert.pem";
-const PHP_SOCKET = "/run/php/php-fpm.sock";
-const PHP = `mkdir /run/php; umask 0; exec php-cgi -d cgi.force_redirect=0 -b ${PHP_SOCKET}`;
 const PERMISSIONS = "chmod 640 /etc/nginx/htpasswd; chgrp www-data /etc/nginx/htpasswd";
 
 const stored = (path: string) => readFileSync(`${KEPT}/0.6.0/state/ip1${path}`, "utf8");
@@ -27,10 +25,8 @@ suite("pair: what release 0.6.0 stored", function () {
     pair = await openPair();
     children.push(await installStoredSite(pair, "0.6.0"));
     await must(pair.first, "setfacl -m u:backup:r /etc/nginx/htpasswd");
-    for (const host of pair.lab.hosts) {
-      children.push(host.spawn("sh", ["-c", PHP]));
-      await must(host, `${PERMISSIONS}; until [ -S ${PHP_SOCKET} ]; do sleep 0.1; done`);
-    }
+    for (const host of pair.lab.hosts) await must(host, PERMISSIONS);
+    children.push(...(await startPhp(pair)));
     await startOnFirst(pair);
   });
   suiteTeardown(async () => {

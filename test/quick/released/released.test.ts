@@ -91,6 +91,19 @@ for (const release of RELEASES) {
       });
     }
 
+    test("every event of its journals is read whole", () => {
+      const lines = readdirSync(folder, { recursive: true, encoding: "utf8" })
+        .filter((name) => name.endsWith(".jsonl"))
+        .flatMap((name) => readFileSync(join(folder, name), "utf8").split("\n"))
+        .filter((line) => line !== "");
+      // The first release kept no journal.
+      assert.equal(lines.length > 0, release !== "0.1.0");
+      assert.deepEqual(
+        lines.flatMap((line) => lost(JSON.parse(line), decodeEvent(line), line)),
+        [],
+      );
+    });
+
     test("its exported XML is imported to the configuration that it was made of", () => {
       const imported = readCibDocument(
         readFileSync(join(KEPT, release, "configuration.xml"), "utf8"),
@@ -137,20 +150,6 @@ for (const release of RELEASES) {
     });
   });
 }
-
-suite("journals of earlier releases", () => {
-  test("every event is read whole", () => {
-    const lines = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
-      .filter((name) => name.endsWith(".jsonl"))
-      .flatMap((name) => readFileSync(join(KEPT, name), "utf8").split("\n"))
-      .filter((line) => line !== "");
-    assert.ok(lines.length > 0);
-    assert.deepEqual(
-      lines.flatMap((line) => lost(JSON.parse(line), decodeEvent(line), line)),
-      [],
-    );
-  });
-});
 
 suite("records in /run of earlier releases, which an upgraded agent reads", () => {
   const listNamed = (name: string) =>
