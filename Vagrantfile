@@ -9,12 +9,11 @@
 #   vagrant ssh ip1 -c 'sudo lbctl init 192.168.33.20 --peer 192.168.33.19'
 #   vagrant ssh ip2 -c 'sudo lbctl join -'
 #
-#   LB_BOX     the box, such as almalinux/8; almalinux/9 unless it is set
+#   LB_BOX     almalinux/8, almalinux/10, or a box that you have added; almalinux/9 unless it is set
 #   LB_MEMORY  memory of each machine in MiB, 2048 unless it is set
 #   LB_DRILL   options of the drill, such as "--scenario host-crash --runs 3"
 #   LB_POWER_CUT=1 vagrant halt --force ip1
 #              ends the host as it is; without it libvirt asks the host to shut down first
-require "etc"
 require_relative "packaging/vagrant/provisioners"
 require_relative "packaging/vagrant/virtualbox"
 
@@ -24,9 +23,17 @@ ENV["VAGRANT_NO_PARALLEL"] = "1" unless LbCluster::Checkout.every_package?
 Vagrant.configure("2") do |config|
   memory = Integer(ENV.fetch("LB_MEMORY", "2048"))
   config.vm.box = ENV.fetch("LB_BOX", "almalinux/9")
+  # AlmaLinux's own catalog: Vagrant's built-in registry has closed. VAGRANT_SERVER_URL overrides it.
+  config.vm.box_server_url = "https://vagrant.almalinux.org"
   config.vm.graceful_halt_timeout = 0 if ENV.key?("LB_POWER_CUT")
   config.vm.synced_folder ".", "/vagrant", disabled: true
 
+  # Vagrant takes the first provider that is usable. VirtualBox comes first, because the plug-in for
+  # libvirt calls itself usable even where no libvirt runs.
+  config.vm.provider "virtualbox" do |virtualbox|
+    virtualbox.cpus = 1
+    virtualbox.memory = memory
+  end
   config.vm.provider "libvirt" do |libvirt|
     libvirt.cpus = 1
     libvirt.memory = memory
@@ -34,12 +41,6 @@ Vagrant.configure("2") do |config|
     libvirt.qemu_use_session = false
     # A host whose kernel hangs is reset; packaging/vagrant/provision.sh has systemd feed it.
     libvirt.watchdog model: "i6300esb", action: "reset"
-  end
-  config.vm.provider "virtualbox" do |virtualbox, override|
-    # AlmaLinux publishes no VirtualBox box for Apple silicon.
-    override.vm.box = ENV.fetch("LB_BOX", "bento/almalinux-9") if Etc.uname[:version] =~ /ARM64/
-    virtualbox.cpus = 1
-    virtualbox.memory = memory
   end
 
   LbCluster::ADDRESSES.each do |name, address|
