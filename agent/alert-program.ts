@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { messageOf, visibleLine } from "../base/index.ts";
 import type { NewsLetter } from "./core/model/index.ts";
-import { postWebhook, sendMail } from "./shell/alert-agents.ts";
+import { postWebhook, sendMail } from "./shell/alert-agents/index.ts";
 
 const AGENTS: ReadonlyMap<string | undefined, (letter: NewsLetter) => Promise<string>> = new Map([
   ["mail", sendMail],
@@ -22,8 +22,8 @@ async function main(): Promise<void> {
 }
 
 main().catch((error: unknown) => {
-  // The reason for a failed connection is in the cause of the error.
-  const cause = error instanceof Error ? (error.cause ?? error) : error;
+  // A connection to a name with several addresses fails with one error for each, and no message.
+  const cause = error instanceof AggregateError ? error.errors[0] : error;
   process.stderr.write(`${visibleLine(messageOf(cause))}\n`);
   process.exitCode = 1;
 });

@@ -27,6 +27,8 @@ suite("alerts that cannot be", () => {
     ],
     [{ path: "mail", ...to("ops") }, /^recipient "r" value: "ops": must be an address such as/],
     [{ path: "webhook", ...to("ftp://a") }, /must be an address that begins with https/],
+    [{ path: "webhook", options: { proxy: "http://me:p%40ss@proxy.example:3128" } }, null],
+    [{ path: "webhook", options: { proxy: "socks5://proxy" } }, /must be http:\/\/HOST:PORT/],
     [{ meta: { timeout: "soon" } }, /meta attribute "timeout": "soon": must be/],
     [{ attributes: ["standby"] }, /names attributes without selecting them/],
   ];

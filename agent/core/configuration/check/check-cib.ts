@@ -283,6 +283,8 @@ const MAIL_ADDRESS: TextForm = {
 
 const PORT = "(?:[1-9]\\d{0,3}|[1-5]\\d{4}|6[0-4]\\d{3}|65[0-4]\\d\\d|655[0-2]\\d|6553[0-5])";
 
+const HOST = "(?:\\[[\\da-f:.]+\\]|[^\\s:/@[\\]]+)";
+
 /** Forms of the recipients and options of the built-in agents. */
 const FORMS: Readonly<
   Record<
@@ -294,7 +296,7 @@ const FORMS: Readonly<
     recipient: MAIL_ADDRESS,
     options: {
       server: {
-        is: new RegExp(`^(?:\\[[\\da-f:.]+\\]|[^\\s:/@[\\]]+)(?::${PORT})?$`, "i"),
+        is: new RegExp(`^${HOST}(?::${PORT})?$`, "i"),
         expected: "must be HOST or HOST:PORT, with a port of at most 65535",
       },
       from: MAIL_ADDRESS,
@@ -310,6 +312,10 @@ const FORMS: Readonly<
     options: {
       secret: { is: /^[\x20-\x7e]+$/, expected: "must be plain characters on one line" },
       header: { is: /^[\w-]+$/, expected: "must be the name of a header" },
+      proxy: {
+        is: new RegExp(`^http://(?:[^\\s/@]+@)?${HOST}(?::${PORT})?/?$`, "i"),
+        expected: "must be http://HOST:PORT or http://USER:PASSWORD@HOST:PORT",
+      },
     },
   },
 };

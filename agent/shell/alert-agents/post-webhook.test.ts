@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "mocha";
-import { withoutLogin } from "./alert-agents.ts";
+import { withoutLogin } from "./post-webhook.ts";
 
 test("user and password of a webhook's address are sent in a header", () => {
   const { address, login } = withoutLogin("https://me:p%40ss@example.com/a?b=c");
