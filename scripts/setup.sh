@@ -95,7 +95,7 @@ check_node() {
   minor=${minor%%.*}
   if [ "$found" = none ] || [ "$major" -lt "${node_least%.*}" ] ||
     { [ "$major" -eq "${node_least%.*}" ] && [ "$minor" -lt "${node_least#*.}" ]; }; then
-    fail "Node.js $node_least or newer is needed, found $found (RHEL: dnf module install nodejs:22)"
+    fail "Node.js $node_least or newer is needed, found $found (RHEL: dnf module install nodejs:24)"
   fi
   command -v npm >/dev/null || fail "npm is needed, found none: it comes with Node.js"
 }

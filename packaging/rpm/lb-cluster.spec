@@ -22,8 +22,8 @@ Source0:        %{name}-%{version}.tar.gz
 BuildArch:      noarch
 
 # A module stream on EL 8 and 9; a plain or a parallel package on EL 10; or the one that we bring.
-Requires:       (nodejs >= 1:20.19 or nodejs20 >= 1:20.19 or nodejs22 or nodejs24 or lb-cluster-node)
-Requires:       (/usr/bin/node or nodejs24 or lb-cluster-node)
+Requires:       (nodejs >= 1:20.19 or nodejs20 >= 1:20.19 or nodejs22 or nodejs24 or nodejs26 or lb-cluster-node)
+Requires:       (/usr/bin/node or nodejs24 or nodejs26 or lb-cluster-node)
 Requires:       findutils
 Requires:       iproute
 Requires:       iputils

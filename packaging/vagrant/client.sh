@@ -20,7 +20,7 @@ install_for() {
   if command -v dnf >/dev/null; then
     echo "installing ${rpms[*]}"
     # Enterprise Linux 10 has no module streams; its nodejs is new enough.
-    dnf -q -y module enable nodejs:22 2>/dev/null || true
+    dnf -q -y module enable nodejs:24 2>/dev/null || true
     dnf -q -y install "${rpms[@]}"
   else
     echo "installing ${debs[*]}"

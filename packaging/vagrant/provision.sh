@@ -9,7 +9,7 @@ say() { printf 'provision: %s\n' "$*"; }
 
 install_rpm() {
   # Enterprise Linux 10 has no module streams; its nodejs is new enough.
-  dnf -q -y module enable nodejs:22 2>/dev/null || true
+  dnf -q -y module enable nodejs:24 2>/dev/null || true
   dnf -q -y install httpd nftables libndp firewalld "$@"
   # For dnf, another build of the installed version is nothing to do.
   local build=(--queryformat '%{SHA256HEADER}')

@@ -70,7 +70,7 @@ const fromOld = (name: string) => `cp /srv/old1/${name} ${name}`;
 
 /** All of them. The hosts are Debian's, with the files of the package laid over. */
 export const STAND_INS: readonly StandIn[] = [
-  { printed: "dnf module enable -y nodejs:22", instead: HAS_NODE },
+  { printed: "dnf module enable -y nodejs:24", instead: HAS_NODE },
   { printed: "dnf install -y ./lb-cluster-*", instead: "lbctl --version" },
   { printed: "dnf install -y httpd*", instead: "test -x /usr/sbin/apache2" },
   { printed: "dnf downgrade -y ./lb-cluster-*", instead: RESTART },

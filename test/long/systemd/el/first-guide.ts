@@ -15,7 +15,7 @@ const TENANT = "/etc/httpd/conf.d/loadbalancer_tenant1.conf";
 const CONF = "/etc/cluster/cluster.conf";
 const CERTIFICATE = "/etc/pki/tls/certs/localhost.crt";
 /** In place of the guide's `yum` line, and for a firewall that the guide does not mention. */
-const INSTALL = `dnf module enable -qy nodejs:22
+const INSTALL = `dnf module enable -qy nodejs:24
 dnf install -qy httpd mod_ssl /packages/lb-cluster-[0-9]*.noarch.rpm /packages/*-tools-*.rpm
 firewall-cmd --permanent --add-service=lb-cluster --add-service=http --add-service=https
 firewall-cmd --reload

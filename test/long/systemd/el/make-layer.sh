@@ -31,7 +31,7 @@ put /srv/el/modules.yaml <<'END'
 document: modulemd
 version: 2
 data:
-  {name: nodejs, stream: "22", version: 1, context: el9, arch: noarch, summary: Stand-in,
+  {name: nodejs, stream: "24", version: 1, context: el9, arch: noarch, summary: Stand-in,
    description: Stand-in, license: {module: [MIT]}}
 END
 createrepo_c --quiet --no-database "$layer/srv/el"

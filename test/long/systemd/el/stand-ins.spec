@@ -44,7 +44,7 @@ AutoReqProv: no
 %package -n nodejs
 Summary: Stand-in
 Epoch: 1
-Version: 22.0.0
+Version: 24.0.0
 Provides: /usr/bin/node
 %description -n nodejs
 

@@ -31,7 +31,7 @@ const EL = `echo '127.0.0.1 localhost' >/etc/hosts
   nmcli connection add type ethernet con-name eth0 ifname eth0 ipv6.method link-local \\
     ipv4.method manual ipv4.addresses "$(cat /etc/lab-address)" ipv4.gateway 192.168.33.1
   nmcli connection up eth0
-  dnf module enable -qy nodejs:22
+  dnf module enable -qy nodejs:24
   dnf install -qy httpd nginx haproxy /packages/lb-cluster-[0-9]*.rpm`;
 /** What the cases change, and a listing of all that `destroy` has to leave as it was. */
 const KEPT = "etc/apache2 etc/httpd etc/nginx etc/haproxy etc/ssl etc/firewalld srv";

@@ -5,9 +5,9 @@
     mode: "0644"
   loop: "{{ lb_cluster_packages }}"
 
-- name: Install Node.js 22 (Enterprise Linux 8 and 9)
+- name: Install Node.js 24 (Enterprise Linux 8 and 9)
   ansible.builtin.dnf:
-    name: "@nodejs:22/minimal"
+    name: "@nodejs:24/minimal"
   when:
     - ansible_facts.os_family == "RedHat"
     - ansible_facts.distribution_major_version is version("10", "<")
