@@ -6,7 +6,7 @@ import { findMailName } from "./mail-name.ts";
 
 /** The port on which the connection is encrypted from its beginning. */
 const SMTPS_PORT = 465;
-/** nodemailer's codes for a TLS handshake that failed; the second is also that of a lost connection. */
+/** nodemailer's codes for a failed TLS handshake. A lost connection has the second too. */
 const TLS_FAILURES: readonly unknown[] = ["ETLS", "ESOCKET"];
 /** nodemailer's code for a refused sender or recipient. The relay has not got the text then. */
 const ENVELOPE_REFUSED = "EENVELOPE";

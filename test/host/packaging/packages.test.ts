@@ -10,7 +10,8 @@ import { Overlay } from "./overlay.ts";
 /** All that a host needs besides; the rest is for people who want more. */
 const REQUIRED_BY_RPM = [
   "(/usr/bin/node or nodejs24 or nodejs26 or lb-cluster-node)",
-  "(nodejs >= 1:20.19 or nodejs20 >= 1:20.19 or nodejs22 or nodejs24 or nodejs26 or lb-cluster-node)",
+  "(nodejs >= 1:20.19 or nodejs20 >= 1:20.19 or nodejs22 or nodejs24 or nodejs26 or " +
+    "lb-cluster-node)",
   "/bin/bash",
   "/bin/sh",
   "findutils",

@@ -19,7 +19,7 @@ esac
 
 /** Like the real plug-in for libvirt, this one is always usable. It has no actions. */
 const LIBVIRT = `class Libvirt < Vagrant.plugin("2", :provider); end
-Class.new(Vagrant.plugin("2")) { name "libvirt"; provider(:libvirt, box_optional: true) { Libvirt } }
+Class.new(Vagrant.plugin("2")) { name "libvirt"; provider(:libvirt) { Libvirt } }
 `;
 
 suite("vagrant up, with a mock catalog and a mock of VirtualBox", () => {
