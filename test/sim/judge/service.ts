@@ -21,7 +21,7 @@ const HANG_MS = 10_000;
 /** Time within which a move that has made things worse is undone. */
 const RETURNED_WITHIN_MS = 14_000;
 /** What makes clients fail, and so may be reported and acted on. */
-const HARMFUL: readonly ServiceFault[] = [...HOST_FAULTS, "poison", "cold"];
+const HARMFUL: readonly ServiceFault[] = [...HOST_FAULTS, "poison", "cold", "hang", "loss"];
 /** While clients are few or wait anyway, a fault takes longer to show: service-watch.md, Limits. */
 const BLURRING: readonly ServiceFault[] = ["night", "slow", "peak"];
 /** Beside errors or dropped packets that are usual, a fault may take this much longer. */
@@ -306,7 +306,7 @@ function listProbed({ active }: Host): readonly ServiceFault[] {
 
 /** Faults that the same probe finds are the same to the watch. */
 function showsAs(fault: ServiceFault): string {
-  return ["errors", "workers", "poison", "members"].includes(fault) ? "page" : fault;
+  return ["errors", "workers", "poison", "members", "hang"].includes(fault) ? "page" : fault;
 }
 
 /** What clients notice of a fault. */

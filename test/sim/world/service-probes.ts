@@ -56,21 +56,26 @@ export const HOST_FAULTS = [
  * - `no gateway`: it ignores this host's probes, and forwards all the same.
  * - `poison`: some clients make the server fail for most, where the address is.
  * - `cold`: this host looks well, and would fail all clients.
+ * - `hang`: the backends accept connections and never answer. Clients give up, and the log says so.
+ * - `loss`: the link to clients and backends loses a quarter of its packets.
  */
 export const SITE_STATES = [
   ...["peak", "slow", "flaky", "cache", "front page"],
-  ...["knocks", "night", "no gateway", "poison", "cold"],
+  ...["knocks", "night", "no gateway", "poison", "cold", "hang", "loss"],
 ] as const;
 
 export const SERVICE_FAULTS = [...HOST_FAULTS, ...SITE_STATES] as const;
 export type ServiceFault = (typeof SERVICE_FAULTS)[number];
 
 /** The resources of the workloads that stand for a balancer. */
-const SERVERS: readonly string[] = ["web", "copy"];
+export const SERVERS: readonly string[] = ["web", "copy"];
 const PORT = 80;
 const CLOSED_PORT = 8404;
 const CLIENTS_PER_SEC = 8;
 const SLOW_MS = 3000;
+/** Under `loss`: packets that get through, and requests that end before their client gives up. */
+const LOSSY = { passPermille: 750, servedPercent: 70 } as const;
+const GIVE_UP_MS = 2000;
 const PAGE = { site: "www", path: "/", group: "app", log: "access", canEject: true } as const;
 const SITE: Omit<KnownServer, "resource"> = {
   pid: null,
@@ -102,8 +107,9 @@ export function isWatched({ cib }: AgentState): boolean {
 export function percentServed({ serviceFaults: faults }: Pick<Host, "serviceFaults">): number {
   const isBroken = (fault: ServiceFault): boolean =>
     faults.has(fault) && !(fault === "members" && faults.has("cache"));
-  if (HOST_FAULTS.some(isBroken) || faults.has("cold")) return 0;
-  return faults.has("poison") ? 40 : faults.has("flaky") ? 80 : 100;
+  if (HOST_FAULTS.some(isBroken) || faults.has("cold") || faults.has("hang")) return 0;
+  const answered = faults.has("poison") ? 40 : faults.has("flaky") ? 80 : 100;
+  return faults.has("loss") ? (answered * LOSSY.servedPercent) / 100 : answered;
 }
 
 /** The shell of one agent. */
@@ -116,6 +122,7 @@ export class SimulatedProbes implements ServiceProbes {
   #isBeating = false;
   #sampledAtMs = 0;
   #slowSinceMs: number | null = null;
+  #hangSinceMs: number | null = null;
   /** Requests for a connection since the counting began, and those that were answered. */
   #counts: { arrived: number; answered: number; knocks: number; atMs: number } | null = null;
 
@@ -151,8 +158,8 @@ export class SimulatedProbes implements ServiceProbes {
     const { host, life, onNews } = this.#ports;
     const { prober, orders, answers, clients } = stepProber(this.#prober, event, host.clockMs());
     this.#prober = prober;
-    for (const { id, probe } of orders) {
-      const [reply, tookMs] = this.#answer(probe);
+    for (const { id, probe, isLossSeen } of orders) {
+      const [reply, tookMs] = this.#withLoss(probe, isLossSeen) ?? this.#answer(probe);
       life.after(tookMs, () => this.#step({ kind: "replied", id, reply }));
     }
     if (answers.length > 0 || clients !== undefined) {
@@ -190,6 +197,7 @@ export class SimulatedProbes implements ServiceProbes {
     const { traffic, context } = this.#prober;
     this.#sampledAtMs = nowMs;
     this.#slowSinceMs = has("slow") ? (this.#slowSinceMs ?? nowMs) : null;
+    this.#hangSinceMs = has("hang") ? (this.#hangSinceMs ?? nowMs) : null;
     if (traffic === null || context === null) return;
     const times = (count: number, permille: number): number =>
       Array.from({ length: count }).filter(() => this.#dice.happens(permille)).length;
@@ -198,16 +206,24 @@ export class SimulatedProbes implements ServiceProbes {
     const isShut = this.#isShut();
     const opened = isShut ? 0 : came + more;
     const resource = context.known[0]?.resource ?? "";
-    const isHeld = has("workers") || nowMs - (this.#slowSinceMs ?? -SLOW_MS) < SLOW_MS;
+    const isHeld =
+      has("workers") || has("hang") || nowMs - (this.#slowSinceMs ?? -SLOW_MS) < SLOW_MS;
     const ended = isShut || isHeld || !host.active.has(resource) ? 0 : came + Math.floor(more / 9);
     const good = times(ended, 10 * percentServed(host));
-    const counts = { good, bad: ended - good + (ended > 0 ? Math.floor(more / 3) : 0) };
+    // A request that is lost on the way is no error in the log.
+    const lost = has("loss")
+      ? Math.min(ended - good, times(ended, 1000 - 10 * LOSSY.servedPercent))
+      : 0;
+    const bad = ended - good - lost + (ended > 0 ? Math.floor(more / 3) : 0);
+    const hasGivenUp = nowMs - (this.#hangSinceMs ?? nowMs) >= GIVE_UP_MS && !has("workers");
+    const abandoned = hasGivenUp && host.active.has(resource) ? opened : Math.floor(lost / 2);
+    const counts = { good, bad, ...(abandoned > 0 && { abandoned }) };
     const knocks = has("knocks") ? times(7, spanMs) : 0;
     const kernel = {
       opened,
       dropped: knocks + (isShut ? 2 * came : 0),
       sent: 9 * opened,
-      resent: 0,
+      resent: has("loss") ? times(9 * opened, 1000 - LOSSY.passPermille) : 0,
     };
     const parts = [{ name: PAGE.path, ...counts, isPathServed: good > 0 }];
     const servers = resource === "" ? [] : [{ resource, isBlind: false, ...counts, parts }];
@@ -229,6 +245,24 @@ export class SimulatedProbes implements ServiceProbes {
     const closed = { ip, port: CLOSED_PORT, arrived: knocks, answered: 0, acknowledged: 0 };
     const open = { ip, port: PORT, arrived, answered, acknowledged: 3 * answered };
     this.#step({ kind: "counted", ports: knocks > 0 ? [open, closed] : [open] });
+  }
+
+  /** What `loss` makes of a probe, as in send-probes.ts; null: the probe gets through. */
+  #withLoss({ subject: { kind } }: Probe, isLossSeen: boolean): readonly [Reply, number] | null {
+    const { host, peerHost } = this.#ports;
+    const crossed = kind === "wayIn" || kind === "wayBack" ? [host, peerHost()] : [host];
+    const lossy = crossed.filter(({ serviceFaults }) => serviceFaults.has("loss"));
+    if (lossy.length === 0 || this.#isShut() || !this.#isLinked()) return null;
+    const passes = (): boolean => this.#dice.happens(LOSSY.passPermille);
+    const countAnswers = (sent: number): number =>
+      Array.from({ length: sent }).filter(() => lossy.every(() => passes() && passes())).length;
+    const silence = [{ outcome: "noAnswer" }, TIMEOUT.connectMs] as const;
+    if (kind === "gateway" && isLossSeen && countAnswers(10) < 9)
+      return [{ outcome: "lossy" }, 400];
+    if (kind === "gateway") return countAnswers(3) === 0 ? silence : null;
+    if (kind === "wayIn" || kind === "wayBack") return countAnswers(1) === 0 ? silence : null;
+    if (kind !== "members" || countAnswers(1) === 1) return null;
+    return countAnswers(2) === 0 ? silence : [{ outcome: "lossy" }, TIMEOUT.connectMs];
   }
 
   /** The reply to a probe, and the time that it takes. */
@@ -255,6 +289,7 @@ export class SimulatedProbes implements ServiceProbes {
     if (!host.active.has(subject.resource)) return at("refused");
     if (has("workers")) return at("stalled", TIMEOUT.pageMs);
     if (!reachesMembers) return at(has("front page") ? "ok" : "serverError");
+    if (has("hang")) return at("stalled", TIMEOUT.pageMs);
     const hasClients = isHolder && !has("night") && !this.#isShut();
     const percentBad = hasClients && has("poison") ? 100 : has("flaky") ? 20 : 0;
     const isRefused = hasClients && has("peak") && this.#dice.happens(600);
