@@ -23,6 +23,7 @@
 #                         RECORD=1 renews the metrics on which the rules of Prometheus are tested
 #   reference             30 fresh sequences on a pair and on a single server; SEEDS=FIRST-LAST
 #   long-faults           a pair beside a single server, through faults that outlast every timeout
+#   incurable             what a pair says in faults that no move can cure; --grep, --pairs
 #   keepalived            all imported checks and notify scripts beside real keepalived
 #   rolling               rolling restart and change of the timing, for all three servers
 #   draining              planned moves under lasting connections: three servers, IPv4 and IPv6
@@ -64,6 +65,7 @@ case ${1:-}/$count in
   interruptions/1) npm run -s build && mocha test/long/interruptions/interruptions.ts "${@:2}"; exit ;;
   reference/1) npm run -s build && mocha test/lab/reference/sequences.ts "${@:2}"; exit ;;
   long-faults/1) npm run -s build && mocha test/long/long-faults/table.ts "${@:2}"; exit ;;
+  incurable/1) npm run -s build && node --import=./scripts/typescript.mjs test/long/incurable/main.ts "${@:2}"; exit ;;
   rolling/1) npm run -s build && ROLLING=all mocha test/lab/pair/{rolling,interrupted-changes}.test.ts "${@:2}"; exit ;;
   draining/1) npm run -s build && DRAINING=all mocha test/lab/pair/draining.test.ts "${@:2}"; exit ;;
   programs/1) npm run -s build && PROGRAMS=each mocha test/lab/pair/host-programs.test.ts "${@:2}"; exit ;;
@@ -86,7 +88,7 @@ case ${1:-}/$count in
 esac
 shopt -s nullglob
 all=(sim sim-watch sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
-  ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults draining programs vagrant vagrant-containers)
+  ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults incurable draining programs vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then

@@ -10,11 +10,13 @@ export interface Port {
   readonly mac: string;
 }
 
-/** What the switch drops between the two hosts; the client always reaches both. */
+/** What the switch drops between the two hosts. Only `cableLossPercent` hits the client too. */
 export interface Faults {
   readonly cutHosts: boolean;
   readonly cutUdpPorts: readonly number[];
   readonly lossPercent: number;
+  /** The cable of each host loses this share of its frames, in each direction. */
+  readonly cableLossPercent: number;
   /** Of these ports no frame reaches the other host; the other way passes. */
   readonly silentPorts: readonly string[];
 }
@@ -24,6 +26,7 @@ export const NO_FAULTS: Faults = {
   cutHosts: false,
   cutUdpPorts: [],
   lossPercent: 0,
+  cableLossPercent: 0,
   silentPorts: [],
 };
 
@@ -33,6 +36,7 @@ export function joinFaults(faults: readonly Partial<Faults>[]): Faults {
     cutHosts: faults.some(({ cutHosts }) => cutHosts === true),
     cutUdpPorts: [...new Set(faults.flatMap(({ cutUdpPorts = [] }) => cutUdpPorts))],
     lossPercent: Math.max(0, ...faults.map(({ lossPercent = 0 }) => lossPercent)),
+    cableLossPercent: Math.max(0, ...faults.map(({ cableLossPercent = 0 }) => cableLossPercent)),
     silentPorts: [...new Set(faults.flatMap(({ silentPorts = [] }) => silentPorts))],
   };
 }
@@ -98,14 +102,18 @@ export class Switch {
   }
 }
 
-/** The nftables text of the faults. Frames between hosts only: `h*` to `h*`. */
-export function ruleset({ cutHosts, cutUdpPorts, lossPercent, silentPorts }: Faults): string {
+/** The nftables text of the faults. */
+export function ruleset(faults: Faults): string {
+  const { cutHosts, cutUdpPorts, lossPercent, cableLossPercent, silentPorts } = faults;
   const between = `iifname "${HOST_PORTS}*" oifname "${HOST_PORTS}*"`;
   const rules = [
     ...(cutHosts ? [`${between} drop`] : []),
     ...(cutUdpPorts.length > 0 ? [`${between} udp dport { ${cutUdpPorts.join(", ")} } drop`] : []),
     ...silentPorts.map((port) => `iifname "${port}" oifname "${HOST_PORTS}*" drop`),
     ...(lossPercent > 0 ? [`${between} numgen random mod 1000 < ${lossPercent * 10} drop`] : []),
+    ...(cableLossPercent > 0 ? ["iifname", "oifname"] : []).map(
+      (way) => `${way} "${HOST_PORTS}*" numgen random mod 100 < ${cableLossPercent} drop`,
+    ),
   ];
   const lines = [
     "table bridge lab {}", // Makes the deletion valid the first time as well.

@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import type { Claim } from "./claim-of.ts";
+import { judgeRatings } from "./judge-rating.ts";
+
+const SECONDS = 200;
+const SILENT = /^most clients fail, and no outage/;
+const UNWARNED = /^many clients fail, and there is no warning/;
+const VAIN = /^no client fails/;
+const OVERSTATED = /^most clients are served/;
+
+interface Story {
+  /** One request in `oneIn` fails between these seconds. */
+  readonly fails: readonly [from: number, until: number, oneIn: number];
+  /** Outside of these seconds the node says that clients are served. Null: it gives no status. */
+  readonly says: readonly [from: number, until: number, claim: Claim | null];
+  readonly gapMs?: number;
+}
+
+function judge({ fails, says, gapMs = 200 }: Story): readonly string[] {
+  const isIn = (at: number, [from, until]: readonly [number, number, unknown]): boolean =>
+    at >= 1000 * from && at < 1000 * until;
+  const requests = Array.from({ length: (1000 * SECONDS) / gapMs }, (_, index) => ({
+    at: index * gapMs,
+    ok: !isIn(index * gapMs, fails) || index % fails[2] !== 0,
+  }));
+  const looks = Array.from({ length: SECONDS }, (_, second) => 1000 * second).flatMap((at) => {
+    const claim = isIn(at, says) ? says[2] : "served";
+    return claim === null ? [] : [{ at, node: "a", claim, line: claim }];
+  });
+  return judgeRatings({ requests, looks });
+}
+
+suite("the judge of the rating", () => {
+  const rows: readonly (readonly [string, Story, RegExp | null])[] = [
+    ["an outage that is told in time", { fails: [20, 90, 1], says: [45, 100, "outage"] }, null],
+    ["one that is told late", { fails: [20, 90, 1], says: [55, 90, "outage"] }, SILENT],
+    ["one that is only doubted", { fails: [20, 90, 1], says: [22, 90, "doubt"] }, SILENT],
+    ["one whose alarm ends early", { fails: [20, 90, 1], says: [22, 70, "outage"] }, SILENT],
+    ["one whose alarm stays", { fails: [20, 90, 1], says: [22, 120, "outage"] }, VAIN],
+    ["a short one that is not told", { fails: [20, 45, 1], says: [0, 0, "outage"] }, null],
+    ["an alarm without a failure", { fails: [0, 0, 1], says: [50, 51, "outage"] }, VAIN],
+    ["a warning without a failure", { fails: [0, 0, 1], says: [50, 51, "warning"] }, VAIN],
+    ["a doubt without a failure", { fails: [0, 0, 1], says: [50, 90, "doubt"] }, null],
+    ["a part with a warning", { fails: [20, 90, 3], says: [30, 110, "warning"] }, null],
+    ["a part without one", { fails: [20, 90, 3], says: [0, 0, "warning"] }, UNWARNED],
+    ["a part as an outage", { fails: [20, 90, 3], says: [25, 90, "outage"] }, OVERSTATED],
+    ["rare failures", { fails: [20, 90, 20], says: [0, 0, "warning"] }, null],
+    ["declared maintenance", { fails: [20, 90, 1], says: [22, 80, "excused"] }, null],
+    ["a node that has just come back", { fails: [20, 90, 1], says: [22, 80, null] }, null],
+    ["one that came back long ago", { fails: [20, 150, 1], says: [22, 80, null] }, SILENT],
+    ["a port that never worked", { fails: [0, 150, 1], says: [55, 150, "doubt"] }, null],
+    ["the same in silence", { fails: [0, 150, 1], says: [0, 0, "doubt"] }, UNWARNED],
+    ["a quiet site", { fails: [20, 150, 1], says: [74, 150, "outage"], gapMs: 5000 }, null],
+    ["the same too late", { fails: [20, 150, 1], says: [85, 150, "outage"], gapMs: 5000 }, SILENT],
+  ];
+  for (const [name, story, problem] of rows) {
+    test(`${name}: ${problem === null ? "passes" : "fails"}`, () => {
+      const problems = judge(story);
+      assert.equal(problems.length, problem === null ? 0 : 1, problems.join("\n"));
+      if (problem !== null) assert.match(problems[0] ?? "", problem);
+    });
+  }
+});
