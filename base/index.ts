@@ -135,6 +135,7 @@ export {
   type ServedPage,
   type ServedParts,
   type ServedSource,
+  type ServedUdpListener,
 } from "./served-parts.ts";
 export { canProbeFrom, withSources } from "./served-sources.ts";
 export {

@@ -34,6 +34,14 @@ export interface ServedListener {
   readonly pages: readonly ServedPage[];
 }
 
+/** A UDP port at which a server waits for clients. `host` as in `ServedListener`. */
+export interface ServedUdpListener {
+  readonly host: string;
+  readonly port: number;
+  /** True for HTTP/3. */
+  readonly isQuic: boolean;
+}
+
 /** A named group of the backends behind a balancer. It works while any one of them does. */
 export interface ServedGroup {
   readonly name: string;
@@ -76,7 +84,10 @@ export interface ServedFolder {
 /** The listeners and backends of a server, and its records of what clients get. */
 export interface ServedParts {
   readonly listeners: readonly ServedListener[];
+  readonly udpListeners?: readonly ServedUdpListener[];
   readonly groups: readonly ServedGroup[];
+  /** The groups that have a backend on loopback. They are not in `groups`, and are not probed. */
+  readonly loopbackGroups?: readonly ServedGroup[];
   readonly sources?: readonly ServedSource[];
   readonly logs?: readonly ServedLog[];
   readonly folders?: readonly ServedFolder[];

@@ -1,24 +1,41 @@
 /** What `init` and `join` say about applications on the host, and about unresolved paths. */
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname } from "node:path";
-import { NOT_OF_A_SERVER } from "../../base/index.ts";
+import { isSameAddress, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
 import {
   findSocketOwners,
+  isAddressHere,
   readLink,
   readListening,
   readText,
+  showHostPort,
 } from "../../resource-agents/host-checks/index.ts";
+import { findLocalTarget } from "../../resource-agents/server-process/local-applications.ts";
 import { listUnresolved, pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { listNamedByHtaccess } from "../../site/drift/htaccess-files.ts";
 import { type FoundServer, installing } from "./look-at-servers.ts";
-import type { Note } from "./plan-steps.ts";
-import type { HostNeeds } from "./recipe.ts";
+import { type Note, WEB_PORTS } from "./plan-steps.ts";
+import type { HostNeeds, ServerRecipe } from "./recipe.ts";
 
 /** Frameworks put their document root into a folder of this name, beside their code. */
 const BESIDE_CODE = /^(?:public|pub|web|webroot|docroot)$/;
 /** The flag of a listening socket in /proc/net/unix. */
 const LISTENING = "00010000";
+
+/** The applications that the other host has to run too. */
+export function listNeeded(servers: readonly FoundServer[]): readonly string[] {
+  // One server of the cluster may be the backend of another.
+  const ownPorts = servers.flatMap(({ listeners }) => listeners.map(({ port }) => port));
+  return servers.flatMap(({ applications, groups, addressesOf }) => {
+    const spare = groups
+      .filter(({ members }) => members.some(({ host }) => !addressesOf(host).some(isAddressHere)))
+      .flatMap(({ members }) => members.map(({ host, port }) => showHostPort(host, port)));
+    return applications.filter(
+      (place) => !spare.includes(place) && !ownPorts.some((port) => place.endsWith(`:${port}`)),
+    );
+  });
+}
 
 /** The places at which an application listens on this host, each with its package or "". */
 export function describeApplications(places: readonly string[]): Record<string, string> {
@@ -39,11 +56,32 @@ export function listMissingApplications({ applications = {} }: HostNeeds, first:
   return Object.entries(applications)
     .filter(([place]) => findListener(place) === null)
     .map(([place, name]): Note => {
-      const text = `nothing listens on ${place}, where ${first} has an application of the site`;
+      const isSameHere = place.startsWith("/") || findLocalTarget(place).length > 0;
+      const shown = isSameHere ? place : place.replace(/.*:/, "port ");
+      const text = `nothing listens on ${shown}, where ${first} has an application of the site`;
       return name === ""
         ? { text: `${text}; start it here too`, command: "" }
         : { text: `${text}; first install and start it`, command: installing([name]) };
     });
+}
+
+/** One note for each program beside the servers that has a web port, such as a cache. */
+export function noteOtherPrograms(
+  servers: readonly Pick<ServerRecipe, "ports">[],
+  ips: readonly string[],
+): readonly Note[] {
+  const sockets = readListening().filter(
+    ({ ip }) => ["0.0.0.0", "::"].includes(ip) || ips.some((one) => isSameAddress(one, ip)),
+  );
+  return WEB_PORTS.flatMap((port) => {
+    const socket = sockets.find((one) => one.port === port);
+    if (socket === undefined || servers.some(({ ports }) => ports.includes(port))) return [];
+    const name = findSocketOwners(socket.inode)[0]?.name ?? "another program";
+    const text =
+      `${name} listens on port ${port}, and the cluster neither copies nor starts it. If ` +
+      "clients use it, run it on both hosts, with that port open in the firewall";
+    return [{ text, command: "" }];
+  });
 }
 
 /** The parts of a site that are neither copied nor compared. `copied`: the paths that are. */

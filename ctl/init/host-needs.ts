@@ -26,10 +26,10 @@ import {
 import { type InventoryItem, SEED_MAX, takeInventory } from "../../site/inventory/index.ts";
 import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
-import { describeApplications, noteUncovered } from "./application-needs.ts";
+import { describeApplications, listNeeded, noteUncovered } from "./application-needs.ts";
 import { type FoundServer, type NamedServer, readServer } from "./look-at-servers.ts";
 import { noteSources } from "./note-sources.ts";
-import { findOwnLines } from "./own-lines.ts";
+import { findOwnLines, isForClients } from "./own-lines.ts";
 import { command, type InitStep, type Note } from "./plan-steps.ts";
 import type { HostNeeds } from "./recipe.ts";
 import { listSubjects, noteUnsavedLabels } from "./selinux-needs.ts";
@@ -66,7 +66,7 @@ export async function readHostNeeds(
     .flatMap(({ ip, names }) =>
       names.flatMap((name) => (backends.has(name) && name !== "localhost" ? [[name, ip]] : [])),
     );
-  const applications = describeApplications(all.flatMap((one) => one.applications));
+  const applications = describeApplications(listNeeded(all));
   const needs: HostNeeds = {
     folders,
     names: Object.fromEntries(names),
@@ -78,6 +78,7 @@ export async function readHostNeeds(
       ...all.flatMap(({ sources, mainFiles, configs }) =>
         noteSources(sources, [...mainFiles, ...configs], ips),
       ),
+      ...all.flatMap(noteUdp),
       ...all.flatMap((one) => noteUncovered(one, copied)),
       ...all.flatMap((one) => [...findOwnLines(one, ips).notes, ...noteLeftOut(one, peer)]),
       ...(await noteUnsavedLabels(labelled)),
@@ -87,6 +88,15 @@ export async function readHostNeeds(
     needs,
     unitFiles: all.flatMap(({ unit }) => [...listDropIns(unit), ...listEnvironmentFiles(unit)]),
   };
+}
+
+function noteUdp({ unit, udpListeners }: FoundServer): readonly Note[] {
+  const listeners = udpListeners.filter(isForClients);
+  const kinds = new Set(listeners.map(({ isQuic }) => (isQuic ? "HTTP/3" : "UDP")));
+  const text =
+    `${unit} serves ${[...kinds].join(" and ")}. A planned move keeps TCP connections only, so ` +
+    "these clients have to connect again";
+  return kinds.size === 0 ? [] : [{ text, command: "" }];
 }
 
 /** The access to these folders and to those above them, outermost first. */

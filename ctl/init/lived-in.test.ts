@@ -5,8 +5,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { disableCommand, findBootGap } from "../../resource-agents/host-checks/index.ts";
+import { parseBackend } from "../../resource-agents/web-checks/index.ts";
 import { listUnmet, NO_NEEDS, planNeeds } from "./host-needs.ts";
 import { adviseRenumbering, findBootFiles } from "./live-address.ts";
+import { planClientPorts } from "./look-at-host.ts";
 import { findOwnLines } from "./own-lines.ts";
 import { parseAddresses } from "./read-request.ts";
 
@@ -24,7 +26,7 @@ suite("init: a host that is in production", () => {
     const places = [{ host: "*", port: 80 }, ...ownPorts.map((port) => ({ host: OWN, port }))];
     const listeners = places.map((one) => ({ ...one, speaks: "http", pages: [] }) as const);
     return findOwnLines(
-      { unit: "web", listeners, configs, mainFiles: [] },
+      { unit: "web", listeners, configs, mainFiles: [], groups: [], addressesOf: () => [] },
       ["192.0.2.20"],
       (ip) => ip === OWN,
     );
@@ -39,6 +41,58 @@ suite("init: a host that is in production", () => {
     const file = write("a b.conf", `<VirtualHost ${OWN}:443>\n<virtualhost ${OWN}>\n${others}`);
     execSync(`systemctl() { :; }; ${look([file]).notes[0]?.command}`);
     assert.equal(fs.readFileSync(file, "utf8"), `<VirtualHost *:443>\n<virtualhost *>\n${others}`);
+  });
+
+  const OWN_SIX = "2001:db8::18";
+  const correct = (text: string, groups: readonly (readonly string[])[]) => {
+    const file = write("site.conf", text);
+    const { notes } = findOwnLines(
+      {
+        ...{ unit: "web", configs: [file], mainFiles: [] },
+        listeners: [{ host: OWN, port: 80, speaks: "http", pages: [] }],
+        groups: groups.map((places, at) => ({
+          name: `group${at}`,
+          members: places.flatMap((place) => parseBackend(place, null) ?? []),
+        })),
+        addressesOf: (host) => [host === "panel.example" ? OWN : host],
+      },
+      ["192.0.2.20"],
+      (ip) => [OWN, OWN_SIX, "192.0.2.20"].includes(ip),
+    );
+    for (const { command } of notes.filter((one) => one.command.startsWith("sed ")))
+      execSync(`systemctl() { :; }; ${command}`);
+    return { notes, text: fs.readFileSync(file, "utf8") };
+  };
+
+  for (const [backend, before, after] of [
+    [`${OWN}:3000`, `proxy_pass http://${OWN}:3000/;`, "proxy_pass http://127.0.0.1:3000/;"],
+    [`${OWN}:3000`, `upstream a { server ${OWN}:3000; }`, "upstream a { server 127.0.0.1:3000; }"],
+    [`${OWN}:80`, `ProxyPassReverse / "http://${OWN}"`, 'ProxyPassReverse / "http://127.0.0.1"'],
+    [`${OWN}:81`, `BalancerMember ajp://${OWN}:81`, "BalancerMember ajp://127.0.0.1:81"],
+    [`[${OWN_SIX}]:81`, `server a [${OWN_SIX}]:81 check`, "server a [::1]:81 check"],
+    ["panel.example:81", "server a panel.example:81", "server a 127.0.0.1:81"],
+  ] as const) {
+    test(`a backend on its own address goes to loopback, and nothing else: ${before}`, () => {
+      const others = `return 301 http://${backend}/;\nproxy_pass http://1${backend};\n`;
+      assert.equal(correct(`${before}\n${others}`, [[backend]]).text, `${after}\n${others}`);
+    });
+  }
+
+  test("one command corrects a listener and a backend at the same place", () => {
+    const site = (listen: string, pass: string) =>
+      `server { listen ${listen}:80; location / { proxy_pass http://${pass}:80; } }`;
+    const { notes, text } = correct(site(OWN, OWN), [[`${OWN}:80`]]);
+    assert.deepEqual([notes.length, text], [1, site("*", "127.0.0.1")]);
+  });
+
+  test("a group with a backend elsewhere, or on the virtual IP, is left as it is", () => {
+    const text = `server ${OWN}:81; server 192.0.2.19:81; server 192.0.2.20:82;`;
+    assert.equal(correct(text, [[`${OWN}:81`, "192.0.2.19:81"], ["192.0.2.20:82"]]).text, text);
+  });
+
+  test("an application that does not listen on loopback has to be changed first", () => {
+    const { notes } = correct(`listen ${OWN}:80; proxy_pass http://${OWN}:1;`, [[`${OWN}:1`]]);
+    assert.match(notes[1]?.text ?? "", /first have its application listen on 127.0.0.1:1 too/);
   });
 
   test("a file stays on the host only if all of its listeners are private", () => {
@@ -68,6 +122,21 @@ suite("init: a host that is in production", () => {
     );
     for (const [line] of steps.join("\n").matchAll(/sed -i .*/g)) execSync(line);
     assert.deepEqual(findBootFiles(OWN, root), files.slice(0, 1));
+  });
+
+  test("a UDP port is opened on the second host only if it is open on the first", async () => {
+    const closedToClients = async (wanted: readonly string[]) => {
+      const needs = wanted.filter((one) => one !== "514/udp");
+      return needs.length === 0 ? [] : [{ when: [], zone: "public", needs, isByRule: false }];
+    };
+    const plan = async (ports: readonly number[], choosesPorts: boolean) => {
+      const firewall = { closedToClients, choosesPorts, isReadable: true };
+      const found = await planClientPorts({ name: "web", ports }, "udp", firewall);
+      return [found.ports, found.closed.flatMap(({ needs }) => needs), found.notes.length];
+    };
+    assert.deepEqual(await plan([443, 514], true), [[514], [], 1]);
+    assert.deepEqual(await plan([443], true), [[], [], 1]);
+    assert.deepEqual(await plan([443], false), [[443], ["443/udp"], 0]);
   });
 
   test("an address may have a prefix length", () => {

@@ -90,7 +90,7 @@ export async function lookAtHost(query: HostQuery) {
     ...noteAnnouncer(recipe),
     ...left.map(({ text, fix }) => ({ text: `${text}; to fix`, command: fix })),
   ];
-  return { look, servers: firewall.servers, notes };
+  return { look, servers: firewall.servers, udpPorts: firewall.udpPorts, notes };
 }
 
 /** Without it, the status would warn as soon as the address is there. */
@@ -147,10 +147,8 @@ async function lookAtFirewall(
   const closedOf = (needs: readonly string[], nic: string, peer: string) =>
     listClosed({ needs, hasZoneDrifting: hasZoneDrifting() }, { nic, peer }, ask);
   const nics = [...new Set(recipe.addresses.map(({ nic }) => nic || (inlets[0]?.nic ?? "")))];
-  const closedToClients = async (ports: readonly number[]): Promise<readonly ClosedZone[]> => {
-    const needs = ports.map((port) => `${port}/tcp`);
-    return (await Promise.all(nics.map((nic) => closedOf(needs, nic, ANY_CLIENT)))).flat();
-  };
+  const closedToClients: ListClosed = async (needs) =>
+    (await Promise.all(nics.map((nic) => closedOf(needs, nic, ANY_CLIENT)))).flat();
   const queries = addressFamily(config.multicastGroup ?? "") === 4 ? ["igmp"] : [];
   const ours = [`${config.port}/udp`, `${config.port + 1}/udp`, ...queries];
   const [other, service, ...ofLinks] = await Promise.all([
@@ -158,24 +156,17 @@ async function lookAtFirewall(
     ask(["--info-service=lb-cluster"]),
     ...inlets.map(({ nic, peer }) => closedOf(ours, nic, peer)),
   ]);
-  const notes: Note[] = links.flatMap(({ peer }) => other?.(peer) ?? []);
-  const closed = ofLinks.flat();
-  const servers: ServerRecipe[] = [];
-  for (const server of recipe.servers) {
-    const running = (await closedToClients(server.ports)).filter(({ when }) => when.length === 0);
-    const isOpen = (port: number) => running.every(({ needs }) => !needs.includes(`${port}/tcp`));
-    const open = other === null ? server.ports.filter(isOpen) : null;
-    const ports = choosesPorts ? choosePorts(server.ports, open) : server.ports;
-    servers.push({ ...server, ports });
-    closed.push(...(await closedToClients(ports)));
-    const left = server.ports.filter((port) => !ports.includes(port) && !isOpen(port));
-    const add = left.map((port) => `--add-port=${port}/tcp`).join(" ");
-    if (left.length > 0)
-      notes.push({
-        text: `ports of ${server.name} stay closed; if clients need them, on both hosts`,
-        command: `firewall-cmd ${add} && firewall-cmd --permanent ${add}`,
-      });
-  }
+  const plan = { closedToClients, choosesPorts, isReadable: other === null };
+  const [udp, ...tcp] = await Promise.all([
+    planClientPorts({ name: "the servers", ports: recipe.udpPorts ?? [] }, "udp", plan),
+    ...recipe.servers.map((server) => planClientPorts(server, "tcp", plan)),
+  ]);
+  const servers = recipe.servers.map((one, at) => ({ ...one, ports: tcp[at]?.ports ?? [] }));
+  const closed = [...ofLinks.flat(), ...[...tcp, udp].flatMap((one) => one.closed)];
+  const notes: Note[] = [
+    ...links.flatMap(({ peer }) => other?.(peer) ?? []),
+    ...[...tcp, udp].flatMap((one) => one.notes),
+  ];
   for (const { zone, needs } of closed.filter((one) => one.isByRule && one.when.length === 0)) {
     const list = `firewall-cmd --zone=${zone} --list-rich-rules`;
     notes.push({
@@ -183,7 +174,45 @@ async function lookAtFirewall(
       command: list,
     });
   }
-  return { closed, knowsService: service !== null, servers, notes };
+  return { closed, knowsService: service !== null, servers, udpPorts: udp.ports, notes };
+}
+
+/** The zones that keep clients from ports such as `443/udp`. */
+type ListClosed = (needs: readonly string[]) => Promise<readonly ClosedZone[]>;
+
+/**
+ * The ports of one protocol that clients get on both hosts, and the zones that keep them out. A
+ * closed UDP port stays closed, because clients of HTTP/3 fall back to TCP.
+ */
+export async function planClientPorts(
+  server: Pick<ServerRecipe, "ports"> & { readonly name: string },
+  protocol: "tcp" | "udp",
+  plan: {
+    readonly closedToClients: ListClosed;
+    readonly choosesPorts: boolean;
+    /** False behind a firewall other than firewalld. */
+    readonly isReadable: boolean;
+  },
+) {
+  const needOf = (port: number): string => `${port}/${protocol}`;
+  const closed = await plan.closedToClients(server.ports.map(needOf));
+  const isOpen = (port: number): boolean =>
+    closed.every(({ when, needs }) => when.length > 0 || !needs.includes(needOf(port)));
+  const open = plan.isReadable ? server.ports.filter(isOpen) : null;
+  const chosen = protocol === "udp" && open !== null ? open : choosePorts(server.ports, open);
+  const ports = plan.choosesPorts ? chosen : server.ports;
+  const left = server.ports.filter((port) => !ports.includes(port) && !isOpen(port));
+  const add = left.map((port) => `--add-port=${needOf(port)}`).join(" ");
+  const what = protocol === "udp" ? "UDP ports" : "ports";
+  const note = {
+    text: `${what} of ${server.name} stay closed; if clients need them, on both hosts`,
+    command: `firewall-cmd ${add} && firewall-cmd --permanent ${add}`,
+  };
+  return {
+    ports,
+    closed: await plan.closedToClients(ports.map(needOf)),
+    notes: left.length > 0 ? [note] : [],
+  };
 }
 
 /** A firewall other than firewalld that drops by default: a note for each address of the peer. */

@@ -24,7 +24,10 @@ import {
   unitOfProcess,
 } from "../../resource-agents/host-checks/index.ts";
 import { findBuiltInResourceAgent } from "../../resource-agents/index.ts";
-import { listApplications } from "../../resource-agents/server-process/local-applications.ts";
+import {
+  listApplications,
+  locateBackends,
+} from "../../resource-agents/server-process/local-applications.ts";
 import { hasSelinux } from "../../resource-agents/server-process/selinux-state.ts";
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { chooseIncluded } from "../../site/inventory/choose-files.ts";
@@ -217,7 +220,8 @@ export async function readServer(server: NamedServer, paths: Paths) {
     listeners: [],
     groups: [],
   };
-  const { listeners, groups } = served;
+  const { listeners, udpListeners = [], groups } = served;
+  const addressesOf = await locateBackends(served, [hostname()]);
   const folder = folderOf(server);
   const isOwn = (path: string): boolean => path.startsWith(`${folder}/`);
   return {
@@ -227,8 +231,11 @@ export async function readServer(server: NamedServer, paths: Paths) {
     needs,
     backends: [...groups.flatMap(({ members }) => members), ...(needs?.plainBackends ?? [])],
     listeners,
+    udpListeners,
+    groups,
+    addressesOf,
     sources: served.sources ?? [],
-    applications: listApplications(served),
+    applications: listApplications(served, addressesOf),
     named,
     configs: named.filter(isOwn),
     source,
@@ -341,6 +348,13 @@ export async function describeServer(
     ports: [...new Set(listeners.map(({ port }) => port))].sort((a, b) => a - b),
     bindsAddress: listeners.some(({ host }) => ips.some((ip) => isSameAddress(ip, host))),
   };
+}
+
+/** The UDP ports at which these servers wait for clients. */
+export async function listUdpPorts(servers: readonly NamedServer[], paths: Paths) {
+  const all = await Promise.all(servers.map((one) => readServer(one, paths)));
+  const listeners = all.flatMap(({ udpListeners }) => udpListeners).filter(isForClients);
+  return [...new Set(listeners.map(({ port }) => port))].sort((a, b) => a - b);
 }
 
 /** The copied paths that the second host cannot tell from the parameters. */

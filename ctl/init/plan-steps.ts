@@ -15,7 +15,7 @@ import type { AddressRecipe, ServerRecipe } from "./recipe.ts";
 
 const NONLOCAL_FILE = "/etc/sysctl.d/99-z-lb-cluster-bind.conf";
 const SERVICES: Readonly<Record<string, string>> = { "80/tcp": "http", "443/tcp": "https" };
-const WEB_PORTS = [80, 443];
+export const WEB_PORTS = [80, 443];
 
 export interface InitStep {
   /** The same in every run; absent: `cluster destroy` needs no record of this step. */

@@ -32,6 +32,13 @@ suite("init: what the hosts tell each other", () => {
     assert.deepEqual(parseJoinToken(line), texts);
   });
 
+  test("UDP ports follow the parts that release 0.7.0 reads, and change none of them", () => {
+    const recipe = { ...RECIPE, udpPorts: [443] };
+    const longer = encodeJoinLine(texts, recipe);
+    assert.deepEqual(parseJoinLine(longer), { texts, recipe });
+    assert.ok(longer.startsWith(`${line}:`));
+  });
+
   test("a line that is cut anywhere is refused, and not quoted", () => {
     for (let length = 0; length < line.length; length += 1) {
       assert.throws(

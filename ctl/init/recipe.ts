@@ -74,11 +74,14 @@ const RENEWAL_NEEDS = object({
   ownStarters: list(TEXT),
 });
 
+/** What releases up to 0.7.0 do not know. They refuse an unknown member of the other parts. */
+const LATER_NEEDS = object({ udpPorts: list(COUNT) });
+
 export type RenewalNeeds = ValueOf<typeof RENEWAL_NEEDS>;
 export type HostNeeds = ValueOf<typeof HOST_NEEDS>;
 export type ServerRecipe = ValueOf<typeof SERVER>;
 export type AddressRecipe = ValueOf<typeof ADDRESS>;
-export type Recipe = ValueOf<typeof RECIPE>;
+export type Recipe = ValueOf<typeof RECIPE> & Partial<ValueOf<typeof LATER_NEEDS>>;
 
 const RECIPE_MAX_BYTES = 262_144;
 const CHECKSUM_DIGITS = 8;
@@ -86,13 +89,13 @@ const CHECKSUM_DIGITS = 8;
 /** `lbctl cluster join` ignores what follows the token, and older releases the later parts. */
 export function encodeJoinLine(
   texts: ClusterTexts,
-  recipe: Recipe,
+  { udpPorts = [], ...recipe }: Recipe,
   needs?: HostNeeds,
   renewals?: RenewalNeeds,
 ): string {
-  const parts = [recipe, needs, needs && renewals].flatMap((part) => {
-    if (part === undefined) return [];
-    const body = deflateRawSync(JSON.stringify(part), { level: 9 }).toString("base64url");
+  const all = [recipe, needs, renewals, udpPorts.length > 0 ? { udpPorts } : undefined];
+  const parts = all.slice(0, all.findLastIndex(Boolean) + 1).flatMap((part) => {
+    const body = deflateRawSync(JSON.stringify(part ?? null), { level: 9 }).toString("base64url");
     return [body, checksum(body)];
   });
   return [encodeJoinToken(texts), ...parts].join(":");
@@ -106,28 +109,22 @@ export function parseJoinLine(line: string): {
   renewals?: RenewalNeeds;
 } {
   const parts = line.trim().split(":");
-  const [prefix = "", , , body = "", sum, more, moreSum, last, lastSum] = parts;
+  const [prefix = "", , , ...rest] = parts;
+  const bodies = rest.filter((_part, at) => at % 2 === 0);
   const expected = 'expected the whole line that "lbctl init" prints on the first host';
   if (!prefix.startsWith("lbc")) throw refused(`the input is not a join secret; ${expected}`);
   const texts = parseJoinToken(line);
   if (!("code" in texts) && parts.length === 3) {
     throw refused(`the join secret is cut short, or is one for "lbctl cluster join"; ${expected}`);
   }
-  if (
-    "code" in texts ||
-    sum !== checksum(body) ||
-    (more !== undefined && moreSum !== checksum(more)) ||
-    (last !== undefined && lastSum !== checksum(last))
-  ) {
+  if ("code" in texts || bodies.some((body, at) => rest[2 * at + 1] !== checksum(body))) {
     throw refused(`the join secret is cut short or damaged; ${expected}`);
   }
-  const recipe = parseJson(inflate(body));
-  const needs = parseJson(inflate(more ?? ""));
-  const renewals = parseJson(inflate(last ?? ""));
+  const [recipe, needs, renewals, later] = bodies.map((body) => parseJson(inflate(body)));
   if (hasShape(RECIPE, recipe))
     return {
       texts,
-      recipe,
+      recipe: { ...recipe, ...(hasShape(LATER_NEEDS, later) && later) },
       ...(hasShape(HOST_NEEDS, needs) && { needs }),
       ...(hasShape(RENEWAL_NEEDS, renewals) && { renewals }),
     };

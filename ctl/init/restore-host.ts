@@ -27,6 +27,7 @@ import {
   describeServer,
   findProgram,
   listMissingSoftware,
+  listUdpPorts,
   lookAtServer,
 } from "./look-at-servers.ts";
 import { command, type Note, planAgent, planBoot, planFirewall, planHost } from "./plan-steps.ts";
@@ -152,7 +153,8 @@ export async function startRestored(call: Call, config: ClusterConfig, cib: Cib)
     listInstalled(cib).map((one) => describeServer(one, ips, paths)),
   );
   const servers = await Promise.all(described.map((one) => lookAtServer(one, false, paths)));
-  const recipe = { from: pair.local.name, servers: described, addresses, witnessCa: "" };
+  const udpPorts = await listUdpPorts(described, paths);
+  const recipe = { from: pair.local.name, servers: described, addresses, witnessCa: "", udpPorts };
   const { look, notes } = await lookAtHost({ ...pair, recipe, servers, choosesPorts: true });
   const agent = await lookAtAgent(paths);
   // A server that its package has started would go on serving the welcome page.

@@ -16,6 +16,7 @@ import { hasSystemd, renderWitnessTrial, tryWitness } from "../host/agent-proces
 import { hasCluster, readClusterTexts } from "../host/cluster-texts.ts";
 import { judgeStatus } from "../render/status/render-verdict.ts";
 import { planCertbot, shareCertbot } from "./adopt-certbot.ts";
+import { noteOtherPrograms } from "./application-needs.ts";
 import {
   awaitJoin,
   isHeldOff,
@@ -48,6 +49,7 @@ import {
   chooseServer,
   describeNew,
   describeServer,
+  listUdpPorts,
   lookAtServer,
   namesAddress,
 } from "./look-at-servers.ts";
@@ -276,8 +278,9 @@ async function makePlan(call: Call, work: Work) {
   const witnessCa =
     work.witness?.ca ?? (pair.config.witness?.caFile === caFile ? readText(caFile) : "");
   const wanted = { from: pair.local.name, servers: described, addresses, witnessCa };
-  const query = { ...pair, recipe: wanted, servers: states, choosesPorts: true };
-  const [{ look, servers, notes }, agent] = await Promise.all([
+  const recipe = { ...wanted, udpPorts: await listUdpPorts(work.servers, paths) };
+  const query = { ...pair, recipe, servers: states, choosesPorts: true };
+  const [{ look, servers, udpPorts, notes }, agent] = await Promise.all([
     lookAtHost(query),
     lookAtAgent(paths),
   ]);
@@ -321,7 +324,9 @@ async function makePlan(call: Call, work: Work) {
     paths,
     pair.peer.addresses[0] ?? "",
   );
-  const needs = { ...read.needs, notes: [...read.needs.notes, ...noteUnitFiles(read.unitFiles)] };
+  const others = work.isFirstRun ? noteOtherPrograms(described, ips) : [];
+  const ofHost = [...others, ...read.needs.notes, ...noteUnitFiles(read.unitFiles)];
+  const needs = { ...read.needs, notes: ofHost };
   const hasUnit = hasSystemd() && !agent.lacksUnit;
   const ofUnit = [...noteBoot(agent), ...(work.founding ? noteNodeName(hasUnit, pair.peer) : [])];
   const plan = {
@@ -330,7 +335,8 @@ async function makePlan(call: Call, work: Work) {
     notes: [...needs.notes, ...work.notes, ...notes, ...certbot.notes, ...ofUnit],
     sequel,
   };
-  return { plan, look, needs, isJoined, renewals: certbot.needs, recipe: { ...wanted, servers } };
+  const chosen = { ...recipe, servers, udpPorts };
+  return { plan, look, needs, isJoined, renewals: certbot.needs, recipe: chosen };
 }
 
 function planCluster(

@@ -24,6 +24,7 @@ const NO_FACTS: ConfigFacts = {
   withoutCertificate: [],
   members: [],
   applications: [],
+  loopbackGroups: [],
   backendGroups: [],
   sources: [],
   includedFolders: [],

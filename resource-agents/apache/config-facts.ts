@@ -23,8 +23,8 @@ import {
 } from "../server-process/served-parts.ts";
 import {
   type Backend,
-  type BackendGroup,
   type FoundBackend,
+  type GatheredGroups,
   gatherGroups,
   parseBackend,
   showBackend,
@@ -52,7 +52,7 @@ export interface StatusPage {
 }
 
 /** The facts in the directives, in their order. Paths are absolute. */
-export interface ConfigFacts {
+export interface ConfigFacts extends GatheredGroups {
   readonly listens: readonly Listen[];
   /** The same places, with the pages that are passed on there. */
   readonly served: readonly ServedListener[];
@@ -75,8 +75,6 @@ export interface ConfigFacts {
   readonly applications: readonly string[];
   /** Hosts that are proxied to. */
   readonly members: readonly string[];
-  /** The backends of each balancer, and places that are proxied to without one. */
-  readonly backendGroups: readonly BackendGroup[];
   readonly sources: readonly ServedSource[];
   /** Folders whose files are included by a pattern, even if nothing matches yet. */
   readonly includedFolders: readonly string[];
@@ -152,7 +150,7 @@ export function findConfigFacts(
       : certificates.flatMap(({ place }) => (place === null ? [] : [place])),
     members: unique(directives.flatMap(backendOf)),
     applications: findApplications(directives, modules),
-    backendGroups: findBackendGroups(directives),
+    ...findBackendGroups(directives),
     sources: findSources(directives),
     includedFolders: unique(
       directives
@@ -276,7 +274,7 @@ function uniquePairs(pairs: readonly CertificatePair[]): CertificatePair[] {
  * The backends of each balancer, and proxy targets outside of balancers. Targets in variables and
  * unix sockets are left out.
  */
-function findBackendGroups(directives: readonly Directive[]): readonly BackendGroup[] {
+function findBackendGroups(directives: readonly Directive[]): GatheredGroups {
   return gatherGroups(directives.flatMap(backendsOf));
 }
 
@@ -290,7 +288,11 @@ function findSources(directives: readonly Directive[]): readonly ServedSource[] 
     const address = (own ?? given.findLast((each) => hostOf(each) === undefined))?.args[0] ?? "";
     if (isIP(address) === 0) return [];
     const line = `ProxySourceAddress ${address}`;
-    return gatherGroups(backendsOf(one)).map(({ name: group }) => ({ group, address, line }));
+    return gatherGroups(backendsOf(one)).backendGroups.map(({ name: group }) => ({
+      group,
+      address,
+      line,
+    }));
   });
 }
 

@@ -87,6 +87,7 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
     const parts = {
       listeners: served,
       groups: backendGroups,
+      loopbackGroups: server.config.facts.loopbackGroups,
       logs: accessLogs,
       folders: server.config.facts.servedFolders,
       applications: server.config.facts.applications,

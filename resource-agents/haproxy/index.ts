@@ -54,8 +54,16 @@ const SERVER = masterAgent({
   findDeep: async (context, settings) => findHaproxyDeep(await describeHaproxy(context, settings)),
   describeServed: async (context, settings) => {
     const server = await describeHaproxy(context, settings);
-    const { served, backendGroups, sources } = server.config;
-    const parts = withSources({ listeners: served, groups: backendGroups }, sources);
+    const {
+      served: listeners,
+      backendGroups: groups,
+      backendSockets: applications,
+    } = server.config;
+    const { udpListeners, loopbackGroups, sources } = server.config;
+    const parts = withSources(
+      { listeners, udpListeners, groups, loopbackGroups, applications },
+      sources,
+    );
     const master = masterSocket(server);
     const path = settings.statsSocket ?? master ?? server.config.statsSockets[0];
     // The master passes a command with this prefix on to its newest worker.

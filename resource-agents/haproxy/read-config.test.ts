@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { OCF_STATUS } from "../../base/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
+import { listApplications } from "../server-process/local-applications.ts";
 import { parsePeers, parseProcesses } from "./ask-haproxy.ts";
 import { HAPROXY_AGENT } from "./index.ts";
 import { parseBind, readHaproxyConfig, splitLine } from "./read-config.ts";
@@ -16,6 +17,26 @@ suite("configuration of haproxy", () => {
     folder = mkdtempSync(join(tmpdir(), "lb-haproxy-"));
   });
   teardown(() => rmSync(folder, { recursive: true }));
+
+  test("programs on its own host are applications, and QUIC is a UDP port", async () => {
+    const path = join(folder, "local.cfg");
+    const lines = [
+      ...["global", "chroot /jail", "defaults", "mode http"],
+      ...["frontend web", "bind :80", "bind quic4@:443 ssl", "bind unix@/jail/own.sock"],
+      "use_backend acme if { path_beg /.well-known/acme-challenge/ }",
+      ...["backend acme", "server certbot 127.0.0.1:8888"],
+      ...["backend a", "server a 127.0.0.1:3000", "server b 192.0.2.1:3000", "server c [::1]:81"],
+      ...["backend b", "server a /app.sock", "server b unix@/own.sock", "server c localhost:80"],
+    ];
+    writeFileSync(path, lines.join("\n"));
+    const config = await readHaproxyConfig(contextOf({}), settingsOf({ conffile: path }));
+    const { served: listeners, backendGroups: groups, backendSockets: applications } = config;
+    assert.deepEqual(
+      listApplications({ ...config, listeners, groups, applications }, (host) => [host]),
+      ["/jail/app.sock", "127.0.0.1:3000", "[::1]:81"],
+    );
+    assert.deepEqual(config.udpListeners, [{ host: "*", port: 443, isQuic: true }]);
+  });
 
   test("a frontend is asked for pages only if it takes plain HTTP", async () => {
     const path = join(folder, "served.cfg");

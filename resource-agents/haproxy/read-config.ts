@@ -1,6 +1,11 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { parseMs, type ServedPage, type ServedSource } from "../../base/index.ts";
+import {
+  parseMs,
+  type ServedPage,
+  type ServedSource,
+  type ServedUdpListener,
+} from "../../base/index.ts";
 import type { ResourceAgentContext, ServedListener } from "../contract.ts";
 import {
   areUnchanged,
@@ -12,7 +17,7 @@ import {
   withoutBrackets,
 } from "../host-checks/index.ts";
 import { joinListeners, toPages } from "../server-process/served-parts.ts";
-import { type BackendGroup, gatherGroups, originOf, parseBackend } from "../web-checks/index.ts";
+import { type GatheredGroups, gatherGroups, originOf, parseBackend } from "../web-checks/index.ts";
 import { findSources } from "./find-sources.ts";
 import type { HaproxySettings } from "./settings.ts";
 
@@ -21,6 +26,8 @@ const CONDITION_TIMEOUT_MS = 5000;
 /** Host, port and last port of a TCP socket. Other prefixes, such as `quic4@`, do not match. */
 const TCP_PLACE =
   /^(?:(?:(?:stream\+)?ipv[46]|(?:mp)?tcp[46]?)@)?([^@]*):([0-9]{1,5})(?:-([0-9]{1,5}))?$/;
+const UDP_PLACE = /^(?:(quic|udp)[46]?@)?([^@]*):([0-9]{1,5})$/;
+const SOCKET_PLACE = /^(?:unix@|uxst@)?(\/.*)/;
 /** The files that HAProxy reads in a folder of configurations, and in a folder of certificates. */
 const CONFIG_NAME = /^[^.].*\.cfg$/;
 const CERTIFICATE_NAME = /^(?!\.|.*\.(?:key|ocsp|sctl|issuer)$)/;
@@ -34,7 +41,7 @@ export interface Bind {
   readonly isFree: boolean;
 }
 
-export interface HaproxyConfig {
+export interface HaproxyConfig extends GatheredGroups {
   /** In the order of reading. */
   readonly files: readonly string[];
   /** Paths of the stats sockets in the configuration. */
@@ -46,6 +53,7 @@ export interface HaproxyConfig {
   readonly binds: readonly Bind[];
   /** The places of frontends, with the pages that are passed on there. */
   readonly served: readonly ServedListener[];
+  readonly udpListeners: readonly ServedUdpListener[];
   /** The address at which `monitor-uri` is answered. */
   readonly monitorUrl: URL | null;
   /** The file of `server-state-file`, when a section loads it. */
@@ -59,8 +67,8 @@ export interface HaproxyConfig {
   readonly peers: ReadonlyMap<string, readonly string[]>;
   /** The first value of each keyword of the global section. */
   readonly global: (keyword: string) => string | null;
-  /** The servers of each backend and listen. */
-  readonly backendGroups: readonly BackendGroup[];
+  /** The unix sockets of other programs that it passes requests to. */
+  readonly backendSockets: readonly string[];
   readonly sources: readonly ServedSource[];
 }
 
@@ -162,6 +170,7 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
     global,
     binds: enabled.flatMap(bindsOf),
     served: findServed(enabled, parseBind),
+    udpListeners: enabled.flatMap(udpBindsOf),
     monitorUrl: findMonitorUrl(enabled),
     stateFile:
       stateFile === null || !loadsState
@@ -174,7 +183,8 @@ function summarize(lines: readonly ConfigLine[], files: readonly string[]): Hapr
     ),
     unsharedTables: findUnsharedTables(enabled),
     peers: findPeers(enabled),
-    backendGroups: findGroups(lines),
+    ...findGroups(lines),
+    backendSockets: findBackendSockets(enabled, global("chroot") ?? "/"),
     sources: findSources(lines),
   };
 }
@@ -206,6 +216,28 @@ function findPeers(lines: readonly ConfigLine[]): HaproxyConfig["peers"] {
 
 function bindsOf({ words }: ConfigLine): Bind[] {
   return words[0] === "bind" && !words.includes("namespace") ? parseBind(words.slice(1)) : [];
+}
+
+function udpBindsOf({ words: [first, places = ""] }: ConfigLine): readonly ServedUdpListener[] {
+  return places.split(",").flatMap((place) => {
+    const [, prefix, host = "", port] = UDP_PLACE.exec(place) ?? [];
+    const isUdp = first === "dgram-bind" || (first === "bind" && prefix !== undefined);
+    if (!isUdp || port === undefined) return [];
+    return { host: withoutBrackets(host) || "*", port: Number(port), isQuic: prefix === "quic" };
+  });
+}
+
+/** HAProxy binds its own sockets outside of its `chroot`, and connects to others inside. */
+function findBackendSockets(lines: readonly ConfigLine[], root: string): readonly string[] {
+  const socketsOf = (keyword: string, at: number): readonly string[] =>
+    lines
+      .filter(({ words }) => words[0] === keyword && !words.includes("disabled"))
+      .flatMap(({ words }) => words[at]?.split(",") ?? [])
+      .flatMap((place) => SOCKET_PLACE.exec(place)?.[1] ?? []);
+  const own = socketsOf("bind", 1);
+  return socketsOf("server", 2)
+    .map((path) => join(root, path))
+    .filter((path) => !own.includes(path));
 }
 
 function findMonitorUrl(lines: readonly ConfigLine[]): URL | null {
@@ -350,7 +382,7 @@ function findServed(
 }
 
 /** The servers of each backend and listen. One whose port depends on the client's is left out. */
-function findGroups(lines: readonly ConfigLine[]): readonly BackendGroup[] {
+function findGroups(lines: readonly ConfigLine[]): GatheredGroups {
   const members = listProxies(lines).flatMap(({ name: group, isHttp, lines: own }) =>
     own.flatMap((words) => {
       const [first, , second = "", third = ""] = words;

@@ -2,17 +2,18 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { shellWord } from "../../base/index.ts";
 import { type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
-import { withoutBrackets } from "./local-addresses.ts";
+import { plainAddress, withoutBrackets } from "./local-addresses.ts";
 import { readText } from "./read-files.ts";
 
 const HOSTS_FILE = "/etc/hosts";
 /** Time for which a resolved name is cached. Failures are not cached. */
 const KNOWN_MS = 60_000;
 const KNOWN_MAX = 1024;
+const NODE_LOOKUP_MAX_MS = 2000;
 
 /** Lookups under way, so that a name service that hangs is not asked for the same name again. */
-const asked = new Map<string, Promise<boolean>>();
-const foundAtMs = new Map<string, number>();
+const asked = new Map<string, Promise<readonly string[]>>();
+const resolved = new Map<string, { readonly ips: readonly string[]; readonly atMs: number }>();
 
 /**
  * Names that this host does not resolve as its programs would (hosts file and name service), all
@@ -28,15 +29,10 @@ export async function checkNames(
   if (unknown.length === 0) return [];
   const states = new Map<string, "missing" | "late">(unknown.map((name) => [name, "late"]));
   const answers = unknown.map(async (name) => {
-    if (await resolves(name)) states.delete(name);
+    if ((await resolve(name)).length > 0) states.delete(name);
     else states.set(name, "missing");
   });
-  let timer: NodeJS.Timeout | undefined;
-  const deadline = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, timeoutMs);
-  });
-  await Promise.race([Promise.all(answers), deadline]);
-  clearTimeout(timer);
+  await awaitAll(answers, timeoutMs);
   const [[name, state] = []] = states;
   if (name === undefined) return [];
   const found = state === "late" ? `no answer within ${timeoutMs} ms` : "does not resolve";
@@ -44,6 +40,34 @@ export async function checkNames(
   const problem = `${what} "${name}": ${found}, expected an address${more}`;
   const remedy = `getent ahosts ${shellWord(name)}`;
   return [warns(problem, remedy, { ...ONLY_SHOWS, code: "unknown-names" })];
+}
+
+/**
+ * The addresses of these hosts, in their plain form. Names come from the hosts file. The name
+ * service is asked only for a name that begins like that of a node, such as `ip1.example.com`: a
+ * site may have hundreds of others. If it is late, its last answer counts.
+ */
+export async function resolveHosts(
+  hosts: readonly string[],
+  nodes: readonly string[],
+  lines: readonly HostsLine[] = readHostsLines(),
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const written = (host: string): readonly string[] =>
+    isIP(plainAddress(host)) === 0
+      ? lines.flatMap(({ ip, names }) => (names.includes(host) ? plainAddress(ip) : []))
+      : [plainAddress(host)];
+  const found = new Map([...new Set(hosts)].map((host) => [host, written(host)]));
+  const others = [...found].flatMap(([host, ips]) =>
+    ips.length === 0 && nodes.some((node) => isNamedLike(host, node)) ? host : [],
+  );
+  await awaitAll(others.filter((name) => !isKnown(name)).map(resolve), NODE_LOOKUP_MAX_MS);
+  for (const name of others) found.set(name, resolved.get(name)?.ips ?? []);
+  return found;
+}
+
+/** True if two host names differ at most in their domains. */
+export function isNamedLike(host: string, other: string): boolean {
+  return host.split(".")[0]?.toLowerCase() === other.split(".")[0]?.toLowerCase();
 }
 
 /** One line of the hosts file. */
@@ -65,23 +89,32 @@ export function parseHostsLines(text: string): HostsLine[] {
   });
 }
 
+async function awaitAll(answers: readonly Promise<unknown>[], timeoutMs: number): Promise<void> {
+  let timer: NodeJS.Timeout | undefined;
+  const deadline = new Promise<void>((end) => {
+    timer = setTimeout(end, timeoutMs);
+  });
+  await Promise.race([Promise.all(answers), deadline]);
+  clearTimeout(timer);
+}
+
 function isKnown(name: string): boolean {
-  const atMs = foundAtMs.get(name);
+  const atMs = resolved.get(name)?.atMs;
   return atMs !== undefined && performance.now() - atMs < KNOWN_MS;
 }
 
-function resolves(name: string): Promise<boolean> {
+function resolve(name: string): Promise<readonly string[]> {
   const known = asked.get(name);
   if (known !== undefined) return known;
-  const answer = lookup(name).then(
-    () => true,
-    () => false,
+  const answer = lookup(name, { all: true }).then(
+    (all) => all.map(({ address }) => plainAddress(address)),
+    () => [],
   );
-  const noted = answer.then((isFound) => {
+  const noted = answer.then((ips) => {
     asked.delete(name);
-    if (foundAtMs.size >= KNOWN_MAX) foundAtMs.clear();
-    if (isFound) foundAtMs.set(name, performance.now());
-    return isFound;
+    if (resolved.size >= KNOWN_MAX) resolved.clear();
+    if (ips.length > 0) resolved.set(name, { ips, atMs: performance.now() });
+    return ips;
   });
   asked.set(name, noted);
   return noted;

@@ -22,7 +22,13 @@ export {
 } from "./certificates.ts";
 export { openOwnerNames, openReaderDescriber, readAccounts } from "./file-access.ts";
 export { findFixedMac, quietFixedMac } from "./fixed-mac.ts";
-export { checkNames, type HostsLine, readHostsLines } from "./host-names.ts";
+export {
+  checkNames,
+  type HostsLine,
+  isNamedLike,
+  readHostsLines,
+  resolveHosts,
+} from "./host-names.ts";
 export {
   checkPorts,
   checkSharedPorts,
@@ -42,6 +48,7 @@ export {
   explainAbsentAddress,
   isAddressHere,
   isInSubnet,
+  isLoopback,
   isReachedHere,
   NONLOCAL_BIND_SYSCTLS,
   plainAddress,

@@ -59,6 +59,11 @@ export function recallInterfaces(): ReturnType<typeof networkInterfaces> {
   return lastInterfaces;
 }
 
+/** True for an address or a name that leads to the host on which it is used, on every host. */
+export function isLoopback(host: string): boolean {
+  return /^(?:localhost(?:\.localdomain)?|127(?:\.[0-9]{1,3}){3}|::1|0\.0\.0\.0)$/.test(host);
+}
+
 /** True when the address is on this host now. All of 127.0.0.0/8 is on every host. */
 export function isAddressHere(ip: string): boolean {
   const wanted = plainAddress(ip);

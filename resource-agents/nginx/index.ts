@@ -9,7 +9,7 @@ import { NGINX_RESTART } from "../server-process/restart-rules.ts";
 import { readBuild } from "./build.ts";
 import { checkNginxReadiness, findNginxNeeds, listNginxCompared } from "./check-readiness.ts";
 import { checkDeeper, explainServing, findNginxDeep } from "./check-server.ts";
-import { readNginxTree } from "./read-config.ts";
+import { readNginxTree, udpListens } from "./read-config.ts";
 import { NGINX_RUNTIME } from "./runtime.ts";
 import {
   describeKnownNginx,
@@ -69,7 +69,9 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
     const counters = page && ({ kind: "page", url: page.url.href, host: page.host } as const);
     const parts = {
       listeners: served,
+      udpListeners: udpListens(config),
       groups: backendGroups,
+      loopbackGroups: config.loopbackGroups,
       logs: accessLogs,
       folders: config.servedFolders,
       applications: config.applications,

@@ -8,6 +8,7 @@ import type {
   ServedLog,
   ServedPage,
   ServedSource,
+  ServedUdpListener,
 } from "../../base/index.ts";
 import {
   areUnchanged,
@@ -28,8 +29,8 @@ import {
   toPages,
 } from "../server-process/served-parts.ts";
 import {
-  type BackendGroup,
   type FoundBackend,
+  type GatheredGroups,
   gatherGroups,
   originOf,
   parseBackend,
@@ -73,7 +74,7 @@ export interface StatusPage {
   readonly host: string | null;
 }
 
-export interface NginxConfig {
+export interface NginxConfig extends GatheredGroups {
   /** In the order of reading. */
   readonly files: readonly string[];
   readonly pidFile: string;
@@ -101,8 +102,6 @@ export interface NginxConfig {
   readonly userFiles: readonly string[];
   readonly ticketKeys: readonly string[];
   readonly modules: readonly string[];
-  /** The servers of each upstream, and places that requests are passed on to without one. */
-  readonly backendGroups: readonly BackendGroup[];
   readonly sources: readonly ServedSource[];
 }
 
@@ -149,7 +148,14 @@ export function tcpListens({ listens }: NginxConfig): readonly Listen[] {
   return listens.filter(({ isUdp }) => !isUdp);
 }
 
-/** Those that get a socket: one on all addresses also serves the single addresses of its port. */
+/** The places where the server listens for UDP, which is QUIC in the context `http`. */
+export function udpListens({ listens }: NginxConfig): readonly ServedUdpListener[] {
+  return listens.flatMap(({ host, port, isUdp, isHttp }) =>
+    isUdp ? { host: host ?? "0.0.0.0", port, isQuic: isHttp } : [],
+  );
+}
+
+/** The TCP places that get a socket: one on all addresses serves the single addresses too. */
 export function boundListens(config: NginxConfig): readonly Listen[] {
   const all = tcpListens(config);
   return all.filter(({ host, port }) => {
@@ -377,10 +383,9 @@ interface SenderPorts {
 export function findServed(
   directives: Block,
   around: SenderPorts,
-): {
+): GatheredGroups & {
   served: readonly ServedListener[];
   accessLogs: readonly ServedLog[];
-  backendGroups: readonly BackendGroup[];
   sources: readonly ServedSource[];
 } {
   const logs: (ServedLog | null)[] = [];
@@ -438,8 +443,8 @@ export function findServed(
       });
     });
   });
-  const backendGroups = gatherGroups(members);
-  return { served: joinListeners(all), accessLogs: joinLogs(logs), backendGroups, sources };
+  const groups = gatherGroups(members);
+  return { served: joinListeners(all), accessLogs: joinLogs(logs), ...groups, sources };
 }
 
 const SOURCE_VARIABLES: ReadonlyMap<string, string> = new Map([

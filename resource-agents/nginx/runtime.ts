@@ -1,11 +1,19 @@
 import type { ResourceAgentContext } from "../contract.ts";
 import { parseServerTimeMs, type ServerRuntime } from "../server-process/server-runtime.ts";
 import { readBuild } from "./build.ts";
-import { readNginxTree } from "./read-config.ts";
+import { readNginxConfig, readNginxTree, udpListens } from "./read-config.ts";
 import { readNginxSettings } from "./settings.ts";
 
 /** nginx keeps its shared zones over a reload, so only open connections are at stake. */
 export const NGINX_RUNTIME: ServerRuntime<ResourceAgentContext> = {
+  // An old worker keeps its QUIC socket until its last connection ends, and ignores the new
+  // connections that the kernel hands to that socket.
+  findReloadHarm: async (context) => {
+    const read = readNginxSettings(context);
+    if (read.kind === "refused") return null;
+    const config = readNginxConfig(read.settings, await readBuild(context, read.settings.binary));
+    return udpListens(config).some(({ isQuic }) => isQuic) ? "would break HTTP/3" : null;
+  },
   findShutdownTimeout: async (context) => {
     const read = readNginxSettings(context);
     if (read.kind === "refused") return null;

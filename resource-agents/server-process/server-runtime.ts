@@ -25,6 +25,11 @@ export interface ServerRuntime<Context> {
     context: Context,
     paths: readonly string[],
   ) => Promise<number | string>;
+  /**
+   * The harm that a reload does to new clients while old connections are open, in words that
+   * complete "a reload ..."; null: none.
+   */
+  readonly findReloadHarm?: (context: Context) => Promise<string | null>;
   /** The setting that cuts open connections some time after a reload; null: it is not set. */
   readonly findShutdownTimeout?: (context: Context) => Promise<ShutdownTimeout | null>;
 }

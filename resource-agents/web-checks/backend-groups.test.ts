@@ -30,7 +30,13 @@ suite("backends of a balancer", () => {
       { group: "b", host: "127.0.0.1", port: 81 },
       { group: "c", host: "localhost", port: 81 },
     ]);
-    assert.deepEqual(groups, [{ name: "a", members: [{ host: "10.0.0.1", port: 80 }] }]);
+    assert.deepEqual(
+      groups.loopbackGroups.map(({ name }) => name),
+      ["b", "c"],
+    );
+    assert.deepEqual(groups.backendGroups, [
+      { name: "a", members: [{ host: "10.0.0.1", port: 80 }] },
+    ]);
   });
 });
 

@@ -1,5 +1,5 @@
 import type { ServedGroup } from "../../base/index.ts";
-import { showHostPort } from "../host-checks/index.ts";
+import { isLoopback, showHostPort } from "../host-checks/index.ts";
 import { askSocket } from "./ask-socket.ts";
 
 /** A server that requests are passed on to. */
@@ -24,12 +24,18 @@ const REACH_MAX_MS = 2000;
 /** Minimum time for the answers: with less, a slow backend would look as if it were down. */
 const REACH_LEAST_MS = 500;
 
+/** All backends of a server. */
+export interface GatheredGroups {
+  readonly backendGroups: readonly BackendGroup[];
+  /** The groups with a backend on loopback, which no other host can reach. */
+  readonly loopbackGroups: readonly BackendGroup[];
+}
+
 /**
  * Gathers backends by the name of their group, each once; a backend without a group forms its own,
- * named after it. A group with a backend on loopback is left out, because no other host can reach
- * that.
+ * named after it.
  */
-export function gatherGroups(found: readonly FoundBackend[]): readonly BackendGroup[] {
+export function gatherGroups(found: readonly FoundBackend[]): GatheredGroups {
   const groups = new Map<string, Map<string, Backend>>();
   const protocols = new Map<string, Pick<ServedGroup, "speaks">>();
   for (const { group, host, port, speaks } of found) {
@@ -39,9 +45,16 @@ export function gatherGroups(found: readonly FoundBackend[]): readonly BackendGr
     groups.set(name, members.set(shown, { host, port }));
     if (speaks !== undefined) protocols.set(name, { speaks });
   }
-  return [...groups]
-    .map(([name, members]) => ({ name, members: [...members.values()], ...protocols.get(name) }))
-    .filter(({ members }) => !members.some(isOnLoopback));
+  const all = [...groups].map(([name, members]) => ({
+    name,
+    members: [...members.values()],
+    ...protocols.get(name),
+  }));
+  const hasLoopback = ({ members }: BackendGroup) => members.some(({ host }) => isLoopback(host));
+  return {
+    backendGroups: all.filter((one) => !hasLoopback(one)),
+    loopbackGroups: all.filter(hasLoopback),
+  };
 }
 
 /** Parses `host:port`, with brackets around an address of IPv6; null: it is something else. */
@@ -95,8 +108,4 @@ function showGroup({ name, members }: BackendGroup): string {
 /** `host:port`, which is also the name of a group of one. */
 export function showBackend({ host, port }: Backend): string {
   return showHostPort(host, port);
-}
-
-function isOnLoopback({ host }: Backend): boolean {
-  return /^(?:localhost(?:\.localdomain)?|127(?:\.[0-9]{1,3}){3}|::1|0\.0\.0\.0)$/.test(host);
 }

@@ -9,6 +9,7 @@ export {
   type Backend,
   type BackendGroup,
   type FoundBackend,
+  type GatheredGroups,
   gatherGroups,
   parseBackend,
   showBackend,

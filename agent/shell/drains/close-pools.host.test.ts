@@ -75,6 +75,13 @@ suite("the reload for a drain", function () {
     assert.equal(await drain(), "reloaded");
   });
 
+  test("an nginx that listens for QUIC is not reloaded, even before its stop", async () => {
+    await startNginx();
+    // The file is changed after the start, because older builds of nginx refuse the word.
+    writeFileSync(at("one.site"), `server { listen 127.0.0.1:${port} quic; }`);
+    assert.match(await drain({ endsAnyway: true, isRestarting: true }), /^kept .*HTTP\/3/);
+  });
+
   test("a removed file is an edit", async () => {
     await startNginx();
     const facts = [{ kind: "file", name: at("one.site"), value: "sha256:1" }] as const;

@@ -45,6 +45,9 @@ export async function closePools(
   if (loaded === null || agent.reloadService === undefined) {
     return { kind: "later", reason: `${id} cannot be reloaded now`, inMs: AGAIN_MS };
   }
+  // Also for a server that is to stop: the address may come back before it does.
+  const harm = (await agent.runtime?.findReloadHarm?.(context)) ?? null;
+  if (harm !== null) return { kind: "kept", reason: `a reload of ${id} ${harm}` };
   const wait = await findWait(agent, context, request);
   if (wait !== null)
     return { kind: "later", reason: `a reload of ${id} ${wait.text}`, inMs: wait.inMs };

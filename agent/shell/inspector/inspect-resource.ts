@@ -21,7 +21,10 @@ import {
   readCertificates,
   statOf,
 } from "../../../resource-agents/host-checks/index.ts";
-import { listApplications } from "../../../resource-agents/server-process/local-applications.ts";
+import {
+  listApplications,
+  locateBackends,
+} from "../../../resource-agents/server-process/local-applications.ts";
 import { listUnresolved } from "../../../resource-agents/server-process/site-path.ts";
 import { withNamedFile } from "../../../site/index.ts";
 import {
@@ -112,7 +115,8 @@ async function describeServer(
   served: ServedParts,
 ) {
   const listeners = served.listeners.map(({ host, port }) => ({ host, port }));
-  const applications = listApplications(served).map((name) =>
+  const addressesOf = await locateBackends(served, []);
+  const applications = listApplications(served, addressesOf).map((name) =>
     needsSockets && name.startsWith("/")
       ? { name, hasSocket: statOf(name)?.isSocket() === true }
       : { name },
