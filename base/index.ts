@@ -79,6 +79,7 @@ export {
   isLiteralWord,
   isWithin,
   listParents,
+  listPathsIn,
 } from "./path-patterns.ts";
 export { NO_PEAK, notePeak, type RecentPeak, readPeak } from "./recent-peak.ts";
 export { isSameJson, rememberByText, rememberFor, rememberRecent } from "./remember.ts";

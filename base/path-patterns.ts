@@ -67,3 +67,15 @@ export function findInnermost<Value>(
   }
   return undefined;
 }
+
+/** A path in quotes, or one that begins a word and ends at a space or at punctuation. */
+const NAMED_PATH = /"(\/[^"]*)"|'(\/[^']*)'|(?<![^\s=([])(\/[^\s"'():;,[\]]+)/g;
+
+/** The absolute paths in a server's complaint or in a command, each once. */
+export function listPathsIn(words: string): readonly string[] {
+  const paths = [...words.matchAll(NAMED_PATH)].map(
+    ([, double, single, bare = ""]) =>
+      double ?? single ?? (bare.endsWith(".") ? bare.slice(0, -1) : bare),
+  );
+  return [...new Set(paths)];
+}

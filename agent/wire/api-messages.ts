@@ -205,11 +205,11 @@ export function decodeStatus(message: unknown): ClusterStatus {
 }
 
 function decodeReadiness(node: string, sent: ReadinessMessage): ReadinessMessage {
-  const { resource, severity, problem, remedy, code, summary, lookAt } = sent;
+  const { resource, severity, problem, remedy, code, summary, lookAt, fixKind } = sent;
   const obstacle = { severity, problem, remedy, summary: summary || problem, onlyShows: !!lookAt };
   const finding = findingOfObstacle(node, resource, obstacle);
   const guessed = isReleasedWord("forbidden", problem) ? "forbidden" : finding.code;
-  return withReleasedNames({ ...finding, code: code || guessed });
+  return withReleasedNames({ ...finding, code: code || guessed, ...(fixKind && { fixKind }) });
 }
 
 /** The message of one decision of the scheduler. */

@@ -257,7 +257,7 @@ function measured(
 /** Every code gets a value, even 0, because an alert needs a series that already exists. */
 function countFindings(status: ClusterStatus): readonly Sample[] {
   const codes = findingsOf(status).map(({ code }) => code);
-  return [...FINDING_CODES].map(([code, affects]) => [
+  return [...FINDING_CODES].map(([code, { affects }]) => [
     { code, affects },
     codes.filter((one) => one === code).length,
   ]);

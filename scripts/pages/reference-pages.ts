@@ -13,7 +13,6 @@ import {
 import { DOCTOR_CODES } from "../../ctl/doctor/doctor-finding.ts";
 import { listClusterFileFields } from "../../packaging/generate/daemon-pages.ts";
 import { describeExitCodes } from "./exit-codes.ts";
-import { FINDING_MEANINGS } from "./finding-meanings.ts";
 import { listPrintedObjects } from "./json-members.ts";
 import { codeList, meaningsTable, page, table } from "./markdown.ts";
 import { PROBLEM_CODES } from "./problem-codes.ts";
@@ -82,11 +81,10 @@ const STAKES = [
 ] as const;
 
 export function renderCodesPage(): string {
-  const meanings = new Map(Object.entries(FINDING_MEANINGS));
-  const ofStatus = [...FINDING_CODES].map(([code, stake]) => ({
+  const ofStatus = [...FINDING_CODES].map(([code, { affects, meaning }]) => ({
     code,
-    stake,
-    meaning: meanings.get(code) ?? "",
+    stake: affects,
+    meaning,
   }));
   const ofDoctor = Object.entries(DOCTOR_CODES).map(([code, [stake, meaning]]) => ({
     code,

@@ -68,25 +68,31 @@ export function adviseCopies(
     const isContested = all.some((one) => one.changedOn !== changed && isOfConfiguration(one));
     const canDeploy = facts.canDeploy && !isContested;
     const copied = files.filter(({ foreignLink }) => foreignLink === undefined);
-    const fix = copied.length === 0 ? "" : renderFix(copied, changed, { ...facts, canDeploy });
+    const fix =
+      copied.length === 0 ? { fix: "" } : adviseFix(copied, changed, { ...facts, canDeploy });
     const [link] = files.flatMap(({ foreignLink }) => foreignLink ?? []);
     const hint =
       link &&
       `. Another user's link ${visibleLine(link)} leads nowhere there; ` +
         `check its target, and copy that by hand`;
     const text = `${behind} is behind ${ahead}: ${how}${hint ?? ""}`;
-    return [{ ...about, node: behind, text, fix, choices: [] }];
+    return [{ ...about, node: behind, text, ...fix, choices: [] }];
   });
 }
 
-function renderFix(files: readonly SiteDifference[], from: Side, facts: AdviceFacts): string {
+function adviseFix(
+  files: readonly SiteDifference[],
+  from: Side,
+  facts: AdviceFacts,
+): Pick<DriftRemedy, "fix" | "fixKind"> {
   const { nodes, report, canDeploy } = facts;
   const mounts = files.flatMap(({ mount }) => (mount ? `mount ${shellWord(mount)}` : []));
-  if (mounts.length > 0) return onHost(nodes[otherOf(from)], mounts);
+  if (mounts.length > 0) return { fix: onHost(nodes[otherOf(from)], mounts), fixKind: "command" };
   const byHand = files.filter(({ isCopied }) => !isCopied || !canDeploy);
   const deploys = files.some((one) => canDeploy && one.isCopied);
   const deploy = deploys ? [`lbctl resource deploy ${report.resource}`] : [];
-  return onHost(nodes[from], [...listRsyncs(byHand, from, facts), ...deploy]);
+  const fix = onHost(nodes[from], [...listRsyncs(byHand, from, facts), ...deploy]);
+  return { fix, fixKind: deploys ? "deploy" : "copy" };
 }
 
 /**

@@ -14,6 +14,7 @@ import {
   type Difference,
   type Finding,
   fitsDriftEntry,
+  hasPath,
   type Inspection,
   type NodeName,
   type ResourceId,
@@ -218,39 +219,45 @@ export function copyCommand(from: NodeName, to: NodeName, paths: readonly string
 
 /** The state of both nodes, and a problem of a resource on one of them. */
 type Facts = Pick<ClusterStatus, "drift" | "readiness">;
-type Problem = { readonly [Name in "node" | "resource" | "problem"]: string };
+type Problem = Pick<Finding, "node" | "resource" | "paths">;
+
+/** A command that brings files to a node, with its parts. */
+export type CopyFix = Pick<Finding, "fix" | "fixKind" | "fixPaths">;
 
 /**
  * Finds a command that fixes a problem with files on one node by copying them from the other node,
- * if the resource has no problem there; "": none. The replaced files may be the newer ones, such as
- * the first half of a renewal, so the command keeps them.
+ * if the resource has no problem there; null: none. The replaced files may be the newer ones, such
+ * as the first half of a renewal, so the command keeps them.
  */
-export function findGoodCopy({ drift, readiness }: Facts, found: Problem): string {
+export function findGoodCopy({ drift, readiness }: Facts, found: Problem): CopyFix | null {
   const { node, resource } = found;
   const other = readiness.find((one) => one.node !== node);
-  if (other?.findings.every((one) => one.resource !== resource) !== true) return "";
+  if (other?.findings.every((one) => one.resource !== resource) !== true) return null;
   const copies = listCopies(drift, other.node, found);
+  if (copies.length === 0) return null;
   const lost = new Set(copies.filter((one) => isOn(one, node)).map(({ name }) => name));
   const keep = `on ${node}: install -Dm600 --backup=t -t ${REPLACED} ${[...lost].join(" ")}; then `;
   const paths = [...new Set(copies.map(({ name }) => name))];
-  return `${lost.size === 0 ? "" : keep}${copyCommand(other.node, node, paths)}`;
+  const fix = `${lost.size === 0 ? "" : keep}${copyCommand(other.node, node, paths)}`;
+  return { fix, fixKind: "copy", fixPaths: paths };
 }
 
 /**
  * Finds the command that brings the files which a server has not read yet to the other node too;
- * "": they do not differ. A deployment takes the certificates below /etc, and new ones.
+ * null: they do not differ. A deployment takes the certificates below /etc, and new ones.
  */
-export function findNewCopy({ drift, readiness }: Facts, found: Problem): string {
+export function findNewCopy({ drift, readiness }: Facts, found: Problem): CopyFix | null {
   const { node, resource } = found;
   const other = readiness.find((one) => one.node !== node);
   const copies = listCopies(drift, node, found);
   const isUnread = (one: Finding) => one.resource === resource && one.code === "files-unread";
-  if (other === undefined || copies.length === 0 || other.findings.some(isUnread)) return "";
+  if (other === undefined || copies.length === 0 || other.findings.some(isUnread)) return null;
   const loose = copies.filter(
     (one) => isOfPair(one.kind) && !one.name.startsWith("/etc/") && isOn(one, other.node),
   );
   const copy = copyCommand(node, other.node, [...new Set(loose.map(({ name }) => name))]);
-  return `${copy && `${copy}; then `}on ${node}: lbctl resource deploy ${resource}`;
+  const fix = `${copy && `${copy}; then `}on ${node}: lbctl resource deploy ${resource}`;
+  return { fix, fixKind: "deploy" };
 }
 
 /** True if a problem names a file that differs, unless only the other node has changed it. */
@@ -262,11 +269,11 @@ export function isEditedOn({ drift }: Facts, found: Problem): boolean {
 }
 
 /** The differing files that a problem names. A certificate and its key go together. */
-function listCopies(drift: Facts["drift"], from: NodeName, { resource, problem }: Problem) {
+function listCopies(drift: Facts["drift"], from: NodeName, { resource, paths }: Problem) {
   const copies = drift.differences.filter(
     (one) => isOn(one, from) && PLAIN.test(one.name) && (one.kind === "file" || isOfPair(one.kind)),
   );
-  const named = copies.filter(({ name }) => problem.includes(name));
+  const named = copies.filter(({ name }) => hasPath(paths, name));
   const isOfTls = named.some(({ kind }) => isOfPair(kind));
   return copies.filter((one) => {
     const isBeside = isOfTls && isOfPair(one.kind) && one.resources.includes(resource);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { listPathsIn } from "../../../base/index.ts";
 import { exampleObstacle } from "../../../test/support/ctl/example-obstacle.ts";
 import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
 import type { ClusterStatus } from "../model/index.ts";
@@ -28,7 +29,8 @@ function copyFor(problem: string, differences: readonly Difference[]): string {
   const readiness = ["ip1", "ip2"].map((node) => ({ ...found, node }));
   const counts = { differenceCount: differences.length, comparedAtWallMs: 1 };
   const drift = { ...counts, differences, ignored: [], ignoredCount: 0 };
-  return findGoodCopy({ drift, readiness }, { node: "ip1", resource: "web", problem });
+  const about = { node: "ip1", resource: "web", paths: listPathsIn(problem) };
+  return findGoodCopy({ drift, readiness }, about)?.fix ?? "";
 }
 
 suite("files to copy from the node where nothing is wrong", () => {

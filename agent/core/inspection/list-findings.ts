@@ -5,9 +5,11 @@
 import { groupBy, shellWord } from "../../../base/index.ts";
 import {
   type ClusterStatus,
+  commandOn,
   type DifferenceStatus,
   type DiskFacts,
   type DiskUse,
+  type DriftRemedy,
   type Finding,
   findingOf,
   type HostFacts,
@@ -24,7 +26,7 @@ import {
   sortFindings,
   withoutNumber,
 } from "../model/index.ts";
-import { findGoodCopy, findNewCopy, isEditedOn } from "./compare-inspections.ts";
+import { type CopyFix, findGoodCopy, findNewCopy, isEditedOn } from "./compare-inspections.ts";
 
 /** With more differences only their number is given: "lbctl drift" lists all. */
 const DIFFERENCES_NAMED = 3;
@@ -279,12 +281,12 @@ function tellReadiness(
 }
 
 /** A finding of readiness as one of the cluster; none where another node reports the same. */
-export function tellProblem(
+function tellProblem(
   finding: Finding,
   { node, state }: ReadinessStatus,
   status: StatusFacts,
 ): readonly Finding[] {
-  const { resource, severity, text: problem } = finding;
+  const { resource, severity, text: problem, paths = [] } = finding;
   const found = `${resource}: ${problem}`;
   // What a server has not read yet is the newer file, and must never be replaced.
   const isNewer = finding.code === "files-unread" || finding.code === "serves-old-certificate";
@@ -293,23 +295,22 @@ export function tellProblem(
   );
   // A copy from the other node would replace the edit that has the mistake.
   const isEdit =
-    !isNewer && !isUnit && severity === "blocks" && isEditedOn(status, { node, resource, problem });
-  const copy = isEdit
-    ? `on ${node}: lbctl resource deploy ${resource}`
+    !isNewer && !isUnit && severity === "blocks" && isEditedOn(status, { node, resource, paths });
+  const copy: CopyFix | null = isEdit
+    ? { fix: `on ${node}: lbctl resource deploy ${resource}`, fixKind: "deploy" }
     : isNewer && isUnit
-      ? ""
-      : (isNewer ? findNewCopy : findGoodCopy)(status, { node, resource, problem });
+      ? null
+      : (isNewer ? findNewCopy : findGoodCopy)(status, { node, resource, paths });
   const next = findNextCommand(finding, node, status);
-  // `lbctl` works on either node.
-  const at = (where: string, command: string): string =>
-    command === "" || command.startsWith("lbctl ") ? command : `on ${where}: ${command}`;
-  const told = (where: string) =>
-    copy === ""
-      ? { fix: at(where, finding.fix), lookAt: at(where, finding.lookAt) }
-      : { fix: `${copy}${next && `; then ${next}`}`, lookAt: "" };
+  const told = (where: string) => ({
+    ...partsOf(finding),
+    ...(copy === null
+      ? { fix: commandOn(where, finding.fix), lookAt: commandOn(where, finding.lookAt) }
+      : { fixPaths: [], ...copy, fix: `${copy.fix}${next && `; then ${next}`}`, lookAt: "" }),
+  });
   if (severity === "warns") {
     const sharing = status.readiness.filter(({ findings }) =>
-      findings.some((one) => one.resource === resource && one.text === problem),
+      findings.some((one) => one.resource === resource && isSameProblem(one, finding)),
     );
     const isShared = sharing.length > 1;
     const isOnline = (one: ReadinessStatus): boolean =>
@@ -322,10 +323,10 @@ export function tellProblem(
     ];
   }
   const isRunning = state === "active";
-  const { fix, lookAt } = told(node);
+  const remedy = told(node);
   if (["port-closed", "standby-cannot-serve", "waits-for-disk"].includes(finding.code)) {
     const text = `${node} would not serve clients: ${problem}`;
-    return [{ ...finding, summary: notReady(node, problem), text, fix, lookAt }];
+    return [{ ...finding, summary: notReady(node, problem), text, ...remedy }];
   }
   // A witness or a watchdog is not a resource to start, but it can block every start.
   const isResource = status.resources.some(({ id }) => withoutNumber(id) === resource);
@@ -340,10 +341,25 @@ export function tellProblem(
         `${node} cannot ${cannot}: ${problem}`,
         isEdit ? "Correct the file first" : "",
       ),
-      fix,
-      lookAt: fix + lookAt === "" ? `lbctl resource check ${resource}` : lookAt,
+      ...remedy,
+      ...(remedy.fix + remedy.lookAt === "" && { lookAt: `lbctl resource check ${resource}` }),
     }),
   ];
+}
+
+/** The parts of a finding of readiness that the cluster's finding keeps. */
+function partsOf({ code, problemId, paths, fixKind, fixPaths }: Finding): Partial<Finding> {
+  return {
+    check: code,
+    ...(problemId && { problemId }),
+    ...(paths && { paths }),
+    ...(fixKind && { fixKind }),
+    ...(fixPaths && { fixPaths }),
+  };
+}
+
+function isSameProblem(one: Finding, other: Finding): boolean {
+  return one === other || (one.problemId !== undefined && one.problemId === other.problemId);
 }
 
 /** The command that has to follow a copy of the other node's files; "": none. */
@@ -360,13 +376,21 @@ function notReady(node: string, why: string): string {
   return `standby not ready: ${node}${why === "" ? "" : ` (${why})`}`;
 }
 
+/** One host is behind, both have changed the files, or the changed ones must not spread. */
+function checkOfRemedy({ node, choices }: DriftRemedy): string {
+  if (node !== "") return "files-behind";
+  return choices.length > 0 ? "files-contested" : "files-held-back";
+}
+
 function tellDrift({ drift }: StatusFacts): readonly Finding[] {
   const summarize = (count: number): string =>
     `${count} ${count === 1 ? "difference" : "differences"} between the nodes`;
   const lookAt = "lbctl drift";
-  const ofFiles = (drift.remedies ?? []).map(({ node, resource, count, text, fix }) =>
-    findingOf("drift", { node, resource, summary: summarize(count), text, fix, lookAt }),
-  );
+  const ofFiles = (drift.remedies ?? []).map((remedy) => {
+    const { node, resource, count, text, fix, fixKind } = remedy;
+    const about = { node, resource, check: checkOfRemedy(remedy), ...(fixKind && { fixKind }) };
+    return findingOf("drift", { ...about, summary: summarize(count), text, fix, lookAt });
+  });
   const ofServers = [...ofFiles, ...tellServed(drift.differences)];
   // These kinds have findings of their own.
   const others = drift.differences.filter(

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { Obstacle } from "../../../base/index.ts";
+import { assertMergedByParts } from "../../../test/support/agent/merged-by-parts.ts";
 import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
 import {
   type Difference,
@@ -14,7 +15,13 @@ import { mergeCauses } from "./merge-causes.ts";
 const FILE = "/etc/nginx/sites-enabled/www";
 const DEPLOY = "on ip1: lbctl resource deploy webserver";
 const REMEDY = { resource: "webserver", count: 1, choices: [] };
-const BEHIND = { ...REMEDY, node: "ip2", text: `ip2 is behind ip1: it lacks ${FILE}`, fix: DEPLOY };
+const BEHIND = {
+  ...REMEDY,
+  node: "ip2",
+  text: `ip2 is behind ip1: it lacks ${FILE}`,
+  fix: DEPLOY,
+  fixKind: "deploy",
+} as const;
 const STUCK = { ...REMEDY, node: "", text: `${FILE} changed on ip1, with a problem`, fix: "" };
 const UNREAD = {
   severity: "warns",
@@ -52,6 +59,7 @@ function after(
   };
   const status = { ...EXAMPLE_STATUS, readiness, drift };
   const all = listFindings(status);
+  assertMergedByParts(status, all);
   return { all, shown: mergeCauses(status, all).map(({ code, fix }) => [code, fix]) };
 }
 
@@ -102,6 +110,10 @@ suite("one message for one cause", () => {
     const both = [blocks(`cannot load "${FILE}"`), blocks(`key "${FILE}": not found`)];
     assert.deepEqual(after([], both, BEHIND).shown, [["standby-not-ready", DEPLOY]]);
     assert.equal(after([], [...both, blocks("port 80: taken")], BEHIND).shown.length, 2);
+  });
+
+  test("a file whose name only begins like that of the changed one is another cause", () => {
+    assert.equal(after([], [blocks(`${FILE}-old:2: no such upstream`)], BEHIND).shown.length, 2);
   });
 
   test("two causes stay two messages", () => {

@@ -326,14 +326,14 @@ export {
 } from "./status/cluster-event.ts";
 export {
   commandOf,
-  FINDING_CODES,
+  commandOn,
   type Finding,
-  type FindingCode,
   type FindingDetails,
-  type FindingStake,
+  type FixKind,
   type FixStep,
   findingOf,
   findingOfObstacle,
+  hasPath,
   inSentences,
   isAboutClients,
   isReleasedWord,
@@ -343,6 +343,15 @@ export {
   sortFindings,
   splitWarning,
 } from "./status/finding.ts";
+export {
+  CHECKS_MAILED_LATER,
+  FINDING_CODES,
+  type FindingCode,
+  type FindingMail,
+  type FindingStake,
+  MAILED_AFTER_MS,
+  UNMAILED_REASONS,
+} from "./status/finding-codes.ts";
 export {
   type ComparedFact,
   type DeepFinding,

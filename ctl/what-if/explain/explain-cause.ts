@@ -375,7 +375,7 @@ function remediesOne(place: FailurePlace, id: ResourceId, name: string): readonl
     .flatMap(({ findings }) => findings)
     .filter(({ resource, severity }) => resource === id && severity === "blocks");
   if (found === undefined || found.length === 0) return [cleanup];
-  if (found.some(({ fix }) => fix === cleanup.command)) {
+  if (found.some(({ fixKind }) => fixKind === "cleanup")) {
     return [{ ...cleanup, effect: `forgets its failures${where}, so that ${name} is tried again` }];
   }
   const check = `lbctl resource check ${id}`;

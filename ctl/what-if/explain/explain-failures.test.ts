@@ -26,7 +26,7 @@ suite("what lets a failed resource be tried again", () => {
   const failed = { code: "forbidden" };
 
   test("a cleanup, where the node finds nothing amiss by now", () => {
-    assert.deepEqual(commands([{ ...failed, fix: CLEANUP }]), [CLEANUP]);
+    assert.deepEqual(commands([{ ...failed, fix: CLEANUP, fixKind: "cleanup" }]), [CLEANUP]);
   });
 
   test("a look first, where nobody has looked since it failed", () => {

@@ -25,6 +25,12 @@ const rows: readonly Row[] = [
   [checkSentences, "ctl/a.ts", 'error.message.includes("ended");', 1],
   [checkSentences, "ctl/a.ts", "/taken/.test(one.problem);", 1],
   [checkSentences, "ctl/a.ts", 'reasons.includes(reason); line.split(" ");', 0],
+  [checkSentences, "agent/core/a.ts", 'apart.fix.includes("constraint delete");', 1],
+  [checkSentences, "agent/core/a.ts", "all.find(({ fix }) => fix === wanted);", 1],
+  [checkSentences, "agent/core/a.ts", "(one: Finding) => one.text.includes(name);", 1],
+  [checkSentences, "ctl/a.ts", "status.findings.find(({ text }) => wanted === text);", 1],
+  [checkSentences, "ctl/a.ts", '(one: Finding) => one.fix === "" || one.text !== "";', 0],
+  [checkSentences, "ctl/a.ts", 'const lines = text.split("\\n");', 0],
   [checkSentences, "ctl/a.test.ts", 'reason.startsWith("a");', 0],
   // Import table: core.
   [checkImportTable, "base/a.ts", 'import { a } from "./b.ts";', 0],

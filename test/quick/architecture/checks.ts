@@ -199,10 +199,34 @@ const READS_SENTENCE = new RegExp(
   "g",
 );
 
+/** A look into one of these values, or its comparison with anything but the empty string. */
+function readsOf(names: string): RegExp {
+  const value = `\\b(?:${names})\\b`;
+  const compared = `${value} [!=]== (?!""|null|undefined)|[!=]== [\\w.?]*${value}(?![.?])`;
+  const tested = `\\.(?:test|exec)\\([\\w.?]*${value}\\)`;
+  return new RegExp(`${value}\\??\\.${READS}\\(|${tested}|${compared}`, "g");
+}
+
+const READS_FIX = readsOf("fix|lookAt");
+const READS_TEXT_OR_FIX = readsOf("text|fix|lookAt");
+/** Any text is called `text`, so that name counts only where the cluster's findings are handled. */
+const HANDLES_FINDINGS = /\b(?:Finding|DriftRemedy|findingsOf|causesOf)\b|[.{,] ?findings\b/;
+const SEES_THE_STATUS = /^(?:agent\/core|ctl|cockpit)\//;
+
+/** Files that handle findings, and in which `text` is something else. */
+const OTHER_TEXTS: Readonly<Record<string, string>> = {
+  "agent/core/agent/aside/settle-asides.ts": "the reason of a wait, which is stored if it changes",
+  "agent/core/agent/status/find-forbidden.ts": "two causes of the scheduler, shown once if equal",
+  "agent/core/model/status/finding.ts": "the words of released versions, which cannot change",
+  "ctl/commands/asking/doctor-commands.ts": "the contents of two files",
+  "ctl/commands/asking/simulate-commands.ts": "an argument",
+  "ctl/doctor/check-tunnel.ts": "the output of nft",
+  "ctl/doctor/meet-peer.ts": "the lines of a protocol",
+  "ctl/init/look-at-host.ts": "the rules of firewalls",
+};
+
 /** Files that may look into one, and why. The list may only shrink. */
 const MAY_READ_SENTENCES: Readonly<Record<string, string>> = {
-  "agent/core/inspection/compare-inspections.ts":
-    "a server's complaint: released nodes send it without the names of its files",
   "agent/core/scheduler/read/history/apply-failcounts.ts":
     "a resource agent's reason: released histories and OCF have it as one text",
   "agent/shell/addresses/ask-link.ts": "the words of ip",
@@ -222,5 +246,13 @@ export function checkSentences(files: readonly SourceFile[]): readonly Finding[]
   return files
     .filter((file) => !isTest(file) && !/^(?:test|packaging|scripts)\//.test(file.path))
     .filter(({ path }) => !Object.hasOwn(MAY_READ_SENTENCES, path))
-    .flatMap((file) => findInCode(file, READS_SENTENCE, { rule: "sentence", message }));
+    .flatMap((file) => {
+      const hasFindings =
+        !Object.hasOwn(OTHER_TEXTS, file.path) &&
+        SEES_THE_STATUS.test(file.path) &&
+        HANDLES_FINDINGS.test(file.code);
+      return [READS_SENTENCE, hasFindings ? READS_TEXT_OR_FIX : READS_FIX].flatMap((pattern) =>
+        findInCode(file, pattern, { rule: "sentence", message }),
+      );
+    });
 }

@@ -3,6 +3,7 @@ import { suite, suiteSetup, test } from "mocha";
 import { wordsOf } from "../../../agent/core/journal/index.ts";
 import { type ClusterStatus, FINDING_CODES } from "../../../agent/core/model/index.ts";
 import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
+import { assertMergedByParts } from "../../support/agent/merged-by-parts.ts";
 import { listEvents, listSentences, listSilentEvents, listStatuses } from "./examples.ts";
 
 const COLUMNS_MAX = 80;
@@ -28,6 +29,10 @@ suite("short words", () => {
       [...FINDING_CODES.keys()].filter((code) => !shown.has(code)),
       [],
     );
+  });
+
+  test("the same findings are merged when all of their words are noise", () => {
+    for (const status of statuses.values()) assertMergedByParts(status, status.findings);
   });
 
   test("the SELinux settings of a host that cannot start its server are not advised", () => {

@@ -1,4 +1,4 @@
-import { type Finding, makeFinding } from "../../../agent/core/model/index.ts";
+import { type Finding, findingOfObstacle } from "../../../agent/core/model/index.ts";
 
 /** A finding of readiness that keeps a resource from starting, unless `more` says otherwise. */
 export function exampleObstacle(
@@ -6,5 +6,6 @@ export function exampleObstacle(
   text: string,
   more: Partial<Finding> = {},
 ): Finding {
-  return makeFinding("start-check", "failover", { resource, severity: "blocks", text, ...more });
+  const obstacle = { severity: "blocks", problem: text, remedy: "" } as const;
+  return { ...findingOfObstacle("", resource, obstacle), ...more };
 }

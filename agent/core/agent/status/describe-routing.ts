@@ -1,6 +1,6 @@
 /** Warnings about a standby that could take an address, and could not answer its clients. */
 
-import { rememberRecent } from "../../../../base/index.ts";
+import { groupBy, rememberRecent } from "../../../../base/index.ts";
 import { findMissingWay, type RoutedPair, routesNameOf } from "../../inspection/index.ts";
 import {
   type Cib,
@@ -58,10 +58,11 @@ function findMissingWays(
     const fact = { kind: "sysctl", name: routesNameOf(id) } as const;
     if (!address || ignored.some((one) => fitsDriftEntry(one, fact))) return [];
     const obstacle = findOnce.find(address);
-    return obstacle === null ? [] : findingOfObstacle(node, id, obstacle);
+    return obstacle === null ? [] : { id, obstacle };
   });
-  return found.filter(
-    (one, at) => found.findIndex(({ fix, lookAt }) => fix + lookAt === one.fix + one.lookAt) === at,
+  // Addresses that lack the same route need one warning.
+  return [...groupBy(found, ({ obstacle }) => obstacle.remedy).values()].flatMap(([first]) =>
+    first === undefined ? [] : findingOfObstacle(node, first.id, first.obstacle),
   );
 }
 

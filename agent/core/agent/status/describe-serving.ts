@@ -183,7 +183,11 @@ function isPlacedApart({ constraints }: Cib, address: ResourceStatus): boolean {
   );
 }
 
-function advise({ cib, tiedTo }: Layout, address: ResourceStatus, server: Server) {
+function advise(
+  { cib, tiedTo }: Layout,
+  address: ResourceStatus,
+  server: Server,
+): Partial<Finding> {
   const id = withoutNumber(server.id);
   if (server.isDisabled) return { fix: `lbctl resource enable ${id}` };
   const direct = cib.constraints.filter(
@@ -206,7 +210,7 @@ function advise({ cib, tiedTo }: Layout, address: ResourceStatus, server: Server
     ...direct.map((one) => `lbctl constraint delete ${one.id}`),
     `lbctl constraint colocation add ${topOf(dependent)} with ${topOf(primary)} INFINITY`,
   ];
-  return { fix: commands.join(" && ") };
+  return { fix: commands.join(" && "), fixKind: direct.length > 0 ? "constraints" : "command" };
 }
 
 function runsBeside(server: ResourceStatus, address: ResourceStatus): boolean {

@@ -24,7 +24,7 @@ import type { AgentState } from "../state/agent-state.ts";
 // Finds what the configuration or a failure keeps off a node that would have to take over.
 
 type Findings = readonly Finding[];
-type Remedy = Partial<Pick<Finding, "fix" | "lookAt">>;
+type Remedy = Partial<Pick<Finding, "fix" | "fixKind" | "lookAt">>;
 
 /** Causes that remain when the other node is lost. Colocation does not: the partner moves too. */
 const LASTING: readonly PlaceCause["kind"][] = ["failure", "constraint", "capacity"];
@@ -96,9 +96,9 @@ function findLeftStopped(
   // The agent of a copy that starts may set a promotion score, and a second plan follow from that.
   if (starts.some(({ resource }) => isPromotable(input.cib, resource))) return [];
   const other = input.nodes.find(({ name }) => name !== node)?.name;
-  const remedy = input.isQuorate
+  const remedy: Remedy = input.isQuorate
     ? { lookAt: `lbctl simulate --node-down ${other}` }
-    : { fix: "lbctl property set no-quorum-policy=ignore" };
+    : { fix: "lbctl property set no-quorum-policy=ignore", fixKind: "command" };
   const running = present.states.filter(
     ({ activeOn, isManaged }) => isManaged && activeOn.length > 0,
   );
@@ -140,9 +140,13 @@ function remedyOf(
 ): Remedy | null {
   if (cause.kind === "failure") return remedyOfFailure(state, resource, node);
   const isLeft = cause.id.startsWith("cli-ban-") || cause.id.startsWith("cli-prefer-");
-  return isLeft
-    ? { fix: `lbctl resource clear ${resource}` }
-    : { lookAt: `lbctl explain ${resource} --node ${node}` };
+  if (isLeft) return { fix: `lbctl resource clear ${resource}`, fixKind: "clear" };
+  // A rule may begin to hold by itself, as when a ping fails. A plain constraint is an order.
+  const isPlain = state.cib.constraints.some(
+    ({ id, kind }) => id === cause.id && kind === "location",
+  );
+  const lookAt = `lbctl explain ${resource} --node ${node}`;
+  return isPlain ? { lookAt, fixKind: "constraints" } : { lookAt };
 }
 
 /**
@@ -163,7 +167,9 @@ function remedyOfFailure(state: AgentState, resource: string, node: string): Rem
     known.atWallMs - state.wallAheadMs > Math.max(0, ...failedAt);
   if (!isLookedAt) return { lookAt: `lbctl resource check ${resource}` };
   const isStillThere = own.findings.some(({ severity }) => severity === "blocks");
-  return isStillThere ? null : { fix: `lbctl resource cleanup ${resource} node=${node}` };
+  return isStillThere
+    ? null
+    : { fix: `lbctl resource cleanup ${resource} node=${node}`, fixKind: "cleanup" };
 }
 
 // The main cause for which a resource is stopped; `lbctl explain` has all the others.

@@ -1,114 +1,5 @@
-import type { Obstacle } from "../../../../base/index.ts";
-
-/**
- * The impact of a finding. `service`: a resource that should run is down or degraded. `failover`:
- * everything runs, but the loss of a node would not be handled as it should. `nothing`: not urgent.
- */
-export type FindingStake = "service" | "failover" | "nothing";
-
-/** All problems that a cluster can have; their codes stay the same from release to release. */
-const STAKES = {
-  "no-dc": "service",
-  "no-quorum": "service",
-  "waits-for-peer": "service",
-  "witness-withholds": "service",
-  "stopped-resource": "service",
-  "failed-resource": "service",
-  "blocked-resource": "service",
-  "degraded-resource": "service",
-  "slow-server": "service",
-  "host-resets": "service",
-  "own-link-down": "service",
-  "clients-shut-out": "service",
-  "clients-not-served": "service",
-  "address-unserved": "service",
-  "both-standby": "service",
-  "path-down": "service",
-  "path-unknown": "failover",
-  "move-rolled-back": "failover",
-  "switched-on": "failover",
-  "no-fence-device": "failover",
-  "stopped-device": "failover",
-  "failed-fencing": "failover",
-  "witness-silent": "failover",
-  "witness-nearly-full": "failover",
-  "witness-foreign-record": "failover",
-  "witness-check-failed": "failover",
-  "witness-certificate": "failover",
-  "witness-stores-differ": "failover",
-  "watchdog-trouble": "failover",
-  "peer-away": "failover",
-  "part-failed": "failover",
-  "agent-unsteady": "failover",
-  "no-agreement": "failover",
-  "slow-start": "failover",
-  "waits-for-disk": "failover",
-  "messages-lost": "failover",
-  "message-port-blocked": "failover",
-  "other-files": "failover",
-  "key-rotation-unfinished": "failover",
-  "selinux-differs": "failover",
-  "cluster-files": "failover",
-  "not-at-boot": "failover",
-  "cib-damaged": "failover",
-  "left-active": "failover",
-  "node-standby": "failover",
-  "node-maintenance": "failover",
-  "unmanaged-resource": "failover",
-  "no-monitor": "failover",
-  "standby-not-ready": "failover",
-  "cannot-restart": "failover",
-  "not-checked": "failover",
-  "self-test-failed": "failover",
-  "backend-refused": "failover",
-  "readiness-warning": "failover",
-  "port-closed": "failover",
-  "standby-cannot-serve": "failover",
-  "disk-failed": "failover",
-  "state-folder": "failover",
-  "disk-nearly-full": "failover",
-  "short-of-memory": "failover",
-  "stray-resource": "failover",
-  "edit-refused": "failover",
-  "renewal-broken": "failover",
-  "certificate-pending": "failover",
-  "certificate-notice": "failover",
-  "certificate-differs": "failover",
-  "link-down": "failover",
-  "runtime-differs": "failover",
-  "address-alone": "nothing",
-  "service-degraded": "nothing",
-  "service-moved": "nothing",
-  "move-did-not-help": "nothing",
-  "stepped-aside": "nothing",
-  draining: "nothing",
-  "profile-overruled": "nothing",
-  "cannot-ask": "nothing",
-  "clocks-apart": "nothing",
-  "cluster-conf-ignored": "nothing",
-  "hosts-entry": "nothing",
-  "log-folder": "nothing",
-  "refused-packets": "nothing",
-  "refused-calls": "nothing",
-  "self-test-untried": "nothing",
-  malfunction: "nothing",
-  "node-paused": "nothing",
-  "alert-fails": "nothing",
-  "unconfirmed-change": "nothing",
-  "lost-change": "nothing",
-  "set-aside": "nothing",
-  "edit-taken-back": "nothing",
-  "backend-maintenance": "nothing",
-  "left-by-command": "nothing",
-  "no-realtime": "nothing",
-  drift: "nothing",
-} as const satisfies Readonly<Record<string, FindingStake>>;
-
-/** Code of one kind of problem, for programs. */
-export type FindingCode = keyof typeof STAKES;
-
-/** All codes, as docs/reference/codes.md lists them. */
-export const FINDING_CODES: ReadonlyMap<string, FindingStake> = new Map(Object.entries(STAKES));
+import { digestText, isWithin, listPathsIn, type Obstacle } from "../../../../base/index.ts";
+import { type FindingCode, type FindingStake, stakeOf } from "./finding-codes.ts";
 
 /** One command of a fix, with its standard input; it runs without a shell. */
 export interface FixStep {
@@ -117,8 +8,16 @@ export interface FixStep {
 }
 
 /**
+ * The kind of a remedy. `clear`: the removal of what `resource move` or `ban` has left. `cleanup`:
+ * forgetting a failure on one node. `constraints`: a change of constraints that an operator wrote.
+ * `copy`: files of the other node. `deploy`: a deployment. `command`: any other command.
+ */
+export type FixKind = "clear" | "cleanup" | "constraints" | "copy" | "deploy" | "command";
+
+/**
  * One problem, whoever found it: status, readiness, doctor or verify. Code, node and resource say
- * which problem it is. The texts are for people, and no code looks into them.
+ * which problem it is. The texts are for people, and no code looks into them: what code needs to
+ * know is in the optional members, which older releases do not send.
  */
 export interface Finding {
   readonly code: string;
@@ -142,6 +41,16 @@ export interface Finding {
   readonly lookAt: string;
   /** The fix as harmless commands that `lbctl doctor --fix` may run; they never leave the host. */
   readonly steps?: readonly FixStep[];
+  /** The code of the check that has found it, where `code` stands for many checks. */
+  readonly check?: string;
+  /** A digest of the check's complaint: it is the same on two nodes that have the same fault. */
+  readonly problemId?: string;
+  /** The absolute paths that the text names. */
+  readonly paths?: readonly string[];
+  /** Set for the findings of readiness and of drift, and wherever merging depends on it. */
+  readonly fixKind?: FixKind;
+  /** The paths that the fix works on. */
+  readonly fixPaths?: readonly string[];
 }
 
 /** The members of a finding that differ from their defaults. */
@@ -149,7 +58,7 @@ export type FindingDetails = Pick<Finding, "text"> & Partial<Finding>;
 
 /** Makes a finding about the running cluster; its code says what it affects. */
 export function findingOf(code: FindingCode, details: FindingDetails): Finding {
-  return makeFinding(code, STAKES[code], details);
+  return makeFinding(code, stakeOf(code), details);
 }
 
 /** Makes a finding with a code of another list. By default it blocks if it affects the service. */
@@ -159,11 +68,29 @@ export function makeFinding(code: string, affects: FindingStake, details: Findin
   return { code, ...empty, severity, affects, summary: details.text, ...details };
 }
 
-/** A finding of readiness, made from what stands in the way of a resource on a node. */
+/**
+ * A finding of readiness, made from what stands in the way of a resource on a node. An obstacle
+ * quotes a server's own complaint, and released nodes send nothing else, so its parts are taken
+ * from its words here, once.
+ */
 export function findingOfObstacle(node: string, resource: string, obstacle: Obstacle): Finding {
   const { code = "start-check", severity, problem: text, summary = text, remedy } = obstacle;
-  const command = obstacle.onlyShows === true ? { lookAt: remedy } : { fix: remedy };
-  return makeFinding(code, "failover", { node, resource, severity, summary, text, ...command });
+  const command: Partial<Finding> =
+    obstacle.onlyShows === true || remedy === ""
+      ? { lookAt: remedy }
+      : { fix: remedy, fixKind: "command", fixPaths: listPathsIn(remedy) };
+  const parts = { problemId: digestText(text), paths: listPathsIn(text), ...command };
+  return makeFinding(code, "failover", { node, resource, severity, summary, text, ...parts });
+}
+
+/** True if one of the paths is `name`, or lies in a folder of that name. */
+export function hasPath(paths: Finding["paths"], name: string): boolean {
+  return paths?.some((path) => isWithin(path, name)) === true;
+}
+
+/** A command with the place at which to run it. `lbctl` works on either node, and needs none. */
+export function commandOn(where: string, command: string): string {
+  return command === "" || command.startsWith("lbctl ") ? command : `on ${where}: ${command}`;
 }
 
 /**

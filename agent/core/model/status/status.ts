@@ -4,7 +4,7 @@ import type { FencingRecord } from "../fence-order.ts";
 import type { WatchdogFacts } from "../heartbeat/watchdog.ts";
 import type { ServiceCause } from "../service-evidence.ts";
 import type { ClusterEvent } from "./cluster-event.ts";
-import type { Finding } from "./finding.ts";
+import type { Finding, FixKind } from "./finding.ts";
 import type { ComparedFact, HostFacts, ServedCertificate } from "./inspection.ts";
 
 /**
@@ -161,6 +161,8 @@ export interface DriftRemedy {
   readonly count: number;
   readonly text: string;
   readonly fix: string;
+  /** Absent: there is no command, or the agent's release does not say. */
+  readonly fixKind?: FixKind;
   /** Where both nodes have changed: the command that keeps each node's files. */
   readonly choices: readonly { readonly node: string; readonly command: string }[];
 }
