@@ -1,7 +1,14 @@
 /** The node and its heartbeat process: starts it, takes its reports, and passes commands on. */
+
 import { join } from "node:path";
 import { assert, type Instant, messageOf } from "../../base/index.ts";
-import { type AgentState, foreseeLoss, isWorkUnderWay, stepAgent } from "../core/agent/index.ts";
+import {
+  type AgentState,
+  foreseeLoss,
+  isKnownAsNode,
+  isWorkUnderWay,
+  stepAgent,
+} from "../core/agent/index.ts";
 import { resourcesNamedIn } from "../core/configuration/index.ts";
 import {
   type AgentEffect,
@@ -27,7 +34,7 @@ import {
   stopLeftWatchdog,
 } from "../shell/heartbeat-process/index.ts";
 import { type MessageTransport, openTransport } from "../shell/message-transport.ts";
-import { awaitOwnAddress } from "../shell/own-address.ts";
+import { watchOwnAddress } from "../shell/own-address.ts";
 import { isSupervised } from "../shell/supervisor.ts";
 import { EXIT_UNUSABLE_HOST, failNode } from "./end-node.ts";
 import { type NodeParts, post } from "./node-parts.ts";
@@ -90,10 +97,9 @@ function takeReport(parts: NodeParts, report: HeartbeatReport): void {
 /** Begins before the first ring, in which the core could start something. */
 function checkOwnAddress(parts: NodeParts): void {
   const { config, localNode } = parts.settings.start;
-  post(parts, { kind: "ownAddressChecked", isFound: false });
-  awaitOwnAddress(config.nodes.find(({ name }) => name === localNode)?.addresses ?? [], {
-    isNeeded: () => parts.driver?.state().wereBothSeen !== true,
-    onFound: () => post(parts, { kind: "ownAddressChecked", isFound: true }),
+  watchOwnAddress(config.nodes.find(({ name }) => name === localNode)?.addresses ?? [], {
+    isNeeded: () => parts.driver === null || !isKnownAsNode(parts.driver.state()),
+    onChange: (isForeign) => post(parts, { kind: "ownAddressChecked", isForeign }),
   });
 }
 

@@ -50,6 +50,7 @@ export {
   restingResources,
 } from "./queries/inspected.ts";
 export { findGeneration, findImpliedPath } from "./queries/network-paths.ts";
+export { isKnownAsNode } from "./queries/own-identity.ts";
 export { hasManyResources } from "./queries/ring-members.ts";
 export { listRuntimeChanges } from "./queries/runtime-differences.ts";
 export { listNeededMechanisms } from "./queries/self-tests.ts";

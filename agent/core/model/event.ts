@@ -123,8 +123,8 @@ export type AgentEvent =
   | { readonly kind: "peerMarkWritten"; readonly problem: string | null }
   | { readonly kind: "leftRingWritten"; readonly ring: number; readonly problem: string | null }
   | { readonly kind: "nicChanged"; readonly nic: string; readonly isUp: boolean }
-  /** Whether this host has an address of its node. The checks end when one is found. */
-  | { readonly kind: "ownAddressChecked"; readonly isFound: boolean }
+  /** `isForeign`: this host has another address in the place of its node's, as a copy has. */
+  | { readonly kind: "ownAddressChecked"; readonly isForeign: boolean }
   /** A resource that was found active here has its address on this interface. */
   | { readonly kind: "addressPlaced"; readonly resource: ResourceId; readonly nic: string }
   /**

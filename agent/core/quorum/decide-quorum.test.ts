@@ -51,17 +51,17 @@ suite("quorum, votequorum(5)", () => {
     assert.equal(decideQuorum(evidence, STARTED_AT).isQuorate, true);
   });
 
-  test("a host without its node's address waits until it hears its peer, or is unblocked", () => {
+  test("a host with a foreign address waits until it hears its peer, or is unblocked", () => {
     const config = { ...TWO_NODES, waitsForAll: false, aloneAfterMs: 0 };
     const alone = { config, votesPresent: 1, wereBothSeen: false, wasUnblocked: false };
     const changes = [
       {},
       { wereBothSeen: true },
       { wasUnblocked: true },
-      { lacksOwnAddress: false },
+      { hasForeignAddress: false },
     ];
     const waits = changes.map((change) => {
-      const evidence = { ...alone, lacksOwnAddress: true, startedAt: STARTED_AT, ...change };
+      const evidence = { ...alone, hasForeignAddress: true, startedAt: STARTED_AT, ...change };
       return decideQuorum(evidence, 3_600_000).isWaiting;
     });
     assert.deepEqual(waits, [true, false, false, false]);

@@ -10,8 +10,8 @@ export interface QuorumEvidence {
   readonly wereBothSeen: boolean;
   /** Somebody said `quorum unblock` since this agent started. */
   readonly wasUnblocked: boolean;
-  /** This host has not had an address of its node, so its wait does not end by time. */
-  readonly lacksOwnAddress?: boolean;
+  /** This host may be a copy of its node, so its wait does not end by time. */
+  readonly hasForeignAddress?: boolean;
   readonly startedAt: Instant;
 }
 
@@ -34,7 +34,7 @@ export interface Quorum {
 export function decideQuorum(evidence: QuorumEvidence, now: Instant): Quorum {
   const { config, votesPresent, wereBothSeen, wasUnblocked, startedAt } = evidence;
   const votesNeeded = config.isTwoNode ? 1 : Math.floor(config.votesExpected / 2) + 1;
-  const isEndless = config.waitsForAll || evidence.lacksOwnAddress === true;
+  const isEndless = config.waitsForAll || evidence.hasForeignAddress === true;
   const waitsUntilAt =
     isEndless || config.aloneAfterMs === null ? null : startedAt + config.aloneAfterMs;
   const hasWaited = waitsUntilAt !== null && now >= waitsUntilAt;

@@ -157,7 +157,7 @@ export function acceptEvent(state: AgentState, event: AgentEvent, now: Instant):
         withoutEffects(noteLinkChange(next, event.nic, now)),
       );
     case "ownAddressChecked":
-      return noteOwnAddress(state, event.isFound);
+      return noteOwnAddress(state, event.isForeign);
     case "addressPlaced":
       return withoutEffects(noteAddress(state, event));
     case "sitesCompared":

@@ -65,9 +65,9 @@ export function isMeetingStranger({ identity, meeting }: AgentState): boolean {
   return areStrangers(here, { nodeId: identity.peer.id, hello: peerHello });
 }
 
-/** True while nothing shows that this host is its node, and not a copy (docs/decisions/0076). */
-export function mayBeCopy({ lacksOwnAddress, wereBothSeen, wasUnblocked }: AgentState): boolean {
-  return lacksOwnAddress && !wereBothSeen && !wasUnblocked;
+/** True while its address suggests that this host is a copy of its node (docs/decisions/0076). */
+export function mayBeCopy({ hasForeignAddress, wereBothSeen, wasUnblocked }: AgentState): boolean {
+  return hasForeignAddress && !wereBothSeen && !wasUnblocked;
 }
 
 export function countVotes(state: AgentState, now: Instant): Quorum {
@@ -78,7 +78,7 @@ export function countVotes(state: AgentState, now: Instant): Quorum {
       votesPresent: hasPeer(state) ? 2 : 1,
       wereBothSeen: state.wereBothSeen,
       wasUnblocked: state.wasUnblocked,
-      lacksOwnAddress: state.lacksOwnAddress,
+      hasForeignAddress: state.hasForeignAddress,
       startedAt,
     },
     now,

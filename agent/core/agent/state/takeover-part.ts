@@ -83,8 +83,8 @@ export interface TakeoverPart {
   readonly repeatedAt: Instant;
   /** True once an operator has confirmed that the peer is off. */
   readonly wasUnblocked: boolean;
-  /** Since the start this host has had neither an address of its node nor one of the service. */
-  readonly lacksOwnAddress: boolean;
+  /** This host has another address in the place of its node's, and has had none of the service. */
+  readonly hasForeignAddress: boolean;
   readonly wasQuorate: boolean;
 }
 
@@ -177,7 +177,7 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     announcing: null,
     repeatedAt: now,
     wasUnblocked: isPeerFenced || wasUnblocked,
-    lacksOwnAddress: false,
+    hasForeignAddress: false,
     wasQuorate: false,
   };
 }

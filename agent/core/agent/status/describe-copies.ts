@@ -11,7 +11,7 @@ export function explainPossibleCopy({ identity: { local, peer } }: AgentState): 
     summary: `this host lacks the address of ${local.name}`,
     text: inSentences(
       `Nothing is started: this host lacks the address ${local.addresses.join(" or ")}, ` +
-        `so it may be a copy of ${local.name}`,
+        `and has another one in that network, so it may be a copy of ${local.name}`,
       `If it is the real one and you know that ${peer.name} is off, run "lbctl quorum unblock"`,
     ),
     lookAt: "ip -br address",

@@ -297,9 +297,9 @@ export function settleQuorum(state: AgentState, now: Instant): AgentStep {
   return perform(doubtPeer(changed, { reason: "started", hasPeerReleased: false }, now), line);
 }
 
-/** Notes whether this host has an address of its node. */
-export function noteOwnAddress(state: AgentState, isFound: boolean): AgentStep {
-  return withoutEffects({ ...state, lacksOwnAddress: !isFound });
+/** Notes whether this host has another address in the place of its node's. */
+export function noteOwnAddress(state: AgentState, isForeign: boolean): AgentStep {
+  return withoutEffects({ ...state, hasForeignAddress: isForeign });
 }
 
 /** An operator confirms that the other node is off, so this one need not wait for it. */

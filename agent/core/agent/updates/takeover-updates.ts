@@ -70,7 +70,7 @@ export function noteOwnFound(state: AgentState, now: Instant): AgentState {
   const found = state.witness && noteFound(confirmInherited(state.witness, hasAddress), now);
   // If the addresses are gone, this host may have released them or been fenced since the promise.
   const witness = found && (hasAddress ? found : stopRelying(found));
-  return { ...state, peerMark, witness, lacksOwnAddress: state.lacksOwnAddress && !hasAddress };
+  return { ...state, peerMark, witness, hasForeignAddress: state.hasForeignAddress && !hasAddress };
 }
 
 /** An operator says that the absent peer does not hold these resources. */
