@@ -199,6 +199,7 @@ function describePlan({ node, peer }: Parties, plan: ExchangePlan): CertificateR
     const old = former && former.fingerprint !== next?.fingerprint ? [`  -${former.about}`] : [];
     return [`${here.id}, from ${way}:`, ...old, `  +${next?.about}`];
   });
+  const remarks = moves.flatMap((one) => ("remark" in one ? `${one.here.id}: ${one.remark}` : []));
   const files = [
     ...settings.sent.map((path) => `${path}, from ${node} to ${peer}`),
     ...settings.fetched.map((path) => `${path}, from ${peer} to ${node}`),
@@ -206,7 +207,7 @@ function describePlan({ node, peer }: Parties, plan: ExchangePlan): CertificateR
   return {
     ...NO_REPORT,
     lines: [...lines, ...files],
-    warnings: [...reasons("warn"), ...Object.values(listDoubts(plan))],
+    warnings: [...reasons("warn"), ...remarks, ...Object.values(listDoubts(plan))],
     refusals: reasons("refuse"),
   };
 }

@@ -84,14 +84,16 @@ suite("a deployment of certificates", () => {
     const decide = (one: BundleState, facts: Partial<ExchangeFacts> = {}) =>
       decideBundle({ isUnread: true, ...one }, one, { ...FACTS, ...facts }).kind;
     const other = has(90, 50, { certificate: issued(90, ["b.example"]) });
-    assert.deepEqual([decide(other), decide(has(101, 50))], ["refuse", "refuse"]);
+    assert.equal(decide(has(101, 50)), "refuse");
+    const dropped = decideBundle({ isUnread: true, ...other }, other, FACTS);
+    assert.match(dropped.kind === "same" ? (dropped.remark ?? "") : "", /is not for/);
     const passing = [
       decide(has(90, 50)),
-      decide(other, { isForced: true }),
-      decide(other, { cause: "background" }),
-      decide({ ...other, isAutomatic: true }),
-      decide({ ...other, before: null }),
-      decide({ ...other, isUnread: false }),
+      decide(has(101, 50), { isForced: true }),
+      decide(has(101, 50), { cause: "background" }),
+      decide({ ...has(101, 50), isAutomatic: true }),
+      decide({ ...has(101, 50), before: null }),
+      decide({ ...has(101, 50), isUnread: false }),
     ];
     assert.deepEqual(new Set(passing), new Set(["same"]));
   });

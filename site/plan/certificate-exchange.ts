@@ -9,6 +9,8 @@ import {
   isValidAt,
 } from "../../base/index.ts";
 import {
+  explainInvalid,
+  explainLostName,
   explainUnfit,
   explainUnverified,
   IF_INTENDED,
@@ -39,9 +41,12 @@ export interface BundleState {
   readonly isUnread?: boolean;
 }
 
-/** The outcome for one bundle. With `send`, an absent peer gets it later. `doubt` is a warning. */
+/**
+ * The outcome for one bundle. With `send`, an absent peer gets it later. `doubt` is a warning
+ * that stays in the status, and `remark` one that only the command prints.
+ */
 export type BundleDecision =
-  | { readonly kind: "same" | "leave" | "fetch"; readonly doubt?: string }
+  | { readonly kind: "same" | "leave" | "fetch"; readonly doubt?: string; readonly remark?: string }
   | { readonly kind: "send"; readonly over?: NamedCertificate; readonly doubt?: string }
   | { readonly kind: "refuse" | "warn"; readonly reason: string };
 
@@ -127,14 +132,17 @@ function decideWay(
 
 /**
  * A certificate that another tool has put on both hosts is checked before it is loaded. One that
- * clients get already must not hold up the renewal of another.
+ * clients get already must not hold up the renewal of another. A dropped name is only reported,
+ * because that is how a domain is retired.
  */
 function decideShared(here: BundleState, facts: ExchangeFacts): BundleDecision {
   const { certificate, before, isAutomatic, isUnread } = here;
   if (certificate === null || before === null || !isUnread || isAutomatic || facts.isForced)
     return { kind: "same" };
-  const reason = explainUnfit(certificate, before, facts);
-  return reason === "" ? { kind: "same" } : { kind: "refuse", reason };
+  if (!isValidAt(certificate, facts.nowMs) && isValidAt(before, facts.nowMs))
+    return { kind: "refuse", reason: explainInvalid(certificate) + IF_INTENDED };
+  const remark = explainLostName(certificate, before, facts.sites);
+  return remark === "" ? { kind: "same" } : { kind: "same", remark };
 }
 
 function decideCommanded(

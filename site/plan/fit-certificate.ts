@@ -31,11 +31,21 @@ export function explainUnfit(
   { nowMs, sites }: { readonly nowMs: number; readonly sites: readonly string[] },
 ): string {
   if (!isValidAt(next, nowMs)) return explainInvalid(next);
+  const lost = explainLostName(next, former, sites);
+  return lost === "" ? "" : lost + IF_INTENDED;
+}
+
+/** Says which name in use only the former certificate has; "": there is none. */
+export function explainLostName(
+  next: NamedCertificate,
+  former: NamedCertificate | null,
+  sites: readonly string[],
+): string {
   const served = sites.filter((site) => covers(former?.names ?? [], site));
   // HAProxy and default servers name no sites, so each former name may be in use.
   const needed = served.length > 0 ? served : (former?.names ?? []);
   const lost = needed.find((name) => !covers(next.names, name));
-  return lost === undefined ? "" : `it is not for ${lost} (${next.about})${IF_INTENDED}`;
+  return lost === undefined ? "" : `it is not for ${lost} (${next.about})`;
 }
 
 /** The reason for refusing a certificate that has expired, or is not valid yet. */
