@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
 import type { Host } from "../../test/support/site/site-pair.ts";
@@ -88,6 +89,21 @@ suite("deployments between two trees", () => {
       assert.deepEqual((await pair.deploy("ip1")).unmet, ["down/page"]);
       assert.deepEqual([(await pair.deploy("ip2")).status, read("ip1", "down/page")], [0, "down"]);
     });
+
+    for (const other of ["conf/users", "www/a"]) {
+      test(`a root without ${name} fails no deployment of ${other}`, async () => {
+        edit("ip1", name, null);
+        const emptiedAtMs = Date.now();
+        while (Date.now() < emptiedAtMs + 2) await sleep(1);
+        edit("ip1", other, "new\n");
+        const endings = [await pair.deploy("ip1")];
+        // A missing root has the change time of the folder above it, which this pair renames.
+        if (name !== "down") endings.push(await pair.deploy("ip1"));
+        for (const { status, left } of endings)
+          assert.deepEqual([status, left?.kept.at(-1)?.why], [0, "emptied"]);
+        assert.deepEqual([read("ip2", other), read("ip2", "down/page")], ["new\n", "down"]);
+      });
+    }
   }
 
   test("a page's own time of writing causes no conflict and no warning", async () => {

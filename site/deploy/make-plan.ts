@@ -21,6 +21,7 @@ import {
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates, reviewCertificates } from "../certificates/review-deployment.ts";
+import { hasChangedSince } from "../files/changed-since.ts";
 import { checkFiles } from "../files/put-files.ts";
 import { isRestartDue, readText } from "../files/read-changes.ts";
 import { openGateLister, realOf } from "../files/real-paths.ts";
@@ -181,7 +182,9 @@ async function surveyContent(
     .flatMap(({ from }) => (from?.kind === "link" ? targetOfLink(from) : []));
   const scans = await scanHosts(host, { ...agreed, resource }, links);
   const isUndeployed = pair.current === undefined;
-  return { ...pair, published, content: { ...scans, list, isUndeployed, moving: new Set() } };
+  const isRecent = (path: string): boolean => hasChangedSince(path, pair.current?.atWallMs ?? 0);
+  const content = { ...scans, list, isUndeployed, moving: new Set<string>(), isRecent };
+  return { ...pair, published, content };
 }
 
 /** The content's part of the plan, in the form that both hosts store. */

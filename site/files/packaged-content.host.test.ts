@@ -32,10 +32,11 @@ suite("a page that a package owns", () => {
     assert.deepEqual([(await pair.deploy("ip1")).status, isThere()], [0, false]);
   });
 
-  test("stays if only the other host has ever had it, and the command says so", async () => {
+  test("stays if only the other host has ever had it, and is only reported", async () => {
     await pair.deploy("ip1");
     pair.put("ip2", { "www/welcome": "hello" });
-    const { unmet } = await pair.deploy("ip1", { overwritesContent: true });
-    assert.deepEqual([unmet, isThere()], [["www/welcome"], true]);
+    const { status, notes } = await pair.deploy("ip1", { overwritesContent: true });
+    const named = notes.flatMap(({ code, value }) => (code === "packaged" ? value : []));
+    assert.deepEqual([status, named, isThere()], [0, [pair.site.at("www/welcome")], true]);
   });
 });

@@ -13,6 +13,7 @@ import {
 import { findInnermost, isWithin, listParents } from "../../base/index.ts";
 import { isChallenge, isGenerated } from "./by-products.ts";
 import { withSharedAcl } from "./choose-acl.ts";
+import type { UncopiedChange } from "./choose-unmet.ts";
 import {
   applyChanges,
   type ContentChange,
@@ -54,6 +55,8 @@ export interface ContentSurvey {
   readonly writableRoots: readonly string[];
   /** Files that have changed again since they were listed. */
   readonly moving: ReadonlySet<string>;
+  /** True for a path that has changed on the source since the revision in force. */
+  readonly isRecent: (path: string) => boolean;
 }
 
 export interface ContentRequest {
@@ -93,8 +96,9 @@ export const NO_CONTENT: ContentPlan = {
 };
 
 /**
- * `unmet`: the paths that the command is about, and leaves. `unread`: those that are too large to
- * tell. `rivals`: pages that both hosts have changed.
+ * `unmet`: conflicts, and what a rollback cannot take back. `uncopied`: the other changes that
+ * stay on the source. `unread`: places that are too large to tell. `rivals`: pages that both hosts
+ * have changed.
  */
 export function planContent(survey: ContentSurvey, request: ContentRequest) {
   const { layout, moving } = survey;
@@ -139,30 +143,45 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
       (path) => isListed(path) && !ours.has(path) && !theirs.has(path),
     ),
   };
+  const rewritten = [...moving].filter((path) => !isGenerated(path));
   const unmet = [
     ...parts.flatMap((one) => one.unmet),
-    ...[...moving].filter((path) => !isGenerated(path)),
-    ...(undone === undefined ? listUnsafeChanges(survey, common) : listUnreverted(survey, undone)),
+    ...(undone === undefined ? [] : [...rewritten, ...listUnreverted(survey, undone)]),
+  ];
+  const uncopied = [
+    ...parts.flatMap((one) => one.uncopied),
+    ...rewritten.map(toUncopied),
+    ...listUnsafeChanges(survey, common),
   ];
   const large = plan.skipped.flatMap(({ path, why }) => (why === "too-large" ? path : []));
   return {
     plan,
     unmet: [...new Set(unmet)],
+    uncopied: undone === undefined ? uncopied : [],
     unread: undone === undefined ? large : [],
     rivals: parts.flatMap((one) => one.rivals),
   };
 }
 
 /** Names that are not UTF-8 and that the target lacks, and changes that its links keep out. */
-function listUnsafeChanges({ source, target }: ContentSurvey, common: Files): readonly string[] {
+function listUnsafeChanges({ source, target }: ContentSurvey, common: Files): UncopiedChange[] {
   const names = source.scan.unsafe.filter(
     (path) => isUnnameable(path) && !isGenerated(path) && !target.scan.unsafe.includes(path),
   );
-  const hasChanges = (top: string): boolean =>
-    source.scan.files.some(
-      (one) => isWithin(one.path, top) && !isSameEntry(one, common.get(one.path)),
-    );
-  return [...names, ...target.scan.unsafe.filter(hasChanges)];
+  const changed = source.scan.files.filter((one) => !isSameEntry(one, common.get(one.path)));
+  return [...names.map(toUncopied), ...groupUncopied(target.scan.unsafe, changed)];
+}
+
+function toUncopied(path: string): UncopiedChange {
+  return { path, files: [path] };
+}
+
+/** Those of the places that have changes. */
+function groupUncopied(places: readonly string[], changed: readonly FileEntry[]) {
+  return places.flatMap((path): readonly UncopiedChange[] => {
+    const files = changed.flatMap((one) => (isWithin(one.path, path) ? one.path : []));
+    return files.length === 0 ? [] : [{ path, files }];
+  });
 }
 
 /** The places in which a rollback has changes to take back, and which can no longer be read. */
@@ -252,19 +271,24 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
     to: source.files.get(path) ?? null,
   });
   const who = (change: ContentChange) => whoCaused(change, request);
-  const unmet = merged.kept.filter((kept) => {
+  const staying = merged.kept.filter((kept) => {
     const change = toChange(kept);
     if (kept.why === "no-target") return change.to?.kind === "link";
     // A folder stays for the other host's files.
     const isEmptied = change.to === null && change.from?.kind === "folder";
     return kept.why !== "theirs" && who(change) !== "there" && !isEmptied && !isOfHost(change);
   });
-  const rivals = [...merged.changes, ...unmet.map(toChange)].filter(
+  const rivals = [...merged.changes, ...staying.map(toChange)].filter(
     (one) => one.from?.kind === "file" && one.to?.kind === "file" && who(one) === "both",
   );
-  const withheld = listWithheld(layout, scans, { common, seeded });
-  const paths = [...unmet.map(({ path }) => path), ...withheld];
-  return { ...merged, node: target.node, unmet: paths, rivals };
+  const uncopied = [
+    ...staying.flatMap(({ path, why }): readonly UncopiedChange[] =>
+      why === "both" ? [] : [{ ...toUncopied(path), emptiesRoot: why === "emptied" }],
+    ),
+    ...listWithheld(layout, scans, { common, seeded }),
+  ];
+  const unmet = staying.flatMap(({ path, why }) => (why === "both" ? path : []));
+  return { ...merged, node: target.node, unmet, uncopied, rivals };
 }
 
 /** Folders whose changes are left alone only because the target's server can write there. */
@@ -290,9 +314,8 @@ function listWithheld(
     );
     return who === "here" || who === "both";
   });
-  return listOutermost(left.map(({ path }) => path)).filter(
-    (folder) => !isOfOneHost(folder) && pages.some(({ path }) => isWithin(path, folder)),
-  );
+  const folders = listOutermost(left.map(({ path }) => path)).filter((one) => !isOfOneHost(one));
+  return groupUncopied(folders, pages);
 }
 
 /**
@@ -338,7 +361,7 @@ function planRevert(
         !(scan.existing.includes(targetOfLink(link)) || restored.has(targetOfLink(link)))),
   });
   const unmet = reverted.kept.flatMap(({ path, why }) => (why === "no-target" ? path : []));
-  return { ...reverted, node: scan.node, unmet, rivals: [] };
+  return { ...reverted, node: scan.node, unmet, uncopied: [], rivals: [] };
 }
 
 function listSkipped(

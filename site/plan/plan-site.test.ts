@@ -44,6 +44,8 @@ interface Situation extends Partial<SiteRequest> {
   readonly here: string | readonly FileEntry[];
   readonly there: string | readonly FileEntry[];
   readonly common?: string;
+  /** True: what cannot be copied was there at the last deployment already. */
+  readonly isOld?: boolean;
   /** What a host could not list, by node. */
   readonly unread?: Record<string, Partial<ContentScan>>;
   /** A folder, and the nodes on which the server can write to it. */
@@ -110,6 +112,7 @@ function plan(given: Situation) {
         list: { inForce: 1, revisions, scope },
       },
       ...{ isUndeployed: false, writableRoots: [], moving: new Set() },
+      isRecent: () => given.isOld !== true,
     },
     published: states.slice(to || states.length).map((next, at) => {
       const all = diffContent(byPath(states[to + at - 1] ?? []), byPath(next));
@@ -182,6 +185,31 @@ suite("the plan of a deployment", () => {
       assert.deepEqual([made.content.unmet, made.content.patch], [unmet ? [writable[0]] : [], []]);
     });
   }
+
+  const kinds: Readonly<Record<string, Partial<Situation>>> = {
+    "a name that is not UTF-8": { unread: { ip1: odd } },
+    "a folder that is writable only there": { here: "www/d/a=2", writable: ["/www/d", "ip2"] },
+  };
+  for (const [kind, left] of Object.entries(kinds)) {
+    test(`${kind} fails only a deployment that is about it`, () => {
+      const fails = (edit: string, more: Partial<Situation> = {}): boolean => {
+        const here = `${left.here ?? "www/d/a=1"} ${edit}`;
+        const given = { history: ["www/d/a=1"], there: "www/d/a=1", ...left, here, ...more };
+        return plan(given).content.unmet.length > 0;
+      };
+      assert.deepEqual([fails("etc/a=1"), fails("www/b=1", { isOld: true })], [false, false]);
+      const about = [fails("www/b=1"), fails("", { isOld: true })];
+      assert.deepEqual(
+        [...about, fails("etc/a=1", { overwritesContent: true })],
+        [true, true, true],
+      );
+    });
+  }
+
+  test("a conflict fails a deployment of the configuration too", () => {
+    const { content } = plan({ ...both, here: "www/a=2 etc/a=1", isOld: true });
+    assert.deepEqual(content.unmet, ["/www/a"]);
+  });
 
   test("a root that is too large is left to a comparison, and fails its rollback", () => {
     const sides = { here: "www/a=2", there: "www/a=2", unread: { ip1: { large: ["/www"] } } };

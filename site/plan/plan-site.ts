@@ -11,8 +11,9 @@ import {
   listEdits,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
-import { coversPath } from "../../base/index.ts";
+import { coversPath, isWithin } from "../../base/index.ts";
 import { isByProduct } from "./by-products.ts";
+import { chooseUnmet } from "./choose-unmet.ts";
 import type { ContentChange } from "./content-changes.ts";
 import {
   type Bases,
@@ -128,11 +129,9 @@ export function planSite(surveyed: PairSurvey, common: Files, request: SiteReque
     !isPublication;
   const isProtected = request.protectsEdits && request.overwrites !== true;
   const changes = onHost?.changes ?? (areBothEdited ? sinceRevision : []);
-  // A root that is too large must not be in the way of a change of the configuration.
-  const isAboutContent = changes.length === 0 || request.overwritesContent === true;
   return {
     ...{ files, gone, areBothEdited },
-    content: { ...content, unread: isAboutContent ? content.unread : [] },
+    content: withUnmet(content, surveyed, { ...request, hasChanges: changes.length > 0 }),
     /** The changes of the configuration, and the files that they start from. */
     changes,
     base: onHost?.files ?? (areBothEdited ? inForce : next),
@@ -143,6 +142,24 @@ export function planSite(surveyed: PairSurvey, common: Files, request: SiteReque
     })),
     conflicts: isProtected ? listConflicts(survey, next, known) : [],
   };
+}
+
+/** Adds what the command is about, and leaves. `hasChanges`: it changes the configuration. */
+function withUnmet(
+  { uncopied, ...content }: ReturnType<typeof planPages>,
+  survey: PairSurvey,
+  request: SiteRequest & { readonly hasChanges: boolean },
+) {
+  if (survey.content === undefined) return content;
+  const { layout, isRecent } = survey.content;
+  const isAlone = !request.hasChanges && content.patch.length === 0;
+  const overwritesContent = request.overwritesContent === true;
+  const published = layout.tops.filter(
+    (top) => uncopied.length > 0 && content.patch.some(({ path }) => isWithin(path, top)),
+  );
+  const left = chooseUnmet(uncopied, { isAlone, overwritesContent, published, isRecent });
+  const unread = isAlone || overwritesContent ? content.unread : [];
+  return { ...content, unmet: [...new Set([...content.unmet, ...left])], unread };
 }
 
 /** Where both hosts have rewritten a file and only comments or times differ, ours counts. */
@@ -236,7 +253,7 @@ function planPages(
   const { content, restored, published, here, there } = survey;
   const pages: NonNullable<LeftAlone["pages"]>[number][] = [];
   if (content === undefined)
-    return { plan: NO_CONTENT, unmet: [], unread: [], rivals: [], patch: [], pages };
+    return { plan: NO_CONTENT, unmet: [], uncopied: [], unread: [], rivals: [], patch: [], pages };
   const withoutNames = openNameRemover([...here.identity, ...there.identity]);
   const configured = new Set(
     [...here.files, ...there.files, ...survey.wanted].flatMap(({ path, kind }) =>

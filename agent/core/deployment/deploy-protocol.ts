@@ -196,9 +196,9 @@ export interface ShownPlan {
   readonly unseen: readonly Unseen[];
 }
 
-/** True for a note about a path that the command was to change, so that it fails in the end. */
+/** True for a note about a path that has changed since the plan, so that the command fails. */
 export function isUnmetNote({ code }: StepNote): boolean {
-  return code === "skipped" || code === "packaged";
+  return code === "skipped";
 }
 
 /** Facts about a step. */

@@ -44,6 +44,8 @@ class Model {
   readonly #former = new Map<string, (string | null)[]>();
   /** The changes of the last revision on the host that got them, unless it was a rollback. */
   #published: { readonly before: Tree; readonly after: Tree } | null = null;
+  /** The hosts that have emptied the root `lone` since the last revision. */
+  readonly #emptied = new Set<Host>();
 
   constructor(seed: number) {
     this.#dice = new Dice(seed, "deployments");
@@ -91,6 +93,7 @@ class Model {
       former[0] ?? null,
     ]);
     for (const host of hosts) this.pair.put(host, { [path]: text });
+    if (path === "lone/z" && now !== null && text === null) this.#emptied.add(hosts[0]);
     this.steps.push(`${hosts.join(" and ")}: ${path} = ${JSON.stringify(text && parseText(text))}`);
     return path;
   }
@@ -127,7 +130,18 @@ class Model {
       const isKept = after[target][path] === theirs || isContained(path, base, theirs, ours);
       if (isLate || (theirs !== base && !isAsked && !isRefilled))
         assert.ok(isKept, `the edit of ${path} on ${target} is not undone`);
-      if (ending.status === 0 && ours !== base && (!isLate || ours !== start[target][path]))
+      // An emptied root is only reported, unless it is new and all that the command is about.
+      const isReported =
+        path === "lone/z" &&
+        ours === null &&
+        (ending.isRevision || !this.#emptied.has(source)) &&
+        ending.left?.kept.some(({ why }) => why === "emptied") === true;
+      if (
+        ending.status === 0 &&
+        !isReported &&
+        ours !== base &&
+        (!isLate || ours !== start[target][path])
+      )
         assert.equal(after[target][path], ours, `the change of ${path} has arrived`);
     }
     const isClear = (path: string): boolean =>
@@ -141,6 +155,7 @@ class Model {
       if (ours === start[target][path] || after[target][path] !== before[target][path])
         this.#agreed[path] = ours;
     }
+    if (ending.isRevision) this.#emptied.clear();
     if (ending.isRevision) this.#published = { before: before[target], after: after[target] };
     // A late edit may be the very change that was to be deployed.
     if (before !== start && PATHS.some((path) => this.#isUnseen(path, after)))
@@ -172,6 +187,7 @@ class Model {
       if (isConfig(path)) assert.equal(after.ip1[path], after.ip2[path], `${path} is the same`);
       if (after.ip1[path] === after.ip2[path]) this.#agreed[path] = after.ip1[path] ?? null;
     }
+    if (ending.isRevision) this.#emptied.clear();
     if (ending.isRevision) this.#published = null;
   }
 
