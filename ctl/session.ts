@@ -11,7 +11,7 @@ import type { ShownLine } from "./render/shown-line.ts";
 
 /** The output of a command. Each text has one or more lines. */
 export interface Terminal {
-  /** Text for people. Control characters are shown as escapes, even in a pipe or a file. */
+  /** Text for people, wrapped on a screen. Control characters are escaped, even in a pipe. */
   out(text: string): void;
   /** Shows lines on a screen, wrapped and in colour; absent where there is none. */
   page?(lines: readonly ShownLine[]): void;

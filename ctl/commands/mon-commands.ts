@@ -75,17 +75,17 @@ async function runMon(call: Call): Promise<void> {
 async function showLine(session: Session, isRated: boolean): Promise<void> {
   const status = await orError(session.withAgent((agent) => agent.getStatus()));
   if (status instanceof CtlError) {
-    session.terminal.out(`CLUSTER UNKNOWN: ${visibleLine(status.message)}`);
+    session.terminal.data(`CLUSTER UNKNOWN: ${visibleLine(status.message)}`);
     throw new CtlError(isRated ? EXIT.unreachable : status.exitCode);
   }
   if (isRated) {
     const { line, exitCode } = renderRatedLine(inLines(status));
-    session.terminal.out(line);
+    session.terminal.data(visibleLine(line));
     if (exitCode !== EXIT.done) throw new CtlError(exitCode);
     return;
   }
   const { line, isOk } = renderMonLine(inLines(status));
-  session.terminal.out(line);
+  session.terminal.data(visibleLine(line));
   if (!isOk) throw new CtlError(EXIT.failed);
 }
 

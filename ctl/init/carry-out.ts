@@ -9,13 +9,15 @@ import { CtlError, failed, orError, refused } from "../ctl-error.ts";
 import { renderStep } from "../doctor/doctor-finding.ts";
 import { makeSharedFolder } from "../host/shared-folder.ts";
 import type { Paths } from "../paths.ts";
-import type { Session } from "../session.ts";
+import type { ShownLine } from "../render/shown-line.ts";
+import type { Session, Terminal } from "../session.ts";
 import { showProgress, withProgress } from "../terminal/progress.ts";
 import { changeRecord, noteBegun, noteEnded, runStep, undoEntry } from "./change-record.ts";
 import { explainFailing } from "./look-at-servers.ts";
 import type { InitStep, Note, ServerState } from "./plan-steps.ts";
 
-const COLUMNS_MAX = 100;
+/** The width of a plan in a pipe or a log. */
+const PIPE_COLUMNS = 100;
 /** A long wait asks less often, because the status of a large site costs the agent time. */
 const [POLL_MS, POLL_MAX_MS, POLL_SHARE] = [100, 1000, 0.03];
 /** Longest wait for a server that was reloaded, and for what the cluster does by itself. */
@@ -45,10 +47,9 @@ export async function offerPlan(call: Call, plan: Plan, isAgreed: boolean): Prom
     terminal.data([`# ${title}`, ...commands, ...comments].join("\n"));
     return false;
   }
-  const lines = steps.flatMap(({ text }) => (text === "" ? [] : wrap(`  ${text}`)));
-  terminal.out(
-    lines.length === 0 ? "Nothing to change here." : [...wrap(`${title}:`), ...lines].join("\n"),
-  );
+  const lines = steps.flatMap(({ text }) => (text === "" ? [] : [{ text: `  ${text}` }]));
+  const head = { text: lines.length === 0 ? "Nothing to change here." : `${title}:` };
+  showLines(terminal, [head, ...lines]);
   showNotes(call, notes);
   if (call.has("plan")) return false;
   showProgress("Setting up this host");
@@ -60,16 +61,25 @@ export async function offerPlan(call: Call, plan: Plan, isAgreed: boolean): Prom
 
 export function showNotes({ terminal }: Session, notes: readonly Note[]): void {
   for (const { text, command } of notes) {
-    // A command stays whole, so that it can be copied.
-    terminal.out(
-      [...wrap(`Note: ${text}${command && ":"}`), ...(command ? [`  ${command}`] : [])].join("\n"),
-    );
+    const advice = command ? [{ text: `  ${command}`, isWhole: true }] : [];
+    showLines(terminal, [{ text: `Note: ${text}${command && ":"}` }, ...advice]);
   }
 }
 
-export function wrap(text: string): readonly string[] {
-  const at = text.lastIndexOf(" ", COLUMNS_MAX);
-  if (text.length <= COLUMNS_MAX || at <= 4) return [text];
+function showLines(terminal: Terminal, lines: readonly ShownLine[]): void {
+  const inPipe = ({ text, isWhole }: ShownLine) => (isWhole ? text : forPipe(terminal, text));
+  if (terminal.page === undefined) terminal.out(lines.map(inPipe).join("\n"));
+  else terminal.page(lines);
+}
+
+/** A long text as a pipe gets it from `init` and `join`. A screen wraps it by itself. */
+export function forPipe(terminal: Terminal, text: string): string {
+  return terminal.page === undefined ? wrap(text).join("\n") : text;
+}
+
+function wrap(text: string): readonly string[] {
+  const at = text.lastIndexOf(" ", PIPE_COLUMNS);
+  if (text.length <= PIPE_COLUMNS || at <= 4) return [text];
   return [text.slice(0, at), ...wrap(`    ${text.slice(at + 1)}`)];
 }
 
@@ -79,9 +89,8 @@ export async function carryOut(session: Session, steps: readonly InitStep[]): Pr
     const { key } = step;
     if (key !== undefined) noteBegun(session.paths, { ...step, key });
     const work = () => perform(session, step);
-    const error = await orError(
-      step.text === "" ? work() : withProgress(`Step: ${step.text}`, work),
-    );
+    const title = step.text.replace(/^./, (first) => first.toUpperCase());
+    const error = await orError(title === "" ? work() : withProgress(title, work));
     if (error instanceof CtlError) {
       if (key !== undefined) await undoEntry(session, key);
       throw failed(`${error.message} (repeat the command to resume)`);

@@ -27,13 +27,13 @@ import {
 } from "./await-join.ts";
 import {
   carryOut,
+  forPipe,
   isAlone,
   isQuiet,
   noteRunning,
   offerPlan,
   untilStatus,
   withClaim,
-  wrap,
 } from "./carry-out.ts";
 import { changeRecord, describeFiles, readRecord } from "./change-record.ts";
 import { namePaths, noteUnitFiles, readHostNeeds } from "./host-needs.ts";
@@ -419,8 +419,8 @@ async function finish(
   const trial = call.has("witness") ? await tryWitness(readClusterTexts(paths.etc).config) : null;
   if (trial?.text) terminal.err(`Warning: ${renderWitnessTrial(trial)}`);
   const problem = readLastProblem(paths);
-  if (problem !== "") terminal.out(wrap(`The last join failed: ${problem}`).join("\n"));
-  for (const line of await listAddressWarnings(call, cib)) terminal.err(wrap(line).join("\n"));
+  if (problem !== "") terminal.out(forPipe(terminal, `The last join failed: ${problem}`));
+  for (const line of await listAddressWarnings(call, cib)) terminal.err(forPipe(terminal, line));
   if (pair.config.witness === undefined && !status.isStonithEnabled && !call.has("witness")) {
     terminal.out(NO_WITNESS);
   }
@@ -456,7 +456,7 @@ async function compareAddresses(
     const sites = isOwn ? found : { ...found, findings: [] };
     // Each warning comes with its fix, and a note is the same for all addresses.
     for (const line of renderSites(sites)) {
-      if (!noted.has(line)) terminal.out(wrap(line).join("\n"));
+      if (!noted.has(line)) terminal.out(forPipe(terminal, line));
       if (sites.untried.includes(line)) noted.add(line);
     }
     isSame &&= sites.findings.length === 0;

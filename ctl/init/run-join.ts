@@ -31,6 +31,7 @@ import { listMissingApplications } from "./application-needs.ts";
 import { listHolds, readAttributes, tellPeer } from "./await-join.ts";
 import {
   carryOut,
+  forPipe,
   isAlone,
   noteRunning,
   offerPlan,
@@ -38,7 +39,6 @@ import {
   until,
   untilStatus,
   withClaim,
-  wrap,
 } from "./carry-out.ts";
 import { BROUGHT, describeFiles, noteBegun, noteEnded, runStep, topOf } from "./change-record.ts";
 import { answerFirstHost, notWaiting, provisionalName, renameNode } from "./greet-peer.ts";
@@ -350,8 +350,9 @@ export async function reportPair(
   const { differenceCount } = status.drift;
   if (differenceCount > 0)
     terminal.out(
-      wrap(`Differences between the hosts: ${differenceCount}. To list them: lbctl drift`).join(
-        "\n",
+      forPipe(
+        terminal,
+        `Differences between the hosts: ${differenceCount}. To list them: lbctl drift`,
       ),
     );
   terminal.out(`To try a move: lbctl node standby ${holder}, then lbctl node unstandby ${holder}`);

@@ -64,7 +64,10 @@ export function layOutMon(facts: MonFacts, view: View, { columns, rows }: Size):
   const sections = sectionsOf(facts, view).map((section) => section.flatMap((line) => place(line)));
   const eventRows = (count: number): readonly Row[] =>
     placeEvents(facts.events.filter(matching(view)), count, columns - 1).map((row) => {
-      const [first] = place({ text: row.text }, row.atWallMs >= facts.newSinceWallMs);
+      const [first] = place(
+        { text: row.text, isWhole: true },
+        row.atWallMs >= facts.newSinceWallMs,
+      );
       return first ?? { text: "", isNew: false };
     });
   const spare = (view.filter === "" ? [watchSection, hostsSection] : []).map((section) =>

@@ -1,5 +1,6 @@
 /** Lines of a page for people: whole in a pipe, wrapped and in colour on a screen. */
 import { splitWarning } from "../../agent/core/model/index.ts";
+import { isProse, widthOf, wrapText } from "./wrap-text.ts";
 
 /** The colour of a line on a screen. The words must say the same without it. */
 export type Tone = "bad" | "warning" | "good";
@@ -9,16 +10,18 @@ export interface ShownLine {
   readonly tone?: Tone;
   /** A command that belongs to the line, with its label: `to fix: lbctl ...`. */
   readonly command?: string;
-  /** The text contains a command, so it is never wrapped. */
+  /** The text is never wrapped, as befits a command. */
   readonly isWhole?: boolean;
+  /** The line sums up its page, and is repeated at the end if it would scroll off the screen. */
+  readonly isSummary?: boolean;
 }
 
-/** Indent of commands below the line that they belong to. */
-const OF_COMMAND = /^ {4}/;
+/** Indent of commands below the line that they belong to. The doctor's reasons have it too. */
+const OF_COMMAND = /^ {4}(?!why: )/;
 
-/** Extra indent of continuation lines. */
+/** Least indent of continuation lines. */
 const INDENT = 4;
-const BULLET = "  * ";
+const BULLET = "* ";
 
 /** The line for a pipe: unwrapped, so that a program such as grep finds all of it. */
 export function wholeLine({ text, command }: ShownLine): string {
@@ -27,9 +30,7 @@ export function wholeLine({ text, command }: ShownLine): string {
 
 /** The lines of a text, for a screen as well as for a pipe. */
 export function pageOf(text: string): readonly ShownLine[] {
-  return text
-    .split("\n")
-    .map((line) => splitWarning(line) ?? { text: line, isWhole: OF_COMMAND.test(line) });
+  return text.split("\n").map((line) => splitWarning(line) ?? lineOf(line));
 }
 
 /**
@@ -38,31 +39,21 @@ export function pageOf(text: string): readonly ShownLine[] {
  */
 export function wrapLine(line: ShownLine, columns: number): readonly string[] {
   const { text, command, isWhole = false } = line;
-  const indent = text.startsWith(BULLET) ? BULLET.length : INDENT;
-  const isFitting = isWhole || text.length <= columns;
-  const own = isFitting ? [text] : wrap(text, columns, " ".repeat(indent));
-  return command === undefined ? own : [...own, `${" ".repeat(INDENT)}${command}`];
+  const own = isWhole ? [text] : wrapText(text, columns, indentOf(text));
+  if (command === undefined) return own;
+  return [...own, ...wrapLine(lineOf(`${" ".repeat(INDENT)}${command}`), columns)];
 }
 
-function wrap(text: string, columns: number, indent: string): readonly string[] {
-  const start = /^\s*(?:\* )?/.exec(text)?.[0] ?? "";
-  const lines: string[] = [];
-  let line = start;
-  for (const word of text.slice(start.length).split(" ")) {
-    const isFirst = line.trim() === "" || line === start;
-    if (!isFirst && line.length + 1 + word.length > columns) {
-      lines.push(line);
-      line = `${indent}${word}`;
-    } else {
-      line = isFirst ? `${line}${word}` : `${line} ${word}`;
-    }
-  }
-  return [...lines, line];
+/** Advice stands where a command would, and is sometimes a sentence. */
+function lineOf(text: string): ShownLine {
+  return { text, isWhole: OF_COMMAND.test(text) && !isProse(text) };
 }
 
-// East Asian scripts, their punctuation and full-width forms, and emoji.
-const WIDE = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hira}\p{sc=Kana}\p{EPres}\u3000-\u303e\uff01-\uff60]/u;
-const WITHOUT_WIDTH = /[\p{Mn}\p{Me}\p{Cf}]/u;
+/** A continuation line stands below the text of a bullet, and otherwise further in. */
+function indentOf(text: string): number {
+  const start = /^ *(?:\* )?/.exec(text)?.[0] ?? "";
+  return start.endsWith(BULLET) ? start.length : Math.max(INDENT, start.length + 2);
+}
 
 /** The text, or its beginning and `…`, in screen columns: a character takes two, one or none. */
 export function fitText(text: string, columns: number): string {
@@ -76,9 +67,4 @@ export function fitText(text: string, columns: number): string {
     if (used < columns) fitting += character;
   }
   return text;
-}
-
-function widthOf(character: string): number {
-  if (WITHOUT_WIDTH.test(character)) return 0;
-  return WIDE.test(character) ? 2 : 1;
 }

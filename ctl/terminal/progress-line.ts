@@ -110,7 +110,8 @@ function draw(fs: typeof FileSystem, { cells, text, fd, originMs, constants }: S
       const clock = `... ${Math.floor((nowMs - (cells[CELL.stepAtMs] ?? 0)) / 1000)} s`;
       // A line that wraps could not be erased.
       const room = Math.max(0, (cells[CELL.columns] ?? 0) - clock.length - 1);
-      const line = `${step.slice(0, room)}${clock}`;
+      const end = step.length <= room ? room : step.lastIndexOf(" ", room);
+      const line = `${step.slice(0, end < 0 ? room : end).replace(/[,;:]$/, "")}${clock}`;
       if (line === drawn && cells[CELL.isDrawn] === 1) return;
       fs.writeSync(fd, `${ERASE}${line}`);
       [drawn, cells[CELL.isDrawn]] = [line, 1];

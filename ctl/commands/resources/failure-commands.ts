@@ -12,6 +12,7 @@ import { expectNodes, resourcesOf, unknownResource } from "../../unknown-name.ts
 import type { Call } from "../call.ts";
 import { type CommandSpec, FORMAT, WAIT } from "../command-kit.ts";
 import { DRAIN } from "../step-aside.ts";
+import { renderCleanup, settledStatus } from "./cleanup-report.ts";
 import { reload, restart, useUnits } from "./restart-resource.ts";
 
 const ACCEPTED = "accepted for pcs compatibility";
@@ -92,7 +93,12 @@ function parseTarget(verb: string, words: readonly string[]): Target {
 function run(call: Call, command: ClusterCommand & Target): Promise<void> {
   return call.withAgent(async (agent) => {
     if (command.node !== null) expectNodes((await agent.getStatus()).nodes, command.node);
+    // Scripts get the lines of pcs alone, and do not wait.
+    const isForPerson = call.terminal.page !== undefined && !call.has("plan");
+    const before = command.kind === "cleanup" && isForPerson ? await agent.getStatus() : null;
     await call.runCommand(agent, command);
+    if (before === null) return;
+    call.show(await settledStatus(agent), (after) => renderCleanup(before, after));
   });
 }
 

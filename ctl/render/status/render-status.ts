@@ -69,7 +69,8 @@ export function renderStatus(
     ["Daemon Status:", `  lb-agent: ${renderDaemon(daemon)}`],
   ]);
   const warnings = listWarnings(status, isPcs ? "pcs" : "lbctl");
-  const [verdict, page] = [renderVerdict(status), sections.split("\n").map((text) => ({ text }))];
+  const verdict = renderVerdict(status).map((line, at) => ({ ...line, isSummary: at === 0 }));
+  const page = sections.split("\n").map((text) => ({ text }));
   return [
     ...(isPcs ? [...page, { text: "" }, ...verdict] : [...verdict, { text: "" }, ...page]),
     ...(warnings.length === 0 ? [] : [{ text: "" }, { text: "WARNINGS:" }, ...warnings]),

@@ -42,6 +42,12 @@ export async function runWithAgent(
   return printedBy(line, { agent, environment, ask }, runProgram);
 }
 
+/** The same on a screen of 80 columns and 24 rows. */
+export function runOnScreen(line: string, agent: Partial<AgentClient>): Promise<Printed> {
+  const screen = { isTTY: true, columns: 80, rows: 24 };
+  return printedBy(line, { agent, environment: {}, ask: undefined, screen }, runProgram);
+}
+
 /** The same for `lbctl as`: the line begins with the name of another command. */
 export function answerWithAgent(
   line: string | readonly string[],
@@ -56,16 +62,17 @@ async function printedBy(
     readonly agent: Partial<AgentClient>;
     readonly environment: NodeJS.ProcessEnv;
     readonly ask: Terminal["ask"] | undefined;
+    readonly screen?: Omit<Outlet, "write">;
   },
   program: (words: readonly string[], session: Session) => Promise<number>,
 ): Promise<Printed> {
-  const { agent, environment, ask } = given;
+  const { agent, environment, ask, screen } = given;
   const [out, err]: [string[], string[]] = [[], []];
   const words = typeof line === "string" ? line.split(" ") : line;
   const exitCode = await program(words, {
     paths: ownPaths(environment),
     terminal: {
-      ...openTerminal(outletTo(out), outletTo(err)),
+      ...openTerminal({ ...screen, ...outletTo(out) }, { ...screen, ...outletTo(err) }),
       ...(ask === undefined ? {} : { ask }),
     },
     withAgent: (use) => use({ ...NOBODY, ...agent }),
