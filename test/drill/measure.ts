@@ -7,6 +7,8 @@ import {
   singleOwnerAfterMs,
   type Watch,
 } from "../lab/watch/index.ts";
+import { followRatings } from "../lab/watch/ratings.ts";
+import { judgeRatings } from "../support/rating/judge-rating.ts";
 import { disorderOf, eventsOf, renderEvents } from "./order.ts";
 import type { Deed, DrillContext, FaultScenario, Parts } from "./scenarios/index.ts";
 
@@ -58,6 +60,8 @@ export interface RunFigures {
   readonly events: readonly string[];
   /** What of the order was not as it has to be. */
   readonly disorder?: string;
+  /** How the status differed from what the client got. Machines are not asked for theirs. */
+  readonly misrated?: string;
 }
 
 /** Works the figures out from what was recorded between the fault and the end of the run. */
@@ -144,7 +148,7 @@ export function complaintOf(figures: RunFigures): string | undefined {
   if (figures.addresses?.last_ms === null) return "not every address came back";
   if (figures.later_gaps_ms.includes(null)) return "the service went away again and stayed away";
   if (figures.download === "cut") return "a download was cut";
-  return figures.disorder;
+  return figures.disorder ?? figures.misrated;
 }
 
 /** Least, middle and greatest; of an even number the mean of the two in the middle. */
@@ -161,11 +165,14 @@ export async function runFault(
   scenario: FaultScenario,
   { context, parts }: { context: Parameters<FaultScenario["act"]>[0]; parts: Parts },
 ): Promise<RunFigures> {
-  const deed = await scenario.act(context, parts);
+  const { looks, close } = followRatings(context.pair.hosts);
+  const deed = await scenario.act(context, parts).finally(close);
   const untilAt = Math.min(deed.untilAt, monotonicMs());
   const figures = figuresOf(context, { ...deed, untilAt }, scenario.service);
   const counted = context.watch
     .probesSince(deed.faultAt)
     .filter(({ startAt }) => startAt <= untilAt);
-  return { ...figures, waited: await context.watch.countWaited(counted) };
+  const waited = await context.watch.countWaited(counted);
+  const [misrated] = judgeRatings({ requests: context.watch.requests, looks });
+  return { ...figures, waited, ...(misrated === undefined ? {} : { misrated }) };
 }

@@ -1,16 +1,13 @@
-/** The promises about alarms in a long fault: each outage is told, and nobody is woken in vain. */
+/** The promises about messages in a long fault: each outage is told, and none comes in vain. */
+import { TOLD_WITHIN } from "../../support/rating/judge-rating.ts";
 import { monotonicMs, pause, wallToMonotonicMs } from "../index.ts";
 import { HOOK, MAIL_SERVER, openReceivers, type Receivers } from "../pair/alert-receivers.ts";
-import { must, type Pair, run } from "../pair/pair.ts";
+import { must } from "../pair/pair.ts";
 import type { FaultName } from "./faults.ts";
-import type { Period, RowJudge, RowRecord } from "./run-row.ts";
+import type { RowJudge, RowRecord } from "./run-row.ts";
 
-/** An outage of this length has to be told while it lasts. */
-const TOLD_WITHIN_MS = 30_000;
-/** One of this length has to be told at some time. */
+/** An outage of this length has to be told at some time. */
 const WORTH_TELLING_MS = 10_000;
-/** A message or a check may be about an outage that ended this long ago. */
-const LATE_MS = 15_000;
 /** The last message may wait for a retry. */
 const END_WITHIN_MS = 90_000;
 /** A host with one of these cannot start the program that sends a message. */
@@ -30,11 +27,9 @@ interface Message {
 /** Returns a judge with a mail server and a webhook of its own, for one row at a time. */
 export function openAlarmJudge(): RowJudge {
   let receivers: Receivers | null = null;
-  /** The checks during the fault that said CRITICAL. */
-  let criticals: Period[] = [];
   return {
     prepare: async (pair) => {
-      [receivers, criticals] = [await openReceivers(pair.lab), []];
+      receivers = await openReceivers(pair.lab);
       await must(
         pair.first,
         `set -e; lbctl alert create id=hook path=webhook
@@ -43,34 +38,19 @@ export function openAlarmJudge(): RowJudge {
         lbctl alert recipient add mail value=ops@example.com`,
       );
     },
-    look: async (pair, { hits }) => {
-      // A command on a host with the fault may hang, which would prolong the fault.
-      if (hits !== "both") criticals = await checkHealthyHost(pair, hits);
-    },
     judge: async (record) => {
       const opened = receivers;
       if (opened === null) return ["the alarms were not prepared"];
       const find = () => findProblems(record, opened);
       const endsAt = monotonicMs() + END_WITHIN_MS;
       while (find().length > 0 && monotonicMs() < endsAt) await pause(1000);
-      const vain = criticals.filter((one) => !isNear(record.pairDown, one));
       for (const { at, title } of listMessages(opened))
         console.log(`      ${((at - record.fault.fromAt) / 1000).toFixed(1)} s: ${title}`);
-      const problems = [...find(), ...vain.map(() => "CRITICAL while clients were served")];
+      const problems = find();
       opened.close();
       return problems;
     },
   };
-}
-
-/** A row begins with the first host active. */
-async function checkHealthyHost(pair: Pair, hits: "active" | "standby"): Promise<Period[]> {
-  const fromAt = monotonicMs();
-  const { status } = await run(
-    hits === "active" ? pair.second : pair.first,
-    "lbctl mon -s --critical",
-  );
-  return status === 2 ? [{ fromAt, untilAt: monotonicMs() }] : [];
 }
 
 function listMessages(receivers: Receivers): readonly Message[] {
@@ -87,10 +67,6 @@ function listMessages(receivers: Receivers): readonly Message[] {
   });
 }
 
-function isNear(outages: readonly Period[], { fromAt, untilAt }: Period): boolean {
-  return outages.some((one) => one.fromAt <= untilAt && fromAt <= one.untilAt + LATE_MS);
-}
-
 function findProblems({ row, pairDown }: RowRecord, receivers: Receivers): readonly string[] {
   const told = listMessages(receivers).filter(({ kind }) => kind !== "other");
   const canSend = row.hits !== "both" || !SILENCING.includes(row.fault);
@@ -98,9 +74,9 @@ function findProblems({ row, pairDown }: RowRecord, receivers: Receivers): reado
     const after = told.filter(({ at }) => at >= fromAt);
     const outage = `an outage of ${Math.round((untilAt - fromAt) / 1000)} s`;
     if (untilAt - fromAt >= WORTH_TELLING_MS && after.length === 0) return `${outage} was not told`;
-    const isTimely = after.some(({ at, kind }) => kind !== "end" && at <= fromAt + TOLD_WITHIN_MS);
-    const isDue = canSend && untilAt - fromAt >= TOLD_WITHIN_MS;
-    return isDue && !isTimely ? `${outage} was not told within ${TOLD_WITHIN_MS / 1000} s` : [];
+    const isTimely = after.some(({ at, kind }) => kind !== "end" && at <= fromAt + TOLD_WITHIN.ms);
+    const isDue = canSend && untilAt - fromAt >= TOLD_WITHIN.ms;
+    return isDue && !isTimely ? `${outage} was not told within ${TOLD_WITHIN.ms / 1000} s` : [];
   });
   const starts = told.filter(({ kind }) => kind === "start");
   const vain = starts.filter(({ at }) => !pairDown.some(({ fromAt }) => fromAt <= at));

@@ -1,4 +1,5 @@
 /** The promises for a long fault. A new kind of judge is one more entry of `JUDGES`. */
+import { judgeRatings } from "../../support/rating/judge-rating.ts";
 import { nameOf, type Period, type RowJudge, type RowRecord } from "./run-row.ts";
 
 /** Longest time for which the pair may fail while the single server works. */
@@ -12,6 +13,7 @@ export const JUDGES: readonly RowJudge[] = [
   { judge: printFigures },
   { judge: judgeRecovery },
   { judge: judgeTimeline },
+  { judge: judgeRatings },
 ];
 
 function judgeRecovery(record: RowRecord): readonly string[] {

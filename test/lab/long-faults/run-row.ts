@@ -1,6 +1,7 @@
 /** Gives a pair and a single server the same long fault, and records what their clients get. */
 import assert from "node:assert/strict";
 import type { Outage } from "../../../agent/core/journal/index.ts";
+import type { Observed } from "../../support/rating/judge-rating.ts";
 import {
   type Host,
   type Lab,
@@ -15,6 +16,7 @@ import { holds, must, openPair, type Pair, run, until, untilTrue } from "../pair
 import { SITES } from "../reference/sites.ts";
 import { endChild } from "../run-command.ts";
 import { findOutages, longestDoubleOwnerMs } from "../watch/outage.ts";
+import { followRatings } from "../watch/ratings.ts";
 import { Watch } from "../watch/watch.ts";
 import { addDisk, type FaultName, strike } from "./faults.ts";
 import { startBackend, startProxy, useNameServer } from "./proxies.ts";
@@ -45,7 +47,7 @@ export interface Period {
 }
 
 /** What happened in a row, from the start of the fault until the pair was ready or given up. */
-export interface RowRecord {
+export interface RowRecord extends Observed {
   readonly row: Row;
   readonly fault: Period;
   /** The periods in which requests failed. */
@@ -60,12 +62,10 @@ export interface RowRecord {
   readonly twoOwnersMs: number;
 }
 
-/** Judges a row. It may also prepare the pair, and look at it while the fault lasts. */
+/** Judges a row. It may also prepare the pair. */
 export interface RowJudge {
   /** Called when the pair is ready, before the fault. */
   readonly prepare?: (pair: Pair, row: Row) => Promise<void>;
-  /** Called halfway through the fault, which lasts until this has returned. */
-  readonly look?: (pair: Pair, row: Row) => Promise<void>;
   /** Gives one line for each broken promise. The pair still runs. */
   readonly judge: (record: RowRecord, pair: Pair) => readonly string[] | Promise<readonly string[]>;
 }
@@ -86,7 +86,7 @@ export async function runRow(row: Row, judges: readonly RowJudge[]): Promise<voi
     const ofPair = new Watch(pair.lab, { address: VIRTUAL_IP, ...REQUESTS });
     const ofSingle = new Watch(single, { address: FIRST_IP, ...REQUESTS });
     watches.push(ofPair, ofSingle);
-    const record = await observe({ pair, single, ofPair, ofSingle }, row, judges);
+    const record = await observe({ pair, single, ofPair, ofSingle }, row);
     const problems: string[] = [];
     for (const { judge } of judges) problems.push(...(await judge(record, pair)));
     assert.ok(problems.length === 0, [...problems, record.status].join("\n"));
@@ -121,14 +121,15 @@ interface Scene {
   readonly ofSingle: Watch;
 }
 
-async function observe(scene: Scene, row: Row, judges: readonly RowJudge[]): Promise<RowRecord> {
+async function observe(scene: Scene, row: Row): Promise<RowRecord> {
   const { pair, ofPair, ofSingle } = scene;
   const untilHealthy = (watch: Watch, limitMs: number) =>
     watch.untilHealthy({ forMs: 2 * REQUESTS.timeoutMs, limitMs });
   for (const watch of [ofPair, ofSingle]) {
     assert.ok(await untilHealthy(watch, READY_MAX_MS), "clients fail before the fault");
   }
-  const fault = await holdFault(scene, row, judges);
+  const { looks, close } = followRatings(pair.lab.hosts);
+  const fault = await holdFault(scene, row).finally(close);
   const endsAt = fault.untilAt + READY_MAX_MS;
   let seen = { isReady: false, status: "" };
   while (!seen.isReady && monotonicMs() < endsAt) {
@@ -145,6 +146,7 @@ async function observe(scene: Scene, row: Row, judges: readonly RowJudge[]): Pro
     }));
   return {
     ...{ row, fault, readyAt, status: seen.status },
+    ...{ looks, requests: ofPair.requests },
     pairDown: listDown(ofPair),
     singleDown: listDown(ofSingle),
     reported: (await readOutages(pair)).filter(({ untilAt }) => untilAt > fault.fromAt),
@@ -152,7 +154,7 @@ async function observe(scene: Scene, row: Row, judges: readonly RowJudge[]): Pro
   };
 }
 
-async function holdFault({ pair, single }: Scene, row: Row, judges: readonly RowJudge[]) {
+async function holdFault({ pair, single }: Scene, row: Row) {
   const active = await findActive(pair);
   const standby = pair.lab.peerOf(active);
   const [alone] = single.hosts;
@@ -161,8 +163,6 @@ async function holdFault({ pair, single }: Scene, row: Row, judges: readonly Row
   const struck = await Promise.allSettled(hosts[row.hits].map((host) => strike(host, row.fault)));
   try {
     for (const one of struck) if (one.status === "rejected") throw one.reason;
-    await pause(row.forMs / 2);
-    for (const { look } of judges) await look?.(pair, row);
     await pause(fromAt + row.forMs - monotonicMs());
   } finally {
     await Promise.all(struck.map((one) => one.status === "fulfilled" && one.value()));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { pause, type ServerName, warmCommands } from "../index.ts";
+import { judgeRatingOfEachTest } from "./judged-ratings.ts";
 import {
   formPair,
   holds,
@@ -93,6 +94,10 @@ suite("pair: the service leaves a host that is alive and serves badly", function
   });
 
   startEachTestSettled(() => pair);
+  judgeRatingOfEachTest(
+    () => pair,
+    () => site.requests,
+  );
   suiteTeardown(async () => {
     site?.close();
     await pair?.lab.close();

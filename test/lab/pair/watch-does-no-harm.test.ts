@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { type Host, killGroup, VIRTUAL_IP, warmCommands } from "../index.ts";
+import { judgeRatingOfEachTest } from "./judged-ratings.ts";
 import {
   formPair,
   holds,
@@ -105,6 +106,10 @@ suite("pair: the service watch believes real clients", function () {
   });
 
   startEachTestSettled(() => pair);
+  judgeRatingOfEachTest(
+    () => pair,
+    () => site.requests,
+  );
   suiteTeardown(async () => {
     site?.close();
     await pair?.lab.close();

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import type { Request } from "../../support/rating/judge-rating.ts";
 import { type Host, killGroup, VIRTUAL_IP, warmCommands } from "../index.ts";
+import { collectRequests, NOTE_REQUEST } from "../watch/requests.ts";
+import { judgeRatingOfEachTest } from "./judged-ratings.ts";
 import {
   formPair,
   holds,
@@ -29,14 +32,19 @@ const APPLICATION = `process.umask(0);
     else response.end(Buffer.alloc(20000));
   }).listen("/run/app.sock")`;
 /** Five files for each page. It prints a line for each page that has arrived whole. */
-const TRAFFIC = `const [http, clients] = [require("http"), ${JSON.stringify(CLIENTS)}];
+const TRAFFIC = `${NOTE_REQUEST}
+  const [http, clients] = [require("http"), ${JSON.stringify(CLIENTS)}];
   let sent = 0;
   const get = (path, onEnd) => {
     const from = { agent: false, localAddress: clients[sent % clients.length] };
+    let ok = false;
     http.get({ ...from, host: "${VIRTUAL_IP}", path, signal: AbortSignal.timeout(3000) }, (one) =>
-      one.resume().on("end", () => one.statusCode === 200 && onEnd())).on("error", () => {});
+      one.resume().on("end", () => (ok = one.statusCode === 200)))
+      .on("error", () => {}).on("close", () => onEnd(ok));
   };
-  setInterval(() => get("/cart.php?id=" + sent++, () => console.log("page")), 250);
+  const getPage = (note = noteRequest()) =>
+    get("/cart.php?id=" + sent++, (ok) => (note(ok), ok && console.log("page")));
+  setInterval(getPage, 250);
   setInterval(() => get("/a.css", () => {}), 50);`;
 const serveAt = (ip: string): string =>
   `require("http").createServer((_, one) => one.end()).listen(8080, "${ip}")`;
@@ -45,6 +53,7 @@ suite("pair: static files hide no failing application", function () {
   this.timeout(240_000);
   let pair: Pair;
   let pages = 0;
+  let requests: readonly Request[] = [];
   const children: ReturnType<Host["spawn"]>[] = [];
   const onBoth = (line: string) => Promise.all(pair.lab.hosts.map((host) => must(host, line)));
   const untilPages = (more: number): Promise<void> => {
@@ -72,10 +81,15 @@ suite("pair: static files hide no failing application", function () {
     for (const line of warmCommands("nginx")) await must(pair.first, line);
     const traffic = pair.lab.client.spawn("node", ["-e", TRAFFIC]);
     children.push(traffic);
-    createInterface({ input: traffic.stdout ?? assert.fail() }).on("line", () => pages++);
+    const lines = createInterface({ input: traffic.stdout ?? assert.fail() });
+    requests = collectRequests(lines.on("line", (line) => line === "page" && pages++));
   });
 
   startEachTestSettled(() => pair);
+  judgeRatingOfEachTest(
+    () => pair,
+    () => requests,
+  );
   suiteTeardown(async () => {
     for (const child of children) killGroup(child);
     await pair?.lab.close();

@@ -3,7 +3,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
+import type { Request } from "../../support/rating/judge-rating.ts";
 import { killGroup, VIRTUAL_IP } from "../index.ts";
+import { collectRequests, NOTE_REQUEST } from "../watch/requests.ts";
 import { type Pair, untilTrue } from "./pair.ts";
 
 /** The lab's client is also the gateway of both hosts, and their backends run there. */
@@ -15,7 +17,7 @@ export const FIREWALL =
   "add table inet site; add chain inet site input { type filter hook input priority 0; }";
 
 /** Port 8080 names the host that asks, and takes 0.4 s for `/report`. Port 3306 is a database. */
-const SITE = `
+const SITE = `${NOTE_REQUEST}
   const [http, net] = [require("node:http"), require("node:net")];
   const names = { "192.168.33.18": "ip1", "192.168.33.19": "ip2" };
   const answer = (request, response) => response.end(names[request.socket.remoteAddress]);
@@ -34,13 +36,17 @@ const SITE = `
       .get(url, { ...from, signal }, (one) => onEnd(one.resume().statusCode))
       .on("error", () => onEnd(0));
   };
-  setInterval(() => ask("/", (status) => console.log(String(status))), 100);
+  const visit = (note = noteRequest()) =>
+    ask("/", (status) => (note(status === 200), console.log(String(status))));
+  setInterval(visit, 100);
   const user = (left) =>
     left > 0 && ask("/report", (status) => (console.log("report " + status), user(left - 1)));
   process.stdin.on("data", () => Array.from({ length: 48 }, () => user(5)));
 `;
 
 export interface Site {
+  /** Those for the front page. */
+  readonly requests: readonly Request[];
   /** How often a line has been said: a status, `report` and a status, or `database`. */
   readonly count: (line: string) => number;
   /** Waits for so many more such lines. */
@@ -56,8 +62,10 @@ export async function openSite({ lab }: Pair): Promise<Site> {
   const count = (line: string): number => counts.get(line) ?? 0;
   const lines = createInterface({ input: child.stdout ?? assert.fail("no output") });
   lines.on("line", (line) => counts.set(line, count(line) + 1));
+  const requests = collectRequests(lines);
   await once(lines, "line");
   return {
+    requests,
     count,
     untilMore: (line, more) => {
       const wanted = count(line) + more;

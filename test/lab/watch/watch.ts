@@ -1,6 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import type { Request } from "../../support/rating/judge-rating.ts";
 import { monotonicMs, pause } from "../clock.ts";
 import { followClient } from "../evidence.ts";
 import { repositoryRoot } from "../repository-root.ts";
@@ -91,6 +92,11 @@ export class Watch {
   /** Requests that ended since. */
   probesSince(sinceAt: number): ProbeRecord[] {
     return this.probes.filter(({ endAt }) => endAt >= sinceAt);
+  }
+
+  /** All requests, for the judge of the rating. */
+  get requests(): readonly Request[] {
+    return this.probes.map(({ startAt, ok }) => ({ at: startAt, ok }));
   }
 
   /** How many of these requests timed out, but succeeded later. Waits for those that are open. */

@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
+import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { type Host, killGroup, VIRTUAL_IP, warmCommands } from "../../lab/index.ts";
@@ -14,6 +15,7 @@ import {
   openReceivers,
   type Receivers,
 } from "../../lab/pair/alert-receivers.ts";
+import { judgeRatingOfEachTest } from "../../lab/pair/judged-ratings.ts";
 import {
   formPair,
   holds,
@@ -25,6 +27,8 @@ import {
   untilTrue,
 } from "../../lab/pair/pair.ts";
 import { GATEWAY } from "../../lab/pair/watched-site.ts";
+import { collectRequests } from "../../lab/watch/requests.ts";
+import type { Request } from "../../support/rating/judge-rating.ts";
 import { type DrawnSite, renderServer } from "../sites/draw-site.ts";
 import { CLIENTS, renderTraffic } from "../sites/site-traffic.ts";
 
@@ -64,6 +68,7 @@ suite("alarms", function () {
   let pair: Pair;
   let receivers: Receivers;
   let endTraffic = (): void => {};
+  let requests: readonly Request[] = [];
   const onBoth = async (script: string): Promise<void> => {
     for (const host of pair.lab.hosts.toReversed()) await must(host, script);
   };
@@ -122,7 +127,7 @@ suite("alarms", function () {
     receivers = await openReceivers(pair.lab);
     const child = pair.lab.client.spawn("node", ["-e", renderTraffic(SITE)]);
     endTraffic = () => killGroup(child);
-    child.stdout?.resume();
+    requests = collectRequests(createInterface({ input: child.stdout ?? assert.fail() }));
     await onBoth(`ip route replace default via ${GATEWAY}; ${renderServer(SITE)}`);
     await formPair(pair, "ip1 ip2 --profile vm");
     const commands = [
@@ -142,6 +147,10 @@ suite("alarms", function () {
     await record("healthy");
   });
 
+  judgeRatingOfEachTest(
+    () => pair,
+    () => requests,
+  );
   suiteTeardown(async () => {
     endTraffic();
     receivers?.close();

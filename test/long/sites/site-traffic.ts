@@ -1,13 +1,14 @@
 /** The backends and clients of a drawn site, as a program for the lab's client. */
 import { VIRTUAL_IP } from "../../lab/index.ts";
 import { GATEWAY } from "../../lab/pair/watched-site.ts";
+import { NOTE_REQUEST } from "../../lab/watch/requests.ts";
 import { type DrawnSite, ODD_CLIENT } from "./draw-site.ts";
 
 export const CLIENTS = Array.from({ length: 8 }, (_, at) => `10.1.0.${at + 2}`);
 
 /** It prints `probe`, `good` or `bad` for each request. Clients begin after a line of input. */
 export function renderTraffic(site: DrawnSite): string {
-  return `
+  return `${NOTE_REQUEST}
   const http = require("node:http");
   const [site, clients] = ${JSON.stringify([site, CLIENTS])};
   let [others, sent] = [0, 0];
@@ -35,7 +36,11 @@ export function renderTraffic(site: DrawnSite): string {
   const long = "long?" + "a".repeat(7000);
   const path = { crawler: "all", broken: "broken", scanner: "none", long }[site.odd];
   process.stdin.once("data", () => {
-    const next = () => ask(site.path ?? "/api/item", clients[sent++ % clients.length], console.log);
+    const next = (note = noteRequest()) =>
+      ask(site.path ?? "/api/item", clients[sent++ % clients.length], (word) => {
+        note(word === "good");
+        console.log(word);
+      });
     setInterval(next, 1000 / site.perSecond);
     if (path) setInterval(() => ask("/api/" + path, "${ODD_CLIENT}", () => {}), 50);
   });`;

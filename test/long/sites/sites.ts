@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
 import { type Host, killGroup, warmCommands } from "../../lab/index.ts";
+import { judgeRatingOfEachTest } from "../../lab/pair/judged-ratings.ts";
 import {
   formPair,
   holds,
@@ -19,6 +20,8 @@ import {
   untilTrue,
 } from "../../lab/pair/pair.ts";
 import { GATEWAY, isReady } from "../../lab/pair/watched-site.ts";
+import { collectRequests } from "../../lab/watch/requests.ts";
+import type { Request } from "../../support/rating/judge-rating.ts";
 import { type DrawnSite, drawSite, ODD_CLIENT, renderFirewall, renderServer } from "./draw-site.ts";
 import { CLIENTS, renderTraffic } from "./site-traffic.ts";
 
@@ -41,6 +44,7 @@ suite("sites under the service watch", function () {
   this.timeout(600_000);
   let pair: Pair;
   let endTraffic = (): void => {};
+  let requests: readonly Request[] = [];
   const onBoth = (script: string) => Promise.all(pair.lab.hosts.map((host) => must(host, script)));
   const listAlarms = (host: Host): readonly string[] =>
     (host.readFile("/var/log/lb-cluster/agent.log") ?? "")
@@ -51,7 +55,8 @@ suite("sites under the service watch", function () {
     const child = pair.lab.client.spawn("node", ["-e", renderTraffic(site)]);
     endTraffic = () => killGroup(child);
     const lines: string[] = [];
-    createInterface({ input: child.stdout ?? assert.fail() }).on("line", (one) => lines.push(one));
+    const output = createInterface({ input: child.stdout ?? assert.fail() });
+    requests = collectRequests(output.on("line", (one) => lines.push(one)));
     const count = (wanted: string): number => lines.filter((line) => line === wanted).length;
     await onBoth(renderServer(site));
     const commands = warmCommands(site.server)
@@ -92,6 +97,10 @@ suite("sites under the service watch", function () {
     await formPair(pair, "ip1 ip2 --profile vm");
   });
 
+  judgeRatingOfEachTest(
+    () => pair,
+    () => requests,
+  );
   teardown(async () => {
     endTraffic();
     for (const host of pair.lab.hosts) {
