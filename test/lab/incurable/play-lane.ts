@@ -3,13 +3,12 @@ import assert from "node:assert/strict";
 import type { ClusterStatus } from "../../../agent/core/model/index.ts";
 import type { Look, Request } from "../../support/rating/judge-rating.ts";
 import { keepEvidence, STEPS } from "../evidence.ts";
-import { type Host, monotonicMs, pause, type ServerName, warmCommands } from "../index.ts";
+import { type Host, monotonicMs, pause } from "../index.ts";
 import { MAIL_SERVER, openReceivers, type Receivers } from "../pair/alert-receivers.ts";
-import { formPair, must, openPair, type Pair, run, untilStatus } from "../pair/pair.ts";
-import { isReady } from "../pair/watched-site.ts";
+import { must, openPair, type Pair, run } from "../pair/pair.ts";
 import { followRatings, type Ratings } from "../watch/ratings.ts";
 import type { Lane, Row, Scene } from "./rows.ts";
-import { openTenants, renderBalancer, TENANT_ADDRESSES } from "./tenants.ts";
+import { formTenantPair, openTenants, TENANT_ADDRESSES } from "./tenants.ts";
 
 /** Clients are served for this long before a fault, and at least so many of them. */
 const BEFORE = { ms: 10_000, requests: 4 } as const;
@@ -20,6 +19,8 @@ const END_WITHIN_MS = 90_000;
 /** A mail too many would come with the last one, or else be counted in the next row. */
 const AFTER_MS = 3000;
 const POLL_MS = 250;
+const ADD_MAIL = `lbctl alert create id=mail path=mail options server=${MAIL_SERVER} &&
+  lbctl alert recipient add mail value=ops@example.com`;
 
 /** What the commands of one host printed near the end of the fault. */
 export interface Shown {
@@ -66,7 +67,8 @@ export async function playLane(
     closers.push(site.close, receivers.close, close);
     const [first] = rows;
     const endOld = first?.expects === "never-served" ? await first.strike({ pair, site }) : null;
-    await install(pair, server);
+    await formTenantPair(pair, server);
+    await must(pair.first, ADD_MAIL);
     assert.ok(countAddressStarts(pair) > 0, "the logs show no start of the address");
     const ratings = followRatings(pair.lab.hosts);
     closers.push(ratings.close);
@@ -83,25 +85,6 @@ export async function playLane(
     for (const close of closers) close();
     await pair.lab.close();
   }
-}
-
-async function install(pair: Pair, server: ServerName): Promise<void> {
-  await Promise.all(pair.lab.hosts.map((host) => must(host, renderBalancer(server))));
-  await formPair(pair, "ip1 ip2 --profile guest");
-  const commands = [
-    ...warmCommands(server).slice(1),
-    "lbctl property set service-watch=move auto-recovery=true",
-    "lbctl resource defaults update resource-stickiness=100",
-    `lbctl alert create id=mail path=mail options server=${MAIL_SERVER}`,
-    "lbctl alert recipient add mail value=ops@example.com",
-  ];
-  await must(pair.first, commands.join(" && "));
-  await untilStatus(pair.first, "a standby", (status) => isReady(status) || isChecked(status));
-}
-
-/** A standby whose port is closed may be called not ready. */
-function isChecked({ readiness, pending }: ClusterStatus): boolean {
-  return pending.length === 0 && readiness.some(({ state }) => state === "notReady");
 }
 
 /** `endOld` ends the row's fault, if that has begun already. */

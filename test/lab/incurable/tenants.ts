@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import type { Request } from "../../support/rating/judge-rating.ts";
-import { killGroup, type Lab, type ServerName, VIRTUAL_IP } from "../index.ts";
+import { killGroup, type Lab, type ServerName, VIRTUAL_IP, warmCommands } from "../index.ts";
+import { formPair, must, type Pair, untilStatus } from "../pair/pair.ts";
 import { GATEWAY } from "../pair/watched-site.ts";
 import { collectRequests, NOTE_REQUEST } from "../watch/requests.ts";
 
@@ -26,8 +27,24 @@ export const TENANT_ADDRESSES = [
   ...[...CLIENTS, ...TENANTS.flatMap(backendsOf)].map((ip) => `${ip}/32`),
 ];
 
+/** Makes a cluster with this server on both hosts. Returns once its standby has been checked. */
+export async function formTenantPair(pair: Pair, server: ServerName): Promise<void> {
+  await Promise.all(pair.lab.hosts.map((host) => must(host, renderBalancer(server))));
+  await formPair(pair, "ip1 ip2 --profile guest");
+  const commands = [
+    ...warmCommands(server).slice(1),
+    "lbctl property set service-watch=move auto-recovery=true",
+    "lbctl resource defaults update resource-stickiness=100",
+  ];
+  await must(pair.first, commands.join(" && "));
+  // A standby whose port is closed may be called not ready.
+  await untilStatus(pair.first, "a standby", ({ readiness, pending }) =>
+    readiness.some(({ state }) => pending.length === 0 && ["ready", "notReady"].includes(state)),
+  );
+}
+
 /** The script that makes a host's server the balancer of the site, with default timeouts. */
-export function renderBalancer(server: ServerName): string {
+function renderBalancer(server: ServerName): string {
   const each = (render: (tenant: Tenant) => string): string => TENANTS.map(render).join("\n");
   const members = (tenant: Tenant, render: (address: string, index: number) => string): string =>
     backendsOf(tenant)
