@@ -15,6 +15,8 @@ export const GUIDE: readonly string[] = [
 /** The page that makes a pair with single commands. */
 export const INSTALL_PAGE = "docs/reference/install.md";
 
+const CMAN_PAGE = "docs/migrate/from-rhel6-cman.md";
+
 /** Pages that are typed one after the other on two new hosts. */
 export interface Documents {
   /** How many sections of `INSTALL_PAGE` come before them. */
@@ -38,7 +40,16 @@ export const DOCUMENTS: readonly Documents[] = [
       "docs/recipes/change-addresses.md",
     ],
   },
-  { installed: 5, pages: ["docs/migrate/from-rhel6-cman.md"] },
+  { installed: 1, pages: [`${CMAN_PAGE}#With init and join`] },
+  {
+    installed: 5,
+    pages: [
+      `${CMAN_PAGE}#By hand`,
+      "docs/recipes/recommended-form.md",
+      `${CMAN_PAGE}#Remove the cluster`,
+      `${CMAN_PAGE}#With the files of the old pair`,
+    ],
+  },
   { installed: 8, pages: ["test/long/systemd/forgotten-step.md"] },
 ];
 
