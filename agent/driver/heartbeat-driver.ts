@@ -339,8 +339,9 @@ export class HeartbeatDriver {
         ring,
         hasGivenWay,
         isEvicted: effects.some(isEviction),
-        unwellPeerHolds: state.word?.facts.state === "unwell" ? state.word.facts.holds : null,
-        peerOnlyHolds: state.word?.isClaim === false ? state.word.facts.holds : [],
+        unwellPeerHolds:
+          state.lastToken?.facts.state === "unwell" ? state.lastToken.facts.holds : null,
+        peerOnlyHolds: state.lastToken?.isClaim === false ? state.lastToken.facts.holds : [],
       });
     }
     const isPeerHeard = state.memberIds.length > 1 && !state.isSuspected;

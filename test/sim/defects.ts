@@ -41,7 +41,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "one owner: each host gives way at once",
     file: "guard/one-owner.ts",
-    right: "const isUnheard = word.at - namedAt > UNHEARD_MS;",
+    right: "const isUnheard = notice.at - namedAt > UNHEARD_MS;",
     wrong: "const isUnheard = true;",
     in: "nothing",
     by: "cut-in-cut",
@@ -173,16 +173,16 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "servers are free as soon as a host without addresses has no agent",
-    file: "agent/takeover/peer-lost.ts",
-    right: 'if (reason !== "peerUnwell") return true;',
-    wrong: "if (reason) return true;",
+    file: "agent/takeover/classify-loss.ts",
+    right: 'if (mayRunServersAlone(state)) return "agentDownWithServers";',
+    wrong: "",
     scenario: "restart-without-address",
   },
   {
     name: "the ownership record of a deaf peer counts as current",
-    file: "agent/takeover/peer-lost.ts",
-    right: "&& mayServeWithoutAddress(state)) return false;",
-    wrong: "&& mayServeWithoutAddress(state)) return true;",
+    file: "agent/takeover/classify-loss.ts",
+    right: "&& mayServeWithoutAddress(state)) return true;",
+    wrong: "&& mayServeWithoutAddress(state)) return false;",
     scenario: "restart-after-unseen-promotion",
   },
   {
@@ -230,7 +230,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "the addresses in a deaf peer's tokens are ignored",
     file: "membership/judge-peer.ts",
-    right: "isHeldByBoth(state, state.word) &&",
+    right: "isHeldByBoth(state, state.lastToken) &&",
     wrong: "false &&",
     scenario: "tokens-name-addresses",
   },
@@ -598,7 +598,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a node relies on the peer's release after its own",
     file: "membership/step-membership.ts",
-    right: 'state.stance !== null || state.word?.facts.state === "unwell"',
+    right: 'state.stance !== null || state.lastToken?.facts.state === "unwell"',
     wrong: "state.stance !== null",
     scenario: "both-agents-release",
   },
@@ -683,7 +683,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "an owner that is not heard ignores the claim of its peer",
     file: "membership/judge-peer.ts",
-    right: "if (!state.word.isClaim) return false;",
+    right: "if (!state.lastToken.isClaim) return false;",
     wrong: "return false;",
     scenario: "cut-turns-one-way",
   },

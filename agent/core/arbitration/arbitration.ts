@@ -81,7 +81,7 @@ export interface Arbitration {
   readonly offSince: Instant | null;
   /** True if that was a goodbye. `reason` cannot tell: a doubt of this node's own replaces it. */
   readonly isOffByGoodbye: boolean;
-  /** Last time at which the peer's silence, or its word, freed its resources. */
+  /** Last time at which the peer's resources were freed, by its silence or by its own release. */
   readonly freedAt: Instant;
   readonly targets: readonly ProbeTarget[];
   readonly openProbeId: number | null;
@@ -96,7 +96,7 @@ export interface Arbitration {
   readonly halfSilentAt: Instant | null;
   /** A host has answered since the peer fell silent. */
   readonly wasAnswered: boolean;
-  /** The voice of a peer that is not a member. */
+  /** Whether tokens arrive from a peer that is not a member, and whether it hears this node. */
   readonly peerVoice: PeerVoice;
   /** The addresses that answered last, with the hardware address. */
   readonly answers: readonly ProbeAnswer[];
@@ -227,7 +227,7 @@ export function noteLoss(state: Arbitration, loss: Loss, now: Instant): Arbitrat
     const off = { offSince: isOffByGoodbye ? now : null, isOffByGoodbye };
     return { ...stopProbing(state), peer: "gone", reason, ...off, freedAt: now };
   }
-  // A node that is alone comes to these two reasons by itself, without a word from the peer.
+  // These two reasons can arise without any packet from the peer, so it may still be off.
   const offSince = reason === "evicted" || reason === "started" ? state.offSince : null;
   // After a token timeout the peer has had its time; a new incarnation gets a full one to join.
   const graceMs = reason === "tokenLost" ? 0 : state.tokenTimeoutMs * turns;

@@ -124,16 +124,16 @@ export function hearPeer(
   now: Instant,
 ): GuardStep {
   if (!isInDoubt(state) || state.isLeaving) return unchanged(state);
-  const words = indexWords(heard, askedAt);
+  const notices = indexNotices(heard, askedAt);
   const hearsManyAt = heard.some(({ addresses }) => addresses === "") ? now : null;
-  const judged = listJudged(state).map((one) => ({ ...one, ...judge(state, one, words, now) }));
-  const isHeard = judged.some(({ place }) => words.has(keyOf(place)));
+  const judged = listJudged(state).map((one) => ({ ...one, ...judge(state, one, notices, now) }));
+  const isHeard = judged.some(({ place }) => notices.has(keyOf(place)));
   const peerHeardAt = isHeard ? now : state.owning.peerHeardAt;
   const having = (verdict: Verdict["verdict"]): readonly AddressPlace[] =>
     judged.filter((each) => each.verdict === verdict).map(({ place }) => place);
   const given = having("givesWay");
   const ceded = [
-    ...listStillCeded(withOwning(state, { hearsManyAt }), words, now),
+    ...listStillCeded(withOwning(state, { hearsManyAt }), notices, now),
     ...given.map((place) => ({ place, heardAt: now })),
   ];
   const contests = judged.flatMap(({ place, contest }) =>
@@ -150,7 +150,7 @@ export function hearPeer(
 }
 
 /** The newest notice of the peer for one address. */
-interface Word {
+interface LastNotice {
   readonly at: Instant;
   readonly tookOver: boolean;
 }
@@ -171,19 +171,19 @@ interface Verdict {
 function judge(
   state: Guard,
   { place, heldAt }: Judged,
-  words: ReadonlyMap<string, Word>,
+  notices: ReadonlyMap<string, LastNotice>,
   now: Instant,
 ): Verdict {
   const { owning, settings } = state;
-  const word = words.get(keyOf(place));
+  const notice = notices.get(keyOf(place));
   const contest = owning.contests.find((one) => one.place.name === place.name) ?? null;
-  // What the peer said before the address first came here is no double.
+  // A notice from before the address came here is no sign of two owners.
   const sinceAt = contest?.heardAt ?? owning.firstHeldAt[place.name] ?? heldAt ?? now;
-  if (word === undefined || word.at <= sinceAt || now - word.at > FRESH_MS) {
+  if (notice === undefined || notice.at <= sinceAt || now - notice.at > FRESH_MS) {
     if (contest === null) return { verdict: "none", contest };
     const { namedAt, heardAt } = contest;
     // A peer that has missed a round may stand still with its clock, and give way when it goes on.
-    const isSilent = word === undefined || owning.saidAt - word.at > FRESH_MS;
+    const isSilent = notice === undefined || owning.saidAt - notice.at > FRESH_MS;
     const isOver = now - namedAt >= CONTEST_MS || (isSilent && owning.hearsManyAt === null);
     return {
       verdict: heldAt === null ? "none" : "stays",
@@ -194,18 +194,18 @@ function judge(
   const waits = { verdict: "none", contest } as const;
   const giveUp: Verdict = heldAt === null ? waits : { verdict: "givesWay", contest: null };
   const here = { nodeId: settings.localId, recency: Number(owning.tookOver) };
-  const there = { nodeId: settings.peerId, recency: Number(word.tookOver) };
+  const there = { nodeId: settings.peerId, recency: Number(notice.tookOver) };
   if (staysBefore(there, here)) {
     const { restartSaidAt } = owning;
-    const isIgnored = restartSaidAt !== null && word.at - restartSaidAt <= UNHEARD_MS;
+    const isIgnored = restartSaidAt !== null && notice.at - restartSaidAt <= UNHEARD_MS;
     return isIgnored ? { verdict: "none", contest: null } : giveUp;
   }
-  const restart = words.get(keyOf({ nic: place.nic, address: RESTARTED }));
+  const restart = notices.get(keyOf({ nic: place.nic, address: RESTARTED }));
   const hasRestarted = restart !== undefined && now - restart.at <= FRESH_MS;
   const namedAt = contest?.namedAt ?? owning.saidAt;
-  const isUnheard = word.at - namedAt > UNHEARD_MS;
+  const isUnheard = notice.at - namedAt > UNHEARD_MS;
   if (isUnheard || hasRestarted) return giveUp;
-  return { verdict: "none", contest: { namedAt, heardAt: word.at } };
+  return { verdict: "none", contest: { namedAt, heardAt: notice.at } };
 }
 
 /** False only while the peer's tokens come, and the agents have agreed in this very ring. */
@@ -297,14 +297,17 @@ function listTogether(places: readonly AddressPlace[]): readonly Omit<HoldNotice
   });
 }
 
-function indexWords(heard: readonly HeardNotice[], askedAt: Instant): ReadonlyMap<string, Word> {
-  const words = new Map<string, Word>();
+function indexNotices(
+  heard: readonly HeardNotice[],
+  askedAt: Instant,
+): ReadonlyMap<string, LastNotice> {
+  const notices = new Map<string, LastNotice>();
   for (const { nic, addresses, tookOver, agoMs } of heard.toSorted((a, b) => b.agoMs - a.agoMs)) {
     for (const address of addresses.split(" ")) {
-      words.set(keyOf({ nic, address }), { at: askedAt - agoMs, tookOver });
+      notices.set(keyOf({ nic, address }), { at: askedAt - agoMs, tookOver });
     }
   }
-  return words;
+  return notices;
 }
 
 function keyOf({ nic, address }: Pick<AddressPlace, "nic" | "address">): string {
@@ -313,14 +316,14 @@ function keyOf({ nic, address }: Pick<AddressPlace, "nic" | "address">): string 
 
 function listStillCeded(
   state: Guard,
-  words: ReadonlyMap<string, Word>,
+  notices: ReadonlyMap<string, LastNotice>,
   now: Instant,
 ): Owning["ceded"] {
   const { ceded, hearsManyAt } = state.owning;
   const limitMs = hearsManyAt === null ? CEDED_MS : CEDED_IN_TURN_MS;
   const held = new Set(listHeld(state).map(({ place }) => place.name));
   return ceded
-    .map(({ place, heardAt }) => ({ place, heardAt: words.get(keyOf(place))?.at ?? heardAt }))
+    .map(({ place, heardAt }) => ({ place, heardAt: notices.get(keyOf(place))?.at ?? heardAt }))
     .filter(({ place, heardAt }) => now - heardAt < limitMs && !held.has(place.name));
 }
 

@@ -1,7 +1,7 @@
 import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import type { Token, TokenEcho } from "../model/index.ts";
 import { standAlone } from "./change-ring.ts";
-import { noteHeardByPeer, noteWord } from "./judge-peer.ts";
+import { noteHeardByPeer, noteLastToken } from "./judge-peer.ts";
 import {
   calmIntervalMs,
   type Heard,
@@ -33,7 +33,7 @@ export function acceptToken(state: Membership, token: Token, now: Instant): Memb
   if (state.pastIncarnations.includes(token.incarnation)) {
     return { state, effects: [{ kind: "tokenRefused", cause: "stale" }] };
   }
-  const noted = noteHeard(noteWord(state, token, now), token, now);
+  const noted = noteHeard(noteLastToken(state, token, now), token, now);
   const echo = token.echoes.find(({ incarnation }) => incarnation === state.settings.incarnation);
   const lifeAt = echo === undefined ? null : dateLife(noted, echo, now);
   if (echo === undefined || lifeAt === null) return unchanged(noted);

@@ -33,20 +33,24 @@ export function standAlone(
     ...install(state, ring, [state.settings.localId]),
     hasWithdrawn: OWN_REASONS.includes(reason),
   };
-  const { word } = state;
-  const silentFor = reason === "tokenLost" && word !== null ? { silentForMs: now - word.at } : {};
+  const { lastToken } = state;
+  const silentFor =
+    reason === "tokenLost" && lastToken !== null ? { silentForMs: now - lastToken.at } : {};
   return reportRing(hurryToken(alone, now), { reason, ...facts, ...silentFor });
 }
 
 /** Ends the wait for a silent peer before the token timeout, as if that had passed. */
 export function giveUpOnPeer(state: Membership, now: Instant): MembershipStep {
-  const { peer, word, settings } = state;
+  const { peer, lastToken, settings } = state;
   // No ring is proposed to it before it shows life again.
   const past = peer && { ...peer, lifeAt: now - settings.tokenTimeoutMs };
   const alone = { reason: "tokenLost", hasPeerReleased: false } as const;
   const parted = standAlone({ ...state, peer: past }, alone, now);
-  const unheard = word && { ...word, at: Math.min(word.at, now - hearingMs(settings)) };
-  return { ...parted, state: { ...parted.state, word: unheard } };
+  const unheard = lastToken && {
+    ...lastToken,
+    at: Math.min(lastToken.at, now - hearingMs(settings)),
+  };
+  return { ...parted, state: { ...parted.state, lastToken: unheard } };
 }
 
 /** Installs a ring of both nodes. */

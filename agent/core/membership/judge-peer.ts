@@ -20,6 +20,7 @@ import {
   hurryToken,
   isPaired,
   isPeerLive,
+  type LastToken,
   latenessMs,
   type Membership,
   type MembershipEffect,
@@ -28,10 +29,9 @@ import {
   type Peer,
   reporting,
   suspicionMs,
-  type Word,
 } from "./membership.ts";
 
-/** Draws the conclusions from what was heard and from the time that has passed. */
+/** Updates the ring and the links from the tokens received and the time that has passed. */
 export function judgePeer(state: Membership, now: Instant): MembershipStep {
   const heard = judgeHearing(state, now);
   const parted = andThen(heard, (next) =>
@@ -57,7 +57,7 @@ function judgePair(state: Membership, now: Instant): MembershipStep {
     return standAlone(state, { reason: "peerUnwell", hasPeerReleased }, now);
   }
   if (isLeftOut(state, peer)) {
-    // A peer that took itself out says nothing about this node, which goes on alone.
+    // A peer that left the ring for a reason of its own has no objection to this node.
     const reason = peer.hasWithdrawn ? "peerRestarted" : "evicted";
     return standAlone(state, { reason, hasPeerReleased: false }, now);
   }
@@ -68,8 +68,8 @@ function judgePair(state: Membership, now: Instant): MembershipStep {
 }
 
 /**
- * The peer never came into this ring and proposes another one: its proposal was made to the former
- * incarnation of this node, and this one installed it late. Only both alone can form a ring.
+ * True if the peer never entered this ring and proposes another one. Its first proposal was meant
+ * for the previous incarnation of this node. A new ring can form only once both nodes are alone.
  */
 function isProposedAgain(state: Membership, peer: Peer): boolean {
   const { proposal } = peer;
@@ -91,9 +91,9 @@ function judgeSilence(state: Membership, silentForMs: number): MembershipStep {
 }
 
 /**
- * Two phases: the lower node id proposes a ring above all that was seen, the other installs it at
- * once, the proposer when it sees that. A lost token only causes a delay, because every token
- * repeats the whole state.
+ * Forms a ring in two phases. The node with the lower id proposes a ring number above all that it
+ * has seen. The other node installs that ring at once, and the proposer follows when it sees that.
+ * A lost token only causes a delay, because every token repeats the whole state.
  */
 function formRing(state: Membership, now: Instant): MembershipStep {
   const { peer, proposal, settings } = state;
@@ -146,20 +146,23 @@ function judgeLinks(state: Membership, now: Instant): MembershipStep {
 }
 
 // A token proves two separate things: its arrival shows that this node hears the peer, and its echo
-// shows that the peer hears this node. This file handles the first alone (docs/decisions/0021).
+// shows that the peer hears this node. The code below handles a peer that is heard but may not hear
+// (docs/decisions/0021).
 
-/** Remembers a token that is newer than all that came from the same incarnation. */
-export function noteWord(state: Membership, token: Token, now: Instant): Membership {
-  // Another incarnation is a replay while the peer is heard. Later it may be its deaf successor.
+/** Remembers a token, unless a newer one of the same incarnation has already arrived. */
+export function noteLastToken(state: Membership, token: Token, now: Instant): Membership {
+  // While the peer is heard, a token of another incarnation is a replay. After a silence it may
+  // come from a restarted peer that cannot hear this node.
   const isHeard = isPeerLive(state, now) && !state.isSuspected;
   if (token.incarnation !== state.peer?.incarnation && isHeard) return state;
-  const { word, settings } = state;
-  if (token.incarnation === word?.incarnation && token.sequence <= word.sequence) return state;
-  const isAfterSilence = word === null || now - word.at >= hearingMs(settings);
-  const since = isAfterSilence ? now : word.since;
+  const { lastToken, settings } = state;
+  if (token.incarnation === lastToken?.incarnation && token.sequence <= lastToken.sequence)
+    return state;
+  const isAfterSilence = lastToken === null || now - lastToken.at >= hearingMs(settings);
+  const since = isAfterSilence ? now : lastToken.since;
   const { incarnation, sequence, facts } = token;
   const fresh = { incarnation, sequence, at: now, since, facts, isClaim: isClaim(state, token) };
-  return { ...state, word: fresh };
+  return { ...state, lastToken: fresh };
 }
 
 /** Remembers which of this node's rounds the peer has heard. */
@@ -176,13 +179,13 @@ function isClaim({ ring, settings }: Membership, token: Token): boolean {
   return isApart && !token.hasWithdrawn && token.ring.seq >= ring.seq;
 }
 
-/** Draws the conclusions from hearing a peer that does not hear this node. */
+/** Handles a peer that is heard but does not hear this node: gives way, or tells the agent. */
 function judgeHearing(state: Membership, now: Instant): MembershipStep {
   if (mustGiveWay(state, now)) {
     const given = { ...state, hasGivenWay: true };
     return standAlone(given, { reason: "evicted", hasPeerReleased: false }, now);
   }
-  const isClaimed = state.word?.isClaim === true && listen(state, now) !== "silent";
+  const isClaimed = state.lastToken?.isClaim === true && listen(state, now) !== "silent";
   const next = state.hasGivenWay && !isClaimed ? { ...state, hasGivenWay: false } : state;
   // Reported before the loss, so that the agent does not take over from a peer that it can hear.
   return isPaired(next) && isPeerLive(next, now) ? unchanged(next) : judgeVoice(next, now);
@@ -193,12 +196,13 @@ function judgeHearing(state: Membership, now: Instant): MembershipStep {
  * peer waits for the whole timeout, so this node drops its resources first.
  */
 function mustGiveWay(state: Membership, now: Instant): boolean {
-  if (state.word === null || state.hasGivenWay) return false;
+  if (state.lastToken === null || state.hasGivenWay) return false;
   // A deaf peer cannot know of two owners, whether or not its agent claims anything.
-  if (isHeldByBoth(state, state.word) && isSurelyDeaf(state, state.word, now)) return true;
-  if (!state.word.isClaim) return false;
+  if (isHeldByBoth(state, state.lastToken) && isSurelyDeaf(state, state.lastToken, now))
+    return true;
+  if (!state.lastToken.isClaim) return false;
   // A guard that keeps addresses gives way too, but not to the stale claim of a failed agent.
-  const isKeeper = state.stance !== null && state.word.facts.state !== "unwell";
+  const isKeeper = state.stance !== null && state.lastToken.facts.state !== "unwell";
   if (state.condition !== "well" && !isKeeper) return false;
   // A member may be in its short wait: only it knows what its link has lost.
   const isShort = state.settings.isInstant === true && isPaired(state);
@@ -206,13 +210,16 @@ function mustGiveWay(state: Membership, now: Instant): boolean {
   return listen(state, now, deafMs) === "deaf" && !isJustAwake(state, now);
 }
 
-/** Just before it counts as silence, a full cut looks like a deaf peer to both nodes. */
-function isSurelyDeaf(state: Membership, { at, since }: Word, now: Instant): boolean {
+/**
+ * True if the peer's tokens kept arriving well after its last echo. That excludes a cut in both
+ * directions, which briefly looks like a deaf peer to both nodes.
+ */
+function isSurelyDeaf(state: Membership, { at, since }: LastToken, now: Instant): boolean {
   const unheardAtLastMs = at - Math.max(since, state.heardByPeerAt ?? since);
   return listen(state, now) === "deaf" && 2 * unheardAtLastMs >= hearingMs(state.settings);
 }
 
-function isHeldByBoth(state: Membership, { facts }: Word): boolean {
+function isHeldByBoth(state: Membership, { facts }: LastToken): boolean {
   return isRenewing(facts) && facts.holds.some((ip) => state.exclusive.includes(ip));
 }
 
@@ -236,19 +243,19 @@ function isJustAwake(state: Membership, now: Instant): boolean {
  */
 export function yieldsAddresses(state: Membership, now: Instant): boolean {
   // Without a claim, a guard that keeps addresses loses only those that the peer holds too.
-  if (state.hasGivenWay) return state.stance === null || state.word?.isClaim !== false;
-  if (state.heardByPeerAt !== null || state.word?.isClaim !== true) return false;
+  if (state.hasGivenWay) return state.stance === null || state.lastToken?.isClaim !== false;
+  if (state.heardByPeerAt !== null || state.lastToken?.isClaim !== true) return false;
   // Tokens that begin later show that a cut or a pause has ended. The peer may hear this node next.
-  if (state.word.since - state.startedAt >= hearingMs(state.settings)) return false;
+  if (state.lastToken.since - state.startedAt >= hearingMs(state.settings)) return false;
   // Up to release 0.4.0, the claim of a failed agent stays in its tokens.
-  return state.word.facts.state !== "unwell" && listen(state, now) !== "silent";
+  return state.lastToken.facts.state !== "unwell" && listen(state, now) !== "silent";
 }
 
-/** Judges how the peer is heard now. */
+/** Says whether the peer's tokens arrive, and whether they echo this node's. */
 export function listen(state: Membership, now: Instant, deafMs?: number): PeerVoice {
-  const { word, heardByPeerAt, settings } = state;
-  if (word === null || now >= audibleUntil(word, state)) return "silent";
-  const unheardMs = now - Math.max(word.since, heardByPeerAt ?? word.since);
+  const { lastToken, heardByPeerAt, settings } = state;
+  if (lastToken === null || now >= audibleUntil(lastToken, state)) return "silent";
+  const unheardMs = now - Math.max(lastToken.since, heardByPeerAt ?? lastToken.since);
   return unheardMs >= (deafMs ?? hearingMs(settings)) ? "deaf" : "heard";
 }
 
@@ -257,7 +264,7 @@ function judgeVoice(state: Membership, now: Instant): MembershipStep {
   if (peerVoice === state.peerVoice) return unchanged(state);
   const tell = (next: Membership) =>
     reporting({ ...next, peerVoice }, { kind: "peerVoice", voice: peerVoice });
-  const last = state.word?.facts;
+  const last = state.lastToken?.facts;
   const hasLeft = last?.state === "leaving" || last?.state === "unwell";
   if (peerVoice !== "silent" || !hasLeft) return tell(state);
   // The peer left while it was heard. Report that first: silence alone would look like a crash.
@@ -285,15 +292,15 @@ export function tokenOverdueAt(state: Membership): Instant | null {
 
 /** Time at which the peer counts as silent if no token comes; null: it does already. */
 export function silenceDueAt(state: Membership): Instant | null {
-  const { word, peerVoice } = state;
-  return word === null || peerVoice === "silent" ? null : audibleUntil(word, state);
+  const { lastToken, peerVoice } = state;
+  return lastToken === null || peerVoice === "silent" ? null : audibleUntil(lastToken, state);
 }
 
 /**
  * Time until which the peer counts as heard: while it is well, or may still have an address.
  * If packets to the peer are lost, that address cannot be probed, so its lease must end first.
  */
-function audibleUntil({ at, since, facts }: Word, state: Membership): Instant {
+function audibleUntil({ at, since, facts }: LastToken, state: Membership): Instant {
   const { settings, peerVoice, heardByPeerAt } = state;
   if (isRenewing(facts)) {
     // Judged at its last token, so the crash of a peer that heard this node adds no delay.
@@ -310,23 +317,24 @@ function isKeeping({ stance }: TokenFacts): boolean {
 
 const NO_ADDRESSES: readonly string[] = [];
 
-/** The peer as the guard has to know it; the same object as `known` while nothing changes. */
+/** The facts about the peer that the guard needs; `known` itself while none has changed. */
 export function viewCustody(state: Membership, known: PeerCustody, now: Instant): PeerCustody {
-  const { word, settings } = state;
-  const facts = word !== null && now - word.at < hearingMs(settings) ? word.facts : null;
+  const { lastToken, settings } = state;
+  const facts =
+    lastToken !== null && now - lastToken.at < hearingMs(settings) ? lastToken.facts : null;
   const stance = facts === null ? "silent" : (facts.stance ?? "older");
   const isLive = isPeerLive(state, now);
-  const holdsBack = isLive && word?.isClaim === false && word.facts.stance !== undefined;
-  const isUnwell = word?.facts.state === "unwell";
+  const holdsBack = isLive && lastToken?.isClaim === false && lastToken.facts.stance !== undefined;
+  const isUnwell = lastToken?.facts.state === "unwell";
   const asks = facts?.signal === "asks";
   const undertakes =
-    facts?.signal === "undertakes" && word?.incarnation === state.peer?.incarnation;
+    facts?.signal === "undertakes" && lastToken?.incarnation === state.peer?.incarnation;
   const undertookAt = undertakes ? state.heardByPeerAt : null;
   const hasNewerCib =
-    isUnwell && compareCibVersion(word.facts.cibVersion, state.facts.cibVersion) > 0;
+    isUnwell && compareCibVersion(lastToken.facts.cibVersion, state.facts.cibVersion) > 0;
   const renews = facts !== null && (isRenewing(facts) || undertakes);
   const holds = renews && facts.holds.length > 0 ? facts.holds : NO_ADDRESSES;
-  const namedAt = holds.length > 0 ? word?.at : undefined;
+  const namedAt = holds.length > 0 ? lastToken?.at : undefined;
   const isSame =
     stance === known.stance &&
     isLive === known.isLive &&
@@ -342,13 +350,17 @@ export function viewCustody(state: Membership, known: PeerCustody, now: Instant)
     : { stance, isLive, holdsBack, isUnwell, holds, namedAt, asks, undertookAt, hasNewerCib };
 }
 
-/** The newest echo that binds the peer to wait; `known` itself if there is no newer one. */
+/**
+ * The newest echo after which the peer has to wait before a takeover; `known` itself if there is no
+ * newer one.
+ */
 export function viewEcho(state: Membership, known: Echo | null): Echo | null {
-  const { peer, word, heardByPeerAt: sentAt } = state;
-  if (peer === null || sentAt === null || word?.incarnation !== peer.incarnation) return known;
+  const { peer, lastToken, heardByPeerAt: sentAt } = state;
+  if (peer === null || sentAt === null || lastToken?.incarnation !== peer.incarnation) return known;
   // A peer that is still in an earlier ring may count its wait from a previous guard.
   const isMember = isPaired(state) && isSameRing(peer.ring, state.ring);
-  const holdsBack = peer.memberIds.length === 1 && !word.isClaim && peer.facts.stance !== undefined;
+  const holdsBack =
+    peer.memberIds.length === 1 && !lastToken.isClaim && peer.facts.stance !== undefined;
   const isPeerUnwell = peer.facts.state === "unwell";
   const isKnown = sentAt === known?.sentAt && isPeerUnwell === known.isPeerUnwell;
   if (isKnown || !(isMember || holdsBack)) return known;

@@ -140,7 +140,7 @@ export interface Peer {
 }
 
 /** The newest token of the peer, whether or not the peer hears this node. */
-export interface Word {
+export interface LastToken {
   readonly incarnation: string;
   readonly sequence: number;
   readonly at: Instant;
@@ -212,7 +212,7 @@ export interface Membership {
   readonly ahead: Ahead;
   readonly peer: Peer | null;
   readonly pastIncarnations: readonly string[];
-  readonly word: Word | null;
+  readonly lastToken: LastToken | null;
   /** Date of the latest round of tokens that the peer has echoed; null: none. */
   readonly heardByPeerAt: Instant | null;
   /** The voice of a peer that is not a member, as last reported to the agent. */
@@ -257,7 +257,7 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     ahead: state.ahead,
     peer: state.peer,
     pastIncarnations: state.pastIncarnations,
-    word: state.word,
+    lastToken: state.lastToken,
     heardByPeerAt: state.heardByPeerAt,
     peerVoice: state.peerVoice,
     hasGivenWay: state.hasGivenWay,

@@ -74,7 +74,7 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
     },
     peer: null,
     pastIncarnations: [],
-    word: null,
+    lastToken: null,
     heardByPeerAt: null,
     peerVoice: "silent",
     hasGivenWay: false,
@@ -183,7 +183,7 @@ function react(state: Membership, event: MembershipEvent, now: Instant): Members
  */
 function noteReleased(state: Membership, holds: readonly string[], now: Instant): MembershipStep {
   const told = takeCondition({ ...state, stance: null }, { condition: "unwell", holds }, now);
-  const hadRight = state.stance !== null || state.word?.facts.state === "unwell";
+  const hadRight = state.stance !== null || state.lastToken?.facts.state === "unwell";
   if (!hadRight || isPaired(state)) return told;
   return andThen(told, (next) =>
     standAlone(next, { reason: "evicted", hasPeerReleased: false }, now),

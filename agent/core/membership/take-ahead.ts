@@ -61,7 +61,7 @@ export function noteLostToken(state: Membership, now: Instant): Membership {
 /** Takes the next step that is due. */
 export function judgeAhead(state: Membership, now: Instant): MembershipStep {
   const { silence, openProbeId, takenUntilAt, requests } = state.ahead;
-  const heardAt = state.word?.at ?? now;
+  const heardAt = state.lastToken?.at ?? now;
   if (takenUntilAt !== null) {
     if (now < takenUntilAt && heardAt === silence?.heardAt) return unchanged(state);
     const over = withAhead(state, { takenUntilAt: null, silence: null });
@@ -77,9 +77,9 @@ export function judgeAhead(state: Membership, now: Instant): MembershipStep {
 }
 
 /** Time at which `judgeAhead` acts by itself; null: never. */
-export function aheadDueAt({ ahead, word }: Membership): Instant | null {
-  if (!ahead.isProven || ahead.silence !== null || word === null) return ahead.takenUntilAt;
-  return word.at < ahead.trustedFromAt ? null : word.at + INSTANT_MS.suspicion;
+export function aheadDueAt({ ahead, lastToken }: Membership): Instant | null {
+  if (!ahead.isProven || ahead.silence !== null || lastToken === null) return ahead.takenUntilAt;
+  return lastToken.at < ahead.trustedFromAt ? null : lastToken.at + INSTANT_MS.suspicion;
 }
 
 const NOTHING_PREPARED = { requests: [], isProven: false, silence: null, openProbeId: null };
@@ -96,7 +96,7 @@ function goOn(state: Membership, silence: Silence, now: Instant): MembershipStep
   const { requests } = state.ahead;
   const taken = { ...NOTHING_PREPARED, silence, takenUntilAt: now + TAKEN_FOR_MS };
   const parted = giveUpOnPeer(withAhead(state, taken), now);
-  const heardAt = parted.state.word?.at ?? now;
+  const heardAt = parted.state.lastToken?.at ?? now;
   return {
     state: withAhead(parted.state, { silence: { ...silence, heardAt } }),
     effects: [...parted.effects, { kind: "holdAhead", requests }],

@@ -21,7 +21,7 @@ export {
   noteApart,
   noteFound,
   noteLetGo,
-  notePeerWord,
+  notePeerToken,
   noteProbing,
   noteSuspected,
   noteTogether,

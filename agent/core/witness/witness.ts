@@ -345,7 +345,7 @@ function hasLapsed(state: Witness, { how, letGoAt }: Separation, now: Instant): 
 }
 
 /** The peer was heard until now, although it is not a member: its time to let go begins again. */
-export function notePeerWord(state: Witness, now: Instant): Witness {
+export function notePeerToken(state: Witness, now: Instant): Witness {
   return passLater(state, state.times.passesLostMs, now);
 }
 

@@ -207,7 +207,7 @@ function listYielded(state: AgentState, now: Instant): readonly ResourceId[] {
  * Stops the resources here. As after an eviction, they start again if their addresses stay silent.
  */
 function yieldToPeer(state: AgentState, resources: readonly ResourceId[], now: Instant): AgentStep {
-  const doubted = doubtPeer(state, { reason: "evicted", hasPeerReleased: false }, now);
+  const doubted = doubtPeer(state, "evicted", now);
   return giveUpResources({ ...doubted, ownAtLoss: NOTHING_OWN }, resources, now);
 }
 

@@ -1,10 +1,10 @@
 /**
- * From the first silence of the peer to the takeover, in the order in which it happens
+ * The takeover, step by step, from the first missed token to the verdict
  * (docs/develop/ownership.md):
  *
  *   1. suspected ──token timeout──▶ 2. lost ──3. quorum, 4. evidence──▶ 5. gone, or 6. withheld
  *
- * The end of the file steps through all that beforehand, for the profile `instant`.
+ * The last part of the file computes these steps in advance, for the profile `instant`.
  */
 
 import { findServer, type Instant } from "../../../../base/index.ts";
@@ -44,7 +44,7 @@ import {
   isReleaseBinding,
   mayTakeOver,
   noteApart,
-  notePeerWord,
+  notePeerToken,
   noteSuspected,
   noteTogether,
 } from "../../witness/index.ts";
@@ -59,21 +59,18 @@ import {
   mayPeerStillRun,
   mustFencePeer,
   needsPing,
-  usesWatchdog,
   weighAnswers,
   witnessInForce,
 } from "../queries/fencing-due.ts";
 import { isWorkUnderWay } from "../queries/inspected.ts";
 import { markLeftThere } from "../queries/left-at-loss.ts";
 import {
-  isService,
   isServing,
   listInHandover,
   listOnlyMarked,
   listUnreleasedIds,
 } from "../queries/ownership.ts";
 import {
-  findResultOnPeer,
   hasPeerAddress,
   listPromotedHere,
   listStartedHere,
@@ -98,6 +95,13 @@ import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
 import { notePeerSign } from "../updates/fencing-updates.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { notePlaced } from "../updates/takeover-updates.ts";
+import {
+  areAddressesReleased,
+  classifyLoss,
+  keepsOwnershipRecord,
+  mayRunServersAlone,
+  type PeerLoss,
+} from "./classify-loss.ts";
 import { markAfterRelease, markAtLoss, markAtStart } from "./peer-mark.ts";
 import { overruleWitness } from "./witness-events.ts";
 
@@ -114,18 +118,12 @@ export function notePeerHeard(state: AgentState): AgentState {
   return { ...state, arbitration: noteHeard(state.arbitration) };
 }
 
-// 2. It is lost. Both nodes work out from the same facts what each may restart by itself, so no
-// resource is on both lists.
-
-/** The way in which the peer stopped being a member. */
-interface Parting {
-  readonly reason: RingReason;
-  readonly hasPeerReleased: boolean;
-}
+// 2. The peer is lost. Both nodes compute from the same facts which resources each may restart by
+// itself, so no resource is on both lists.
 
 /**
- * This part in a new ring. Without the peer, this node notes what it may restart by itself, starts
- * to ask for the peer's addresses, and tells the witness.
+ * Returns the takeover's state for a new ring. If the peer is gone from it, this node notes what it
+ * may restart by itself, starts to probe the peer's addresses, and informs the witness.
  */
 export function takeoverAfterRing(
   state: AgentState,
@@ -138,80 +136,102 @@ export function takeoverAfterRing(
     const forgotten = { terms: NO_TERMS, failedTakeover: null, faultAtLoss: null };
     return { arbitration: notePeerJoined(arbitration), witness: together, ...forgotten };
   }
-  // An operator's word that the peer is off does not outlast a ring with that peer.
+  // An operator's confirmation that the peer is off ends once that peer has been a member again.
   const own: Partial<TakeoverPart> = hasPeer(state)
     ? { ...noteOwn(state, now), wasUnblocked: false, isServiceStranded: false }
     : {};
-  if (change.reason === "started") return { peerMark: markAtStart(state), ...own };
-  const graceMs = isFencingBacked(state) ? FENCING_FIRST_MS : 0;
-  const isFree = !mayHoldUnawares(state, change, now) && isReleaseComplete(state, change);
-  const hasPeerReleased = change.hasPeerReleased && isFree;
-  const loss = lossOf(state, change, now);
-  const hasReleased = loss.hasReleased && hasPeerReleased;
-  // Until its hello, nothing shows that the peer's agent has seen this ring.
-  const isUnconfirmed = hasPeer(state) && state.meeting.peerHello === null;
-  const apart = {
-    ...change,
-    hasPeerReleased,
-    graceMs,
-    isUnconfirmed,
-    ...findShortWait(state, change, now),
-  };
-  // The guard has left the addresses to a peer that it hears, whatever an operator has said of it.
-  const isPeerOn = change.reason === "evicted" && arbitration.peerVoice !== "silent";
-  return {
+  const loss = classifyLoss(state, change, now);
+  if (loss === "neverMet") return { peerMark: markAtStart(state), ...own };
+  const lost: Partial<TakeoverPart> = {
     ...own,
-    ...(hasPeerReleased && { peerMark: markAfterRelease(state, own.peerMark ?? state.peerMark) }),
     faultAtLoss: change.reason === "peerUnwell" ? judgeStandby(state, true).fault : null,
-    // An evicted node was away for a token timeout or longer: nothing is surely its own.
-    ...(change.reason === "evicted" ? { ownAtLoss: NOTHING_OWN } : {}),
-    ...(loss.leftForMs
-      ? { peerLeftUntilAt: now + loss.leftForMs, hasPeerLeftRecord: keepsRecord(state) }
-      : {}),
-    arbitration: noteLoss(arbitration, { ...loss, hasReleased }, now),
-    witness: witness && noteApart(isPeerOn ? endOverruling(witness) : witness, apart, now),
-    lastRelease: hasPeerReleased ? { at: now, resources: listStartedOnPeer(state) } : null,
+    arbitration: arbitrationAfterLoss(state, change.reason, loss, now),
+    witness: witnessAfterLoss(state, change, loss, now),
+    lastRelease: null,
   };
+  if (areAddressesReleased(loss)) {
+    const peerMark = markAfterRelease(state, own.peerMark ?? state.peerMark);
+    return { ...lost, peerMark, lastRelease: { at: now, resources: listStartedOnPeer(state) } };
+  }
+  switch (loss) {
+    case "evicted":
+      // The peer may have started anything, so this node restarts nothing without evidence.
+      return { ...lost, ownAtLoss: NOTHING_OWN };
+    case "agentDownWithAddresses": {
+      const peerLeftUntilAt = now + HELD_FOR_AGENT_MAX_MS;
+      return { ...lost, peerLeftUntilAt, hasPeerLeftRecord: keepsOwnershipRecord(state) };
+    }
+    default:
+      return lost;
+  }
 }
 
-/** The peer's guard counts from its last token, or from its word about the short wait. */
+/** Starts to probe whether the peer still holds its addresses, or has taken over this node's. */
+export function doubtPeer(
+  state: AgentState,
+  reason: "started" | "evicted",
+  now: Instant,
+): AgentState {
+  const loss = classifyLoss(state, { reason, hasPeerReleased: false }, now);
+  return { ...state, arbitration: arbitrationAfterLoss(state, reason, loss, now) };
+}
+
+function arbitrationAfterLoss(state: AgentState, reason: RingReason, loss: PeerLoss, now: Instant) {
+  const facts: Loss = {
+    reason,
+    hasReleased: loss === "leftCleanly" || loss === "released",
+    targets: listEvidence(state, now),
+    turns: countTimeoutsToWait(state, loss),
+    leftForMs: loss === "agentDownWithAddresses" ? HELD_FOR_AGENT_MAX_MS : 0,
+  };
+  return noteLoss(state.arbitration, facts, now);
+}
+
+/** Number of token timeouts that the peer gets to come back before a takeover may begin. */
+function countTimeoutsToWait(state: AgentState, loss: PeerLoss): number {
+  const forRestart = Math.ceil(HELD_FOR_AGENT_MAX_MS / state.identity.config.tokenTimeoutMs);
+  switch (loss) {
+    case "neverMet": {
+      // Two nodes that start at the same moment wait for different times, so that the second finds
+      // the address of the first. An empty cluster has nothing that both could start.
+      const isEmpty = state.wasUnblocked && state.cib.resources.length === 0;
+      return isEmpty ? 0 : state.identity.local.id;
+    }
+    case "evicted":
+      return isReleaseBinding(witnessInForce(state)) ? 0 : 1;
+    case "agentDownWithAddresses":
+      // The agent may only be restarting, which is no reason to fence its host.
+      return mustFencePeer(state) || mayRunServersAlone(state) ? forRestart : 1;
+    case "agentDownWithServers":
+      return forRestart;
+    default:
+      return 1;
+  }
+}
+
+function witnessAfterLoss(state: AgentState, change: RingChange, loss: PeerLoss, now: Instant) {
+  const { witness, arbitration, meeting } = state;
+  if (witness === null) return null;
+  // A peer that evicts this node and is heard is running, whatever an operator has said about it.
+  const isPeerOn = loss === "evicted" && arbitration.peerVoice !== "silent";
+  const facts = {
+    ...change,
+    hasPeerReleased: areAddressesReleased(loss),
+    graceMs: isFencingBacked(state) ? FENCING_FIRST_MS : 0,
+    // Only the peer's hello proves that its agent has seen the ring that has just ended.
+    isUnconfirmed: hasPeer(state) && meeting.peerHello === null,
+    ...findShortWait(state, change, now),
+  };
+  return noteApart(isPeerOn ? endOverruling(witness) : witness, facts, now);
+}
+
+/**
+ * The start of the witness's short wait. The peer's guard counts it from its last token, or from
+ * the message in which it agreed to that wait, whichever is later.
+ */
 function findShortWait(state: AgentState, { silentForMs }: RingChange, now: Instant) {
   if (silentForMs === undefined || !hasPeer(state) || !usesShortWait(state)) return {};
   return { shortSince: Math.max(now - silentForMs, state.terms.receivedAt) };
-}
-
-function keepsRecord({ peerFacts }: AgentState): boolean {
-  return peerFacts?.stance !== undefined;
-}
-
-/**
- * For peers up to 0.3.0, and their upgrade: without an ownership record, a new heartbeat process
- * knows what an earlier one has left only once its agent has probed it.
- */
-function mayHoldUnawares(state: AgentState, { reason }: Parting, now: Instant): boolean {
-  if (reason !== "peerUnwell" || now >= (state.peerLeftUntilAt ?? now)) return false;
-  if (state.hasPeerLeftRecord && keepsRecord(state)) return false;
-  const isPending = (id: string) => findResultOnPeer(state, id) === "pending";
-  return state.meeting.peerHello === null || listAddressIds(state.cib).some(isPending);
-}
-
-/**
- * A guard releases only addresses, and servers follow those. A peer whose agent has ended beside
- * servers and no address has released nothing, so its next agent is awaited.
- */
-function isReleaseComplete(state: AgentState, { reason }: Parting): boolean {
-  if (reason !== "peerUnwell") return true;
-  const addresses = new Set(listAddressIds(state.cib));
-  // The record does not show what a peer has taken over while it could not hear this node.
-  if (state.arbitration.peerVoice === "deaf" && mayServeWithoutAddress(state)) return false;
-  const { peer } = state.ownership;
-  if (peer.some((one) => one.state === "held" && addresses.has(one.resource))) return true;
-  return !peer.some((one) => !addresses.has(one.resource) && isService(state, "peer", one));
-}
-
-function mayServeWithoutAddress({ cib }: AgentState): boolean {
-  if (listAddressIds(cib).length === 0) return true;
-  return listPrimitives(cib).some(({ id }) => cloneOf(cib, id)?.isPromotable === true);
 }
 
 function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
@@ -219,38 +239,13 @@ function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
   return { ownAtLoss: listOwn(state), peerMark, isPeerBound: findPeerBound(state) };
 }
 
-/** Only a meeting that is over shows that the peer has the same properties. */
+/**
+ * True if the peer also lets the witness decide when fencing fails. Only a finished meeting proves
+ * that it has the same properties.
+ */
 function findPeerBound(state: AgentState): boolean {
   const isAble = state.meeting.peerHello?.backsFencing === true;
   return isAble && isFencingBacked(state) && isMeetingOver(state);
-}
-
-/** Begins to probe whether the peer still holds its addresses, or has taken over this node's. */
-export function doubtPeer(state: AgentState, parting: Parting, now: Instant): AgentState {
-  const arbitration = noteLoss(state.arbitration, lossOf(state, parting, now), now);
-  return { ...state, arbitration };
-}
-
-/** Facts that arbitration has to know when the peer stops being a member. */
-function lossOf(state: AgentState, parting: Parting, now: Instant): Loss {
-  const { reason, hasPeerReleased } = parting;
-  // A node without its agent may still run servers. An agent that is being restarted is back soon.
-  const isUnwell = reason === "peerUnwell";
-  const isToBeFenced = isUnwell && mustFencePeer(state);
-  const restartTurns = Math.ceil(HELD_FOR_AGENT_MAX_MS / state.identity.config.tokenTimeoutMs);
-  const isAwaited = (isToBeFenced && !hasPeerReleased) || !isReleaseComplete(state, parting);
-  const joinTurns = reason === "evicted" && isReleaseBinding(witnessInForce(state)) ? 0 : 1;
-  const turns = isAwaited ? restartTurns : joinTurns;
-  // A new cluster whose peer is said to be off has nothing that both nodes could start at once.
-  const isNew = state.wasUnblocked && state.cib.resources.length === 0;
-  const startTurns = isNew ? 0 : state.identity.local.id;
-  return {
-    reason,
-    hasReleased: hasPeerReleased && !isToBeFenced && !(isUnwell && usesWatchdog(state)),
-    targets: listEvidence(state, now),
-    turns: reason === "started" ? startTurns : turns,
-    leftForMs: isUnwell && !hasPeerReleased ? HELD_FOR_AGENT_MAX_MS : 0,
-  };
 }
 
 /**
@@ -294,7 +289,7 @@ export function settleQuorum(state: AgentState, now: Instant): AgentStep {
   const line = log("info", "quorumChanged", { isQuorate: quorum.isQuorate });
   const startsAlone = quorum.isQuorate && !hasPeer(state) && state.arbitration.reason === "started";
   if (!startsAlone) return perform(changed, line);
-  return perform(doubtPeer(changed, { reason: "started", hasPeerReleased: false }, now), line);
+  return perform(doubtPeer(changed, "started", now), line);
 }
 
 /** Notes whether this host has another address in the place of its node's. */
@@ -309,16 +304,19 @@ export function unblockQuorum(state: AgentState): AgentState {
 
 // 4. Evidence comes in. That of the witness is in witness-events.ts.
 
-/** Notes a sign of a lost peer. If it counted as gone, each node keeps what it has from now on. */
+/**
+ * Notes that tokens of a lost peer have started or stopped arriving. If the peer had counted as
+ * gone, each node keeps what it has from now on.
+ */
 export function notePeerVoice(state: AgentState, voice: PeerVoice, now: Instant): AgentState {
   const wasGone = decidePresence(state.arbitration) === "offline";
   const ownAtLoss = voice === "deaf" && wasGone ? listOwn(state) : state.ownAtLoss;
   const arbitration = noteVoice(state.arbitration, voice, now);
-  const witness = state.witness && notePeerWord(state.witness, now);
+  const witness = state.witness && notePeerToken(state.witness, now);
   return { ...notePeerSign(state, now), ownAtLoss, arbitration, witness };
 }
 
-/** The probe of a member; those of `arbitration` count from 1. */
+/** Id of the ping to a peer that is still a member. The probes of `arbitration` count from 1. */
 const MEMBER_PROBE_ID = 0;
 
 /** A firewall may have changed, so each inspection is followed by another ping. */
@@ -333,7 +331,8 @@ export function pingMember(given: AgentState, now: Instant): AgentStep {
   const state = { ...given, pingedAtEpoch };
   const isProtected = listDevices(state.cib).length > 0 || state.witness?.keepsRecords === true;
   if (!hasPeer(state) || !isProtected || lacksArpEvidence(state, now)) return withoutEffects(state);
-  // A peer that crashes meanwhile is no member any more when its silence is reported.
+  // The wait exceeds the token timeout, so a peer that crashes meanwhile is lost before this probe
+  // ends, and does not count as one that drops pings.
   const how = { waitMs: 2 * state.identity.config.tokenTimeoutMs, requests: 1 };
   const targets = listPeerHosts(state);
   return perform(state, { kind: "probeAddresses", probeId: MEMBER_PROBE_ID, targets, ...how });
@@ -352,8 +351,8 @@ export function acceptProbe(
   if (state.arbitration.openProbeId !== probed.probeId) return dropEvent(state);
   const arbitration = noteProbed(state.arbitration, weighAnswers(state, probed.answers, now), now);
   const isSilent = isClaiming(arbitration);
-  // Computed once for each period of silence, because a run of the scheduler takes time.
-  // But a node that has become fit meanwhile would never ask the witness.
+  // The scheduler is slow, so it runs once for each period of silence. With a witness a negative
+  // result is checked again, or a node that has become able to serve would never ask for the lease.
   const mayBeFitNow = !state.wouldTakeOver && !hasPeer(state) && witnessInForce(state) !== null;
   const isFound = isSilent && isClaiming(state.arbitration) && !mayBeFitNow;
   const wouldTakeOver = isFound
@@ -376,7 +375,7 @@ export function acceptProbe(
   return perform(noted, log("warning", "peerHeld", fields));
 }
 
-/** A peer can be lost in the middle of a move, before the address or its server has started. */
+/** True if the peer was lost in the middle of a move, and no host has the address or its server. */
 function hasStrandedService(state: AgentState, now: Instant): boolean {
   if (hasPeer(state) || !awaitsFencing(state, now) || isServing(state, "peer")) return false;
   const own = [...state.ownAtLoss.started, ...listUnreleasedIds(state, "local")];
@@ -425,12 +424,12 @@ function findVeto(state: AgentState, now: Instant): Veto {
   };
 }
 
-// 6. A takeover that is withheld is logged: nothing else explains an outage in which nothing
-// happens.
+// 6. A withheld takeover is logged with its reason. Otherwise the log would be silent during such
+// an outage.
 
 /** Gathering evidence takes time, so a takeover within this time does not count as withheld. */
 const SAID_AFTER_MS = 1000;
-/** Least time between two reasons. */
+/** Minimum time between two logged reasons. */
 const SAID_EVERY_MS = 10_000;
 
 export function settleWithheld(state: AgentState, now: Instant): AgentStep {
@@ -460,11 +459,12 @@ export function settleWithheld(state: AgentState, now: Instant): AgentStep {
   return perform(noted, log("warning", "takeoverWithheld", fields));
 }
 
-// With the profile `instant`, the heartbeat process holds the addresses before this agent gets to
-// them (docs/decisions/0038). It may hold only what the steps above would start first.
+// With the profile `instant`, the heartbeat process adds the addresses without waiting for this
+// agent (docs/decisions/0038). It may add only those that the steps above would start first.
 
-/** Time for which the premises must have held; and at most, because rules may depend on time. */
+/** Time for which the state must be stable before a takeover is prepared. */
 const PREPARED_AFTER_MS = 200;
+/** Time after which it is prepared again, because rules may depend on the date. */
 const PREPARED_FOR_MS = 10_000;
 /** With more resources the steps would hold up this process, and the starts take longer anyway. */
 const PREPARED_RESOURCES_MAX = 24;
@@ -472,7 +472,7 @@ const PREPARED_STARTS_MAX = 4;
 
 type StepAgent = (state: AgentState, event: AgentEvent, now: Instant) => AgentStep;
 
-/** Prepares the takeover, and withdraws it in the very step that changes one of its premises. */
+/** Prepares the takeover, and withdraws it in the same step in which any of its inputs changes. */
 export function settlePrepared(
   state: AgentState,
   before: AgentState,

@@ -1,0 +1,113 @@
+/**
+ * Classifies the loss of the peer. Membership reports why the ring ended and what the peer's last
+ * token said. This file adds what the agent knows, and returns one named case. The rest of the
+ * takeover switches on that case (docs/develop/ownership.md).
+ */
+
+import { assertNever, type Instant } from "../../../../base/index.ts";
+import { listPrimitives, type RingReason } from "../../model/index.ts";
+import { listAddressIds } from "../queries/addresses-elsewhere.ts";
+import { cloneOf } from "../queries/effective-values.ts";
+import { mustFencePeer, usesWatchdog } from "../queries/fencing-due.ts";
+import { isService } from "../queries/ownership.ts";
+import { findResultOnPeer } from "../queries/recent-results.ts";
+import type { AgentState } from "../state/agent-state.ts";
+
+/** The ways in which a node ends up without its peer. */
+export type PeerLoss =
+  /** This node has just started, and has not met the peer yet. */
+  | "neverMet"
+  /** The peer's tokens stopped. It may have crashed, or it may be serving behind a network cut. */
+  | "silent"
+  /** The peer left the ring by itself, and is expected to rejoin. */
+  | "rejoining"
+  /** This node's own agent hung, while its guard kept the addresses. */
+  | "ownAgentHung"
+  /** The peer may have taken over, so this node has to give up its resources. */
+  | "evicted"
+  /** The peer stopped its resources and said goodbye. */
+  | "leftCleanly"
+  /** The peer said goodbye, but still holds addresses, as it does in maintenance mode. */
+  | "leftWithAddresses"
+  /** The peer's agent is down, and addresses remain on that host. */
+  | "agentDownWithAddresses"
+  /** The peer's agent is down. The host has no address, but may still run a server. */
+  | "agentDownWithServers"
+  /** The peer's agent is down, and its guard may not know of addresses that are still there. */
+  | "agentDownUnprobed"
+  /** The peer's guard has released all addresses, but the host must be fenced or reset first. */
+  | "releasedBeforeFencing"
+  /** The peer's guard has released all addresses, and they may be taken over at once. */
+  | "released";
+
+/** The end of a ring, as membership reports it. */
+export interface RingEnd {
+  readonly reason: RingReason;
+  /** True if the peer's last token said that it holds no address. */
+  readonly hasPeerReleased: boolean;
+}
+
+/** Returns the case that applies. `state` is the state before the ring ended. */
+export function classifyLoss(state: AgentState, end: RingEnd, now: Instant): PeerLoss {
+  switch (end.reason) {
+    case "started":
+      return "neverMet";
+    case "joined": // Membership never reports this for a ring of one. If it did, nothing is known.
+    case "peerRestarted":
+      return "rejoining";
+    case "tokenLost":
+      return "silent";
+    case "agentAway":
+      return "ownAgentHung";
+    case "evicted":
+      return "evicted";
+    case "goodbye":
+      return end.hasPeerReleased ? "leftCleanly" : "leftWithAddresses";
+    case "peerUnwell":
+      if (!end.hasPeerReleased) return "agentDownWithAddresses";
+      if (mayRunServersAlone(state)) return "agentDownWithServers";
+      if (mayHoldUnknownAddresses(state, now)) return "agentDownUnprobed";
+      return mustFencePeer(state) || usesWatchdog(state) ? "releasedBeforeFencing" : "released";
+    default:
+      return assertNever(end.reason);
+  }
+}
+
+/** True if the peer certainly holds no address any more. */
+export function areAddressesReleased(loss: PeerLoss): boolean {
+  return loss === "leftCleanly" || loss === "released" || loss === "releasedBeforeFencing";
+}
+
+/**
+ * True if the peer may run a server or a promoted role without holding an address. A guard releases
+ * only addresses, so its release says nothing about such a peer.
+ */
+export function mayRunServersAlone(state: AgentState): boolean {
+  const addresses = new Set(listAddressIds(state.cib));
+  // The ownership record does not show what the peer took over while it could not hear this node.
+  if (state.arbitration.peerVoice === "deaf" && mayServeWithoutAddress(state)) return true;
+  const { peer } = state.ownership;
+  if (peer.some((one) => one.state === "held" && addresses.has(one.resource))) return false;
+  return peer.some((one) => !addresses.has(one.resource) && isService(state, "peer", one));
+}
+
+/** True if the peer's guard keeps an ownership record, as it does from release 0.4.0 on. */
+export function keepsOwnershipRecord({ peerFacts }: AgentState): boolean {
+  return peerFacts?.stance !== undefined;
+}
+
+function mayServeWithoutAddress({ cib }: AgentState): boolean {
+  if (listAddressIds(cib).length === 0) return true;
+  return listPrimitives(cib).some(({ id }) => cloneOf(cib, id)?.isPromotable === true);
+}
+
+/**
+ * Concerns peers up to 0.3.0, also during their upgrade. Without an ownership record, a new guard
+ * learns of the addresses that its predecessor left behind only when its agent has probed them.
+ */
+function mayHoldUnknownAddresses(state: AgentState, now: Instant): boolean {
+  if (now >= (state.peerLeftUntilAt ?? now)) return false;
+  if (state.hasPeerLeftRecord && keepsOwnershipRecord(state)) return false;
+  const isPending = (id: string) => findResultOnPeer(state, id) === "pending";
+  return state.meeting.peerHello === null || listAddressIds(state.cib).some(isPending);
+}
