@@ -1,7 +1,7 @@
 /**
  * lb-deploy: all work of deployments, in a process that lives only while there is some. `serve` is
- * for the agent, and `stage` for its own tests of files. `save` and `restore` are for backups, as
- * JSON on standard output and input.
+ * for the agent, and `stage` for its own tests of files. `save`, `restore` and `acls` are for
+ * backups, as JSON on standard output and input.
  * A failure is a `DeployStop` on standard error.
  */
 import { join } from "node:path";
@@ -10,6 +10,7 @@ import { REVISIONS_FOLDER } from "../agent/core/deployment/index.ts";
 import { tuneEngine } from "../agent/shell/engine-settings.ts";
 import {
   RevisionStore,
+  restoreAcls,
   restoreRevisions,
   saveRevisions,
   serveDeployments,
@@ -31,6 +32,7 @@ async function run(): Promise<void> {
   const input = await text(process.stdin);
   if (mode === "stage") process.stdout.write(await stageAndTest(store, host, JSON.parse(input)));
   else if (mode === "restore") process.stdout.write(restoreRevisions(store, input, host));
+  else if (mode === "acls") process.stdout.write(JSON.stringify(restoreAcls(JSON.parse(input))));
   else
     process.stdout.write(JSON.stringify(saveRevisions(store, closed, JSON.parse(input || "{}"))));
 }

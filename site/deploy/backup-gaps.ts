@@ -8,8 +8,8 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { type BackupGap, findInnermost, groupBy, isWithin } from "../../base/index.ts";
 import { STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
-import { readAcls } from "../files/read-acls.ts";
 import { unlessChanged } from "../files/real-paths.ts";
+import { saveAcls } from "../files/saved-acls.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { listOwnFiles, withoutPackaged } from "../inventory/choose-files.ts";
 import { type InventoryItem, type SiteSource, takeInventory } from "../inventory/index.ts";
@@ -75,17 +75,22 @@ export function listGaps(source: SiteSource, saved: Holdings): readonly BackupGa
   ];
 }
 
-/** The outermost paths with an ACL, among the saved ones and the folders above them. */
-export function listAcls({ revision, content }: Holdings): readonly BackupGap[] {
+/**
+ * The ACLs of the saved paths and of the folders above them. `gaps` names the outermost of these
+ * paths, for a restore that cannot set them, as those of releases up to 0.7.0.
+ */
+export function listAcls({ revision, content }: Holdings) {
   const saved = [...(revision?.files ?? []), ...content].filter(({ kind }) => kind !== "link");
   const above = saved.flatMap(({ parents = [] }) => parents);
-  const paths = listOutermost([...readAcls([...above, ...saved].map(({ path }) => path)).keys()]);
+  const acls = saveAcls([...above, ...saved].map(({ path }) => path));
+  const paths = listOutermost(acls.map(({ path }) => path));
   // Each file of a root may have one, although the root has none.
   const tops = listOutermost(saved.map(({ path }) => path));
   const byTop = groupBy(paths, (path) => tops.find((top) => isWithin(path, top)) ?? path);
-  return [...byTop]
+  const gaps = [...byTop]
     .flatMap(([top, own]) => (own.length > ACLS_NAMED_MAX ? top : own))
-    .map((path) => ({ path, why: "acl" }));
+    .map((path): BackupGap => ({ path, why: "acl" }));
+  return { acls, gaps };
 }
 
 /** Logs, modules and the system's files are no part of a site. The unit's files are saved. */

@@ -1,5 +1,6 @@
 export { putFiles } from "../files/put-files.ts";
 export { RevisionStore } from "../files/revision-store.ts";
+export { restoreAcls } from "../files/saved-acls.ts";
 export { scanFiles } from "../files/scan-files.ts";
 export { toStop } from "../files/stopped.ts";
 export { openServer } from "./local-server.ts";

@@ -72,7 +72,7 @@ suite("a site whose releases link to a shared folder", () => {
     assert.deepEqual((await pair.compare()).warnings, []);
   });
 
-  test("a backup names the ACLs that a restore would not bring back", () => {
+  test("a backup names the ACLs for a restore that cannot bring them back", () => {
     run("ip1", "setfacl -m u:bin:r conf/main.conf; setfacl -d -m u:bin:r app/releases/1");
     const listAcls = () => listGaps().filter((one) => one.endsWith(" acl"));
     assert.deepEqual(listAcls(), ["app/releases/1 acl", "conf/main.conf acl"]);

@@ -103,8 +103,14 @@ export function saveRevisions(
   // The scans know of these also if the server refuses its configuration.
   const unread = leftOut.map((path): BackupGap => ({ path, why: "unread" }));
   const gaps = new Map([...unread, ...found].map((one) => [one.path, one]));
-  const acls = new Map([...holdings.values()].flatMap(listAcls).map((one) => [one.path, one]));
-  return { text: JSON.stringify(saved), gaps: [...gaps.values(), ...acls.values()] };
+  const listed = [...holdings.values()].map(listAcls);
+  const ofAcls = new Map(listed.flatMap((one) => one.gaps).map((one) => [one.path, one]));
+  const acls = new Map(listed.flatMap((one) => one.acls).map((one) => [one.path, one]));
+  return {
+    text: JSON.stringify(saved),
+    gaps: [...gaps.values(), ...ofAcls.values()],
+    acls: [...acls.values()],
+  };
 }
 
 /** Puts the files of saved sites in place, and says so in a line for each. */

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { dirname } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
 import type { Host } from "../../test/support/site/site-pair.ts";
 import { restoreRevisions, saveRevisions } from "../deploy/saved-revisions.ts";
+import { restoreAcls, saveAcls } from "./saved-acls.ts";
 
 const GRANT = "setfacl -m u:daemon:r $f";
 const CLOSE = "chmod 640 $f";
@@ -62,10 +64,10 @@ for (const name of ["conf/users", "www/page"]) {
       ["keeps one user out", "setfacl -m u:bin:- $f"],
       ["opens its folder to one user", "d=${f%/*}; chown :bin $d; setfacl -m g::-,o::-,u:1:x $d"],
     ] as const) {
-      test(`a restore without the ACL that ${rule} adds no reader`, async () => {
+      test(`a restore adds no reader before it sets the ACL that ${rule}`, async () => {
         for (const host of ["ip1", "ip2"] as const) run(host, acl);
         assert.equal((await pair.deploy("ip1")).stop, null);
-        const { text } = pair.on("ip1", () => saveRevisions(pair.store("ip1"), [], {}));
+        const { text, acls } = pair.on("ip1", () => saveRevisions(pair.store("ip1"), [], {}));
         const saved = String(run("ip2", "getfacl -Rsp ${f%/*}"));
         const host = { stateFolder: pair.stateFolder("ip2"), closed: [] };
         const restore = () => pair.on("ip2", () => restoreRevisions(pair.store("ip2"), text, host));
@@ -74,10 +76,34 @@ for (const name of ["conf/users", "www/page"]) {
         pair.put("ip2", { conf: null, www: null });
         restore();
         assert.deepEqual(listReaders(), []);
-        run("ip2", `echo '${saved}' | setfacl --restore=-`);
+        assert.deepEqual(
+          pair.on("ip2", () => restoreAcls(acls)),
+          [],
+        );
+        assert.equal(String(run("ip2", "getfacl -Rsp ${f%/*}")), saved);
         assert.deepEqual(listReaders(), ["daemon"]);
       });
     }
+
+    test("a restore sets defaults, and no ACL through a link or over another one", async () => {
+      run("ip1", `${CLOSE}; ${GRANT}; setfacl -d -m u:bin:r \${f%/*}`);
+      const file = String(run("ip1", "realpath $f")).trim();
+      const acls = pair.on("ip1", () => saveAcls([dirname(file), file]));
+      for (const [change, left] of [
+        ["mv $f $f.x; ln -s $PWD/$f.x $f", [file]],
+        ["rm $f; mv $f.x $f; chown bin $f", [file]],
+        [`${CLOSE}; chown root $f; setfacl -m u:daemon:- $f`, [file]],
+        [`setfacl -b $f; ${CLOSE}`, []],
+      ] as const) {
+        run("ip2", change);
+        assert.deepEqual(
+          pair.on("ip2", () => restoreAcls(acls)),
+          left,
+          change,
+        );
+      }
+      assert.match(String(run("ip2", "getfacl -p ${f%/*}")), /default:user:bin:r--/);
+    });
 
     test("an undo brings back one that was removed", async () => {
       for (const host of ["ip1", "ip2"] as const) run(host, `${CLOSE}; ${GRANT}`);

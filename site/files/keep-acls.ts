@@ -63,7 +63,7 @@ export function planAcls(facts: AclFacts): ReadonlyMap<string, PlannedAcl> {
 }
 
 /**
- * For a restore, which brings no ACLs back: entries whose ACL this host lacks get narrower modes.
+ * For a restore, which sets ACLs last: entries whose ACL this host lacks get narrower modes.
  * The writer would otherwise refuse them all, because more users could read one of them.
  */
 export function withoutLostAcls(files: readonly FileEntry[]): readonly FileEntry[] {

@@ -10,25 +10,33 @@ export type Acls = Readonly<Record<"own" | "inherited", readonly string[]>>;
 
 /** The ACLs of those paths that have one. */
 export function readAcls(paths: readonly string[]): ReadonlyMap<string, Acls> {
-  const program = findProgram("getfacl");
-  // A path that has gone meanwhile is an error for getfacl, which goes on with the others.
-  return parseAcls(program === null ? "" : runForAll([program, ...OPTIONS], paths).output);
+  return new Map([...readAclLines(paths)].map(([path, lines]) => [path, parseAcls(lines)]));
 }
 
-function parseAcls(text: string): ReadonlyMap<string, Acls> {
+/** The same with all entries, as `setfacl` takes them. */
+export function readAclLines(paths: readonly string[]): ReadonlyMap<string, readonly string[]> {
+  const program = findProgram("getfacl");
+  // A path that has gone meanwhile is an error for getfacl, which goes on with the others.
+  const text = program === null ? "" : runForAll([program, ...OPTIONS], paths).output;
   const blocks = text.split("\n\n").filter((block) => block.startsWith("# file: "));
   return new Map(
     blocks.map((block) => {
-      const [head = "", ...lines] = block.split("\n").map(decodeLine);
-      const having = (start: string): readonly string[] => {
-        const all = lines.flatMap((one) => (one.startsWith(start) ? one.slice(start.length) : []));
-        const entries = all.filter((one) => NAMED.test(one) || one.startsWith("group::"));
-        // With neither a name nor a mask, the mode says it all.
-        return all.some((one) => one.startsWith("mask:")) ? entries : [];
-      };
-      return [head.slice("# file: ".length), { own: having(""), inherited: having("default:") }];
+      const [head = "", ...lines] = block.split("\n");
+      const entries = lines.filter((line) => !line.startsWith("#"));
+      return [decodeLine(head.slice("# file: ".length)), entries];
     }),
   );
+}
+
+function parseAcls(encoded: readonly string[]): Acls {
+  const lines = encoded.map(decodeLine);
+  const having = (start: string): readonly string[] => {
+    const all = lines.flatMap((one) => (one.startsWith(start) ? one.slice(start.length) : []));
+    const entries = all.filter((one) => NAMED.test(one) || one.startsWith("group::"));
+    // With neither a name nor a mask, the mode says it all.
+    return all.some((one) => one.startsWith("mask:")) ? entries : [];
+  };
+  return { own: having(""), inherited: having("default:") };
 }
 
 function decodeLine(line: string): string {

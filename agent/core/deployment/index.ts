@@ -91,6 +91,7 @@ export {
   REVISION_FILES_MAX,
   type Revision,
   type RevisionList,
+  type SavedAcl,
   type ShownDraft,
   sortEntries,
   tellDraft,

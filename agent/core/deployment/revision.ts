@@ -388,3 +388,10 @@ export function tellDraft({ revision, path, pathCount }: ShownDraft): string {
 export function isOfOneHost(folder: string): boolean {
   return /\/\.?(?:logs?|caches?|te?mp|sessions?|run)$/.test(folder);
 }
+
+/** The ACL of a file or folder in a backup. `entries`: the lines of `getfacl`. */
+export interface SavedAcl {
+  readonly path: string;
+  readonly owner: string;
+  readonly entries: readonly string[];
+}

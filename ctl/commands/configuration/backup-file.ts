@@ -2,16 +2,10 @@
 import { existsSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { execaSync } from "execa";
-import { REVISIONS_FOLDER } from "../../../agent/core/deployment/index.ts";
+import { REVISIONS_FOLDER, type SavedAcl } from "../../../agent/core/deployment/index.ts";
 import type { Cib } from "../../../agent/core/model/index.ts";
 import { type ClusterTexts, sealRecord } from "../../../agent/wire/index.ts";
-import {
-  type BackupGap,
-  isObject,
-  parseJson,
-  shellWord,
-  visibleLine,
-} from "../../../base/index.ts";
+import { type BackupGap, isObject, isWithin, parseJson, visibleLine } from "../../../base/index.ts";
 import { failed } from "../../ctl-error.ts";
 import { replaceFile } from "../../host/cluster-texts.ts";
 import { renderCause } from "../../render/render-deployment.ts";
@@ -32,6 +26,13 @@ const GAPS: Readonly<Record<Exclude<BackupGap["why"], "acl">, string>> = {
   unread: "it is too large, or cannot be read safely",
 };
 
+/** The sites in a backup. Backups of releases up to 0.7.0 have no `acls`. */
+interface SavedSites {
+  readonly text: string;
+  readonly gaps: readonly BackupGap[];
+  readonly acls: readonly SavedAcl[];
+}
+
 /** Writes the backup of a cluster that this host leaves, into its state folder. */
 export function saveBackup(file: string, texts: ClusterTexts, cib: Cib): void {
   replaceFile(file, sealBackup(texts, cib, dirname(file)).text, SECRET_MODE);
@@ -45,27 +46,32 @@ export function sealBackup(
   { host, sites = {} }: { readonly host?: object; readonly sites?: object } = {},
 ) {
   const hasRevisions = existsSync(join(lib, REVISIONS_FOLDER));
-  const { text, gaps }: { readonly text: string; readonly gaps: readonly BackupGap[] } =
+  const { text, gaps, acls }: SavedSites =
     hasRevisions || Object.keys(sites).length > 0
       ? JSON.parse(runDeployer(["save", lib], JSON.stringify(sites)))
-      : { text: "", gaps: [] };
+      : { text: "", gaps: [], acls: [] };
   const more = {
     ...(hasRevisions && { revisions: text }),
     ...(host && { host }),
     ...(gaps.length > 0 && { gaps }),
+    ...(acls.length > 0 && { acls }),
   };
-  return { text: sealRecord(KIND, { texts, cib, ...more }), gaps };
+  const lacking = gaps.filter(({ why }) => why !== "acl");
+  return { text: sealRecord(KIND, { texts, cib, ...more }), gaps: lacking };
+}
+
+/** Sets the ACLs of restored files. Returns the gaps that are left. */
+export function restoreAcls(lib: string, { gaps, acls }: Omit<SavedSites, "text">) {
+  if (acls.length === 0) return gaps;
+  const unset: readonly string[] = JSON.parse(runDeployer(["acls", lib], JSON.stringify(acls)));
+  return gaps.filter(({ path, why }) => why !== "acl" || unset.some((one) => isWithin(one, path)));
 }
 
 /** One warning for each path. A later release may have written a reason that is not known here. */
 export function renderGaps(gaps: readonly BackupGap[], when: "saving" | "restoring"): string[] {
   return gaps.map(({ path, why }) => {
     if (why === "acl") {
-      const advice =
-        when === "restoring"
-          ? "set them again with setfacl"
-          : `save them separately: getfacl -Rsp ${shellWord(path)}`;
-      return visibleLine(`Warning: the backup leaves out the ACLs in ${path}; ${advice}`);
+      return visibleLine(`Warning: the ACLs in ${path} were not restored; set them with setfacl`);
     }
     const reason = GAPS[why] ?? why;
     const isEdit = why === "undeployed";

@@ -31,10 +31,12 @@ import { withProgress } from "../../terminal/progress.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
 import type { Call } from "../call.ts";
 import { refuseUnlessRoot, refuseWhileRunning, writeTexts } from "../cluster/found-cluster.ts";
+import { acceptGaps, canAccept, withoutAccepted } from "./accepted-gaps.ts";
 import {
   BYTES_MAX,
   KIND,
   renderGaps,
+  restoreAcls,
   runDeployer,
   SECRET_MODE,
   sealBackup,
@@ -44,13 +46,15 @@ import { findInForce, readKept } from "./kept-configurations.ts";
 const FOLDER_MODE = 0o750;
 const NO_UNIT =
   '--start: this host has no lb-agent.service; restore, then run "lbctl cluster start"';
+const TO_ACCEPT = "To stop these warnings, make one backup with --accept-gaps.";
+const ACCEPTED = "These gaps are accepted. Later backups on this host warn only of other ones.";
 const TEXTS = object({ config: TEXT, authkey: TEXT });
 
 /** Writes the backup into a file that only its owner can read, or to standard output. */
 export async function writeBackup(
   { paths, terminal }: Session,
   file: string | undefined,
-  isForced: boolean,
+  { isForced, acceptsGaps }: Readonly<Record<"isForced" | "acceptsGaps", boolean>>,
 ): Promise<void> {
   if (file === "") throw refused("the file name is empty");
   const { config, authkey } = readClusterTexts(paths.etc);
@@ -62,17 +66,21 @@ export async function writeBackup(
     await describeSaved(paths, parsed, cib),
   ];
   const { text, gaps } = sealBackup({ config, authkey }, cib, paths.lib, { host, sites });
-  for (const line of renderGaps(gaps, "saving")) terminal.err(line);
-  if (file === undefined || file === "-") {
-    terminal.data(text.trimEnd());
-    return;
-  }
-  const there = statSync(file, { throwIfNoEntry: false });
+  const path = file === "-" ? undefined : file;
+  const there = path === undefined ? undefined : statSync(path, { throwIfNoEntry: false });
   if (there?.isFile() === false) throw refused(`${file}: is not a file`);
   if (there !== undefined && !isForced) {
     throw refused(`${file}: already exists; --force replaces it`);
   }
-  replaceFile(file, text, SECRET_MODE);
+  const news = acceptsGaps ? gaps : withoutAccepted(paths.lib, gaps);
+  for (const line of renderGaps(news, "saving")) terminal.err(line);
+  if (acceptsGaps) acceptGaps(paths.lib, gaps);
+  if (news.some(canAccept)) terminal.err(acceptsGaps ? ACCEPTED : TO_ACCEPT);
+  if (path === undefined) {
+    terminal.data(text.trimEnd());
+    return;
+  }
+  replaceFile(path, text, SECRET_MODE);
   terminal.out(`${file}: written; it holds the shared secret of the cluster: keep it safe`);
 }
 
@@ -85,7 +93,7 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   // pcs adds this ending to the name of a backup, and its users type it.
   const plain = file.replace(/\.tar\.bz2$/, "");
   const found = !existsSync(file) && existsSync(plain) ? plain : file;
-  const { texts, cib, revisions, host, gaps } = parseBackup(found);
+  const { texts, cib, revisions, host, gaps, acls } = parseBackup(found);
   const config = await parseConfigText(texts.config);
   const local = requireLocalNode(config);
   const names = config.nodes.map(({ name }) => name);
@@ -101,7 +109,8 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   const wasEmpty = !hasCluster(paths.etc);
   const restored = revisions === "" ? "" : await restoreFiles(paths.lib, revisions);
   if (restored !== "") terminal.out(restored.trimEnd());
-  for (const line of renderGaps(gaps, "restoring")) terminal.err(line);
+  const left = restoreAcls(paths.lib, { gaps, acls });
+  for (const line of renderGaps(left, "restoring")) terminal.err(line);
   writeCib(paths.lib, cib);
   writeTexts(paths.etc, texts);
   if (obstacles.length === 0) await prepareHost();
@@ -132,8 +141,9 @@ function parseBackup(file: string) {
       `${nameOf(file)}: ${opened.problem}; expected a file written by "lbctl config backup"`,
     );
   }
-  const { texts, cib, revisions, host, gaps } = {
+  const { texts, cib, revisions, host, gaps, acls } = {
     gaps: [],
+    acls: [],
     host: null,
     texts: null,
     cib: null,
@@ -145,7 +155,7 @@ function parseBackup(file: string) {
   if (!hasShape(TEXTS, texts) || parseAuthkeys(texts.authkey) === null) {
     throw refused(`${nameOf(file)}: contains no cluster files`);
   }
-  return { texts, cib: parsed.cib, revisions: String(revisions), host, gaps };
+  return { texts, cib: parsed.cib, revisions: String(revisions), host, gaps, acls };
 }
 
 /** The existing file, even a damaged one, becomes an older generation, so that nothing is lost. */

@@ -39,11 +39,17 @@ export const HISTORY_COMMANDS: readonly CommandSpec[] = [
   {
     name: "backup [FILE]",
     summary: "write the files and the configuration of the cluster into one file",
-    options: [["--force", "overwrite an existing file"]],
+    options: [
+      ["--force", "overwrite an existing file"],
+      ["--accept-gaps", "warn no more of the parts of the site that this backup leaves out"],
+    ],
     progress: "Writing the backup",
     run: (call, words) => {
       const file = optionalWord(words, "config backup [FILE] [--force]");
-      return writeBackup(call, file, call.has("force"));
+      return writeBackup(call, file, {
+        isForced: call.has("force"),
+        acceptsGaps: call.has("acceptGaps"),
+      });
     },
   },
   {

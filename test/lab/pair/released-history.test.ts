@@ -13,6 +13,7 @@ const DEPLOY = "lbctl resource deploy webserver --yes";
 const NEWS = "/srv/blog/news.html";
 const SITEMAP = "/srv/docs/sitemap.xml";
 const PASSWORDS = "/etc/nginx/htpasswd";
+const NEW = "/run/new.backup";
 const RESTORED = ["/etc/nginx/nginx.conf", "/srv/blog/sale.html", "/etc/ssl/blog/cert.pem"];
 
 suite("pair: what release 0.7.0 stored", function () {
@@ -64,6 +65,19 @@ suite("pair: what release 0.7.0 stored", function () {
     assert.deepEqual(readBoth(SITEMAP), sitemaps);
   });
 
+  test("a backup is silent once its gaps are accepted", async () => {
+    const backup = (options = "") =>
+      must(pair.first, `lbctl config backup ${options} 2>&1 >${NEW}`);
+    await must(pair.first, "truncate -s 80M /srv/blog/uploads/film");
+    assert.match(await backup(), /^Warning: [^\n]*uploads[^\n]*\n[^\n]*--accept-gaps/);
+    await backup("--accept-gaps");
+    assert.equal(await backup(), "");
+    await must(pair.first, "echo '#' >>/etc/nginx/nginx.conf");
+    await backup("--accept-gaps");
+    assert.match(await backup(), /^Warning: [^\n]*nginx.conf; deploy first[^\n]*\n?$/);
+    await must(pair.first, "sed -i '$d' /etc/nginx/nginx.conf; rm /srv/blog/uploads/film");
+  });
+
   test("an ACL that both hosts had is removed with a change of its file", async () => {
     const readAcl = () => must(pair.second, `getfacl --skip-base --absolute-names ${PASSWORDS}`);
     assert.match(await readAcl(), /user:backup:r/);
@@ -81,5 +95,11 @@ suite("pair: what release 0.7.0 stored", function () {
       RESTORED.map((path) => pair.second.readFile(path)),
       stored,
     );
+  });
+
+  test("a backup of this release brings the ACLs back too", async () => {
+    const said = await must(pair.first, `rm -r /etc/nginx; lbctl config restore ${NEW} 2>&1`);
+    assert.doesNotMatch(said, /ACL/);
+    assert.match(await must(pair.first, `getfacl -p ${PASSWORDS}`), /user:backup:r/);
   });
 });
