@@ -234,6 +234,27 @@ export function findServerVariant(name: string): ServerTraits | null {
   return findServer(type.replace(/@.*/, "").replace(/.*[-_]/, ""));
 }
 
+/** True for a `systemd:` agent that may be a server: a service without a built-in agent. */
+export function mayBeServerUnit({ standard, type }: NamedAgent): boolean {
+  const isService = !/\.(?:socket|timer|mount|target|path)$/.test(type);
+  return standard === "systemd" && isService && findServer(type) === null;
+}
+
+/** True for a resource of such an agent that its parameter `ports` makes a server. */
+export function isServerUnit(
+  agent: NamedAgent,
+  parameters: Readonly<Record<string, string>>,
+): boolean {
+  return mayBeServerUnit(agent) && (parameters["ports"] ?? "") !== "";
+}
+
+/** True for any server among the resources of a status. */
+export function isAnyServer(one: { readonly agent: string; readonly isServerUnit?: boolean }) {
+  return one.isServerUnit === true || findServerVariant(one.agent) !== null;
+}
+
+type NamedAgent = Readonly<Record<"standard" | "type", string>>;
+
 function typeOf(name: string): string {
   return name.slice(name.lastIndexOf(":") + 1);
 }

@@ -5,7 +5,11 @@ import { APACHE_AGENT } from "./apache/index.ts";
 import { runCommand } from "./child-process.ts";
 import type { ResourceAgent } from "./contract.ts";
 import { HEARTBEAT_DUMMY_AGENT, PACEMAKER_DUMMY_AGENT } from "./dummy/index.ts";
-import type { ResourceAgentFolders, RunResourceAgentCommand } from "./external/index.ts";
+import {
+  findUnitServerAgent,
+  type ResourceAgentFolders,
+  type RunResourceAgentCommand,
+} from "./external/index.ts";
 import { HAPROXY_AGENT } from "./haproxy/index.ts";
 import { HEALTH_CPU_AGENT } from "./healthcpu/index.ts";
 import { API_ADDRESS } from "./ipaddr2/api-address.ts";
@@ -76,6 +80,11 @@ const AGENTS: readonly ResourceAgent[] = [
 /** The built-in agent of a full name such as `ocf:heartbeat:IPaddr2`, or null. Case matters. */
 export function findBuiltInResourceAgent(standardProviderType: string): ResourceAgent | null {
   return AGENTS.find((agent) => resourceAgentName(agent) === standardProviderType) ?? null;
+}
+
+/** The agent of a full name whose resources may be servers with known files, or null. */
+export function findServerAgent(name: string): ResourceAgent | null {
+  return findBuiltInResourceAgent(name) ?? findUnitServerAgent(name);
 }
 
 /** All built-in agents, in a fixed order. */

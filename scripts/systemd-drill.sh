@@ -21,7 +21,8 @@
 #   --form warm httpd runs on both hosts, and the address alone moves.
 #   --guide     with --installed, on Debian 13: only the commands of docs/guide, as they are printed
 #   --documents runs the commands of the other pages for operators as they are printed
-#   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps
+#   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps.
+#               --steps A,B chooses the steps of unit-caddy, unit-traefik and unit-varnish
 #   --idle      with --installed: measures an idle pair for --seconds N, after --warm SECONDS
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
 #               selinux-alone, selinux, itco, i6300esb; in selinux-join the first host is emulated too
@@ -238,6 +239,28 @@ package_foreign_node() {
   rm -rf "$tree" "$tree.ours"
 }
 
+# Fetches a server without a built-in agent: a static program, or the packages that the tree lacks.
+fetch_server() {
+  local folder=$tree-$server.new
+  mkdir -p "$folder/partial"
+  if [ "$server" = traefik ]; then
+    command -v micromamba >/dev/null || fail "unit-traefik: needs micromamba, which is not here"
+    micromamba create --yes --prefix "$work/conda" --override-channels --channel conda-forge \
+      traefik && cp "$work/conda/bin/traefik" "$folder/"
+  else
+    unshare --mount sh -c 'mount --bind "$0" "$1/mnt" && exec chroot "$1" apt-get -q -y \
+      --download-only --no-install-recommends -o Acquire::Retries=3 -o Debug::NoLocking=1 \
+      -o Dir::Cache=/mnt -o Dir::Cache::archives=/mnt install "$2"' "$folder" "$tree" "$server"
+  fi >"$work/log" 2>&1 || { tail -n 20 "$work/log" >&2; fail "$server could not be fetched"; }
+}
+
+# Whether this run has that case of --init. Without the name of a case it has all.
+has_init_case() {
+  local names
+  names=$(printf '%s\n' ${arguments[@]+"${arguments[@]}"} | sed '/^--steps$/,+1d; /^--/d')
+  [[ $main == */init/* ]] && { [ -z "$names" ] || grep -qx "$1" <<<"$names"; }
+}
+
 # Runs the drill on hosts made of the layer and the tree, and ends with its status.
 run_hosts() {
   unshare --net --mount --pid --fork --kill-child --mount-proc \
@@ -283,6 +306,12 @@ fi
 if [ "$installed" = yes ]; then
   cp -a "$built" "$work/packages"
   if ! has_node; then bash scripts/package-node.sh "$work/packages" deb; fi
+  for server in caddy traefik varnish; do
+    has_init_case "unit-$server" || continue
+    make_once "$tree-$server" fetch_server
+    mkdir -p "$work/packages/servers"
+    cp -a "$tree-$server" "$work/packages/servers/$server"
+  done
   # Older packages may have the same name, so each has a folder: released/1, released/2.
   for place in "${!older[@]}"; do
     folder=$work/packages/released/$((place + 1))

@@ -92,8 +92,11 @@ export function checkRecords(
   { clients, resources }: Pick<ClusterStatus, "clients" | "resources">,
   isOnDebian = isDebian(),
 ) {
-  return (clients?.unrecorded ?? []).map((resource) => {
-    const agent = resources.find(({ id }) => withoutNumber(id) === resource)?.agent ?? "";
+  return (clients?.unrecorded ?? []).flatMap((resource) => {
+    const { agent = "", isServerUnit } =
+      resources.find(({ id }) => withoutNumber(id) === resource) ?? {};
+    // No line would make the log of such a server readable.
+    if (isServerUnit) return [];
     const server = findServerVariant(agent);
     const line = (isOnDebian && server?.debianRecordLine) || server?.recordLine;
     return doctorFinding("no-client-record", {

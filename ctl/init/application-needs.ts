@@ -14,6 +14,8 @@ import {
 import { findLocalTarget } from "../../resource-agents/server-process/local-applications.ts";
 import { listUnresolved, pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { listNamedByHtaccess } from "../../site/drift/htaccess-files.ts";
+import { commandLine } from "../command-line.ts";
+import { findUnitAt } from "./find-units.ts";
 import { type FoundServer, installing } from "./look-at-servers.ts";
 import { type Note, WEB_PORTS } from "./plan-steps.ts";
 import type { HostNeeds, ServerRecipe } from "./recipe.ts";
@@ -76,11 +78,16 @@ export function noteOtherPrograms(
   return WEB_PORTS.flatMap((port) => {
     const socket = sockets.find((one) => one.port === port);
     if (socket === undefined || servers.some(({ ports }) => ports.includes(port))) return [];
-    const name = findSocketOwners(socket.inode)[0]?.name ?? "another program";
+    const unit = findUnitAt(socket.inode);
+    const name = unit ?? findSocketOwners(socket.inode)[0]?.name ?? "another program";
+    const advice =
+      unit === undefined
+        ? "run it on both hosts, with that port open in the firewall"
+        : "add it after the join";
     const text =
       `${name} listens on port ${port}, and the cluster neither copies nor starts it. If ` +
-      "clients use it, run it on both hosts, with that port open in the firewall";
-    return [{ text, command: "" }];
+      `clients use it, ${advice}`;
+    return [{ text, command: unit ? commandLine(["lbctl", "init", "--server", unit]) : "" }];
   });
 }
 

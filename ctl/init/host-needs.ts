@@ -5,7 +5,13 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { listParents, NOT_OF_A_SERVER, nameFirst, renderRsync } from "../../base/index.ts";
+import {
+  isWithin,
+  listParents,
+  NOT_OF_A_SERVER,
+  nameFirst,
+  renderRsync,
+} from "../../base/index.ts";
 import { findEdited, findPackages } from "../../resource-agents/find-packages.ts";
 import {
   listFolder,
@@ -27,11 +33,12 @@ import { type InventoryItem, SEED_MAX, takeInventory } from "../../site/inventor
 import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
 import { describeApplications, listNeeded, noteUncovered } from "./application-needs.ts";
+import { readUnit } from "./find-units.ts";
 import { type FoundServer, type NamedServer, readServer } from "./look-at-servers.ts";
 import { noteSources } from "./note-sources.ts";
 import { findOwnLines, isForClients } from "./own-lines.ts";
 import { command, type InitStep, type Note } from "./plan-steps.ts";
-import type { HostNeeds } from "./recipe.ts";
+import { type HostNeeds, isUnit, listIncluded } from "./recipe.ts";
 import { listSubjects, noteUnsavedLabels } from "./selinux-needs.ts";
 
 const HOSTS = "/etc/hosts";
@@ -67,10 +74,15 @@ export async function readHostNeeds(
       names.flatMap((name) => (backends.has(name) && name !== "localhost" ? [[name, ip]] : [])),
     );
   const applications = describeApplications(listNeeded(all));
+  const units = await Promise.all(
+    servers.flatMap(({ name }) => (isUnit(name) ? readUnit(name) : [])),
+  );
+  // The number stands for a group that needs no check.
+  const users = units.flatMap((one) => (one?.user ? `${one.user}:${one.group || 0}` : []));
   const needs: HostNeeds = {
     folders,
     names: Object.fromEntries(names),
-    owners: [...new Set(copied.flatMap((path) => statOf(path) ?? []).map(nameOf))],
+    owners: [...new Set([...copied.flatMap((path) => statOf(path) ?? []).map(nameOf), ...users])],
     variables: Object.fromEntries(all.flatMap(listVariables)),
     ...(Object.keys(selinux).length > 0 && { selinux }),
     ...(Object.keys(applications).length > 0 && { applications }),
@@ -86,7 +98,9 @@ export async function readHostNeeds(
   };
   return {
     needs,
-    unitFiles: all.flatMap(({ unit }) => [...listDropIns(unit), ...listEnvironmentFiles(unit)]),
+    unitFiles: all.flatMap((one) =>
+      withoutIncluded(one, [...listDropIns(one.unit), ...listEnvironmentFiles(one.unit)]),
+    ),
   };
 }
 
@@ -125,6 +139,12 @@ function withoutStock(files: readonly string[]): readonly string[] {
   return files.filter((path) => owners[path] === undefined || edited.includes(path));
 }
 
+/** The files of a server that is known only as a unit are deployed with its others. */
+function withoutIncluded({ server }: FoundServer, files: readonly string[]): readonly string[] {
+  const tops = isUnit(server.name) ? listIncluded(server.parameters) : [];
+  return files.filter((path) => !tops.some((top) => isWithin(path, top)));
+}
+
 function listDropIns(unit: string): readonly string[] {
   const own = `/etc/systemd/system/${unit}.service`;
   const paths = [own, ...listFolder(`${own}.d`).map((name) => join(`${own}.d`, name))];
@@ -141,7 +161,8 @@ function listSettings(file: string): readonly string[] {
   return [...readText(file).matchAll(SETTING)].map(([, name = ""]) => name);
 }
 
-function listVariables({ unit, configs }: FoundServer) {
+function listVariables(found: FoundServer) {
+  const { unit, configs } = found;
   const used = new Set(
     configs.flatMap(
       (path) =>
@@ -150,7 +171,7 @@ function listVariables({ unit, configs }: FoundServer) {
           .match(/(?<=\$\{?)\w+/g) ?? [],
     ),
   );
-  return listEnvironmentFiles(unit).flatMap((file) =>
+  return withoutIncluded(found, listEnvironmentFiles(unit)).flatMap((file) =>
     listSettings(file).flatMap((name) => (used.has(name) ? [[name, file] as const] : [])),
   );
 }

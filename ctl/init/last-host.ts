@@ -2,8 +2,6 @@
  * The last host of a pair keeps the site. On a host that got the site from a join or a backup, a
  * full undo would bring back the welcome page, so the steps that the site needs are not undone.
  */
-import { serverNamed } from "../../base/index.ts";
-import { unitOfProcess } from "../../resource-agents/host-checks/index.ts";
 import type { Call } from "../commands/call.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";
 import { CtlError, orError } from "../ctl-error.ts";
@@ -11,7 +9,7 @@ import { hasCluster } from "../host/cluster-texts.ts";
 import { isHeldOff, listHolds } from "./await-join.ts";
 import { isAlone } from "./carry-out.ts";
 import { BROUGHT, type ChangeRecord, changeRecord, readRecord } from "./change-record.ts";
-import { findPid } from "./look-at-servers.ts";
+import { findPid, findStartingUnit } from "./look-at-servers.ts";
 import { listServers, readPair } from "./read-pair.ts";
 
 /** Keys of the steps that let the server listen and reach its backends. */
@@ -31,8 +29,7 @@ export async function planLeaving(call: Call) {
   const running: Record<string, string> = {};
   for (const server of servers) {
     const pid = await findPid(server, paths);
-    const unit = serverNamed(server.name).startingUnits.find((one) => one === unitOfProcess(pid));
-    if (pid !== 0) running[server.id] = unit ?? "";
+    if (pid !== 0) running[server.id] = findStartingUnit(server.name, pid);
   }
   return { record: withoutSiteSteps(record, running), keepsSite: true };
 }

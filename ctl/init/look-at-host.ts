@@ -6,9 +6,9 @@ import {
   asList,
   asObject,
   CONNECT_BOOLEANS,
+  findServer,
   isObject,
   parseJson,
-  serverNamed,
 } from "../../base/index.ts";
 import { findProgram } from "../../resource-agents/find-program.ts";
 import { findBootGap, readSysctl, readText } from "../../resource-agents/host-checks/index.ts";
@@ -132,9 +132,8 @@ function toStep({ text, steps = [] }: Finding): readonly InitStep[] {
 
 async function listBooleansOff(servers: readonly ServerRecipe[]): Promise<readonly string[]> {
   if (!existsSync("/sys/fs/selinux/enforce")) return [];
-  const names = [
-    ...new Set(servers.flatMap(({ name }) => CONNECT_BOOLEANS[serverNamed(name).policyModule])),
-  ];
+  const builtIn = servers.flatMap(({ name }) => findServer(name) ?? []);
+  const names = [...new Set(builtIn.flatMap(({ policyModule }) => CONNECT_BOOLEANS[policyModule]))];
   const answers = await Promise.all(names.map((name) => askTool("getsebool", [name])));
   return names.filter((_name, at) => answers[at]?.endsWith("off"));
 }

@@ -23,7 +23,7 @@ import {
   readUnitState,
   unitOfProcess,
 } from "../../resource-agents/host-checks/index.ts";
-import { findBuiltInResourceAgent } from "../../resource-agents/index.ts";
+import { findServerAgent } from "../../resource-agents/index.ts";
 import {
   listApplications,
   locateBackends,
@@ -40,12 +40,19 @@ import {
 import { listOutermost } from "../../site/plan/content-layout.ts";
 import { commandLine } from "../command-line.ts";
 import { refused } from "../ctl-error.ts";
-import { listWords } from "../list-words.ts";
 import { askingContext } from "../local-agents/index.ts";
 import type { Paths } from "../paths.ts";
+import { describeUnit, listUnitNeeds, readUnit } from "./find-units.ts";
 import { findOwnLines, isForClients } from "./own-lines.ts";
 import type { Note, ServerState } from "./plan-steps.ts";
-import { folderOf, listIncluded, SERVER_NAMES, type ServerRecipe } from "./recipe.ts";
+import {
+  agentOf,
+  foldersOf,
+  isUnit,
+  listIncluded,
+  listStartingUnits,
+  type ServerRecipe,
+} from "./recipe.ts";
 import {
   listRunning,
   type RunningServer,
@@ -72,7 +79,7 @@ export interface ServerRequest {
 }
 
 function open({ id, name, parameters }: NamedServer, paths: Paths) {
-  const agent = findBuiltInResourceAgent(serverNamed(name).agent);
+  const agent = findServerAgent(agentOf(name));
   assert(agent !== null, `no agent for ${name}`);
   const order = { resource: id, parameters, checkLevel: 0, timeoutMs: ASK_MAX_MS };
   return { agent, context: askingContext(order, { node: hostname(), runFolder: paths.run }) };
@@ -85,21 +92,9 @@ export function findProgram(name: string, parameters: NameValues = {}): string |
   return (named ? [named] : programs).find((path) => existsSync(path));
 }
 
-/** The server that runs, or else the one that is installed. Throws if that leaves no single one. */
-export function chooseServer(): string {
-  const installed = SERVER_NAMES.filter((name) => findProgram(name) !== undefined);
-  const running = SERVER_NAMES.filter((name) => listRunning(name).length > 0);
-  const [only, ...others] = running.length > 0 ? running : installed;
-  if (only === undefined) {
-    throw refused(
-      "no httpd, nginx or HAProxy is installed; install one, or give --server none for an " +
-        "address alone",
-    );
-  }
-  if (others.length === 0) return only;
-  const all = [only, ...others];
-  const state = running.length > 0 ? "running" : "installed";
-  throw refused(`${listWords(all)} are ${state}; choose one with --server ${all.join("|")}`);
+/** False for a built-in server whose program is missing. A unit may come with the files. */
+export function mayRunHere({ name, parameters }: NamedServer): boolean {
+  return isUnit(name) || findProgram(name, parameters) !== undefined;
 }
 
 /** The main process of a server; 0: it does not run. */
@@ -119,12 +114,14 @@ export async function explainFailing(server: NamedServer, paths: Paths): Promise
 /** The parameters for a server that no cluster has yet. Throws if it could not be taken over. */
 export async function describeNew(given: NamedServer, request: ServerRequest, paths: Paths) {
   const { name } = given;
-  if (findProgram(name) === undefined && listRunning(name).length === 0) {
+  const unit = isUnit(name) ? await describeUnit(name, request.config) : null;
+  if (unit === null && findProgram(name) === undefined && listRunning(name).length === 0) {
     throw refused(
       `--server ${name}: is not installed; to install it: ${installing([packageOf(name)])}`,
     );
   }
-  const plain = { ...given, parameters: await findConfig(given, request.config, paths) };
+  const known = unit?.parameters ?? (await findConfig(given, request.config, paths));
+  const plain = { ...given, parameters: known };
   const { agent, context } = open(plain, paths);
   const obstacles = await agent.checkReadiness?.({
     ...context,
@@ -142,7 +139,7 @@ export async function describeNew(given: NamedServer, request: ServerRequest, pa
   const isAsked = port === null && pid !== 0;
   const failing = isAsked ? await explainFailing(plain, paths) : "";
   if (failing !== "") throw refused(`${name} runs, and does not answer: ${failing}`);
-  const included = chooseIncluded(found.source, request.includes);
+  const included = [...chooseIncluded(found.source, request.includes), ...(unit?.ownFiles ?? [])];
   const own = findOwnLines(found, request.addresses);
   if (own.isUnreachable)
     throw refused(...own.notes.map(({ text, command }) => `${text}: ${command}`));
@@ -151,7 +148,7 @@ export async function describeNew(given: NamedServer, request: ServerRequest, pa
     ...(port === null ? {} : { statusurl: `http://127.0.0.1:${port}/server-status?auto` }),
     ...(included.length === 0 ? {} : { deploy_include: included.join(" ") }),
   };
-  const notes: readonly Note[] = noteUnit(name, pid);
+  const notes: readonly Note[] = unit?.notes ?? noteUnit(name, pid);
   return { server: { ...given, parameters }, notes, ownFiles: own.files };
 }
 
@@ -222,8 +219,8 @@ export async function readServer(server: NamedServer, paths: Paths) {
   };
   const { listeners, udpListeners = [], groups } = served;
   const addressesOf = await locateBackends(served, [hostname()]);
-  const folder = folderOf(server);
-  const isOwn = (path: string): boolean => path.startsWith(`${folder}/`);
+  const folders = foldersOf(server);
+  const isOwn = (path: string): boolean => folders.some((one) => path.startsWith(`${one}/`));
   return {
     server,
     unit: packageOf(server.name),
@@ -263,7 +260,7 @@ function findStatusFile({ server, configs }: FoundServer): string {
   const text = readText(server.parameters["configfile"] ?? "");
   const folder = /^[ \t]*Include(?:Optional)?\s+"?(\S*conf(?:\.d|-enabled))\/\*(?:\.conf)?"?\s*$/im;
   const [, found] = folder.exec(text) ?? [];
-  const path = found === undefined ? "" : resolve(folderOf(server), found, STATUS_FILE);
+  const path = found === undefined ? "" : resolve(...foldersOf(server), found, STATUS_FILE);
   return configs.length > 0 && existsSync(resolve(path, "..")) ? path : "";
 }
 
@@ -324,12 +321,6 @@ export async function describeServer(
 ): Promise<ServerRecipe> {
   const found = await readServer(server, paths);
   const { name, parameters } = server;
-  const program = findProgram(name, parameters) ?? "";
-  const isUsual = serverNamed(name).programs.includes(program);
-  const owners = findPackages([program, ...found.modules]);
-  const modules = found.modules
-    .map((file) => ({ file, package: owners[file] ?? "" }))
-    .filter((one) => one.package === "" || one.package !== owners[program]);
   const listeners = found.listeners.filter(isForClients);
   const hasOwnPage = /^http:\/\/127\.0\.0\.1:\d+\/server-status/.test(
     parameters["statusurl"] ?? "",
@@ -337,17 +328,29 @@ export async function describeServer(
   return {
     ...server,
     statusFile: name === "httpd" && hasOwnPage ? findStatusFile(found) : "",
-    needs: [
-      {
-        file: program,
-        package: isUsual && owners[program] ? packageOf(name) : (owners[program] ?? ""),
-      },
-      ...new Map(modules.map((one) => [one.package || one.file, one])).values(),
-    ],
+    needs: isUnit(name) ? listUnitNeeds(await readUnit(name)) : listNeeds(found),
     certificates: listFurtherPaths(found),
     ports: [...new Set(listeners.map(({ port }) => port))].sort((a, b) => a - b),
     bindsAddress: listeners.some(({ host }) => ips.some((ip) => isSameAddress(ip, host))),
   };
+}
+
+/** The program and the modules of a built-in server, one file for each package. */
+function listNeeds(found: FoundServer): ServerRecipe["needs"] {
+  const { name, parameters } = found.server;
+  const program = findProgram(name, parameters) ?? "";
+  const isUsual = serverNamed(name).programs.includes(program);
+  const owners = findPackages([program, ...found.modules]);
+  const modules = found.modules
+    .map((file) => ({ file, package: owners[file] ?? "" }))
+    .filter((one) => one.package === "" || one.package !== owners[program]);
+  return [
+    {
+      file: program,
+      package: isUsual && owners[program] ? packageOf(name) : (owners[program] ?? ""),
+    },
+    ...new Map(modules.map((one) => [one.package || one.file, one])).values(),
+  ];
 }
 
 /** The UDP ports at which these servers wait for clients. */
@@ -359,7 +362,7 @@ export async function listUdpPorts(servers: readonly NamedServer[], paths: Paths
 
 /** The copied paths that the second host cannot tell from the parameters. */
 function listFurtherPaths({ server, source }: FoundServer): readonly string[] {
-  const known = [folderOf(server), ...listIncluded(server.parameters)];
+  const known = [...foldersOf(server), ...listIncluded(server.parameters)];
   const copied = takeInventory(source).items.filter(
     (one) => one.notCopied === null && !one.isMissing,
   );
@@ -392,15 +395,22 @@ function hasEnabledScript(unit: string): boolean {
   return isDebian() && isLinked && !existsSync(`/etc/systemd/system/${unit}`);
 }
 
+/** The unit in which this process of a server runs; "": none that the cluster would use. */
+export function findStartingUnit(name: string, pid: number): string {
+  // The process of a container may be outside of its unit.
+  const isOwn = (unit: string): boolean => isUnit(name) || unit === unitOfProcess(pid);
+  return (pid !== 0 && listStartingUnits(name).find(isOwn)) || "";
+}
+
 /** The state of a server here. `isNew`: the agent of this host does not run it yet. */
 export async function lookAtServer(
   server: ServerRecipe,
   isNew: boolean,
   paths: Paths,
 ): Promise<ServerState> {
-  const units = serverNamed(server.name).startingUnits;
+  const units = listStartingUnits(server.name);
   const pid = await findPid(server, paths);
-  const unit = units.find((one) => pid !== 0 && one === unitOfProcess(pid)) ?? "";
+  const unit = findStartingUnit(server.name, pid);
   const lookAtPage = async (): Promise<ServerState["statusPage"]> => {
     if (pid !== 0 && (await explainFailing(server, paths)) === "") return "fine";
     const { port } = new URL(server.parameters["statusurl"] ?? "");

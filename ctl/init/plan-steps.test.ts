@@ -97,7 +97,7 @@ suite("init: the plan", () => {
 
   test("a further address needs the server, and stays with the first address", () => {
     const addresses = [{ id: "virtual_ip2", ip: "2001:db8::20", nic: "eth0" }];
-    const addition = { server: null, addresses, needed: ["web"], bound: [], leader: "virtual_ip" };
+    const addition = { servers: [], addresses, needed: ["web"], bound: [], leader: "virtual_ip" };
     const [create, ...constraints] = linesOf(planAddresses(addition, null));
     assert.match(create ?? "", / ip=2001:db8::20 nic=eth0 cidr_netmask=128 /);
     assert.deepEqual(constraints, [

@@ -9,12 +9,13 @@ import {
   type NameValues,
   readProperty,
 } from "../../agent/core/model/index.ts";
-import { addressFamily } from "../../base/index.ts";
+import { addressFamily, nameFirst } from "../../base/index.ts";
 import type { ClosedZone } from "../doctor/check-firewall.ts";
-import type { AddressRecipe, ServerRecipe } from "./recipe.ts";
+import { type AddressRecipe, isUnit, type ServerRecipe } from "./recipe.ts";
 
 const NONLOCAL_FILE = "/etc/sysctl.d/99-z-lb-cluster-bind.conf";
 const SERVICES: Readonly<Record<string, string>> = { "80/tcp": "http", "443/tcp": "https" };
+const PAGES_NAMED = 3;
 export const WEB_PORTS = [80, 443];
 
 export interface InitStep {
@@ -76,6 +77,18 @@ export function writeFile(path: string, input: string): FixStep {
 
 export function reloadIfRunning(unit: string): readonly FixStep[] {
   return unit === "" ? [] : [command("systemctl", "try-reload-or-restart", unit)];
+}
+
+/** Makes running servers use files that were put back, among which may be those of a unit. */
+export function reloadRestored(servers: readonly ServerState[]): readonly FixStep[] {
+  const units = servers.filter(({ server }) => isUnit(server.name));
+  const builtIn = servers.filter((one) => !units.includes(one));
+  // A unit in front first frees its port, which the server behind it may want again.
+  return [
+    ...(units.length > 0 ? [command("systemctl", "daemon-reload")] : []),
+    ...units.flatMap(({ unit }) => (unit === "" ? [] : command("systemctl", "try-restart", unit))),
+    ...builtIn.flatMap(({ unit }) => reloadIfRunning(unit)),
+  ];
 }
 
 /** The steps that prepare a host, apart from its firewall. */
@@ -272,21 +285,23 @@ export function planAgent(agent: AgentLook, isAlone: boolean): readonly InitStep
 
 /** What one run of `init` adds to the cluster. */
 export interface Addition {
-  readonly server: (Pick<ServerRecipe, "id" | "name" | "parameters"> & { agent: string }) | null;
+  readonly servers: readonly (Pick<ServerRecipe, "id" | "name" | "parameters"> & {
+    agent: string;
+  })[];
   readonly addresses: readonly AddressRecipe[];
   /** Parameters that name the path of the new addresses. Absent: a plain segment. */
   readonly pathParameters?: Readonly<Record<string, string>>;
   /** Prefix lengths by address, where one was typed or the address is in use already. */
   readonly lengths?: Readonly<Record<string, string>>;
-  /** The servers that the addresses need; those of `server` are needed by `bound` too. */
+  /** The servers that the addresses need; those of `servers` are needed by `bound` too. */
   readonly needed: readonly string[];
   readonly bound: readonly string[];
   /** The address that the new ones stay with; "": none. */
   readonly leader: string;
 }
 
-/** The properties of a new cluster, and the server. */
-export function planServer({ server }: Addition, cib: Cib | null): readonly InitStep[] {
+/** The properties of a new cluster, and the servers. */
+export function planServers({ servers }: Addition, cib: Cib | null): readonly InitStep[] {
   const isNew = cib === null || listPrimitives(cib).length === 0;
   const wanted = { "stonith-enabled": "false", "no-quorum-policy": "ignore" };
   const unset = Object.entries(wanted).filter(
@@ -299,11 +314,14 @@ export function planServer({ server }: Addition, cib: Cib | null): readonly Init
       run: [command("lbctl", "property", "set", ...toPairs(Object.fromEntries(unset)))],
     });
   }
-  if (server !== null && !hasResource(cib, server.id)) {
-    const { id, name, agent, parameters } = server;
+  for (const { id, name, agent, parameters } of servers.filter(
+    (one) => !hasResource(cib, one.id),
+  )) {
+    const pages = isUnit(name) ? (parameters["pages"]?.split(" ") ?? []) : [];
+    const compared = pages.length === 0 ? "" : `, and compare ${nameFirst(pages, PAGES_NAMED)}`;
     const options = ["op", "monitor", "interval=30s", "clone", "interleave=true"];
     steps.push({
-      text: `run ${name} on both hosts, as resource ${id}`,
+      text: `run ${name} on both hosts, as resource ${id}${compared}`,
       run: [command("lbctl", "resource", "create", id, agent, ...toPairs(parameters), ...options)],
     });
   }

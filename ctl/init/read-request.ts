@@ -8,13 +8,16 @@ import type { FixStep } from "../../agent/core/model/index.ts";
 import { checkDevice, isClusterName } from "../../agent/wire/index.ts";
 import {
   addressFamily,
+  findServer,
   isHostAddress,
   isMulticast,
   isSameAddress,
+  mayBeServerUnit,
   NOT_OF_A_SERVER,
   PATHS,
   type PathName,
 } from "../../base/index.ts";
+import { isUnitName } from "../../resource-agents/external/systemd-unit.ts";
 import {
   adviseCloudPath,
   readHostsLines,
@@ -28,12 +31,13 @@ import { askRoute, explainCloud, explainRouter } from "../doctor/check-network.t
 import { askTool } from "../doctor/doctor-facts.ts";
 import { linksTo, type PeerLink } from "../doctor/find-ways.ts";
 import { makeClusterConfig } from "../parse/parse-setup.ts";
-import { parseChoice, parseWhole } from "../parse/parse-values.ts";
+import { parseWhole } from "../parse/parse-values.ts";
+import { EXPECTED_SERVER } from "./find-units.ts";
 import { provisionalName } from "./greet-peer.ts";
 import type { ServerRequest } from "./look-at-servers.ts";
 import { command } from "./plan-steps.ts";
 import { type Pair, pairOf } from "./read-pair.ts";
-import { SERVER_NAMES } from "./recipe.ts";
+import { isUnit } from "./recipe.ts";
 
 export const WITNESS_CA = "witness-ca.pem";
 /** A machine that has the address gets this long to say so. */
@@ -109,11 +113,17 @@ function isNetwork(ip: string): boolean {
     });
 }
 
-/** The name that `--server` gives; undefined: it was not given. */
-export function parseServer(call: Call) {
-  const given = call.text("server")?.toLowerCase();
-  if (given === undefined) return undefined;
-  return parseChoice("--server", given.replace(/^apache2?$/, "httpd"), [...SERVER_NAMES, "none"]);
+/** The servers that `--server` names, none for `none`; undefined: it was not given. */
+export function parseServers(call: Call): readonly string[] | undefined {
+  const given = call.text("server");
+  if (given?.toLowerCase() === "none") return [];
+  const names = given?.split(",").map((word) => {
+    const name = findServer(word.toLowerCase())?.name ?? word.replace(/\.service$/, "");
+    const isService = isUnitName(word) && mayBeServerUnit({ standard: "systemd", type: name });
+    if (!isUnit(name) || (isService && !/^-|:/.test(word))) return name;
+    throw refused(`--server '${word}': ${EXPECTED_SERVER}`);
+  });
+  return names && [...new Set(names)];
 }
 
 export function parseServerRequest(call: Call, addresses: readonly string[]): ServerRequest {

@@ -4,7 +4,6 @@ import { createHash } from "node:crypto";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import {
   COUNT,
-  choice,
   FLAG,
   hasShape,
   list,
@@ -17,14 +16,32 @@ import {
 } from "../../agent/core/model/index.ts";
 import { type ClusterTexts, encodeJoinToken, parseJoinToken } from "../../agent/wire/index.ts";
 import { parseJson, SERVERS, serverNamed } from "../../base/index.ts";
+import { readSettings } from "../../resource-agents/external/unit-server/settings.ts";
+import { isInOwnFolder } from "../../resource-agents/external/unit-server/unit-paths.ts";
 import { findTree } from "../../site/inventory/index.ts";
 import { refused } from "../ctl-error.ts";
 
 export const SERVER_NAMES = SERVERS.map(({ name }) => name);
 
+/** True for a server that is known only as a systemd unit. */
+export function isUnit(name: string): boolean {
+  return !SERVER_NAMES.includes(name);
+}
+
+/** The full name of a server's agent. */
+export function agentOf(name: string): string {
+  return isUnit(name) ? `systemd:${name}` : serverNamed(name).agent;
+}
+
+/** The units that may start a server. */
+export function listStartingUnits(name: string): readonly string[] {
+  return isUnit(name) ? [`${name}.service`] : serverNamed(name).startingUnits;
+}
+
 export const SERVER = object({
   id: TEXT,
-  name: choice(SERVER_NAMES),
+  /** One of `SERVER_NAMES`, or a unit without `.service`. */
+  name: TEXT,
   /** The parameters of its resource. */
   parameters: VALUES,
   /** The file that gives httpd its status page; "": none is added. */
@@ -131,15 +148,17 @@ export function parseJoinLine(line: string): {
   throw refused("the join secret is from another release; install the same one on both hosts");
 }
 
-/** The folder that a deployment copies as a whole. */
-export function folderOf({ name, parameters }: Pick<ServerRecipe, "name" | "parameters">): string {
-  const config = parameters[serverNamed(name).config[0]] ?? `/etc/${name}`;
-  return findTree(config);
+/** The folders that a deployment copies as a whole. A built-in server has one. */
+export function foldersOf({ name, parameters }: Pick<ServerRecipe, "name" | "parameters">) {
+  const configs = isUnit(name)
+    ? readSettings({ parameters }).config.filter(isInOwnFolder)
+    : [parameters[serverNamed(name).config[0]] ?? `/etc/${name}`];
+  return [...new Set(configs.map(findTree))];
 }
 
 /** The folders and files that a join copies for these servers. */
 export function listCopied(servers: readonly ServerRecipe[]): readonly string[] {
-  const folders = servers.flatMap((one) => [folderOf(one), ...listIncluded(one.parameters)]);
+  const folders = servers.flatMap((one) => [...foldersOf(one), ...listIncluded(one.parameters)]);
   return [...folders, ...servers.flatMap((one) => one.certificates)];
 }
 

@@ -25,10 +25,10 @@ import { describeFolders, listUnmet, NO_NEEDS, planNeeds, readHostNeeds } from "
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
 import {
   describeServer,
-  findProgram,
   listMissingSoftware,
   listUdpPorts,
   lookAtServer,
+  mayRunHere,
 } from "./look-at-servers.ts";
 import { command, type Note, planAgent, planBoot, planFirewall, planHost } from "./plan-steps.ts";
 import { listAddresses, listServers, pairOf } from "./read-pair.ts";
@@ -137,8 +137,7 @@ export function selectSavedNotes(notes: readonly Note[], hasGaps: boolean): read
 /** True if each server is installed here, and has a revision of its files. */
 export function hasDeployedFiles({ lib }: Paths, cib: Cib): boolean {
   return listServers(cib).every(
-    ({ id, name, parameters }) =>
-      findProgram(name, parameters) && existsSync(join(lib, REVISIONS_FOLDER, "lists", id)),
+    (one) => mayRunHere(one) && existsSync(join(lib, REVISIONS_FOLDER, "lists", one.id)),
   );
 }
 
@@ -194,9 +193,9 @@ export async function startRestored(call: Call, config: ClusterConfig, cib: Cib)
 }
 
 function listInstalled(cib: Cib) {
-  return listServers(cib).flatMap(({ id, name, parameters }) =>
-    findProgram(name, parameters) ? [{ id, name, parameters }] : [],
-  );
+  return listServers(cib)
+    .filter(mayRunHere)
+    .map(({ id, name, parameters }) => ({ id, name, parameters }));
 }
 
 function listWitnessFiles({ witness }: ClusterConfig): readonly string[] {

@@ -5,12 +5,12 @@
 
 import { join } from "node:path";
 import { type Cib, type ClusterStatus, listPrimitives } from "../../agent/core/model/index.ts";
-import { addressFamily, isSameAddress, PATHS, serverNamed } from "../../base/index.ts";
+import { addressFamily, isSameAddress, PATHS } from "../../base/index.ts";
 import { isInSubnet, readInterfaces, readText } from "../../resource-agents/host-checks/index.ts";
 import { type Call, isRoot } from "../commands/call.ts";
 import { listAddressWarnings } from "../commands/cluster/weak-options.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";
-import { badUsage, failed, refused, unreachable } from "../ctl-error.ts";
+import { badUsage, CtlError, failed, orError, refused, unreachable } from "../ctl-error.ts";
 import { checkSites, renderSites, wakeDeployer } from "../doctor/check-sites.ts";
 import { hasSystemd, renderWitnessTrial, tryWitness } from "../host/agent-process.ts";
 import { hasCluster, readClusterTexts } from "../host/cluster-texts.ts";
@@ -36,6 +36,7 @@ import {
   withClaim,
 } from "./carry-out.ts";
 import { changeRecord, describeFiles, readRecord } from "./change-record.ts";
+import { chooseServers, withBackends } from "./choose-servers.ts";
 import { namePaths, noteUnitFiles, readHostNeeds } from "./host-needs.ts";
 import {
   findLive,
@@ -46,12 +47,12 @@ import {
 } from "./live-address.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
 import {
-  chooseServer,
   describeNew,
   describeServer,
   listUdpPorts,
   lookAtServer,
   namesAddress,
+  type ServerRequest,
 } from "./look-at-servers.ts";
 import { noteNodeName } from "./note-node-name.ts";
 import {
@@ -65,7 +66,7 @@ import {
   planFirewall,
   planHost,
   planOwnFiles,
-  planServer,
+  planServers,
   planWitnessCa,
 } from "./plan-steps.ts";
 import { noteNetwork, parseNetwork } from "./read-network.ts";
@@ -74,14 +75,21 @@ import {
   describeCluster,
   parseAddresses,
   parsePeer,
-  parseServer,
   parseServerRequest,
+  parseServers,
   parseWitness,
   placeAddress,
   WITNESS_CA,
 } from "./read-request.ts";
 import type { HostNeeds, RenewalNeeds } from "./recipe.ts";
-import { type AddressRecipe, encodeJoinLine, listCopied, type Recipe } from "./recipe.ts";
+import {
+  type AddressRecipe,
+  agentOf,
+  encodeJoinLine,
+  isUnit,
+  listCopied,
+  type Recipe,
+} from "./recipe.ts";
 
 const USAGE = "init ADDRESS... --peer HOST";
 const NO_WITNESS = "To prevent split brain, add a witness later: see docs/recipes/witness.md";
@@ -97,12 +105,11 @@ export async function runInit(call: Call, words: readonly string[]): Promise<voi
     const found = await findWork(call, parseAddresses(words));
     const { plan, recipe, look, needs, renewals, isJoined } = await makePlan(call, found);
     if (!(await offerPlan(call, plan, call.has("yes")))) return;
-    const { server, addresses } = found.addition;
-    const ids = [...(server === null ? [] : [server.id]), ...addresses.map(({ id }) => id)];
+    const ids = listAddedIds(found.addition);
     if (plan.steps.length > 0) {
       noteRunning(
         call.paths,
-        look.servers.filter((one) => one.server.id === server?.id),
+        look.servers.filter((one) => ids.includes(one.server.id)),
       );
       changeRecord(call.paths, ({ unfinished }) => ({
         unfinished: [...new Set([...unfinished, ...ids])],
@@ -133,25 +140,29 @@ async function findWork(call: Call, { ips, lengths }: ReturnType<typeof parseAdd
   const exists = hasCluster(paths.etc);
   if (!exists && !call.has("peer")) throw badUsage(USAGE);
   const [named, request, witness] = [
-    parseServer(call),
+    parseServers(call),
     parseServerRequest(call, ips),
     parseWitness(call),
   ];
   const { pair, founding, cib, live, unfinished, isFirstRun } = await findCluster(call, ips);
   const [servers, present] = [listServers(cib), listAddresses(cib)];
   const idOf = (ip: string) => present.find((one) => isSameAddress(one.ip, ip));
-  const name = named ?? (isFirstRun ? (servers[0]?.name ?? chooseServer()) : "none");
+  const coming = { ...request, addresses: [...ips, ...present.map(({ ip }) => ip)] };
+  const names = await findNames(call, named, { servers, isFirstRun, coming });
   const taken = new Set(
     [...(cib === null ? [] : listPrimitives(cib)), ...(cib?.resources ?? [])].map(({ id }) => id),
   );
-  const known = servers.find((one) => one.name === name);
-  const isNew = name !== "none" && known === undefined;
+  const known = names.flatMap((name) => servers.find((one) => one.name === name) ?? []);
   const idle = OF_SERVER.find((option) => call.has(option));
-  if (name === "none" && idle !== undefined && !(exists && call.has("peer"))) {
+  if (names.length === 0 && idle !== undefined && !(exists && call.has("peer"))) {
     throw refused(`${flagOf(idle)}: applies to a server; name one with --server`);
   }
-  const id = isNew ? freeId(servers.length === 0 ? "webserver" : name, taken) : "";
-  const coming = { ...request, addresses: [...ips, ...present.map(({ ip }) => ip)] };
+  const fresh = names
+    .filter((name) => known.every((one) => one.name !== name))
+    .map((name, at) => {
+      const base = servers.length + at === 0 ? "webserver" : name.replace(/^\d|[^\w.-]/g, "_");
+      return { id: freeId(base, taken), name, parameters: {} };
+    });
   const { path, parameters } = parseNetwork(call, ips.length);
   const placing = Promise.all(
     ips.map(
@@ -160,41 +171,74 @@ async function findWork(call: Call, { ips, lengths }: ReturnType<typeof parseAdd
         placeAddress(ip, pair, call.text("nic"), path),
     ),
   );
-  const describing = isNew ? describeNew({ id, name, parameters: {} }, coming, paths) : null;
+  const describing = Promise.all(
+    fresh.map((one) => describeNew(one, requestFor(one.name, names, coming), paths)),
+  );
   const [nics, described] = await Promise.all([placing, describing]);
   const added = ips.flatMap((ip, at): readonly AddressRecipe[] => {
     const there = idOf(ip);
     if (there === undefined) return [{ id: freeId("virtual_ip", taken), ip, nic: nics[at] ?? "" }];
     return unfinished.includes(there.id) ? [there] : [];
   });
-  const server = described?.server ?? (known && unfinished.includes(known.id) ? known : null);
+  // A join deploys in this order, and a unit in front needs the server behind it.
+  const created = described
+    .map(({ server }) => server)
+    .toSorted((a, b) => Number(isUnit(a.name)) - Number(isUnit(b.name)));
+  const adding = [...known.filter(({ id }) => unfinished.includes(id)), ...created];
   const all = [...present, ...added.filter((one) => !present.includes(one))];
-  const chosen = server ?? known;
-  const others = chosen === undefined ? servers.filter(({ clone }) => clone !== "") : [];
+  const clones = (names.length === 0 ? servers : known).map(({ clone }) => clone);
   const addition: Addition = {
-    server: server && { ...server, agent: serverNamed(server.name).agent },
+    servers: adding.map((one) => ({ ...one, agent: agentOf(one.name) })),
     addresses: added,
     pathParameters: parameters,
     lengths: {
       ...(PATHS[path].isArpEvidence && lengths),
       ...Object.fromEntries(live.map(({ ip, prefixLength }) => [ip, String(prefixLength)])),
     },
-    needed: chosen
-      ? [known?.clone ?? `${chosen.id}-clone`].filter(Boolean)
-      : others.map(({ clone }) => clone),
-    bound: server !== null && ips.length === 0 ? present.map((one) => one.id) : [],
+    needed: [...clones.filter(Boolean), ...created.map(({ id }) => `${id}-clone`)],
+    bound: adding.length > 0 && ips.length === 0 ? present.map((one) => one.id) : [],
     leader: all[0]?.id ?? "",
   };
   return {
     ...{ pair, founding, cib, addition, witness, addresses: all, isFirstRun, live },
-    ownFiles: described?.ownFiles ?? [],
-    servers: [...servers, ...(described === null ? [] : [described.server])],
+    ownFiles: described.flatMap(({ ownFiles }) => ownFiles),
+    servers: [...servers, ...created],
     notes: [
-      ...(described?.notes ?? []),
+      ...described.flatMap(({ notes }) => notes),
       ...noteAdoption(live),
       ...(await noteNetwork(pair, ips.length > 0 ? path : null)),
     ],
   };
+}
+
+/** The servers that this run is about, the main one first. A repeated run keeps its choice. */
+async function findNames(
+  call: Call,
+  named: readonly string[] | undefined,
+  given: { servers: readonly { name: string }[]; isFirstRun: boolean; coming: ServerRequest },
+): Promise<readonly string[]> {
+  if (named !== undefined) return withBackends(named);
+  if (!given.isFirstRun) return [];
+  if (given.servers.length > 0) return given.servers.map(({ name }) => name);
+  return chooseServers(call, async (name) => {
+    const describing = describeNew({ id: name, name, parameters: {} }, given.coming, call.paths);
+    return !((await orError(describing)) instanceof CtlError);
+  });
+}
+
+/** `--config` and the paths of `--include` are for the main server. */
+function requestFor(name: string, names: readonly string[], request: ServerRequest): ServerRequest {
+  const isMain = name === names[0];
+  const hasStatusPage = names.includes("httpd") ? name === "httpd" : isMain;
+  return {
+    ...request,
+    ...(!isMain && { config: undefined, includes: request.includes && [] }),
+    ...(!hasStatusPage && { statusPort: undefined }),
+  };
+}
+
+function listAddedIds({ servers, addresses }: Addition): readonly string[] {
+  return [...servers, ...addresses].map(({ id }) => id);
 }
 
 /** The cluster that this host is in or founds, and the new addresses that the host has already. */
@@ -287,8 +331,7 @@ async function makePlan(call: Call, work: Work) {
   const status = agent.isRunning ? await call.getStatus() : null;
   const isWhole = status !== null && !isAlone(status);
   const isEmpty = cib === null || listPrimitives(cib).length === 0;
-  const { server } = addition;
-  const isAdding = server !== null || addition.addresses.length > 0;
+  const [added, addsServer] = [listAddedIds(addition), addition.servers.length > 0];
   if (cib !== null && isHeldOff(cib, pair.local.name)) {
     throw refused(`this host has not ended its join; run "lbctl init" on ${pair.peer.name}`);
   }
@@ -296,30 +339,30 @@ async function makePlan(call: Call, work: Work) {
     throw unreachable("lb-agent is not running; first: lbctl cluster start");
   }
   // The other host may have resources that this one has never heard of.
-  if (!work.isFirstRun && !isWhole && (server !== null || isEmpty)) {
+  if (!work.isFirstRun && !isWhole && (addsServer || isEmpty)) {
     throw refused(`${pair.peer.name} is offline, and this change needs both hosts`);
   }
   const certbot = await planCertbot(work.servers, paths);
-  const copied = namePaths(listCopied(servers.filter(({ id }) => id === server?.id)));
+  const copied = servers.filter(({ id }) => added.includes(id));
   const steps = [
     ...planHost(look),
     ...planFirewall(look),
     ...planCluster(call, work, agent.isRunning),
     ...(work.isFirstRun ? planAgent(agent, isEmpty && !isWhole) : []),
     ...planOwnFiles(work.ownFiles, cib),
-    ...(isAdding ? planServer(addition, cib) : []),
+    ...(added.length > 0 ? planServers(addition, cib) : []),
     ...planBoot(agent, look),
-    ...(server !== null && isWhole ? [planDeployment(server.id, pair, copied)] : []),
+    ...(isWhole ? copied.map((one) => planDeployment(one, pair)) : []),
     ...planAdoption(work.live),
     ...planAddresses(addition, cib),
-    ...(server !== null && !isWhole ? [planCopy(pair, copied)] : []),
+    ...(addsServer && !isWhole ? [planCopy(pair, copied)] : []),
     ...certbot.steps,
   ];
   const title = `Plan for ${pair.local.name}, with ${pair.peer.name} as the other host`;
   const sequel = isWhole ? [] : describeSequel(work);
   const isJoined = isWhole && cib !== null && listHolds(cib).length === 0;
   const read = await readHostNeeds(
-    isJoined && server === null ? [] : work.servers,
+    isJoined && !addsServer ? [] : work.servers,
     ips,
     paths,
     pair.peer.addresses[0] ?? "",
@@ -368,12 +411,14 @@ function planCluster(
   return [...steps, ...ca, { text: `use ${hosts.join(", ")} as the witness`, run: [witness.add] }];
 }
 
-function planCopy({ peer }: Pair, copied: string): InitStep {
+function planCopy({ peer }: Pair, servers: Recipe["servers"]): InitStep {
+  const copied = namePaths(listCopied(servers));
   return { text: `copy to ${peer.name} when it joins: ${copied}`, run: [] };
 }
 
-function planDeployment(id: string, { peer }: Pair, copied: string): InitStep {
-  const run = [command("lbctl", "resource", "deploy", id, "--yes")];
+function planDeployment(server: Recipe["servers"][number], { peer }: Pair): InitStep {
+  const copied = namePaths(listCopied([server]));
+  const run = [command("lbctl", "resource", "deploy", server.id, "--yes")];
   return { text: `copy its configuration to ${peer.name}: ${copied}`, run };
 }
 
@@ -408,8 +453,8 @@ async function finish(
   ]);
   if (isDone) {
     terminal.out(judgeStatus(status).state);
-    if (addition.server === null) return;
-    terminal.out(`To prepare ${peer.name} for ${addition.server.name} too, run there: lbctl init`);
+    const names = addition.servers.map(({ name }) => name).join(" and ");
+    if (names) terminal.out(`To prepare ${peer.name} for ${names} too, run there: lbctl init`);
     return;
   }
   const holder = status.resources.find(({ id }) => id === addition.leader)?.nodes[0];
@@ -464,8 +509,8 @@ async function compareAddresses(
   return isSame;
 }
 
-async function awaitRunning(call: Call, { server, addresses }: Addition): Promise<ClusterStatus> {
-  const ids = [...(server === null ? [] : [server.id]), ...addresses.map(({ id }) => id)];
+async function awaitRunning(call: Call, addition: Addition): Promise<ClusterStatus> {
+  const ids = listAddedIds(addition);
   const own = (status: ClusterStatus) => status.resources.filter(({ id }) => ids.includes(id));
   const runs = (status: ClusterStatus): boolean =>
     ids.every((id) => own(status).some((one) => one.id === id && one.nodes.length > 0));

@@ -15,7 +15,7 @@ export {
   type ResourceAgentSummary,
   runCommand,
 } from "../../resource-agents/index.ts";
-export { openLocalResourceAgents, readSecretNames } from "./open-agents.ts";
+export { canReloadUnit, openLocalResourceAgents, readSecretNames } from "./open-agents.ts";
 export {
   askingContext,
   type HandOperation,

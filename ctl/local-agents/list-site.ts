@@ -8,6 +8,7 @@ import {
   renderResourceAgentName,
   splitDriftEntries,
 } from "../../agent/core/model/index.ts";
+import { isServerUnit } from "../../base/index.ts";
 import {
   describeSite,
   type InventoryItem,
@@ -61,7 +62,7 @@ async function openSite(cib: Cib, primitive: Primitive, host: Places) {
   return source && { resource, agent, context, source };
 }
 
-/** Null for a resource that is not httpd, nginx or HAProxy. */
+/** Null for a resource that is not a server. */
 export async function listSite(
   cib: Cib,
   primitive: Primitive,
@@ -70,6 +71,8 @@ export async function listSite(
   const opened = await openSite(cib, primitive, host);
   if (opened === null) return null;
   const { resource, agent, context, source } = opened;
+  const isDeployed =
+    primitive.agent.standard === "ocf" || isServerUnit(primitive.agent, primitive.parameters);
   const files = takeInventory(source)
     .items.filter(({ role, isMissing }) => !isMissing || (role !== "guessed" && role !== "state"))
     .map(
@@ -86,7 +89,7 @@ export async function listSite(
       }): ListedItem => ({
         ...{ path, form, kind, compared, isMissing, files, bytes },
         ...(isPastLimit && { isPastLimit }),
-        notCopied: primitive.agent.standard === "ocf" ? notCopied : "unit",
+        notCopied: isDeployed ? notCopied : "unit",
       }),
     );
   const runtime = ((await agent.runtime?.list?.(context)) ?? []).map(

@@ -1,3 +1,4 @@
+import { fullUnitName, showUnit } from "../../resource-agents/external/systemd-unit.ts";
 import { readCertificates } from "../../resource-agents/host-checks/index.ts";
 import {
   type KnownResourceAgents,
@@ -29,6 +30,12 @@ export async function readSecretNames(
     return [agent, parameters.filter(({ isSecret }) => isSecret).map(({ name }) => name)];
   };
   return new Map(await Promise.all(agents.map(read)));
+}
+
+/** Whether a unit of this host has `ExecReload=`; null: that is not known. */
+export async function canReloadUnit(name: string): Promise<boolean | null> {
+  const state = await showUnit({ run: runCommand }, fullUnitName(name));
+  return state.kind === "unit" && state.load === "loaded" ? state.canReload : null;
 }
 
 /** The validity of the first certificate in a file; null: unknown. */

@@ -63,8 +63,8 @@ const DOUBTFUL: readonly StopCode[] = [
 /** The cause, and what to do. */
 const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonly string[]>> = {
   notServer: ({ subject }) => [
-    `${subject} is not one httpd, nginx or HAProxy with valid parameters.`,
-    "A unit such as systemd:haproxy has no known files; use the agent haproxy, nginx or apache.",
+    `${subject} is not one server with valid parameters.`,
+    "Expected the agent haproxy, nginx or apache, or a unit with the parameter ports.",
   ],
   noRevision: ({ subject }, id) => [
     `${id} has no ${subject === "" ? "earlier revision" : `revision ${subject}`}.`,
@@ -150,8 +150,10 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   diskFull: ({ node, subject }) => [`A disk of ${node} is full${subject && `, at "${subject}"`}.`],
   failed: ({ node, subject }) => [`On ${node}: ${subject}.`],
   testFailed: ({ node, subject }) => [`The test on ${node} fails: ${subject}.`],
-  loadFailed: ({ node, subject }) => [
-    subject === "" ? `The server on ${node} did not start.` : `${subject}.`,
+  loadFailed: ({ node, subject, detail }) => [
+    subject === ""
+      ? `The server on ${node} did not start${detail ? `: ${detail}` : ""}.`
+      : `${subject}.`,
     ...(subject === "" ? [] : ["If this change needs a restart, add --restart."]),
   ],
   cannotLeave: ({ node, subject }) => [
@@ -186,6 +188,7 @@ const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
   tested: () => "the files are in place, and pass the test",
   loaded: (how) => how || "reloaded",
   restarted: () => "restarted",
+  complains: (errors) => `the server logs: ${errors}`,
   compared: (count) => `pages compared before and after: ${count}`,
   unasked: (count) => `pages that could not be compared here: ${count}`,
   draining: (count) => `connections left: ${count}`,

@@ -4,7 +4,8 @@
  */
 
 import { existsSync } from "node:fs";
-import type { ResourceAgentMetadata } from "../contract.ts";
+import { mayBeServerUnit } from "../../base/index.ts";
+import type { ResourceAgent, ResourceAgentMetadata } from "../contract.ts";
 import { findFenceAgent } from "./fence/describe-agent.ts";
 import { deviceAgent } from "./fence/device-agent.ts";
 import {
@@ -17,6 +18,7 @@ import {
 import { INIT_FOLDER_DEFAULT, isScriptName, loadLsbScript } from "./lsb-script.ts";
 import { loadOcfAgent } from "./ocf-agent.ts";
 import { isUnitName, SYSTEMD_RUNS, showUnit, systemdAgent } from "./systemd-unit.ts";
+import { unitServerAgent } from "./unit-server/index.ts";
 
 export { type FenceRequest, fenceNode } from "./fence/device-agent.ts";
 export { listExternalResourceAgents } from "./list-agents.ts";
@@ -44,7 +46,8 @@ export async function loadExternalResourceAgent(
     if (template !== undefined) {
       return unavailable(`a template, expected an instance such as ${template}1`);
     }
-    if (isUnitName(rest)) return { kind: "loaded", agent: systemdAgent(rest) };
+    if (isUnitName(rest))
+      return { kind: "loaded", agent: findUnitServerAgent(name) ?? systemdAgent(rest) };
   }
   if (standard === "lsb" && isScriptName(rest)) {
     return loadLsbScript(rest, { folder: initFolder, standard });
@@ -63,6 +66,12 @@ export async function loadExternalResourceAgent(
   }
   const expected = "expected ocf:PROVIDER:TYPE, systemd:UNIT, lsb:SCRIPT or service:NAME";
   return unavailable(`not supported, ${expected}`);
+}
+
+/** The agent of a name such as `systemd:worker`, if that unit may be a server. */
+export function findUnitServerAgent(name: string): ResourceAgent | null {
+  const [standard = "", type = ""] = name.split(/:(.*)/);
+  return isUnitName(type) && mayBeServerUnit({ standard, type }) ? unitServerAgent(type) : null;
 }
 
 /** The metadata of any agent, fence agents included, or a one-line reason why there is none. */

@@ -30,9 +30,14 @@ export function isUnitName(name: string): boolean {
   return /^[A-Za-z0-9:_.\\-]+(@[A-Za-z0-9:_.\\-]+)?$/.test(name) && name.length <= 255;
 }
 
-/** An agent for a systemd unit; `.service` is added when the name has no kind of unit. */
+/** The full name of a unit: `.service` is added when the name has no kind of unit. */
+export function fullUnitName(name: string): string {
+  return /\.(service|socket|timer|mount|target|path)$/.test(name) ? name : `${name}.service`;
+}
+
+/** An agent for a plain systemd unit. */
 export function systemdAgent(name: string, standard: "systemd" | "service" = "systemd") {
-  const unit = /\.(service|socket|timer|mount|target|path)$/.test(name) ? name : `${name}.service`;
+  const unit = fullUnitName(name);
   return {
     metadata: unitMetadata(name, standard),
     start: (context) => start(context, unit),
@@ -63,13 +68,18 @@ async function start(context: ResourceAgentContext, unit: string): Promise<Resou
   return failed(OCF_STATUS.error, `${explain(unit, after)}${why}${seeMore}`);
 }
 
-async function stop(context: ResourceAgentContext, unit: string): Promise<ResourceAgentResult> {
+/** Stops a unit. `options` replace the usual ones of `systemctl stop`. */
+export async function stop(
+  context: ResourceAgentContext,
+  unit: string,
+  options?: readonly string[],
+): Promise<ResourceAgentResult> {
   const before = await showUnit(context, unit);
   // Where systemd does not run, none of its units does.
   if (before.kind === "unknown" && !(await isThere(SYSTEMD_RUNS))) return SUCCEEDED;
   if (before.kind === "unknown") return failed(OCF_STATUS.error, before.reason);
   if (before.load === "not-found" && !isRunning(before.active)) return SUCCEEDED;
-  const mode = await stopMode(context);
+  const mode = options ?? (await stopMode(context));
   const refused = await tellSystemd(context, ["stop", ...mode, "--", unit]);
   const after = await settle(context, unit);
   // The state after it is the proof, not the answer of the command.
@@ -184,7 +194,7 @@ function judgeLoaded(unit: string, state: UnitAnswer): ResourceAgentResult | nul
   return state.load === "loaded" ? null : failed(OCF_STATUS.notInstalled, notLoaded(unit, state));
 }
 
-function notLoaded(unit: string, { load }: UnitState): string {
+export function notLoaded(unit: string, { load }: Pick<UnitState, "load">): string {
   return `unit "${unit}": ${load}, expected loaded`;
 }
 
@@ -192,7 +202,10 @@ function isRunning(active: string): boolean {
   return active !== "inactive" && active !== "failed";
 }
 
-function explain(unit: string, { active, sub, result }: UnitState): string {
+export function explain(
+  unit: string,
+  { active, sub, result }: Pick<UnitState, "active" | "sub" | "result">,
+): string {
   const end = result === "" || result === "success" ? "" : `, its run ended with ${result}`;
   return `unit "${unit}": ${active} (${sub})${end}, expected active`;
 }

@@ -6,6 +6,13 @@ export interface ServerFiles {
   /** The files and folders with which it is started. */
   readonly configs: readonly string[];
   readonly needsRestart: RestartRule;
+  /** True for a file of which any change needs a restart, such as that of its unit. */
+  readonly isReadAtStart?: (path: string) => boolean;
+  /**
+   * The errors that it has logged since a time; "": none. Only a server without a test of its own
+   * has this: a start or a reload is its test.
+   */
+  readonly readErrors?: (sinceWallMs: number) => Promise<string>;
   /** Lines that must differ between the hosts. */
   readonly hostOnly?: RegExp;
   /** The paths that its configuration names. Null: the server refuses its files. */

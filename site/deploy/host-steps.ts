@@ -12,7 +12,7 @@ import {
   listChanges,
   type StepNote,
 } from "../../agent/core/deployment/index.ts";
-import { type Command, renderProblem } from "../../agent/core/model/index.ts";
+import { type Command, renderProblem, withoutNumber } from "../../agent/core/model/index.ts";
 import { listRestorable } from "../../resource-agents/reload-losses.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates } from "../certificates/review-deployment.ts";
@@ -103,13 +103,44 @@ export async function put(context: StepContext): Promise<readonly LeftPath[]> {
 /** Makes the server use the files. One that should run here, and could not, gets a new try. */
 export async function load(context: StepContext): Promise<void> {
   const { host, plan } = context;
-  const { findPid } = await serverOf(host, plan.resource);
+  const { findPid, readErrors } = await serverOf(host, plan.resource);
   // A new server may still be starting with files that lack its status page. That start will fail.
   if (host.store.readList(plan.resource).inForce === 0 && (await findPid()) !== 0)
     await until(context, ({ isBusy }) => !isBusy);
-  const pid = await findPid();
-  if (pid !== 0) return renew(context, pid);
-  if ((await host.link.describe(plan.resource)).isCloned) await command(context, "cleanup");
+  const [pid, sinceWallMs] = [await findPid(), Date.now()];
+  if (pid !== 0) await renew(context, pid);
+  else if ((await host.link.describe(plan.resource)).isCloned) {
+    await command(context, "cleanup");
+    if (readErrors !== undefined) await expectStart(context, sinceWallMs);
+  }
+  const errors = (await readErrors?.(sinceWallMs)) ?? "";
+  if (errors !== "") context.note("complains", errors);
+}
+
+/** Throws if the cluster tries to start the server here and fails. It may have no reason to try. */
+async function expectStart(context: StepContext, sinceWallMs: number): Promise<void> {
+  await untilStarted(context);
+  const detail = await findStartFailure(context, sinceWallMs);
+  if (detail !== "") throw new Stopped("loadFailed", "", { detail });
+}
+
+/** Waits until the server runs, or the cluster has given up. */
+async function untilStarted(context: StepContext): Promise<void> {
+  const { findPid } = await serverOf(context.host, context.plan.resource);
+  await until(context, async (_, idleMs) => idleMs > ((await findPid()) === 0 ? 1000 : 0));
+}
+
+/** The reason of a start that has failed on this host since a time; "": none has. */
+async function findStartFailure({ host, plan }: StepContext, sinceWallMs: number) {
+  const reply = await host.link.request({ kind: "getStatus" });
+  const failure = (reply.kind === "status" ? reply.status.failures : []).find(
+    ({ resource, node, operation, atWallMs }) =>
+      withoutNumber(resource) === plan.resource &&
+      node === host.node &&
+      operation === "start" &&
+      atWallMs >= sinceWallMs,
+  );
+  return failure === undefined ? "" : failure.reason || failure.outcome;
 }
 
 /** Notes that the revision is in force on this host. */
@@ -168,7 +199,12 @@ export async function undo(context: StepContext): Promise<void> {
       // The new files may have ended the server, and have failed its next start too.
       await until(context, ({ isBusy }) => !isBusy);
       if ((await findPid()) !== 0) await sleep(tries * 500);
-      else return await command(context, "cleanup");
+      else {
+        await command(context, "cleanup");
+        await untilStarted(context);
+        if ((await findPid()) === 0) return;
+        break;
+      }
     }
     if (own.fallback !== plan.revision.files) note("restored");
   } catch (error) {
@@ -217,11 +253,14 @@ async function renew(context: StepContext, pid: number): Promise<void> {
     if (deployment.stop === null) note("loaded", how);
     return;
   }
+  const sinceWallMs = Date.now();
   await command(context, "restartResource");
   const { findPid } = await serverOf(host, plan.resource);
   await until(context, async ({ isBusy }) => !isBusy && (await findPid()) !== pid);
-  await until(context, async (_, idleMs) => idleMs > ((await findPid()) === 0 ? 1000 : 0));
-  if ([0, pid].includes(await findPid())) throw new Stopped("loadFailed");
+  await untilStarted(context);
+  if ([0, pid].includes(await findPid())) {
+    throw new Stopped("loadFailed", "", { detail: await findStartFailure(context, sinceWallMs) });
+  }
   if (deployment.stop === null) note("restarted");
 }
 

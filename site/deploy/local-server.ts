@@ -41,11 +41,7 @@ import {
   readInterfaces,
   readListening,
 } from "../../resource-agents/host-checks/index.ts";
-import {
-  findBuiltInResourceAgent,
-  ipCommandTable,
-  runCommand,
-} from "../../resource-agents/index.ts";
+import { findServerAgent, ipCommandTable, runCommand } from "../../resource-agents/index.ts";
 import { findReloadLosses, keepRuntime } from "../../resource-agents/reload-losses.ts";
 import { pathsOf, type SitePath } from "../../resource-agents/server-process/site-path.ts";
 import { Stopped } from "../files/stopped.ts";
@@ -79,7 +75,7 @@ export async function openServer(
   { order, addresses, ignored, clusterMounts = [] }: DeployedServer,
   host: HostPlaces,
 ) {
-  const agent = findBuiltInResourceAgent(renderResourceAgentName(order.agent));
+  const agent = findServerAgent(renderResourceAgentName(order.agent));
   const contextOf = () => {
     const signal = AbortSignal.timeout(TEST_MAX_MS);
     // Only queries run here, and their results carry each failure.

@@ -320,9 +320,9 @@ function refuseConflicts({ site: { conflicts }, restored }: Found): void {
   throw new Stopped(restored ? "laterEdit" : "otherEdit", first.path, { node: first.node, detail });
 }
 
-function restartFacts({ needsRestart }: ServerFiles, { needs }: Survey) {
+function restartFacts({ needsRestart, isReadAtStart }: ServerFiles, { needs }: Survey) {
   const configs = needs?.files.flatMap(({ kind, path }) => (kind === "config" ? path : [])) ?? [];
-  return { rule: needsRestart, configs };
+  return { rule: needsRestart, configs, isReadAtStart };
 }
 
 /** True if the peer has never had a revision, and is to get what this host's server runs. */

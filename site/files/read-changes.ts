@@ -19,15 +19,22 @@ const SECRET_TEXT = /PRIVATE KEY|[^\P{Cc}\s]|^[A-Za-z0-9+/]{40,}={0,2}\r?$/mu;
 
 export type Files = ReadonlyMap<string, FileEntry>;
 
+interface RestartFacts {
+  readonly rule: RestartRule;
+  readonly configs: readonly string[];
+  readonly isReadAtStart: ((path: string) => boolean) | undefined;
+}
+
 /** Applies a server's rule to the files that change, and to `configs`, the others that it reads. */
 export function isRestartDue(
   store: RevisionStore,
-  { rule, configs }: { readonly rule: RestartRule; readonly configs: readonly string[] },
+  { rule, configs, isReadAtStart }: RestartFacts,
   ...sides: readonly [from: string, to: string]
 ): boolean {
   const [from, to] = [store.readFiles(sides[0]), store.readFiles(sides[1])];
   // Scripts of a site have lines with `export` too.
   const changed = listChanges(from, to).flatMap(({ path }) => (CONTENT.test(path) ? [] : path));
+  if (changed.some((path) => isReadAtStart?.(path))) return true;
   const paths = [...new Set([...configs, ...changed])];
   const textOf = (files: Files): string =>
     joinFiles(paths.map((path) => readText(store, followLinks(files, path))));

@@ -4,7 +4,7 @@ import { suite, test } from "mocha";
 import { serverNamed } from "../../base/index.ts";
 import { listHelp } from "../../ctl/describe/described-program.ts";
 import { COMMAND_EXAMPLES } from "../../ctl/help/command-examples.ts";
-import { type Addition, planAddresses, planServer } from "../../ctl/init/plan-steps.ts";
+import { type Addition, planAddresses, planServers } from "../../ctl/init/plan-steps.ts";
 import { readCommandTree, type TreeCommand } from "../../packaging/generate/command-tree.ts";
 import { PAGES } from "../support/page-list.ts";
 
@@ -19,8 +19,10 @@ function printedCommands(markdown: string): readonly string[] {
 
 /** What is wrong with the words of a command or with its long options, or null. */
 function complainOf(words: string): string | null {
+  // The options in a quoted value are those of another program.
+  const own = words.replace(/="[^"]*"/g, "=");
   // Of two commands in one ("move|ban") the first stands for both.
-  const given = words.split(/\s+/).map((word) => word.replace(/\\?\|.*$/, ""));
+  const given = own.split(/\s+/).map((word) => word.replace(/\\?\|.*$/, ""));
   let command: TreeCommand = TREE;
   for (const word of given) {
     if (command.commands.length === 0 || !/^[a-z][a-z-]*$/.test(word)) break;
@@ -65,11 +67,11 @@ suite("commands in the documents", () => {
       statusurl: "http://127.0.0.1:8009/server-status?auto",
     };
     const addition: Addition = {
-      server: { id: "webserver", name: "httpd", agent: serverNamed("httpd").agent, parameters },
+      servers: [{ id: "webserver", name: "httpd", agent: serverNamed("httpd").agent, parameters }],
       addresses: [{ id: "virtual_ip", ip, nic: "eth0" }],
       ...{ needed: ["webserver-clone"], bound: [], leader: "virtual_ip" },
     };
-    const planned = [...planServer(addition, null), ...planAddresses(addition, null)]
+    const planned = [...planServers(addition, null), ...planAddresses(addition, null)]
       .flatMap(({ run }) => run.map(({ words }) => words.slice(1)))
       .flatMap(([family, verb, ...rest]) =>
         (family === "property" ? rest : [rest.join(" ")]).map((end) => `${family} ${verb} ${end}`),

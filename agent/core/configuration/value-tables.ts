@@ -97,13 +97,14 @@ export const META_ATTRIBUTES: readonly ValueDefinition[] = [
     name: "server-unit",
     type: { kind: "boolean" },
     default: "the property server-units",
-    description: "of httpd, nginx or HAProxy: whether it is started in its systemd unit",
+    description:
+      "of a server: whether it is started in its systemd unit, with a handover at a stop",
   },
   {
     name: "protect-edits",
     type: { kind: "boolean" },
     default: "the property protect-edits",
-    description: "of httpd, nginx or HAProxy: whether an edit of the other host stops a deployment",
+    description: "of a server: whether an edit of the other host stops a deployment",
   },
   {
     name: "moves-address",

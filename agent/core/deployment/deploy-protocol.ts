@@ -208,6 +208,7 @@ export interface StepNote {
     | "tested"
     | "loaded"
     | "restarted"
+    | "complains"
     | "compared"
     | "unasked"
     | "draining"

@@ -12,7 +12,7 @@ export const INIT_COMMAND: CommandSpec = {
   summary: "make this host's balancer the first of a pair; later, add an address or a server",
   options: [
     ["--peer <host>", "the second host, for a new pair; two addresses with a comma for two links"],
-    ["--server <name>", "httpd, nginx, haproxy, or none for an address alone"],
+    ["--server <name>", "httpd, nginx, haproxy, a systemd unit, or none for an address alone"],
     ["--config <file>", "the server's main configuration file"],
     ["--include <paths>", "more files and folders for the second host, comma-separated"],
     ["--status-port <n>", "port of httpd's status page on 127.0.0.1"],

@@ -1,13 +1,13 @@
 /** `lbctl resource files`: the inventory of the site. */
 import { primitivesOf, renderResourceAgentName } from "../../../agent/core/model/index.ts";
-import { findServerVariant } from "../../../base/index.ts";
+import { findServerVariant, isServerUnit } from "../../../base/index.ts";
 import { refuseAll, refused, unreachable } from "../../ctl-error.ts";
 import { renderInventory } from "../../render/render-inventory.ts";
 import { expectResources } from "../../unknown-name.ts";
 import { type Call, isRoot } from "../call.ts";
 import { type CommandSpec, FORMAT } from "../command-kit.ts";
 
-const EXPECTED = "expected httpd, nginx or HAProxy";
+const EXPECTED = "expected httpd, nginx, HAProxy, or a unit with the parameter ports";
 
 export const FILES_COMMAND: CommandSpec = {
   name: "files [ID...]",
@@ -25,7 +25,11 @@ async function showFiles(call: Call, ids: readonly string[]): Promise<void> {
   const serversOf = (id: string) =>
     cib.resources
       .flatMap((top) => primitivesOf(top).filter((one) => [top.id, one.id].includes(id)))
-      .filter(({ agent }) => findServerVariant(renderResourceAgentName(agent)) !== null);
+      .filter(
+        ({ agent, parameters }) =>
+          isServerUnit(agent, parameters) ||
+          findServerVariant(renderResourceAgentName(agent)) !== null,
+      );
   const others = ids.filter((id) => serversOf(id).length === 0);
   refuseAll(others.map((id) => `resource ${id}: is not a server; ${EXPECTED}`));
   const wanted = new Set(

@@ -120,11 +120,26 @@ function describeLeftAlone(resources: readonly ResourceStatus[]): readonly strin
   return resources.map(({ id }) => `${id}: ${what}; "lbctl explain ${id}" says why`);
 }
 
-export function reload(call: Call, words: readonly string[]): Promise<void> {
+/** True for a server whose unit can read its files only by a restart. */
+async function lacksReload(status: ClusterStatus, resource: string): Promise<boolean> {
+  const [server, other] = new Set(
+    resourcesOf(status, resource).map((one) => (one.isServerUnit && one.nodes[0] ? one.agent : "")),
+  );
+  if (!server || other !== undefined) return false;
+  const { canReloadUnit } = await import("../../local-agents/index.ts");
+  return (await canReloadUnit(server.replace(/^systemd:/, ""))) === false;
+}
+
+export async function reload(call: Call, words: readonly string[]): Promise<void> {
   expectWords(words, [1, 2], "resource reload ID [NODE]");
   const [resource = "", node] = words;
+  const before = await call.getStatus();
+  if (await lacksReload(before, resource)) {
+    call.terminal.out(`The unit of ${resource} has no reload, so it is restarted.`);
+    return restart(call, words);
+  }
   return call.withAgent(async (agent) => {
-    if (node !== undefined) expectRunningOn(await agent.getStatus(), { resource, node });
+    if (node !== undefined) expectRunningOn(before, { resource, node });
     const wanted = { resource, ...(node === undefined ? {} : { node }) };
     call.printNotes(await agent.runCommand({ kind: "reloadResource", ...wanted }));
     const { nodes } = await agent.getStatus();

@@ -7,7 +7,8 @@ import type { Terminal } from "../../session.ts";
 /** The resources that run a known server through another class than `ocf`. */
 export function listUnitServers({ resources }: Pick<ClusterStatus, "resources">) {
   return resources.filter(
-    ({ agent, isOrphan }) => !isOrphan && !agent.startsWith("ocf:") && findServerVariant(agent),
+    ({ agent, isOrphan, isServerUnit }) =>
+      !isOrphan && !isServerUnit && !agent.startsWith("ocf:") && findServerVariant(agent),
   );
 }
 

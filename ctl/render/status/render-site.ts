@@ -6,12 +6,16 @@ const ADDRESSES_SHOWN = 3;
 
 /** Has no resource ids, because scripts search the status for those. */
 export function siteSection(
-  resources: readonly Pick<ResourceStatus, "address" | "agent">[],
+  resources: readonly Pick<ResourceStatus, "address" | "agent" | "isServerUnit">[],
   isFull: boolean,
 ): readonly string[] {
   const addresses = [...new Set(resources.flatMap(({ address }) => address || []))];
   if (addresses.length === 0) return [];
-  const servers = new Set(resources.flatMap(({ agent }) => findServer(agent)?.name ?? []));
+  const servers = new Set(
+    resources.flatMap(({ agent, isServerUnit }) =>
+      isServerUnit ? agent.replace(/^systemd:/, "") : (findServer(agent)?.name ?? []),
+    ),
+  );
   const shown = isFull ? addresses : addresses.slice(0, ADDRESSES_SHOWN);
   const more = addresses.length - shown.length;
   return [

@@ -1,6 +1,6 @@
 /** The servers among the resources, for deployments and for systemd. */
 
-import { findServer, type Instant, parseBoolean } from "../../../../base/index.ts";
+import { findServer, type Instant, isServerUnit, parseBoolean } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import type { DeployedServer } from "../../deployment/index.ts";
 import {
@@ -107,7 +107,8 @@ export function withServerDefaults(
     ([property]) => isKnown(property) && readPropertyText(cib.properties, property) === null,
   ).map(([, name]) => [name, "true"] as const);
   return changes.map((change) =>
-    change.kind === "createResource" && findServer(change.agent.type) !== null
+    change.kind === "createResource" &&
+    (findServer(change.agent.type) !== null || isServerUnit(change.agent, change.parameters))
       ? { ...change, meta: { ...Object.fromEntries(defaults), ...change.meta } }
       : change,
   );

@@ -1,5 +1,5 @@
 /** The differences between the nodes as the status shows them, with the commands that end them. */
-import type { Remark, SiteReport } from "../../../../base/index.ts";
+import { isServerUnit, type Remark, type SiteReport } from "../../../../base/index.ts";
 import { adviseCopies, findChanged } from "../../inspection/index.ts";
 import {
   type Difference,
@@ -75,7 +75,9 @@ function listRemedies(
   return adviseCopies(own, {
     report,
     nodes,
-    canDeploy: primitive?.agent.standard === "ocf",
+    canDeploy:
+      primitive !== undefined &&
+      (primitive.agent.standard === "ocf" || isServerUnit(primitive.agent, primitive.parameters)),
     broken: (["here", "there"] as const).filter(isBroken),
   });
 }

@@ -5,6 +5,7 @@ import {
   groupBy,
   type Instant,
   isAddressName,
+  isServerUnit,
   messageOf,
   sortedText,
 } from "../../../../base/index.ts";
@@ -41,6 +42,7 @@ import {
   renderResourceAgentName,
   renderRing,
   type Transition,
+  withoutNumber,
 } from "../../model/index.ts";
 import { listPrimitivesFor, planOnce } from "../../scheduler/index.ts";
 import { actionsUnderWay } from "../../transition/index.ts";
@@ -93,7 +95,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
   const { config, local, release } = state.identity;
   const input = schedulerInput(state, now);
   const plan = planOnce(input);
-  const found = withAddresses(state, describeResources(state, plan), now)
+  const found = withKinds(state, describeResources(state, plan), now)
     .map((one) => withCeded(state, one))
     .map((one) => (isMissing(one) ? { ...one, why: explainStop(input, plan, one.id) } : one))
     .map((one) => withSlow(state, one, now));
@@ -225,9 +227,13 @@ function withCeded(state: AgentState, resource: ResourceStatus): ResourceStatus 
   return { ...resource, role: "Started", nodes: [node], places };
 }
 
-function withAddresses(state: AgentState, all: readonly ResourceStatus[], now: Instant) {
+/** Marks the addresses, and the units that are servers. */
+function withKinds(state: AgentState, all: readonly ResourceStatus[], now: Instant) {
   const primitives = new Map(listPrimitivesFor(viewOf(state, now)).map((one) => [one.id, one]));
   return all.map((one): ResourceStatus => {
+    const primitive = primitives.get(one.id) ?? primitives.get(withoutNumber(one.id));
+    if (primitive && isServerUnit(primitive.agent, primitive.parameters))
+      return { ...one, isServerUnit: true };
     const address = primitives.get(one.id)?.parameters["ip"];
     return address !== undefined && isAddressName(one.agent) ? { ...one, address } : one;
   });

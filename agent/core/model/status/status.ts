@@ -294,6 +294,8 @@ export interface ResourceStatus {
   readonly address?: string;
   /** Absent or "": it runs well, or the release does not say. */
   readonly impact?: ResourceImpact | "";
+  /** True for a `systemd:` resource that is a server by its parameter `ports`. */
+  readonly isServerUnit?: boolean;
 }
 
 /**

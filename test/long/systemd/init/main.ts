@@ -14,20 +14,32 @@ import { INIT_CASES, type InitCase } from "./init-cases.ts";
 import { LIFE_CASES } from "./life-cases.ts";
 import { RESTORE_CASES } from "./restore-cases.ts";
 import { type Hosts, install, OF_THE_LAB, reset, type } from "./two-hosts.ts";
+import { listUnitCases, UNIT_STEPS } from "./unit-cases.ts";
 
 const FLAG = { type: "boolean", default: false } as const;
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { ...ROOM_OPTIONS, packages: ROOM_OPTIONS.base, el: FLAG, "fence-agent": FLAG },
+  options: {
+    ...ROOM_OPTIONS,
+    packages: ROOM_OPTIONS.base,
+    el: FLAG,
+    "fence-agent": FLAG,
+    steps: { type: "string", default: UNIT_STEPS.join() },
+  },
 });
+const steps = values.steps.split(",");
+if (steps.some((step) => !UNIT_STEPS.includes(step))) {
+  say(`--steps ${values.steps}: expected any of ${UNIT_STEPS.join()}`);
+  process.exit(2);
+}
 const CASES = [
   ...INIT_CASES,
   ...LIFE_CASES,
   ...RESTORE_CASES,
   ...HOST_CASES,
-  ...(values.el ? [] : CERTBOT_CASES),
+  ...(values.el ? [] : [...CERTBOT_CASES, ...listUnitCases(steps)]),
 ];
 const names = CASES.map(({ name }) => name);
 const unknown = positionals.find((name) => !names.includes(name));

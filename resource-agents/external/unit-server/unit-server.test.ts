@@ -1,0 +1,207 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { isServerUnit, OCF_STATUS } from "../../../base/index.ts";
+import { exampleQueryContext } from "../../../test/support/query-context.ts";
+import type { CommandResult, ResourceAgentContext } from "../../contract.ts";
+import { asTheUnit } from "./check-files.ts";
+import { toServed } from "./describe-server.ts";
+import { unitServerAgent } from "./index.ts";
+import { pickComplaint, pickErrors } from "./server-words.ts";
+import { readSettings } from "./settings.ts";
+import { parseUnitFacts } from "./unit-facts.ts";
+import { findNamedPaths, listSitePaths } from "./unit-paths.ts";
+
+const SHOWN = `Id=front.service
+LoadState=loaded
+ActiveState=inactive
+SubState=dead
+CanReload=no
+MainPID=0
+ExecStart={ path=/bin/sh ; argv[]=/bin/sh -f /etc/front/a.conf ; ignore_errors=no ; pid=0 }
+FragmentPath=/etc/systemd/system/front.service
+DropInPaths=/etc/systemd/system/front.service.d/a.conf /run/systemd/system/front.service.d/b.conf
+`;
+
+suite("a unit that is a server", () => {
+  let folder = "";
+  setup(() => {
+    folder = mkdtempSync(join(tmpdir(), "lb-unit-server-"));
+  });
+  teardown(() => rmSync(folder, { recursive: true }));
+
+  /** A mock answers for systemd and its journal. Other programs are run. */
+  function open(parameters: Record<string, string>, shown = SHOWN, journal = "") {
+    const real = exampleQueryContext(parameters, folder);
+    const calls: string[] = [];
+    const run: ResourceAgentContext["run"] = async (command, words, options) => {
+      calls.push([command, ...words].join(" "));
+      const said = (stdout: string): CommandResult => ({
+        kind: "exited",
+        status: 0,
+        stdout,
+        stderr: "",
+      });
+      if (command === "systemctl") return said(words[0] === "show" ? shown : "");
+      return command === "journalctl" ? said(journal) : real.run(command, words, options);
+    };
+    return { agent: unitServerAgent("front"), context: { ...real, run }, calls };
+  }
+
+  test("only the parameter ports makes one, and only of a service without a built-in agent", () => {
+    const is = (type: string, ports = "80", standard = "systemd") =>
+      isServerUnit({ standard, type }, { ports });
+    assert.deepEqual([is("front"), is("front@a.service"), is("haproxy@edge")], [true, true, true]);
+    assert.ok(
+      ![is("front", ""), is("nginx"), is("front.socket"), is("a", "80", "lsb")].includes(true),
+    );
+  });
+
+  test("a plain unit has no files and no listeners", async () => {
+    const { agent, context } = open({});
+    assert.equal(await agent.describeFiles?.(context), null);
+    assert.equal(await agent.describeServed?.(context), null);
+    assert.equal((await agent.validate(context)).status, OCF_STATUS.ok);
+  });
+
+  for (const [parameters, reason] of [
+    [{ ports: "80,443" }, /^ports "80,443": expected numbers/],
+    [{ ports: "65536" }, /^ports "65536"/],
+    [{ ports: "80", config: "a.conf" }, /^config "a.conf": expected a full path/],
+    [{ ports: "80", pages: "https://a.example/" }, /^pages .* at one of the ports/],
+    [{ ports: "80", check_command: "a 'b" }, /each quote to be closed/],
+    [{ check_command: "true" }, /expected the parameter ports too/],
+  ] as const) {
+    test(`${JSON.stringify(parameters)} is refused`, async () => {
+      const { agent, context } = open(parameters);
+      const result = await agent.validate(context);
+      assert.equal(result.status, OCF_STATUS.notConfigured);
+      assert.match(result.reason, reason);
+    });
+  }
+
+  test("the check gets its words as arguments, and no shell reads them", async () => {
+    const [script, got] = [join(folder, "check"), join(folder, "got")];
+    const text = `#!/bin/sh\nprintf '%s\\n' "$@" >${got}; echo 'line 3: bad' >&2; exit 1\n`;
+    writeFileSync(script, text, { mode: 0o755 });
+    const { agent, context } = open({
+      ports: "80",
+      check_command: `${script} '$(id) a' ; $HOME *`,
+    });
+    assert.deepEqual(await agent.validate(context), {
+      status: OCF_STATUS.notInstalled,
+      reason: "check_command check: line 3: bad",
+    });
+    assert.equal(readFileSync(got, "utf8"), "$(id) a\n;\n$HOME\n*\n");
+  });
+
+  test("the check runs as the unit's user, in its folder and with its variables", () => {
+    const more = 'User=root\nGroup=web\nWorkingDirectory=/srv/a\nEnvironment=A=b=c "D=e f"\n';
+    const { words, environment } = asTheUnit(parseUnitFacts(SHOWN + more), ["check"]);
+    assert.equal(
+      words.join(" "),
+      "--chdir=/srv/a -- setpriv --reuid=0 --regid=web --init-groups -- check",
+    );
+    assert.deepEqual([environment["A"], environment["D"]], ["b=c", "e f"]);
+  });
+
+  test("a start that fails has the server's own words", async () => {
+    const { agent, context } = open({ ports: "80" }, SHOWN, "TOKEN=secret\nbad token in line 3\n");
+    const { reason } = await agent.start(context);
+    assert.equal(reason, "front.service did not start: bad token in line 3");
+  });
+
+  test("a start has systemd read a unit that a deployment has changed", async () => {
+    const { agent, context, calls } = open({ ports: "80" }, `${SHOWN}NeedDaemonReload=yes\n`);
+    await agent.start(context);
+    const at = (start: string) => calls.findIndex((call) => call.startsWith(`systemctl ${start}`));
+    assert.ok(at("daemon-reload") >= 0 && at("daemon-reload") < at("start"));
+  });
+
+  for (const [state, reason] of [
+    ["ActiveState=active", /listens on no port for clients, expected 80/],
+    ["ActiveState=activating\nSubState=auto-restart", /auto-restart/],
+    ["ActiveState=deactivating", /deactivating/],
+  ] as const) {
+    test(`the monitor fails without a wait for systemd: ${state.split("\n").at(-1)}`, async () => {
+      const { agent, context } = open({ ports: "80" }, `${state}\n${SHOWN}`);
+      const result = await agent.monitor({ ...context, isProbe: false });
+      assert.equal(result.status, OCF_STATUS.error);
+      assert.match(result.reason, reason);
+    });
+  }
+
+  test("a host without the program or a file of config is not ready", async () => {
+    const problemOf = async (parameters: Record<string, string>, shown = SHOWN) => {
+      const { agent, context } = open({ ports: "1", ...parameters }, shown);
+      const found = (await agent.checkReadiness?.(context)) ?? [];
+      return found.find(({ severity }) => severity === "blocks")?.problem ?? "";
+    };
+    assert.equal(await problemOf({}), "");
+    assert.match(
+      await problemOf({}, SHOWN.replace("=/bin/sh", "=/no/front")),
+      /^program \/no\/front/,
+    );
+    assert.match(await problemOf({ config: "/no/a.conf" }), /^\/no\/a.conf: not found/);
+  });
+
+  test("a change of its unit needs a restart, as does any without a reload", async () => {
+    const rules = async (shown: string) => {
+      const { agent, context } = open({ ports: "80" }, shown);
+      const { needsRestart, isReadAtStart } = (await agent.describeFiles?.(context)) ?? {};
+      const paths = ["/etc/systemd/system/front.service.d/new.conf", "/etc/front/a.conf"];
+      return [needsRestart?.("", ""), ...paths.map((path) => isReadAtStart?.(path))];
+    };
+    assert.deepEqual(await rules(SHOWN), [true, true, false]);
+    assert.deepEqual(await rules(`CanReload=yes\n${SHOWN}`), [false, true, false]);
+  });
+
+  test("its files are those of config and of its unit, without what lies in /run", () => {
+    mkdirSync(join(folder, "front"));
+    const file = join(folder, "front", "a.conf");
+    writeFileSync(file, "key /etc/ssl/a.key # not /etc/ssl/old.key\nlog /var/log/front/a.log\n");
+    const settings = readSettings({ parameters: { ports: "80", config: `${file} ${folder}` } });
+    const paths = listSitePaths(parseUnitFacts(SHOWN), settings);
+    assert.deepEqual(
+      paths.map(({ role, path }) => `${role} ${path}`),
+      [
+        `config ${file}`,
+        "unit /etc/systemd/system/front.service",
+        "unit /etc/systemd/system/front.service.d/a.conf",
+        "guessed /etc/ssl/a.key",
+        "folder /var/log/front",
+        "guessed /etc/front/a.conf",
+      ],
+    );
+  });
+
+  test("the paths of URLs are no files", () => {
+    assert.deepEqual(findNamedPaths('to http://a.example/etc/b "/api/v1" /run/a/b /etc/a/*'), []);
+  });
+
+  test("a port speaks HTTP only if it has a page, and stands in while the server is down", () => {
+    const parameters = { ports: "80 443 3306", pages: "http://127.0.0.1/ https://a.example/b?c" };
+    const settings = readSettings({ parameters });
+    assert.deepEqual(toServed([], settings).listeners, [
+      { host: "*", port: 80, speaks: "http", pages: [{ site: "", path: "/" }] },
+      { host: "*", port: 443, speaks: "https", pages: [{ site: "a.example", path: "/b?c" }] },
+      { host: "*", port: 3306, speaks: "tcp", pages: [] },
+    ]);
+    assert.deepEqual(toServed([{ ip: "0.0.0.0", port: 8088 }], settings).listeners, [
+      { host: "0.0.0.0", port: 8088, speaks: "tcp", pages: [] },
+    ]);
+  });
+
+  test("routine lines, colours and variables are no complaint", () => {
+    const output = [
+      "API_TOKEN=a b",
+      '{"level":"info","msg":"error pages are on"}',
+      "\u001b[31mERR\u001b[0m cannot parse, see info",
+      "in line 3",
+    ].join("\n");
+    assert.equal(pickComplaint(output), "ERR cannot parse, see info; in line 3");
+    assert.equal(pickErrors(output), "ERR cannot parse, see info");
+    assert.ok(pickComplaint("x".repeat(1_000_000)).length < 400);
+  });
+});
