@@ -72,6 +72,15 @@ suite("lbctl cib", () => {
     assert.equal(changing.cib().lastChange.by, "tester");
   });
 
+  test("--against takes the cluster's own export, until the configuration changes", async () => {
+    const [, exported] = await run(["export"]);
+    const words = ["import", file("new.xml", DOCUMENT), "--against", file("old.xml", exported)];
+    assert.equal((await run(words))[0], 0);
+    const [exitCode, , err] = await run(words);
+    assert.equal(exitCode, 2);
+    assert.match(err, /configuration has changed/);
+  });
+
   test("a dry run needs no agent and changes nothing", async () => {
     const [exitCode, out] = await run(["import", file("a.xml", DOCUMENT), "--dry-run"], false);
     assert.equal(exitCode, 0);

@@ -8,7 +8,6 @@ import {
 } from "../../../agent/core/configuration/index.ts";
 import type { Cib, NodeName } from "../../../agent/core/model/index.ts";
 import { canonicalJson, HIDDEN, visibleLine } from "../../../base/index.ts";
-import type { AgentClient } from "../../agent-client/connect.ts";
 import type { ImportPlan } from "../../cib-xml/index.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
 import { hasCluster, readClusterConfig, replaceFile } from "../../host/cluster-texts.ts";
@@ -93,7 +92,7 @@ async function importCib(call: Call, words: readonly string[]): Promise<void> {
     const against = call.text("against");
     if (against !== undefined) {
       const { cib } = planImport(await readCibFile(against), { nodes: names, map });
-      await refuseIfChanged(agent, against, cib);
+      await refuseIfChanged(await agent.getCib(), against, cib);
     }
     const plan = planImport(read, { nodes: names, map });
     report(call, plan);
@@ -102,8 +101,13 @@ async function importCib(call: Call, words: readonly string[]): Promise<void> {
 }
 
 /** Throws if the cluster's configuration differs from `cib`, which was read from `file`. */
-async function refuseIfChanged(agent: AgentClient, file: string, cib: Cib): Promise<void> {
-  if (hasSameContent(cib, await agent.getCib())) return;
+async function refuseIfChanged(current: Cib, file: string, cib: Cib): Promise<void> {
+  if (hasSameContent(cib, current)) return;
+  // An export adds what Pacemaker requires, such as the ids of nodes. That is no change.
+  const { planImport } = await import("../../cib-xml/index.ts");
+  const again = await parseCibText(file, await render(current, "xml", false));
+  const nodes = current.nodes.map(({ name }) => name);
+  if (hasSameContent(cib, planImport(again, { nodes, map: new Map() }).cib)) return;
   throw refused(
     `--against ${file}: the cluster's configuration has changed; export it again, and make ` +
       "your changes in the new file",
