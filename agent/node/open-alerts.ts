@@ -18,7 +18,7 @@ import { type AlertPorts, runAlert } from "../shell/run-alert.ts";
 import type { NodeSettings } from "./node-parts.ts";
 
 const TIMEOUT_MS = 30_000;
-/** The rating can change without an event, as when a move makes no progress. */
+/** The status can change without an event, as when a move makes no progress. */
 const RATED_EVERY_MS = 10_000;
 const TIMESTAMP_FORMAT = "%H:%M:%S.%06N";
 
@@ -60,6 +60,8 @@ export function openAlerts(parts: AlertParts): OpenAlerts {
     if (wakeAt !== null) {
       timer = setTimeout(() => step({ kind: "timePassed" }), wakeAt - now).unref();
     }
+    for (const note of next.notes)
+      log.write({ level: "info", event: "findingMailed", fields: { ...note } });
     for (const call of next.calls) void run(call);
   };
   // Each event is tried, also during a backoff: the next alert may be the one that matters.

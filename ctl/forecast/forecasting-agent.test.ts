@@ -129,6 +129,27 @@ suite("what a command stops or moves", () => {
     });
   }
 
+  for (const line of ["node standby ip1", "resource move web ip2"]) {
+    test(`${line}: any fault of the target is a question, or for a script a warning`, async () => {
+      const findings = [exampleObstacle("witness", "does not answer")];
+      const node = { node: "ip2", state: "notReady", reason: "", checkedAtWallMs: 1 } as const;
+      const results = [];
+      for (const answers of [[false], []]) {
+        const { agent, made, ask } = agentWith(exampleInput(), { answers });
+        const readiness = [{ ...node, findings }];
+        const seen: Partial<AgentClient> = {
+          ...agent,
+          inspectNow: async () => {},
+          getStatus: async () => ({ ...EXAMPLE_STATUS, localNode: "ip1", readiness }),
+        };
+        const { err } = await runWithAgent(line, seen, {}, ask);
+        assert.match(err, /^Warning: ip2 is not ready for witness: does not answer$/m);
+        results.push(made.length > 0);
+      }
+      assert.deepEqual(results, [false, true]);
+    });
+  }
+
   test("a restart after which a server would not start again needs an agreement", async () => {
     const problem = "httpd.conf:46: Invalid command 'ProxyPas'";
     const finding = exampleObstacle("server", problem);

@@ -18,6 +18,7 @@ import { intentOfChanges } from "./intent.ts";
 import {
   type Disruption,
   findHazards,
+  type Hazard,
   type Impact,
   listMoves,
   listStarts,
@@ -111,7 +112,8 @@ async function announceThenApply(
   const applied = await agent.apply(changes, { ...how, ...(isAgreed ? { isAgreed } : {}) });
   // If no question is asked, hazards cannot stop the move, so they are shown after it.
   const hazards = isAsked ? null : await inTime(() => listHazards(impact), audience.terminal);
-  for (const hazard of hazards ?? []) audience.terminal.err(`Warning: ${hazard}`);
+  for (const { text } of hazards === "late" ? [] : (hazards ?? []))
+    audience.terminal.err(`Warning: ${text}`);
   return { ...applied, input: applied.input ?? input };
 }
 
@@ -124,7 +126,7 @@ export async function announceCommand(
   if (!MOVING.has(command.kind)) return;
   const forecast = () => forecastCommand(agent, command);
   const isRestart = command.kind === "restartResource";
-  const listHazards = async (impact: Impact): Promise<readonly string[]> => {
+  const listHazards = async (impact: Impact): Promise<readonly Hazard[]> => {
     const starts = isRestart ? listStarts(impact) : listMoves(impact);
     // The agent inspects the nodes itself before a change, but not before a command. A user who has
     // agreed to everything gets the known results and does not wait for a check.
@@ -140,7 +142,7 @@ async function hazardsOf(
   agent: AgentClient,
   starts: readonly Disruption[],
   known?: Promise<ClusterStatus>,
-): Promise<readonly string[]> {
+): Promise<readonly Hazard[]> {
   return starts.length === 0 ? [] : findHazards(starts, await (known ?? agent.getStatus()));
 }
 
@@ -169,7 +171,7 @@ interface Questions {
   /** Throws when the request would be refused. */
   readonly check?: () => Promise<unknown>;
   /** Obstacles on the nodes where something would start. */
-  readonly listHazards: (impact: Impact) => Promise<readonly string[]>;
+  readonly listHazards: (impact: Impact) => Promise<readonly Hazard[]>;
   /** A running resource would not come back: without a user to agree to that, nothing is done. */
   readonly isRefusedByHazards?: boolean;
   /**
@@ -206,13 +208,13 @@ async function announceAndAsk(
     if (key === agreed) return isHazardAgreed;
     if (agreed === null && `${asked}${others}` !== "") await check?.();
     if (asked !== "") terminal.err(asked);
-    for (const word of [...(others === "" ? [] : [others]), ...hazards]) {
+    for (const word of [...(others === "" ? [] : [others]), ...hazards.map(({ text }) => text)]) {
       terminal.err(`Warning: ${word}`);
     }
     const isHarmless = others === "" && hazards.length === 0 && !(isFinal && asked !== "");
     if (isHarmless || isAgreed) return isHazardAgreed;
     if (terminal.ask === undefined) {
-      if (!isRefusedByHazards || hazards.length === 0) return isHazardAgreed;
+      if (!isRefusedByHazards || !hazards.some(({ isOfStart }) => isOfStart)) return isHazardAgreed;
       throw failed("not done: nothing was changed (--yes does it anyway)");
     }
     if (!(await terminal.ask("Continue? [y/N] "))) {

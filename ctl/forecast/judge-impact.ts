@@ -1,4 +1,5 @@
 /** What a change would do to the service, and the words for that. */
+import { describeAbsence } from "../../agent/core/inspection/index.ts";
 import {
   type Absence,
   type ClusterStatus,
@@ -116,7 +117,7 @@ function isIn(ids: ReadonlySet<ResourceId>, resource: ResourceId | null): boolea
   return resource !== null && (ids.has(resource) || ids.has(withoutNumber(resource)));
 }
 
-// Finds planned starts on a node whose own checks say that the resource would not start.
+// Finds planned starts on a node that is not ready for them, by the status.
 
 const HAZARDS_MAX = 3;
 
@@ -131,22 +132,56 @@ export function listStarts(impact: Impact): readonly Disruption[] {
   return [...listMoves(impact), ...impact.disruptions.filter(({ what }) => what === "restart")];
 }
 
-/** One sentence for each obstacle to these starts, at most three. */
+/** A reason why the status does not call a node ready for what is about to start there. */
+export interface Hazard {
+  readonly text: string;
+  /** True: one of the resources would not start. False: it would, and clients may fail anyway. */
+  readonly isOfStart: boolean;
+}
+
+/**
+ * The hazards of these starts, at most three. A move depends on the whole readiness of its target,
+ * such as on a server that runs there already; a restart depends on its own resource only.
+ */
 export function findHazards(
   starts: readonly Disruption[],
-  { readiness }: Pick<ClusterStatus, "readiness">,
-): readonly string[] {
-  const hazards = starts.flatMap(({ what, resource, to }) => {
-    const id = withoutNumber(resource ?? "");
-    const findings = readiness.find(({ node }) => node === to)?.findings ?? [];
-    const isAgain = what === "restart";
-    const says = isAgain ? `${to} could not start ${id} again` : `${to} is not ready for ${id}`;
-    // Bans are ignored: the change must be lifting them, or nothing would move there.
-    return findings
-      .filter((one) => one.severity === "blocks" && one.resource === id && one.code !== "forbidden")
-      .map(({ text }) => `${says}: ${text}`);
+  status: Pick<ClusterStatus, "readiness" | "nodes" | "resources">,
+): readonly Hazard[] {
+  const hazards = status.readiness.flatMap((target) => {
+    const { node, state, reason, findings } = target;
+    const own = starts.filter(({ to }) => to === node);
+    const isMove = own.some(({ what }) => what !== "restart");
+    // The change must be lifting a ban, or a standby mode, or nothing would move there.
+    const blockers = findings.filter(
+      (one) => one.severity === "blocks" && one.code !== "forbidden",
+    );
+    const isInService = status.nodes.every((one) => one.name !== node || !describeAbsence(one));
+    const ofNode = isMove && state === "notReady" && reason !== "" && isInService ? [reason] : [];
+    return [
+      ...ofNode.map((why) => ({ text: `${node} is not ready: ${why}`, isOfStart: false })),
+      ...blockers.flatMap((finding) => {
+        const { resource: id, text } = finding;
+        const start = own.find(({ resource }) => baseOf(resource) === id);
+        if (start === undefined && (!isMove || staysAway(status, id, node))) return [];
+        const says =
+          start?.what === "restart" ? `could not start ${id} again` : `is not ready for ${id}`;
+        return { text: `${node} ${says}: ${text}`, isOfStart: start !== undefined };
+      }),
+    ];
   });
-  return [...new Set(hazards)].slice(0, HAZARDS_MAX);
+  const distinct = [...new Map(hazards.map((one) => [one.text, one])).values()];
+  return distinct
+    .toSorted((a, b) => Number(b.isOfStart) - Number(a.isOfStart))
+    .slice(0, HAZARDS_MAX);
+}
+
+/** True for a resource that runs on the other node only, as that of an unrelated service does. */
+function staysAway(
+  { resources }: Pick<ClusterStatus, "resources">,
+  id: ResourceId,
+  node: NodeName,
+) {
+  return resources.some((one) => one.id === id && one.clone === "" && !one.nodes.includes(node));
 }
 
 // A line or two about the effect of a command on running resources.

@@ -6,7 +6,10 @@ import {
 } from "../../agent/core/configuration/index.ts";
 import {
   FINDING_CODES,
+  type FindingMail,
+  MAILED_AFTER_MS,
   PROPERTIES,
+  UNMAILED_REASONS,
   type ValueDefinition,
   WITHOUT_EFFECT,
 } from "../../agent/core/model/index.ts";
@@ -80,12 +83,23 @@ const STAKES = [
   ["nothing", "endangers nothing"],
 ] as const;
 
+const MAIL_WORDS: Readonly<Record<FindingMail, string>> = {
+  ...UNMAILED_REASONS,
+  confirmed: `after ${MAILED_AFTER_MS.confirmed / 1000} s`,
+  alone: `after ${MAILED_AFTER_MS.alone / 1000} s, if the host serves nobody`,
+  soon: `after ${MAILED_AFTER_MS.soon / 1000} s`,
+  later: `after ${MAILED_AFTER_MS.later / 60_000} minutes`,
+};
+
 export function renderCodesPage(): string {
-  const ofStatus = [...FINDING_CODES].map(([code, { affects, meaning }]) => ({
-    code,
-    stake: affects,
-    meaning,
-  }));
+  const ofStatus = STAKES.flatMap(([stake, heading]) =>
+    table(
+      [heading, "meaning", "mail"],
+      [...FINDING_CODES]
+        .filter(([, { affects }]) => affects === stake)
+        .map(([code, { meaning, mail }]) => [`\`${code}\``, meaning, MAIL_WORDS[mail]]),
+    ),
+  );
   const ofDoctor = Object.entries(DOCTOR_CODES).map(([code, [stake, meaning]]) => ({
     code,
     stake,
@@ -101,8 +115,9 @@ export function renderCodesPage(): string {
     "",
     "`lbctl status` has these under `findings` in its JSON. Those of the first two tables make",
     "[`lbctl mon -s`](../guide/3-status-and-alerts.md#add-the-pair-to-your-monitoring) warn.",
+    "The last column says when [mail and webhooks](monitoring.md#what-is-reported) report one.",
     "",
-    ...tablesByStake(ofStatus),
+    ...ofStatus,
     "## Findings of the doctor",
     "",
     ...tablesByStake(ofDoctor),

@@ -69,6 +69,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
     isCauseGone === "true"
       ? `clears the failures of ${resource}: their cause has gone`
       : `clears the failures of ${resource}, to try again`,
+  findingMailed: DETAIL,
   fencingBegun: ({ target = "", device = "" }) => `fences ${target} with ${device}`,
   fencingEnded: ({ target = "", isOk, reason = "" }) =>
     isOk === "true" ? `${target} is fenced` : `${target} could not be fenced: ${reason}`,

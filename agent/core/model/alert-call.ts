@@ -9,6 +9,10 @@ export interface News {
   /** The code of its event; `outage` for the end of an outage, `test` for a test. */
   readonly code: string;
   readonly text: string;
+  /** The code of the finding that has begun or ended, if the news is about one. */
+  readonly finding?: string;
+  /** True for the end of that finding. */
+  readonly isOver?: boolean;
 }
 
 /** The subject of one call of an alert agent. */

@@ -32,6 +32,7 @@ export function composeText({ cluster, node, news, joined }: NewsLetter): Messag
   };
 }
 
-function sentenceOf({ node, code, text }: News): string {
-  return OF_CLIENTS.includes(code) ? text : `${node}: ${text}`;
+function sentenceOf({ node, code, text, finding }: News): string {
+  // A finding names its node itself.
+  return OF_CLIENTS.includes(code) || finding !== undefined ? text : `${node}: ${text}`;
 }

@@ -8,6 +8,7 @@ import { formGuidePair, must, openPair, type Pair, run, untilServing, untilTrue 
 import { startEachTestSettled } from "./starting-state.ts";
 
 const SECRET = "Bearer not-for-people";
+const CONF = "/etc/httpd/conf/httpd.conf";
 const SAMPLES = "/usr/share/pacemaker/alerts";
 /** In the place of `sendmail` and `snmptrap`, a mock: keeps its words and its input. */
 const SENDER = '#!/bin/sh\n{ echo "$*"; timeout 1 cat; } >> /run/sent\n';
@@ -97,6 +98,29 @@ suite("pair: alerts", function () {
     const slow = await run(pair.first, "lbctl alert test slow");
     assert.equal(slow.stdout, "/run/slow: failed, not done within 1 s\n");
     await must(pair.first, "lbctl alert delete slow");
+  });
+
+  test("a warning of the status is told by one node, and so is its end", async () => {
+    const standby = pair.lab.peerOf(await untilServing(pair));
+    const list = () =>
+      posts()
+        .flatMap(({ events }) => (Array.isArray(events) ? events : []))
+        .filter(({ finding }) => finding !== undefined)
+        .map(({ code, node, finding, isOver }) => [code, node, finding, isOver]);
+    const change = (command: string) => run(standby, `${command} && lbctl resource check`);
+    await change(`cp ${CONF} /run/good.conf && echo NoSuchDirective >>${CONF}`);
+    await untilTrue("the webhook tells of the typo", () => list().length > 0, 120_000);
+    await change(`cp /run/good.conf ${CONF}`);
+    await untilTrue("it tells of its end", () => list().length > 1, 120_000);
+    assert.deepEqual(
+      list(),
+      [false, true].map((isOver) => [
+        "readinessChanged",
+        standby.name,
+        "standby-not-ready",
+        isOver,
+      ]),
+    );
   });
 
   test("a crash is told by the node that took over", async () => {

@@ -111,6 +111,7 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   failuresForgotten: ["resource=webserver", "resource=webserver isCauseGone=true"],
   fencingBegun: ["target=ip2 device=power"],
   fencingEnded: ["target=ip2 isOk=true", 'target=ip2 reason="no route to the device"'],
+  findingMailed: [],
   heartbeatExited: [""],
   heartbeatWarning: ['text="tokens are late"'],
   hostResets: [""],

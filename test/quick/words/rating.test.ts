@@ -188,7 +188,7 @@ suite("messages about an outage", () => {
 
   /** A node whose situation changes, and the codes of the news in each of its messages. */
   function open(...always: readonly Edit[]) {
-    const [messages, texts]: [string[], string[]] = [[], []];
+    const messages: string[] = [];
     let [alerts, now, problem] = [NO_ALERTS, NOW, ""];
     let agent = stateOf();
     const take = (event: AlertsEvent): void => {
@@ -197,7 +197,6 @@ suite("messages about an outage", () => {
       for (const call of next.calls) {
         const news = call.message.kind === "news" ? call.message.news : [];
         if (problem === "") messages.push(news.map(({ code }) => code).join(" "));
-        texts.push(...news.map(({ text }) => text));
         take({ kind: "ended", line: lineOf(call), problem });
       }
     };
@@ -208,9 +207,9 @@ suite("messages about an outage", () => {
     const happen = (line: string): void =>
       take({ kind: "happened", events: exampleEvents(`${now + agent.wallAheadMs} ${line}`) });
     stay(1);
-    return { messages, texts, stay, happen, fail: (why: string) => (problem = why) };
+    return { messages, stay, happen, fail: (why: string) => (problem = why) };
   }
-  const TYPO = "ip1 readinessChanged isReady=false problem=typo";
+  const LESSER = "ip1 strayAddress ip=192.0.2.99";
   const FAILURE = endedLine("start", "webserver", 'outcome="exited 1"');
 
   for (const [name, edits] of [
@@ -219,7 +218,7 @@ suite("messages about an outage", () => {
   ] as const) {
     test(`${name}: its start and its end get through after ten lesser messages`, () => {
       const node = open();
-      for (let count = 0; count < 10; count++) node.happen(TYPO);
+      for (let count = 0; count < 10; count++) node.happen(LESSER);
       node.stay(5, ...edits);
       assert.match(node.messages.slice(6).join(), /^[^,]*clientsUnserved$/);
       node.stay(60, ...edits);
@@ -254,13 +253,6 @@ suite("messages about an outage", () => {
     assert.deepEqual(node.messages, ["serviceLeaves clientsUnserved"]);
   });
 
-  test("a host that is ready again says if the other one is not", () => {
-    const node = open(...(SITUATIONS["the standby lacks a key"] ?? []));
-    node.happen("ip1 readinessChanged isReady=true");
-    node.stay(10);
-    assert.deepEqual(node.texts, ["ready to take over again, but ip2 still fails its check"]);
-  });
-
   test("a site that keeps flapping gets 12 messages in ten minutes, and is not called well", () => {
     const node = open();
     for (let round = 0; round < 45; round++) {
@@ -276,11 +268,11 @@ suite("messages about an outage", () => {
   test("a recipient that was has long been out of reach is tried at once", () => {
     const node = open();
     node.fail("no route");
-    node.happen(TYPO);
+    node.happen(LESSER);
     node.stay(220);
     node.fail("");
     node.stay(5, FIREWALL);
-    assert.deepEqual(node.messages, ["readinessChanged clientsUnserved"]);
+    assert.deepEqual(node.messages, ["strayAddress clientsUnserved"]);
   });
 
   test("an active node that is lost, and is not taken over, is reported", () => {

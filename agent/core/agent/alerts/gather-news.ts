@@ -1,13 +1,18 @@
-/** Decides what people are told, from the events of both nodes and the rating of the pair. */
+/** Decides what people are told, from the events of both nodes and the status of the pair. */
 import { earliest, type Instant } from "../../../../base/index.ts";
 import { ratePair } from "../../inspection/index.ts";
-import { findOutages, outageFacts } from "../../journal/index.ts";
+import { findDrill, findOutages, outageFacts } from "../../journal/index.ts";
 import type { ClusterEvent, ClusterStatus } from "../../model/index.ts";
 import { hasPeer, isDcHere } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
+import {
+  type FollowedFindings,
+  followFindings,
+  type MailedNote,
+  NO_FINDINGS,
+} from "./follow-findings.ts";
 import { type FollowedOutage, followOutage, type OutageContext } from "./follow-outage.ts";
-import { followReadiness, type WaitingNews } from "./follow-readiness.ts";
 import { type FollowedRestart, followRestart } from "./follow-restart.ts";
 import {
   describeLength,
@@ -32,7 +37,7 @@ export interface NewsState {
   /** Outages that began before this time are covered by the message about the last one's end. */
   readonly reportedUntilWallMs: number;
   readonly restart: FollowedRestart | null;
-  readonly waiting: readonly WaitingNews[];
+  readonly findings: FollowedFindings;
   /** When there may be news without an event; null: never. */
   readonly wakeAt: Instant | null;
 }
@@ -44,16 +49,23 @@ export const NO_NEWS: NewsState = {
   outage: null,
   reportedUntilWallMs: Number.MIN_SAFE_INTEGER,
   restart: null,
-  waiting: [],
+  findings: NO_FINDINGS,
   wakeAt: null,
 };
+
+/** The state afterwards, the news to send, and the `findingMailed` events to log. */
+export interface NewsStep {
+  readonly state: NewsState;
+  readonly news: readonly SubjectNews[];
+  readonly notes: readonly MailedNote[];
+}
 
 /** Takes new events of either node, or none when only time has passed. */
 export function gatherNews(
   before: NewsState,
   events: readonly ClusterEvent[],
   { agent, now }: { readonly agent: AgentState; readonly now: Instant },
-): { readonly state: NewsState; readonly news: readonly SubjectNews[] } {
+): NewsStep {
   const { local, peer } = agent.identity;
   const recent = [...before.recent, ...events].slice(-RECENT_MAX);
   const status = describeStatus(agent, now);
@@ -62,15 +74,12 @@ export function gatherNews(
       ? { outages: [], settled: before.settled }
       : findEndedOutages(agent, { ...before, recent }, status.resources);
   const unreported = outages.filter(({ fromWallMs }) => fromWallMs > before.reportedUntilWallMs);
-  const { waiting, news: all } = followReadiness(
-    before.waiting,
-    events.flatMap((event) => readNews(agent, event, recent)),
-    { agent, recent, now },
-  );
+  const all = events.flatMap((event) => readNews(agent, event, { recent, status }));
+  const context = contextOf(agent, { status, recent }, now);
   const { outage, news, wakeAt } = followOutage(
     before.outage,
     [...all.filter(isOfResources), ...tellOutages(unreported, recent, local.name)],
-    contextOf(agent, { status, recent }, now),
+    context,
   );
   const ofNodes = followRestart(
     before.restart,
@@ -82,10 +91,16 @@ export function gatherNews(
     },
   );
   const { restart } = ofNodes;
+  const { rating, role, wallAheadMs } = context;
+  const isOutage = rating.level === "not-served" || (outage?.reported ?? null) !== null;
+  const ofFindings = followFindings(before.findings, events, {
+    ...{ status, rating, now, wallAheadMs, isFirst: role !== "other" },
+    isEclipsed: isOutage || findDrill(recent, now + wallAheadMs) !== null,
+  });
   const servedAt = outage === null && before.outage?.reported ? before.outage.servedAt : null;
   const reportedUntilWallMs =
     servedAt === null ? before.reportedUntilWallMs : servedAt + agent.wallAheadMs;
-  const dues = [wakeAt ?? [], restart?.dueAt ?? [], waiting[0]?.dueAt ?? []].flat();
+  const dues = [wakeAt ?? [], restart?.dueAt ?? [], ofFindings.wakeAt ?? []].flat();
   return {
     state: {
       recent,
@@ -93,15 +108,16 @@ export function gatherNews(
       outage,
       reportedUntilWallMs,
       restart,
-      waiting,
+      findings: ofFindings.findings,
       wakeAt: earliest(dues),
     },
-    news: [...ofNodes.news, ...news],
+    news: [...ofNodes.news, ...news, ...ofFindings.news],
+    notes: ofFindings.notes,
   };
 }
 
-function isOfResources({ subject, code }: SubjectNews): boolean {
-  return subject === "resources" || code === "readinessChanged";
+function isOfResources({ subject }: SubjectNews): boolean {
+  return subject === "resources";
 }
 
 function contextOf(

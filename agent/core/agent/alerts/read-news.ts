@@ -38,7 +38,6 @@ const NEWS: Partial<Record<EventCode, AlertSubject>> = {
   meetingStalled: "nodes",
   moveChecked: "resources",
   operationFinished: "resources",
-  readinessChanged: "nodes",
   ringChanged: "nodes",
   serviceLeaves: "resources",
   strayAddress: "resources",
@@ -78,13 +77,14 @@ const OF_DRILLS: Readonly<Record<string, readonly EventCode[]>> = {
 export function readNews(
   state: AgentState,
   event: ClusterEvent,
-  recent: readonly ClusterEvent[],
+  { recent, status }: { readonly recent: readonly ClusterEvent[]; readonly status: ClusterStatus },
 ): readonly SubjectNews[] {
   const subject = NEWS[event.code];
   const text = wordsOf(event);
   if (subject === undefined || text === null) return [];
   if (event.code === "operationFinished" && readOperation(event)?.isFailure !== true) return [];
   if (event.code === "drillEnded" && !event.fields["problem"]) return [];
+  if (event.code === "takeoverWithheld" && hasServedThroughout(status, recent)) return [];
   const { scenario = "" } = findDrill(recent, event.atWallMs) ?? {};
   if (OF_DRILLS[scenario]?.includes(event.code)) return [];
   // Both nodes see the meeting: only the DC reports it.
@@ -92,6 +92,20 @@ export function readNews(
   if (isShared && state.dc !== state.identity.local.name) return [];
   const { atWallMs, node, code } = event;
   return [{ subject, atWallMs, node, code, text }];
+}
+
+/** True for a node that runs everything, and did so before its ring changed: no client waits. */
+function hasServedThroughout(
+  { readiness, localNode }: ClusterStatus,
+  recent: readonly ClusterEvent[],
+): boolean {
+  const last = recent.findLast(
+    (one) =>
+      one.node === localNode &&
+      (one.code === "ringChanged" || readOperation(one)?.operation === "start"),
+  );
+  const isActive = readiness.some(({ node, state }) => node === localNode && state === "active");
+  return isActive && last?.code !== "operationFinished";
 }
 
 /**

@@ -26,7 +26,7 @@ function open(
   answer: (call: AlertCall) => string | null = () => "",
   { dc = null, localNode = "ip1" }: { dc?: string | null; localNode?: string } = {},
 ) {
-  const cib = { ...EXAMPLE_START.cib, alerts };
+  const cib = { ...EXAMPLE_START.cib, properties: { "stonith-enabled": "false" }, alerts };
   const agent = { ...initialAgent({ ...EXAMPLE_START, cib, localNode }, 0, 0), dc };
   let state = NO_ALERTS;
   let wakeAt: number | null = null;
@@ -193,44 +193,6 @@ suite("news for people", () => {
     node.pass(200_000);
     assert.deepEqual([node.calls.length, textsOf(node.calls).length], [1, 2]);
   });
-
-  test("a start that fails, and the check that finds the same, are one message", () => {
-    const node = open([MAIL]);
-    node.happen([`1000 ip1 ${ended("start", "web", 'outcome="exited 1" reason=typo')}`]);
-    node.happen(['6000 ip1 readinessChanged isReady=false problem="web: typo"'], 5000);
-    node.happen(['9000 ip1 readinessChanged isReady=false problem="web: no key"'], 8000);
-    assert.deepEqual(textsOf(node.calls), ["start of web failed: typo", "not ready: web: no key"]);
-  });
-
-  for (const [laterMs, sender] of [
-    [-20_000, "ip2"],
-    [-1000, "ip1"],
-    [0, "ip1"],
-    [20_000, "ip1"],
-    [600_000, "ip1 ip2"],
-  ] as const) {
-    test(`ip2 finds the same typo ${laterMs} ms after ip1: ${sender} reports it`, () => {
-      const found = [["ip1", 50_000] as const, ["ip2", 50_000 + laterMs] as const];
-      const senders = ["ip1", "ip2"].filter((localNode) => {
-        const node = open([MAIL], () => "", { localNode });
-        // The event of the other node takes a while.
-        const arrivals = found.map(([name, at]) => ({
-          name,
-          at,
-          late: name === localNode ? 0 : 1500,
-        }));
-        for (const { name, at, late } of arrivals.toSorted(
-          (a, b) => a.at + a.late - b.at - b.late,
-        )) {
-          node.pass(at + late);
-          node.happen([`${at} ${name} readinessChanged isReady=false problem=typo`], at + late);
-        }
-        node.pass(1_000_000);
-        return node.calls.length > 0;
-      });
-      assert.equal(senders.join(" "), sender);
-    });
-  }
 
   test("an agent that a command has restarted may take a minute", () => {
     const node = open([MAIL]);

@@ -24,6 +24,7 @@ import {
   type News,
 } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import type { MailedNote } from "./follow-findings.ts";
 import { gatherNews, type NewsState, NO_NEWS } from "./gather-news.ts";
 import type { SubjectNews } from "./read-news.ts";
 
@@ -93,6 +94,8 @@ export interface AlertsStep {
   readonly alerts: AlertsState;
   readonly calls: readonly AlertCall[];
   readonly wakeAt: Instant | null;
+  /** The fields of the `findingMailed` events to log, from which the other node learns of them. */
+  readonly notes: readonly MailedNote[];
   /** True when somebody gets news. The pair should then be rated now and then without an event. */
   readonly isWatching: boolean;
 }
@@ -125,11 +128,11 @@ export function stepAlerts(
 ): AlertsStep {
   const bearers = listBearers(agent.cib.alerts ?? []);
   const events = event.kind === "happened" ? event.events : [];
-  const taken =
+  const { alerts: taken, notes } =
     event.kind === "ended"
-      ? endCall(alerts, event, now)
+      ? { alerts: endCall(alerts, event, now), notes: [] }
       : takeEvents(alerts, events, { agent, now, bearers });
-  return makeCalls(taken, bearers, now);
+  return { ...makeCalls(taken, bearers, now), notes };
 }
 
 /** The id of the line that a call belongs to. */
@@ -162,7 +165,7 @@ function takeEvents(
   alerts: AlertsState,
   events: readonly ClusterEvent[],
   { agent, now, bearers }: { agent: AgentState; now: Instant; bearers: readonly Bearer[] },
-): AlertsState {
+): Pick<AlertsStep, "alerts" | "notes"> {
   const { config, local } = agent.identity;
   const own = events.filter(({ node }) => node === local.name);
   let { members } = alerts;
@@ -171,16 +174,17 @@ function takeEvents(
     if (event.code === "ringChanged") members = membersOf(event);
     return found;
   });
-  const { state, news } = bearers.some(({ alert }) => isOwn(alert))
+  const { state, news, notes } = bearers.some(({ alert }) => isOwn(alert))
     ? gatherNews(alerts.news, events, { agent, now })
-    : { state: NO_NEWS, news: [] };
+    : { state: NO_NEWS, news: [], notes: [] };
   const lines = new Map(alerts.lines);
   for (const bearer of bearers) {
     const id = lineOf(bearer);
     const more = messagesFor(bearer.alert, facts, news, alerts.sequence);
     if (more.length > 0) lines.set(id, wait(lines.get(id) ?? EMPTY_LINE, more, now));
   }
-  return { members, news: state, sequence: alerts.sequence + facts.length, lines };
+  const sequence = alerts.sequence + facts.length;
+  return { alerts: { members, news: state, sequence, lines }, notes };
 }
 
 /** The messages of one alert, as far as it wants them. */
@@ -262,7 +266,11 @@ function endCall(
   return { ...alerts, lines: new Map(alerts.lines).set(id, next) };
 }
 
-function makeCalls(alerts: AlertsState, bearers: readonly Bearer[], now: Instant): AlertsStep {
+function makeCalls(
+  alerts: AlertsState,
+  bearers: readonly Bearer[],
+  now: Instant,
+): Omit<AlertsStep, "notes"> {
   const calls: AlertCall[] = [];
   const dues: Instant[] = alerts.news.wakeAt === null ? [] : [alerts.news.wakeAt];
   const lines = new Map<string, Line>();

@@ -74,6 +74,7 @@ const HOST_EVENT_NAMES = [
   "addressAnnounced",
   "deploymentBegun",
   "deploymentEnded",
+  "findingMailed",
   "heartbeatExited",
   "linkChanged",
   "operationAbandoned",

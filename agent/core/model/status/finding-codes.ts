@@ -12,6 +12,10 @@ export type FindingStake = "service" | "failover" | "nothing";
 
 /** The time for which a finding has to last before it is mailed. */
 export const MAILED_AFTER_MS = {
+  /** For what the service watch has already observed for some time. A move is over by then. */
+  confirmed: 6000,
+  /** A node without its peer runs nothing, and cannot tell whether the peer serves. */
+  alone: 20_000,
   /** Longer than a failover, or than the start of a server on the standby. */
   soon: 20_000,
   /** For states that planned work passes through, such as an edit that is not deployed yet. */
@@ -20,10 +24,14 @@ export const MAILED_AFTER_MS = {
 
 /** The reasons for which a finding gets no message of its own. */
 export const UNMAILED_REASONS = {
-  outage: "as an outage, if clients fail",
-  event: "as the event that has caused it",
-  ordered: "no: an operator has ordered it",
-  harmless: "no: it endangers nothing",
+  /** The messages about an outage tell it, if clients fail. */
+  outage: "as an outage",
+  /** The event that has caused it is mailed, such as a failed operation. */
+  event: "as its event",
+  /** An operator has asked for this state. */
+  ordered: "no, it is ordered",
+  /** It endangers nothing. */
+  harmless: "no",
 } as const;
 
 /** When a finding is mailed, or why it is not. */
@@ -35,19 +43,19 @@ type Row =
   | readonly ["nothing", FindingMail, string];
 
 const ROWS = {
-  "no-dc": ["service", "later", "the cluster has not formed yet"],
-  "no-quorum": ["service", "soon", "nothing may be started"],
+  "no-dc": ["service", "event", "the cluster has not formed yet"],
+  "no-quorum": ["service", "alone", "nothing may be started"],
   "waits-for-peer": [
     "service",
-    "soon",
+    "alone",
     "this node waits for the other one before it starts anything",
   ],
   "witness-withholds": [
     "service",
-    "soon",
+    "alone",
     "the other node is lost, and the witness does not let this one run anything",
   ],
-  "stopped-resource": ["service", "later", "a resource that should run does not"],
+  "stopped-resource": ["service", "outage", "a resource that should run does not"],
   "failed-resource": [
     "service",
     "event",
@@ -58,7 +66,7 @@ const ROWS = {
     "event",
     "a stop failed, and the cluster leaves the resource alone",
   ],
-  "degraded-resource": ["service", "later", "a resource works, but not fully"],
+  "degraded-resource": ["service", "outage", "a resource works, but not fully"],
   "slow-server": [
     "service",
     "outage",
@@ -70,7 +78,7 @@ const ROWS = {
     "the watchdog of a host is about to reset it: the host cannot stop its resources, or " +
       "somebody fences it",
   ],
-  "own-link-down": ["service", "soon", "this node's own network link is down"],
+  "own-link-down": ["service", "alone", "this node's own network link is down"],
   "clients-shut-out": [
     "service",
     "outage",
