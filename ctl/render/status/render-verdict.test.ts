@@ -242,6 +242,41 @@ suite("the verdict of lbctl status", () => {
   }
 });
 
+suite("the first line with one address on each host", () => {
+  const [example] = EXAMPLE_STATUS.resources;
+  assert.ok(example !== undefined);
+  const lineOf = (addresses: readonly string[], state: "ready" | "notReady" = "ready") => {
+    const resources = addresses.map((address, at) => ({
+      ...{ ...example, id: `vip${at}`, address, clone: "", places: [] },
+      nodes: [at === 0 ? "ip1" : "ip2"],
+    }));
+    const checked = { reason: "", checkedAtWallMs: 1, findings: [] };
+    const readiness = [
+      { ...checked, node: "ip1", state: "ready" },
+      { ...checked, node: "ip2", state },
+    ] as const;
+    return judgeStatus({ ...EXAMPLE_STATUS, resources, readiness }).state;
+  };
+
+  test("says which host has which, and calls neither the standby", () => {
+    assert.equal(
+      lineOf(["192.0.2.10", "192.0.2.11"]),
+      "Serving on ip1 (192.0.2.10) and ip2 (192.0.2.11). Both are ready.",
+    );
+  });
+
+  test("has the id of a long address, and the number of several", () => {
+    assert.equal(
+      lineOf(["2001:db8:1234:5678::10", "192.0.2.11", "192.0.2.12"]),
+      "Serving on ip1 (vip0) and ip2 (2 addresses). Both are ready.",
+    );
+  });
+
+  test("names the host that could not take the other's address", () => {
+    assert.match(lineOf(["192.0.2.10", "192.0.2.11"], "notReady"), /\)\. ip2 is NOT READY\.$/);
+  });
+});
+
 suite("clients that are not served", () => {
   const [cause = null] = exampleEvents("1 p1 clientsUnserved node=p1 cause=wayIn outcome=noAnswer");
   const other = findingOf("own-link-down", { summary: "link", text: "the link is down" });

@@ -307,6 +307,7 @@ function describeServing(seen: Seen): Clause {
       .filter(({ address }) => Boolean(address) === isAddress)
       .map(({ id, nodes }) => startedAtMs(status, id, nodes)),
   );
+  if (isShared(seen)) return { state: `Serving on ${nameWithAddresses(seen)}` };
   // An address that was added later has not interrupted the service.
   const starts = [...others, ...(addresses.length > 0 ? [Math.min(...addresses)] : [])];
   // A node whose clock is ahead reports a start in the future.
@@ -332,6 +333,23 @@ function listServing(seen: Seen): readonly string[] {
 
 function nameServing(seen: Seen): string {
   return listWords(listServing(seen).map((node) => nameOf(seen, node)));
+}
+
+/** True when each node serves an address of its own, so that neither is the standby. */
+function isShared({ wanted, findings }: Seen): boolean {
+  return listServingNodes({ resources: wanted, findings }).length > 1;
+}
+
+/** `ip1 (192.0.2.10) and ip2 (2 addresses)`. */
+function nameWithAddresses(seen: Seen): string {
+  if (seen.isTight) return nameServing(seen);
+  const named = listServing(seen).map((node) => {
+    const own = seen.wanted.filter(({ address, nodes }) => address && nodes.includes(node));
+    const [{ id = "", address = "" } = {}] = own;
+    const one = address.length > NAME_MAX ? id : address;
+    return `${node} (${own.length === 1 ? one : `${own.length} addresses`})`;
+  });
+  return listWords(named);
 }
 
 /** The node that would have to take over; of two, the one that could not. Null: there is none. */
@@ -372,6 +390,10 @@ function describeReadiness(seen: Seen, { node, state, reason, findings }: Readin
   const slow = dangers.find((one) => one.code === "slow-start" && one.node === node);
   if (slow !== undefined)
     return { state: `${name} is still starting`, detail: ` ${slow.resource}` };
+  if (isShared(seen)) {
+    const warnings = dangers.length === 0 ? "" : `, with ${counted(dangers.length, "warning")}`;
+    return { state: `Both are ready${warnings}` };
+  }
   return { state: `${name} is ready${describeWarnings(seen, node, dangers)}` };
 }
 
