@@ -15,14 +15,16 @@ interface Story {
   /** Outside of these seconds the node says that clients are served. Null: it gives no status. */
   readonly says: readonly [from: number, until: number, claim: Claim | null];
   readonly gapMs?: number;
+  /** Between these seconds no request fails after all. */
+  readonly pause?: readonly [from: number, until: number];
 }
 
-function judge({ fails, says, gapMs = 200 }: Story): readonly string[] {
-  const isIn = (at: number, [from, until]: readonly [number, number, unknown]): boolean =>
+function judge({ fails, says, gapMs = 200, pause = [0, 0] }: Story): readonly string[] {
+  const isIn = (at: number, [from, until]: readonly [number, number, unknown?]): boolean =>
     at >= 1000 * from && at < 1000 * until;
   const requests = Array.from({ length: (1000 * SECONDS) / gapMs }, (_, index) => ({
     at: index * gapMs,
-    ok: !isIn(index * gapMs, fails) || index % fails[2] !== 0,
+    ok: !isIn(index * gapMs, fails) || isIn(index * gapMs, pause) || index % fails[2] !== 0,
   }));
   const looks = Array.from({ length: SECONDS }, (_, second) => 1000 * second).flatMap((at) => {
     const claim = isIn(at, says) ? says[2] : "served";
@@ -39,6 +41,12 @@ suite("the judge of the rating", () => {
     ["one whose alarm ends early", { fails: [20, 90, 1], says: [22, 70, "outage"] }, SILENT],
     ["one whose alarm stays", { fails: [20, 90, 1], says: [22, 120, "outage"] }, VAIN],
     ["a short one that is not told", { fails: [20, 45, 1], says: [0, 0, "outage"] }, null],
+    ["two short ones", { fails: [20, 70, 1], pause: [40, 48], says: [0, 0, "outage"] }, null],
+    [
+      "one with a lucky second",
+      { fails: [20, 70, 1], pause: [40, 41], says: [0, 0, "outage"] },
+      SILENT,
+    ],
     ["an alarm without a failure", { fails: [0, 0, 1], says: [50, 51, "outage"] }, VAIN],
     ["a warning without a failure", { fails: [0, 0, 1], says: [50, 51, "warning"] }, VAIN],
     ["a doubt without a failure", { fails: [0, 0, 1], says: [50, 90, "doubt"] }, null],

@@ -51,6 +51,8 @@ export const MEMORY_MS = 120_000;
 /** Percent of failing requests: over the whole time, and in each part of it. */
 const MOST = { whole: 75, each: 60 } as const;
 const MANY = { whole: 20, each: 10 } as const;
+/** Successes in a row that end a fault: on a busy site, those of 5 s. */
+const PAUSE = { requests: 5, share: 1 / 6 } as const;
 /** A node that gave no status for this long has restarted or stood still, and begins again. */
 const ABSENT_MS = 10_000;
 /** An alarm that lasts needs a stretch in which half of the requests failed. */
@@ -106,6 +108,7 @@ function findDue(look: Look, observed: Observed): "outage" | "warning" | null {
   const fromAt = Math.min(look.at - withinMs, enough.at);
   if ((before[0]?.at ?? look.at) > fromAt || !hasWatched(look, fromAt, observed)) return null;
   const whole = before.filter(({ at }) => at >= fromAt);
+  if (hasRecovered(whole)) return null;
   const third = Math.ceil(whole.length / 3);
   const parts = [
     // The failures have to be as old as the time limit.
@@ -118,6 +121,16 @@ function findDue(look: Look, observed: Observed): "outage" | "warning" | null {
     percentFailed(whole) >= share.whole && parts.every((one) => percentFailed(one) >= share.each);
   if (hasWorked && reaches(MOST)) return "outage";
   return reaches(MANY) ? "warning" : null;
+}
+
+/** True for two faults with a pause between them: the second one gets a time of its own. */
+function hasRecovered(requests: readonly Request[]): boolean {
+  const enough = Math.max(PAUSE.requests, requests.length * PAUSE.share);
+  let run = 0;
+  return requests.some(({ ok }) => {
+    run = ok ? run + 1 : 0;
+    return run >= enough;
+  });
 }
 
 /** True if the node could have known of everything since then. */
