@@ -9,14 +9,15 @@ import {
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { findServerVariant } from "../../base/index.ts";
-import { isDebian } from "../../resource-agents/host-checks/index.ts";
+import { isDebian, readInterfaces } from "../../resource-agents/host-checks/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError } from "../ctl-error.ts";
+import { type FirewallHost, withPortCure } from "./check-client-ports.ts";
 import { checkPeerName } from "./check-host.ts";
 import { checkMeeting, compareHosts, measureTrips, measureWays } from "./check-meeting.ts";
-import type { DoctorFacts } from "./doctor-facts.ts";
+import { askTool, type DoctorFacts } from "./doctor-facts.ts";
 import { doctorFinding, type HostReport, listReported, withoutAdvice } from "./doctor-finding.ts";
-import { askOwners } from "./examine-host.ts";
+import { askOwners, hasZoneDrifting } from "./examine-host.ts";
 import { type MeetingPlan, meetPeer, parseReport } from "./meet-peer.ts";
 import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
 
@@ -57,7 +58,8 @@ export async function examineByAgent(
   const told = (listed === "causes" ? mergeCauses(status, status.findings) : status.findings)
     .filter((one) => !isTestedAgain(one, own))
     .map((one) => ({ ...one, node: "" }));
-  const found = [...told, ...checkRecords(status)];
+  const cured = await Promise.all(told.map((one) => withPortCure(one, status, findFirewallHost)));
+  const found = [...cured, ...checkRecords(status)];
   const { localNode, isStonithEnabled: isFenced } = status;
   const beside = { hosts: [localNode], ways: [], roundTrips: [], findings: found, isFenced };
   if (peer === undefined || !peer.isOnline) return beside;
@@ -76,6 +78,14 @@ export async function examineByAgent(
   ];
   const hosts = [status.localNode, peer.name];
   return { ...beside, hosts, findings: [...found, ...withoutReported(others, status)] };
+}
+
+function findFirewallHost(): FirewallHost {
+  const nics = Object.entries(readInterfaces()).flatMap(([nic, all = []]) =>
+    all.some(({ internal }) => internal) ? [] : nic,
+  );
+  const ask = (words: readonly string[]) => askTool("firewall-cmd", words);
+  return { nics, ask, hasZoneDrifting: hasZoneDrifting() };
 }
 
 /** The doctor's own self-test is newer than that of the agent. */

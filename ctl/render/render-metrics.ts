@@ -1,6 +1,7 @@
 /** The metrics of a cluster, in the text format of Prometheus. */
 import { RATING_LEVELS, ratePair } from "../../agent/core/inspection/index.ts";
 import {
+  CLIENT_CONDITIONS,
   type ClusterStatus,
   type EventCode,
   FINDING_CODES,
@@ -69,6 +70,7 @@ const OTHER_COUNTERS: ReadonlySet<string> = new Set<keyof HeartbeatCounters | "e
 ]);
 
 const LEVELS = ["served", "degraded", "failing", "unknown", "maintenance"] as const;
+const GROUP_STATES = ["ok", "failing", "maintenance", "unknown"] as const;
 const ANSWERS = ["good", "bad"] as const;
 
 /** Events that mark an interruption as requested. */
@@ -104,6 +106,23 @@ export const CLUSTER_METRICS: readonly Metric<Facts>[] = [
     "1 for what real clients get: served, degraded, failing, unknown or maintenance.",
     ({ clients }) =>
       clients ? LEVELS.map((level) => [{ level }, +(level === clients.level)]) : [],
+  ),
+  gauge(
+    "clients_condition",
+    "1 for how many real clients fail: outage (most), partial (a large share), unreached " +
+      "(none has ever got through) or fine.",
+    ({ clients }) =>
+      clients?.condition
+        ? CLIENT_CONDITIONS.map((condition) => [{ condition }, +(condition === clients.condition)])
+        : [],
+  ),
+  gauge(
+    "backend_group",
+    "1 for the state of a group of backends: ok, failing, maintenance or unknown.",
+    ({ clients }) =>
+      (clients?.backends ?? []).flatMap(({ resource, name: group, state: own }) =>
+        GROUP_STATES.map((state): Sample => [{ resource, group, state }, +(state === own)]),
+      ),
   ),
   gauge(
     "client_answers",

@@ -389,6 +389,7 @@ export function findServed(
   sources: readonly ServedSource[];
 } {
   const logs: (ServedLog | null)[] = [];
+  const lateLogs = new Set(listLateLogs(directives).map(around.ofPrefix));
   const members: FoundBackend[] = [];
   const sources: ServedSource[] = [];
   const all = (["http", "stream", "mail"] as const).flatMap((context) => {
@@ -408,7 +409,7 @@ export function findServed(
       const pass = scopes.at(-1)?.find(({ name }) => PASSES.test(name));
       const target = pass && targetOf(pass, upstreams);
       const group = typeof target === "object" && target !== null ? showBackend(target) : target;
-      const log = isHttp ? findLog(scopes, around) : null;
+      const log = isHttp ? findLog(scopes, around, lateLogs) : null;
       logs.push(log);
       sources.push(...findSource(pass, scopes, group));
       const backends = backendsOf.get(group ?? "") ?? [];
@@ -582,14 +583,27 @@ function findSpacingMs(scopes: readonly Block[]): number | null {
   return spacings.length === 0 ? null : Math.max(...spacings);
 }
 
+/** Logs that are written late. A buffer belongs to the file, whichever directive asks for it. */
+function listLateLogs(directives: Block): readonly string[] {
+  return directives.flatMap(({ name, args: [file = "", ...flags], block }) => {
+    if (block !== null) return listLateLogs(block);
+    const has = (wanted: RegExp): boolean => flags.some((flag) => wanted.test(flag));
+    const isLate = has(/^gzip(?:=|$)/) || (has(/^buffer=/) && !has(/^flush=(?:1s?|\d{1,3}ms)$/));
+    return name === "access_log" && isLate ? file : [];
+  });
+}
+
 /** The first log that is a file with a fixed name, and gets every request within a second. */
-function findLog(scopes: readonly Block[], around: SenderPorts): ServedLog | null {
+function findLog(
+  scopes: readonly Block[],
+  around: SenderPorts,
+  lateLogs: ReadonlySet<string>,
+): ServedLog | null {
   const given = inherited(scopes, "access_log").map(({ args }) => args);
   if (given.some(([file]) => file === "off")) return null;
   for (const [file = "", name = "combined", ...flags] of given[0] ? given : [[around.accessLog]]) {
-    const has = (wanted: RegExp): boolean => flags.some((flag) => wanted.test(flag));
-    const isLate = has(/^buffer=/) && !has(/^flush=(?:1s?|\d{1,3}ms)$/);
-    if (/^syslog:|\$/.test(file) || isLate || has(/^(?:if=|gzip)/)) continue;
+    if (/^syslog:|\$/.test(file) || lateLogs.has(around.ofPrefix(file))) continue;
+    if (flags.some((flag) => flag.startsWith("if="))) continue;
     const own = named(scopes[0] ?? [], "log_format").find(({ args }) => args[0] === name);
     const words = own?.args.slice(1).filter((word) => !word.startsWith("escape="));
     const parts = (words?.join("") ?? COMBINED).replaceAll("\\t", "\t").split(/\$(\{\w+\}|\w+)/);

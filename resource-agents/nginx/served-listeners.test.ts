@@ -44,6 +44,9 @@ suite("what nginx serves", () => {
     ["access_log /a;", "access_log off;", undefined],
     ["access_log syslog:server=log; access_log /a combined buffer=32k flush=1s;", "", "/a"],
     ["access_log /a combined buffer=32k;", "", undefined],
+    ["access_log /a; server { access_log /a combined buffer=1m flush=1m; }", "", undefined],
+    ["access_log /a combined gzip;", "access_log /a;", undefined],
+    ["access_log /b combined buffer=1m;", "access_log /a;", "/a"],
     ["access_log /a combined if=$failed;", "", undefined],
     ["access_log /var/log/$host.log;", "", undefined],
   ] as const) {

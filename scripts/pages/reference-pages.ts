@@ -160,6 +160,16 @@ const STATUS_MEMBERS = [
     "null, or `node`, [`level`](service-watch.md#what-clients-get), the `good` and " +
       "`bad` answers of the last minute and of 15 `minutes`, and the `unrecorded` servers",
   ],
+  [
+    "`clients.condition`",
+    "[`outage`, `partial`, `unreached` or `fine`](service-watch.md#what-clients-get); " +
+      "`clients.parts` names the paths, backends or ports that fail",
+  ],
+  [
+    "`clients.backends`",
+    "each group of backends: `resource`, `name`, up to 8 `members`, their `count`, and its " +
+      "`state`: `ok`, `failing`, `maintenance` or `unknown`",
+  ],
   ["`nodes[].host`", "[memory, load and disks](monitoring.md#memory-and-disk-space)"],
   [
     "`lastInterruption`",

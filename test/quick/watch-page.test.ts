@@ -16,9 +16,9 @@ test("the page of the service watch shows the table that decides", () => {
   const table = page.split("\n\n").find((block) => block.startsWith("| real clients |")) ?? "";
   const rows = table.split("\n").slice(2);
   assert.equal(rows.length, DECISIONS.length);
-  for (const [at, { clients, cause, level, action }] of DECISIONS.entries()) {
+  for (const [at, { clients, cause, action }] of DECISIONS.entries()) {
     const cells = rows[at]?.split("|").slice(1) ?? [];
-    const words = [CLIENTS[clients], CAUSES[cause ?? "other"], level, action];
+    const words = [CLIENTS[clients], CAUSES[cause ?? "other"], action];
     assert.ok(
       words.every((word, column) => cells[column]?.includes(word)),
       rows[at],

@@ -39,6 +39,14 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   cibCommitted: tellPerson,
   cibSetAside: () => "configuration of this node set aside after a split",
   cibWriteFailed: ({ problem = "" }) => `configuration not written: ${problem}`,
+  clientConditionChanged: (fields) => {
+    const { condition, before } = fields;
+    if (condition === "partial") return `some clients are not served: ${causeOf(fields)}`;
+    if (condition === "unreached") return causeOf(fields);
+    return before === "unreached"
+      ? "the warning about a closed port has ended"
+      : "all parts work again";
+  },
   clientsInDoubt: (fields) =>
     `${fields["clients"] === "degraded" ? "degraded" : "no client seen"}: ${causeOf(fields)}`,
   clientsServed: ({ node = "", servedMsAgo }) =>
@@ -173,6 +181,11 @@ export function causeWordsOf(event: ClusterEvent): string | null {
   const { code, node } = event;
   if (fields["command"] !== undefined) return deedOf(fields);
   if (code === "clientsUnserved") return causeOf(fields);
+  // This event is the repair. The interruption began with the order to systemd.
+  if (code === "unitBack") {
+    const verb = fields["isStopped"] === "true" ? "stop" : "restart";
+    return `systemd was asked to ${verb} ${fields["unit"] ?? fields["resource"]} on ${node}`;
+  }
   if (code === "restarting") return `the address expired while the agent of ${node} restarted`;
   if (code === "stopping") return `${node} left the cluster`;
   const ofPlan = code === "transitionStarted" ? tellPlanCause(fields) : null;
@@ -303,6 +316,8 @@ function quoted(text: string): string {
 
 /** The fault in an event of the service watch. */
 export function causeOf(fields: Readonly<Record<string, string>>): string {
+  const { resource, node, problem } = fields;
+  if (problem !== undefined) return `${resource} cannot start on ${node}: ${problem}`;
   const cause = parseServiceCause(fields);
   return cause === null ? "cause unknown" : describeServiceCause(cause, fields["node"] ?? "");
 }

@@ -298,7 +298,9 @@ export {
   type ClientCounts,
   type ClientReport,
   type Departure,
+  type FailingPart,
   type Impact,
+  LOSS_TESTED,
   OUTCOME_GRADES,
   type ProbeState,
   parseServiceCause,
@@ -310,10 +312,17 @@ export {
   serviceCauseFields,
   subjectKey,
   UNKNOWN_SHARE,
+  type UnreachedPort,
+  type WatchedGroup,
   type WatchedService,
   type WatchFocus,
   type WatchTarget,
 } from "./service-evidence.ts";
+export {
+  type BackendGroupStatus,
+  CLIENT_CONDITIONS,
+  type ClientCondition,
+} from "./status/client-condition-status.ts";
 export {
   type ClusterEvent,
   type EventCode,

@@ -103,6 +103,44 @@ export const BODY_ONLY = "body";
 /** Detail of `answers` in place of a percentage that would mislead. */
 export const UNKNOWN_SHARE = "?";
 
+/** Detail of a good `gateway`: it has passed the test for packet loss, which takes many pings. */
+export const LOSS_TESTED = "lossTested";
+
+/** A path or a backend of a server that has worked, and whose clients fail now. */
+export interface FailingPart {
+  readonly resource: ResourceId;
+  /** "": the requests that fit no known path. Null: the whole server. */
+  readonly part: string | null;
+  /** `down`: only errors. `hanging`: no answers. `erratic`: errors beside successes. */
+  readonly state: "down" | "hanging" | "erratic";
+  /** True if it is measured without static files and other cheap requests. */
+  readonly isPages: boolean;
+  /** The share of its requests that fail, now and before. */
+  readonly percent: number;
+  readonly usualPercent: number;
+  /** Its successes before: in 1,000 s, and as a percentage of those of the server. */
+  readonly usual: number;
+  readonly weight: number;
+}
+
+/** A port that clients try, of a server that no client has ever reached. */
+export interface UnreachedPort {
+  readonly resource: ResourceId;
+  readonly port: number;
+}
+
+/** A group of backends, and what depends on it. */
+export interface WatchedGroup {
+  readonly resource: ResourceId;
+  readonly name: string;
+  /** The first few as `HOST:PORT`, and the number of all. */
+  readonly members: readonly string[];
+  readonly count: number;
+  /** The parts under which its clients are counted, and the keys of the pages that it serves. */
+  readonly parts: readonly string[];
+  readonly pages: readonly string[];
+}
+
 /** A page from the access log that has worked, and now fails for several clients. */
 export interface BrokenPage {
   readonly resource: ResourceId;
@@ -150,6 +188,8 @@ export interface ClientCounts {
   readonly usual: number;
   /** True if these counts miss the errors, or nearly all of the traffic. */
   readonly isBlind?: boolean;
+  /** True if this host has just served a client, and most do not fail. Absent before 0.8.0. */
+  readonly isAnswering?: boolean;
 }
 
 /** What the node that holds an address sees of real clients: numbers, and nothing of any client. */
@@ -173,6 +213,15 @@ export interface ClientReport {
   readonly bodies?: readonly string[];
   /** Pages that both hosts are to probe beside the configured ones. Absent: none. */
   readonly brokenPages?: readonly BrokenPage[];
+  /** These two follow the address to the other host. Absent: none. */
+  readonly failingParts?: readonly FailingPart[];
+  readonly unreached?: readonly UnreachedPort[];
+  /** Servers that a real client has reached on either host. Absent: none. */
+  readonly reached?: readonly ResourceId[];
+  /** True while this host loses packets, so that both hosts test for that. Absent before 0.8.0. */
+  readonly hasLoss?: boolean;
+  /** The backends of this host's servers. They are not sent to the peer, which has its own list. */
+  readonly groups?: readonly WatchedGroup[];
 }
 
 /** The parts of a cluster that decide what a node watches. */
@@ -206,6 +255,9 @@ export interface WatchedService {
   /** The peer's `bodies` and `brokenPages`. */
   readonly peerBodies?: readonly string[];
   readonly peerBrokenPages?: readonly BrokenPage[];
+  /** The peer's `reached` and `hasLoss`. */
+  readonly peerReached?: readonly ResourceId[];
+  readonly hasPeerLoss?: boolean;
 }
 
 /** One node's present knowledge of a subject. */
@@ -249,6 +301,8 @@ export interface Departure {
   readonly percent: number | null;
   /** How clients fare since the move; null: not judged yet. After `worse` the service returns. */
   readonly result: "better" | "same" | "worse" | "unknown" | null;
+  /** True once clients of the new host were seen to meet the same fault. */
+  readonly wasMet?: boolean;
   /** Keys of the causes that have followed the address. They move nothing. */
   readonly futile: readonly string[];
 }

@@ -5,25 +5,19 @@
  * static files hide no failing application, and pages hide no failing file server.
  */
 import type { Instant } from "../../../base/index.ts";
-import {
-  type Impact,
-  type ServiceCause,
-  type ServiceOutcome,
-  UNKNOWN_SHARE,
-} from "../model/index.ts";
+import type { Impact, ServiceOutcome } from "../model/index.ts";
 import {
   hasManyErrors,
   hasNewErrors,
   isPeak,
   isSurelyMissing,
   lastMinute,
-  missingAt,
   percentBad,
   percentGood,
-  stateOf,
 } from "./client-meters.ts";
+import { isMostOf } from "./failing-parts.ts";
 import type { Probe } from "./plan-probes.ts";
-import { DEGRADED, HARMLESS, OUTAGE, PEAK, RESENT, RUN, SHARE } from "./thresholds.ts";
+import { HARMLESS, PEAK, RESENT, RUN, SHARE, WINDOW } from "./thresholds.ts";
 import {
   find,
   judge,
@@ -98,53 +92,6 @@ export function isStuck({ watched }: Traffic, resource: string): boolean {
   );
 }
 
-/**
- * The servers whose clients fail, and the parts that are degraded, whatever the probes find. A part
- * with a rate limit gives errors on purpose.
- */
-export function listErring(traffic: Traffic, probes: readonly Probe[]): readonly ServiceCause[] {
-  const { watched, coverage } = traffic;
-  const limited = probes.filter(({ means }) => means.kind === "page" && means.spacingMs);
-  return watched.flatMap((one): readonly ServiceCause[] => {
-    const { resource, part, meter } = one;
-    const minute = lastMinute(meter, meter.clearedAt);
-    if (minute.bad < DEGRADED.answers) return [];
-    const subject = {
-      kind: "answers",
-      resource,
-      name: part === "" ? "*" : (part ?? ""),
-      port: 0,
-    } as const;
-    if (part === null) {
-      const pages = find(traffic.pages, resource, null);
-      const isDown = isOutage(one) || (pages?.isPageBroken === true && isOutage(pages));
-      return isDown && coverage === "all" ? [{ subject, outcome: "failing", detail: "100" }] : [];
-    }
-    const isLimited = limited.some((probe) => listParts(watched, probe).includes(one));
-    const erredAt = meter.intervals.findLast(({ bad }) => bad > 0)?.at ?? 0;
-    const isOver = meter.countedAt - erredAt > DEGRADED.forMs;
-    if (isLimited || isOver || percentBad(minute) < DEGRADED.percent) return [];
-    // The share of one client, or of an incomplete log, says nothing about the site.
-    const isKnown = coverage === "all" && judge(find(watched, resource, null)) === "served";
-    const percent = Math.max(DEGRADED.percent, Math.round(percentBad(minute) / 10) * 10);
-    const isTold = percent <= SHARE.most || (isKnown && !one.isOneClient);
-    return [{ subject, outcome: "serverError", detail: isTold ? String(percent) : UNKNOWN_SHARE }];
-  });
-}
-
-/** True when errors have replaced all successes of a server, and not only for one client. */
-function isOutage({ meter, isOneClient }: Watched): boolean {
-  const { countedAt: now, goodAt, usual, intervals } = meter;
-  if (isOneClient || stateOf(meter) !== "failing") return false;
-  if (usual * OUTAGE.idleGapMs >= 1_000_000) {
-    // Errors between the rare successes of a quiet site have not replaced them.
-    return now - (goodAt ?? now) >= OUTAGE.afterMs && now >= missingAt(meter);
-  }
-  const recent = lastMinute(meter, (intervals.at(-1)?.at ?? now) - OUTAGE.idleAfterMs);
-  const { good, bad } = lastMinute(meter);
-  return good === 0 && bad > recent.bad;
-}
-
 /** The impact on the requests that are not cheap. */
 function measurePages(traffic: Traffic, failed: FailedProbe): Impact {
   const total = find(traffic.pages, failed.probe.subject.resource, null);
@@ -174,7 +121,18 @@ function measureErrors(traffic: Traffic, failed: FailedProbe): "most" | "some" |
   const isExplained = isBulk && (hasWorked || probe.subject.kind !== "page");
   // A response that breaks off may be logged as a success, so its errors are a lower bound.
   const isMost = fails(total, failed) && (isOfSize || percentGood(total.meter) < SHARE.most);
-  return isExplained && isMost ? "most" : "some";
+  return isExplained && isMost && !isMuchSpared(traffic, total) ? "most" : "some";
+}
+
+/** True if the parts without errors have about half of the traffic, or more. */
+function isMuchSpared({ watched }: Traffic, { resource }: Watched): boolean {
+  const parts = watched.filter((one) => one.resource === resource && one.part !== null);
+  const used = parts.filter((one) => judge(one) !== "quiet");
+  const spared = used.filter((one) => judge(one) === "served" && !hasManyErrors(one.meter));
+  const [all = 0, kept = 0] = [used, spared].map((some) =>
+    some.reduce((sum, { meter }) => sum + meter.usual, 0),
+  );
+  return kept > 0 && !isMostOf(100 - Math.floor((100 * kept) / all));
 }
 
 /** Without counted errors: `none` if clients succeed in spite of the fault, or do not meet it. */
@@ -213,9 +171,14 @@ function measureNetwork(traffic: Traffic, failed: FailedProbe): Impact {
   return totals.some((one) => one.part === null && succeeds(one, failed)) ? "none" : "unknown";
 }
 
-function measureLoss({ segments: { meter } }: Traffic): "most" | "some" | null {
-  const percent = lastMinute(meter).bad < RESENT.least ? 0 : 100 - percentGood(meter);
-  return percent >= RESENT.mostPercent ? "most" : percent >= RESENT.somePercent ? "some" : null;
+/** The clients that lose packets, by the retransmissions of this host; null: few or none. */
+export function measureLoss({ segments: { meter } }: Traffic): "most" | "some" | null {
+  if (lastMinute(meter).bad < RESENT.least) return null;
+  // A few seconds show a loss soon. Only more of them tell its size, and that it has ended.
+  const lasting = percentBad(lastMinute(meter, meter.countedAt - WINDOW.sparseMs));
+  const present = 100 - percentGood(meter);
+  if (Math.min(lasting, present) >= RESENT.mostPercent) return "most";
+  return Math.max(lasting, present) >= RESENT.somePercent ? "some" : null;
 }
 
 /** True if all requests of a meter fail, or a large share has begun to. */

@@ -118,7 +118,8 @@ export function missingAt(meter: Meter): Instant {
   return (meter.goodAt ?? Number.POSITIVE_INFINITY) + missingAfterMs(meter);
 }
 
-function surelyMissingAt(meter: Meter, pauseMs = meter.pauseMs): Instant {
+/** The same, if the silence also has to be longer than the pauses that they make by themselves. */
+export function surelyMissingAt(meter: Meter, pauseMs = likelyPauseMs(meter)): Instant {
   const afterMs = Math.max(missingAfterMs(meter), Math.ceil((PAUSE.percent * pauseMs) / 100));
   return (meter.goodAt ?? Number.POSITIVE_INFINITY) + afterMs;
 }
@@ -218,13 +219,14 @@ function listUsual({ intervals, clearedAt }: Meter): readonly Interval[] {
   return intervals.filter(({ at }) => at > clearedAt);
 }
 
-function missingAfterMs({ usual }: Meter): number {
+/** The time in which several answers usually come. */
+export function missingAfterMs({ usual }: Meter): number {
   const ms = Math.ceil((MISSING.answers * 1_000_000) / usual);
   return usual === 0 ? Number.POSITIVE_INFINITY : Math.max(MISSING.leastMs, ms);
 }
 
 function isForgotten(meter: Meter, now: Instant): boolean {
-  return now > surelyMissingAt(meter) + MISSING.forMs;
+  return now > surelyMissingAt(meter, meter.pauseMs) + MISSING.forMs;
 }
 
 function trim(intervals: readonly Interval[]): readonly Interval[] {

@@ -103,14 +103,21 @@ function checkMove(
   if (now - at < TRIAL.leastMs) return departure;
   const after = percentOf(other.view);
   const isSame = (one: ServiceCause): boolean => keyOf(one) === keyOf(cause);
-  const isMet = listFaults(other.view, left.view).some(
-    (fault) => levelOf(fault) !== "degraded" && isSame(fault.probeState),
-  );
+  const again = listFaults(other.view, left.view).filter(({ probeState }) => isSame(probeState));
+  const isMetNow = again.some((fault) => levelOf(fault) !== "degraded");
+  if (isMetNow && departure.wasMet !== true) {
+    return checkMove({ ...departure, wasMet: true }, [left, other], now);
+  }
+  // Clients may be lucky for a moment. While the same probe fails here, the trial goes on.
+  const isMet = again.length > 0 && departure.wasMet === true;
+  const isInDoubt =
+    again.length > 0 || other.view.probeStates.get(keyOf(cause))?.certainty === "failing";
   const faults = listFaults(left.view, other.view);
   const isGood = after !== null && (after >= 50 || after > (before ?? 100) + BETTER_PERCENT);
   const lost = before === null || after === null ? 0 : before - after;
   const isWorse = lost >= WORSE_PERCENT || (after === 0 && lost > BETTER_PERCENT);
-  if (isGood && !isMet && !isWorse) return { ...departure, result: "better" };
+  const isSure = !isInDoubt || now - at >= TRIAL.mostMs;
+  if (isGood && isSure && !isMet && !isWorse) return { ...departure, result: "better" };
   const stillServes = faults.every((one) => one.isShared || isSame(one.probeState));
   const isFailing = other.view.clients?.counts.some(({ state }) => state === "failing") === true;
   const futile = [...departure.futile, keyOf(cause)];

@@ -1,4 +1,8 @@
-/** Answers one question: would clients be served better by the other host? docs/decisions/0033. */
+/**
+ * Answers two questions: what do clients get, and would the other host serve them better?
+ * docs/decisions/0033.
+ */
+export { FAULT_GRADES, gradeFaults } from "./client-condition.ts";
 export type { Count, PortCount } from "./client-meters.ts";
 export {
   type Fault,
@@ -13,6 +17,7 @@ export {
 } from "./compare-hosts.ts";
 export { decideMove, verdictDeadline, type WatchedHost } from "./decide-move.ts";
 export { DECISIONS } from "./decision-table.ts";
+export { isAnswering, isOutageOver, type OpenOutage } from "./outage-end.ts";
 export { boundOutageStart } from "./outage-start.ts";
 export {
   type KnownServer,

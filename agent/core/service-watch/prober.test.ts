@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { ServedListener, ServedPage } from "../../../base/index.ts";
-import { BODY_ONLY, type ServiceAnswer, UNKNOWN_SHARE } from "../model/index.ts";
+import {
+  BODY_ONLY,
+  type ClientReport,
+  LOSS_TESTED,
+  type ServiceAnswer,
+  UNKNOWN_SHARE,
+} from "../model/index.ts";
 import {
   addCount,
   addPortCount,
@@ -12,7 +18,7 @@ import {
   stateOf,
 } from "./client-meters.ts";
 import { type Probe, type ProbeContext, planProbes, SUBJECTS_MAX } from "./plan-probes.ts";
-import { beatMs, NO_PROBES, type ProberEvent, type Reply, stepProber } from "./prober.ts";
+import { beatMs, countMs, NO_PROBES, type ProberEvent, type Reply, stepProber } from "./prober.ts";
 import { addAnswer, type Track } from "./tracks.ts";
 import { areSuccessesCounted, type TrafficSample } from "./traffic.ts";
 
@@ -56,6 +62,8 @@ class Host {
   server: Partial<Sample> = {};
   part: Partial<Sample["parts"][number]> = {};
   detail = "";
+  /** The last report of the host that had the address. */
+  peer: ClientReport | null = null;
   readonly pages: { readonly path: string; readonly at: number; readonly wantsBody: boolean }[] =
     [];
   readonly answers: ServiceAnswer[] = [];
@@ -73,7 +81,7 @@ class Host {
         this.now + beatMs(this.prober, this.now),
         this.now - (this.now % 1000) + 1000,
       );
-      this.#step({ kind: "beat", peer: null });
+      this.#step({ kind: "beat", peer: this.peer });
       if (this.now % 1000 !== 0) continue;
       const cheap = this.files > 0 && { cheap: { good: this.files, bad: 0 } };
       const parts = Object.entries(clients).map(([name, [good, bad, notFound = 0]], at) => ({
@@ -109,11 +117,12 @@ class Host {
   }
 
   /** For some seconds, ten clients a second come to port 80, and a server answers them or none. */
-  knock(seconds: number, isAnswered: boolean): this {
+  knock(seconds: number, isAnswered: boolean, isDropped = false): this {
     for (let second = 0; second < seconds; second++) {
       this.now += 1000;
       this.#step({ kind: "beat", peer: null });
-      const kernel = { opened: isAnswered ? 10 : 0, dropped: 0, sent: 0, resent: 0 };
+      const dropped = isDropped ? 10 : 0;
+      const kernel = { opened: isAnswered ? 10 : 0, dropped, sent: 0, resent: 0 };
       this.#step({ kind: "sampled", sample: { kernel, servers: [] } });
       const answered = this.#count.answered + kernel.opened;
       this.#count = { arrived: this.#count.arrived + 10, answered, acknowledged: answered };
@@ -622,4 +631,159 @@ suite("a server that connects from an address of its choice", () => {
       );
     });
   }
+});
+
+suite("what clients get, whatever the cause", () => {
+  const PATHS = ["/t1/", "/t2/", "/t3/"] as const;
+  const contextWith = (more: Partial<ProbeContext> = {}, page: Partial<ServedPage> = {}) =>
+    contextOf([{ pages: PATHS.map((path) => pageOf(path, { group: path, ...page })) }], more);
+  const each = (...counts: readonly (readonly [number, number])[]): Clients =>
+    Object.fromEntries(counts.map((count, at) => [PATHS[at], count]));
+  const [GOOD, BAD, NONE] = [
+    [4, 0],
+    [0, 4],
+    [0, 0],
+  ] as const;
+  const served = (context = contextWith()) => new Host(context).run(30_000, each(GOOD, GOOD, GOOD));
+  const told = ({ prober }: Host): readonly string[] =>
+    prober.erring.flatMap(({ subject, outcome, impact }) =>
+      outcome === "serverError" ? [] : impact === "most" ? `all ${outcome}` : subject.name,
+    );
+  const failsAt = (path: string, outcome: Reply["outcome"]) => (probe: Probe) =>
+    probe.subject.name.endsWith(path) && probe.means.kind === "page" ? outcome : "ok";
+
+  for (const [name, clients, expected] of [
+    ["one tenant of three fails", each(GOOD, BAD, GOOD), ["/t2/"]],
+    ["two of three do", each(GOOD, BAD, BAD), ["all failing", "/t2/", "/t3/"]],
+    ["every second request of one does", each(GOOD, [2, 2], GOOD), ["/t2/"]],
+    ["every fourth of one does", each(GOOD, [3, 1], GOOD), []],
+    ["a crawler's errors come on top", each(GOOD, [4, 9], GOOD), []],
+  ] as const) {
+    test(`${name}, and all probes pass: [${expected}], for as long as it lasts`, () => {
+      const host = served();
+      for (const ms of [10_000, 60_000, 200_000]) {
+        assert.deepEqual(told(host.run(ms, clients)), expected, `after ${host.now} ms`);
+      }
+      assert.deepEqual(told(host.run(6000, each(GOOD, GOOD, GOOD))), []);
+    });
+  }
+
+  test("one tenant of two is a part, also if it has the main page", () => {
+    const host = new Host(contextWith()).run(30_000, each(GOOD, GOOD));
+    host.focus("page", 250).run(30_000, each([0, 5], [3, 0]), failsAt("/t1/", "serverError"));
+    assert.deepEqual(told(host), ["/t1/"]);
+    assert.ok(host.answers.every(({ impact }) => impact !== "most"));
+  });
+
+  test("load that turns most clients away is an outage, once a probe is turned away too", () => {
+    const overrun = [4, 12] as const;
+    const host = served().run(9000, each(overrun, overrun, overrun), ofPages("busy"));
+    assert.equal(told(host)[0], "all failing");
+  });
+
+  test("a client above its rate limit sets off nothing", () => {
+    const host = served(contextWith({}, { spacingMs: 200 }));
+    assert.deepEqual(host.run(60_000, each([2, 30], GOOD, GOOD)).prober.erring, []);
+  });
+
+  test("bots at a part that has never worked set off nothing", () => {
+    const host = new Host(contextWith());
+    host.run(90_000, each(GOOD, [0, 20], GOOD), failsAt("/t2/", "serverError"));
+    assert.deepEqual(told(host), []);
+  });
+
+  test("a part stays failed without clients until its probe passes, or it is left out", () => {
+    const broken = () =>
+      served()
+        .run(10_000, each(GOOD, BAD, GOOD), failsAt("/t2/", "serverError"))
+        .run(300_000, each(GOOD, NONE, GOOD));
+    assert.deepEqual(told(broken()), ["/t2/"]);
+    const fixed = broken().run(0, {}, ofPages("ok")).focus("page", 1000);
+    assert.deepEqual(told(fixed.run(3000, each(GOOD, NONE, GOOD))), []);
+    const skipped = broken().plan(contextWith({ skipped: ["/t2"] }));
+    assert.deepEqual(told(skipped.run(20_000, each(GOOD, BAD, GOOD))), []);
+  });
+
+  test("a failing part follows the address to a host that has never seen it work", () => {
+    const sick = failsAt("/t2/", "serverError");
+    const { clients } = served().run(10_000, each(GOOD, BAD, GOOD), sick).prober.report;
+    const host = Object.assign(new Host(contextWith()), { peer: clients });
+    assert.deepEqual(told(host.run(2000, each(GOOD, BAD, GOOD), sick)), ["/t2/"]);
+  });
+
+  for (const [name, more, reply, expected] of [
+    ["clients give up", { server: { abandoned: 12 } }, "ok", ["all noAnswer"]],
+    ["probes hang, and clients keep coming", { waiting: 12 }, "stalled", ["all noAnswer"]],
+    ["probes hang, and no client comes", {}, "stalled", []],
+    ["probes pass, so the log is broken", { waiting: 12 }, "ok", []],
+    ["spare connections time out", { server: { abandoned: 12, unread: 12 } }, "ok", []],
+  ] as const) {
+    test(`no request ends, and ${name}: [${expected}]`, () => {
+      const host = served().focus("page", 1000);
+      Object.assign(host, more);
+      assert.deepEqual(told(host.run(10_000, {}, ofPages(reply))), []);
+      for (const ms of [7000, 300_000]) assert.deepEqual(told(host.run(ms)), expected);
+      if (expected.length > 0) assert.deepEqual(host.prober.report.clients?.unrecorded, []);
+      assert.deepEqual(told(host.run(1000, each(GOOD, GOOD, GOOD), ofPages("ok"))), []);
+    });
+  }
+
+  test("a tenant hangs beside others that are served", () => {
+    const host = served().focus("page", 1000);
+    host.run(20_000, each(GOOD, NONE, GOOD), failsAt("/t2/", "stalled"));
+    assert.deepEqual(told(host), ["/t2/"]);
+  });
+
+  test("a tenant that has paused for long before is probed as soon as it falls silent", () => {
+    const host = served()
+      .run(70_000, each(GOOD, NONE, GOOD))
+      .run(10_000, each(GOOD, GOOD, GOOD));
+    const { length } = host.pages;
+    host.run(8000, each(GOOD, NONE, GOOD));
+    assert.ok(host.pages.slice(length).some(({ path }) => path === "/t2/"));
+  });
+
+  test("a server whose clients cancel most requests and complete others is working", () => {
+    const host = Object.assign(served(), { part: { abandoned: 9 }, server: { abandoned: 27 } });
+    assert.deepEqual(told(host.run(60_000, each([1, 0], [1, 0], [1, 0]))), []);
+  });
+
+  test("without a log, backends are probed although connections of clients succeed", () => {
+    const host = new Host(contextOf([{ pages: [{ site: "www", path: "/", group: "app" }] }]));
+    Object.assign(host, { waiting: 10 }).run(30_000);
+    host.run(11_000, {}, ({ means }) => (means.kind === "members" ? "refused" : "ok"));
+    assert.equal(host.last("members"), "refused unknown");
+  });
+});
+
+suite("a server that no client has ever reached", () => {
+  const closed = (more: Partial<ProbeContext> = {}) =>
+    new Host(contextOf([{}], more)).run(2000, {}, ({ means }) =>
+      means.kind === "way" ? "noAnswer" : "ok",
+    );
+  const portsOf = ({ prober }: Host) => prober.reach.unreached.map(({ port }) => port);
+
+  test("is reported once clients have tried for a while, until one gets through", () => {
+    assert.deepEqual(portsOf(closed().run(120_000)), []);
+    const host = closed().knock(10, false, true);
+    assert.deepEqual(portsOf(host), []);
+    assert.deepEqual(portsOf(host.knock(10, false, true).run(600_000)), [80]);
+    assert.deepEqual(portsOf(host.knock(2, false, true).knock(2, true)), []);
+    assert.deepEqual(portsOf(host.knock(60, false, true)), []);
+  });
+
+  test("is not one that clients have reached on the other host", () => {
+    assert.deepEqual(portsOf(closed({ peerReached: ["web"] }).knock(60, false, true)), []);
+  });
+
+  test("costs a host with open ports and without clients no counting", () => {
+    const host = new Host(contextOf([{}])).run(120_000);
+    assert.equal(countMs(host.prober, host.now), null);
+  });
+});
+
+test("both hosts test for packet loss while either has found some", () => {
+  const isTested = (more: Partial<ProbeContext>): boolean =>
+    new Host(contextOf([{}], more)).run(1000).answers.some(({ detail }) => detail === LOSS_TESTED);
+  assert.deepEqual([isTested({}), isTested({ hasPeerLoss: true })], [false, true]);
 });

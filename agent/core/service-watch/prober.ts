@@ -10,17 +10,27 @@ import {
   type BrokenPage,
   type ClientReport,
   type Impact,
+  LOSS_TESTED,
   OUTCOME_GRADES,
   type ServiceAnswer,
-  type ServiceCause,
   type ServiceOutcome,
   subjectKey,
+  type WatchedGroup,
   type WatchFocus,
   type WatchTarget,
 } from "../model/index.ts";
-import { type FailedProbe, impactOf, isStuck, listErring } from "./client-impact.ts";
+import { impactOf, isStuck, measureLoss } from "./client-impact.ts";
 import { type PortCount, percentBad } from "./client-meters.ts";
 import { type ClosedPort, followServers, withoutReopened } from "./closed-ports.ts";
+import {
+  type Erring,
+  type FindFacts,
+  type FollowedPart,
+  followParts,
+  inheritParts,
+  isOfMost,
+  listErring,
+} from "./failing-parts.ts";
 import {
   LANES,
   mayLearn,
@@ -30,7 +40,8 @@ import {
   SUBJECTS_MAX,
 } from "./plan-probes.ts";
 import { isSafeToProbe } from "./safe-probes.ts";
-import { LATE, PING_RUN, RUN, SHARE, STUCK, TIMEOUT, UNANSWERED } from "./thresholds.ts";
+import { describePart, isHanging, listGroups, type ProbeResults } from "./server-parts.ts";
+import { LATE, PING_RUN, RUN, SHARE, STUCK, TIMEOUT, UNANSWERED, WINDOW } from "./thresholds.ts";
 import { BURST_MS, isMet } from "./tracks.ts";
 import {
   addPorts,
@@ -49,10 +60,13 @@ import {
   type TrafficSample,
   withoutCheap,
 } from "./traffic.ts";
+import { followReach, NOTHING_REACHED, type Reach } from "./unreached-ports.ts";
 
 const CALM_MS = 1000;
 /** Time between two probes that only keep a result fresh. */
 const FRESH_MS = 2000;
+/** Time between two readings of the kernel's counts while no client has ever got through. */
+const UNREACHED_MS = 5000;
 /** Most open probes of one subject, and in all. */
 const OPEN_MAX = { each: 4, all: 48 } as const;
 /** Timers are not exact, and a probe that is nearly due should not wait for the next beat. */
@@ -85,7 +99,7 @@ export interface ProbeOrder {
   readonly probe: Probe;
   /** True: it follows a sign or a suspicion. */
   readonly isClose: boolean;
-  /** True: a connection has just failed, so lost pings may be more than a router's limit. */
+  /** True: either host has lost a connection, so lost pings may be more than a router's limit. */
   readonly isLossSeen: boolean;
   /** True: clients fail or hang, so a page is fetched with its body. */
   readonly wantsBody: boolean;
@@ -102,18 +116,12 @@ export type ProberEvent =
   /** `reply` null: nothing is known. */
   | { readonly kind: "replied"; readonly id: number; readonly reply: Reply | null };
 
-interface Turn {
-  readonly probe: Probe;
+interface Turn extends ProbeResults {
   readonly askedAt: Instant;
   /** The usual time of an answer; null: none has come yet. */
   readonly usualMs: number | null;
-  readonly goodAt: Instant | null;
-  /** The last bad outcome, and the time of the first one since a run of good ones. */
-  readonly bad: Pick<FailedProbe, "outcome" | "sinceAt" | "isOfSize"> | null;
   /** Close probes in a row with a good result, or negative with a bad one. */
   readonly streak: number;
-  /** Failures in a row, however far apart, and the time of the last. */
-  readonly failures: number;
   readonly failedAt: Instant;
   /** True if a client has fetched its path since it was last sent. */
   readonly isUsed: boolean;
@@ -125,7 +133,6 @@ interface Turn {
   readonly isHeld: boolean;
   /** True once its outcome was `ok`. */
   readonly wasFound: boolean;
-  readonly told: Pick<ServiceAnswer, "outcome" | "detail" | "impact"> | null;
 }
 
 const FIRST_TURN = {
@@ -139,6 +146,7 @@ interface OpenProbe {
   readonly key: string;
   readonly askedAt: Instant;
   readonly isClose: boolean;
+  readonly isLossSeen: boolean;
   readonly told: "late" | "waiting" | null;
 }
 
@@ -157,7 +165,11 @@ export interface Prober {
   readonly focus: WatchFocus;
   /** Null: this node holds no address. */
   readonly traffic: Traffic | null;
-  readonly erring: readonly ServiceCause[];
+  readonly groups: readonly WatchedGroup[];
+  readonly failing: readonly FollowedPart[];
+  readonly reach: Reach;
+  /** What the agent was last told about the answers to clients. */
+  readonly erring: readonly Erring[];
   readonly report: { readonly clients: ClientReport | null; readonly at: Instant };
   readonly beatDueAt: Instant | null;
   readonly stoodStillAt: Instant;
@@ -185,6 +197,9 @@ export const NO_PROBES: Prober = {
   open: [],
   focus: [],
   traffic: null,
+  groups: [],
+  failing: [],
+  reach: NOTHING_REACHED,
   erring: [],
   report: { clients: null, at: NEVER },
   beatDueAt: null,
@@ -226,11 +241,12 @@ export function beatMs({ open, focus, traffic }: Prober, now: Instant): number {
 }
 
 /** Time between two readings of the kernel's counts of ports; null: it need not count. */
-export function countMs({ focus, traffic, turns }: Prober, now: Instant): number | null {
+export function countMs({ focus, traffic, turns, reach }: Prober, now: Instant): number | null {
   const wanted = focus.filter(({ key }) => traffic || turns.get(key)?.probe.means.kind === "way");
   const isLook = now < (traffic?.countUntilAt ?? NEVER);
   const ms = Math.min(isLook ? 0 : Number.POSITIVE_INFINITY, ...wanted.map((one) => one.everyMs));
-  return ms > 3 * FRESH_MS ? null : Math.min(FRESH_MS, Math.max(2 * BURST_MS, ms));
+  if (ms <= 3 * FRESH_MS) return Math.min(FRESH_MS, Math.max(2 * BURST_MS, ms));
+  return traffic !== null && now < reach.countUntilAt ? UNREACHED_MS : null;
 }
 
 function change(step: ProberStep, changes: Partial<Prober>): ProberStep {
@@ -267,10 +283,10 @@ function plan(step: ProberStep, otherPorts: Prober["otherPorts"], now: Instant):
     canonicalJson(turns.get(key)?.probe.means ?? null) ===
     canonicalJson(before.get(key)?.probe.means);
   const answers = [...step.answers, ...gone.map(({ probe }) => toAnswer(probe.subject, "gone"))];
-  return report(
-    change({ ...step, answers }, { turns, otherPorts, formerGoodAts, open: open.filter(isKept) }),
-    now,
-  );
+  const listed = listGroups(probes);
+  const groups = isSameContent(listed, step.prober.groups) ? step.prober.groups : listed;
+  const planned = { turns, otherPorts, formerGoodAts, groups, open: open.filter(isKept) };
+  return report(change({ ...step, answers }, planned), now);
 }
 
 /** Clients are counted where an address is. The peer tells what to expect of them. */
@@ -285,7 +301,11 @@ function followAddress(step: ProberStep, peer: ClientReport | null, now: Instant
   );
   const isSame = ports.length + otherPorts.length === 0;
   const next = isSame || isSameContent(ports, otherPorts) ? noted : plan(noted, ports, now);
-  return tellErring(next);
+  if (traffic !== null && before !== null) return next;
+  const { failingParts = [], unreached = [] } = (traffic && peer) ?? {};
+  const failing = inheritParts(failingParts, openFacts(next.prober), now);
+  const reach = { ...next.prober.reach, unreached };
+  return tellErring(change(next, { failing, reach }), now);
 }
 
 function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): ProberStep {
@@ -309,7 +329,7 @@ function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): Prob
     step,
   );
   const learned = servers.reduce((one, server) => learnPage(one, server, now), noted);
-  return tellErring(change(learned, { traffic: next }));
+  return tellErring(change(learned, { traffic: next }), now);
 }
 
 /** Adds a probe of a page that many clients fail at, if the configured paths all pass. */
@@ -376,10 +396,21 @@ function classifyAnswers(prober: Prober, server: TrafficSample["servers"][number
   return { ...server, good: Math.max(0, good), bad: Math.max(0, bad), parts };
 }
 
-function tellErring(step: ProberStep): ProberStep {
-  const { traffic, turns, erring: before } = step.prober;
-  const erring = traffic === null ? [] : listErring(traffic, listProbes(turns));
-  if (erring.length + before.length === 0) return step;
+/** Works out what clients get, and tells the agent what has changed. */
+function tellErring(step: ProberStep, now: Instant): ProberStep {
+  const { context, traffic, turns, erring: before } = step.prober;
+  if (context === null) return step;
+  const factsOf = openFacts(step.prober);
+  const mayHang = traffic !== null && [...turns.values()].some(isHanging);
+  const failing = traffic ? followParts(step.prober.failing, traffic, { factsOf, mayHang }) : [];
+  const reach = followReach(step.prober.reach, { context, traffic, results: turns.values() }, now);
+  const erring: readonly Erring[] = [
+    ...(traffic ? listErring(traffic, { failing, before }, factsOf) : []),
+    ...reach.unreached.map(({ resource, port }): Erring => {
+      const subject = { kind: "answers", resource, name: `port ${port}`, port } as const;
+      return { subject, outcome: "dropped", detail: "100", impact: "some" };
+    }),
+  ];
   const keys = erring.map(({ subject }) => subjectKey(subject));
   const answers = [
     ...before.flatMap(({ subject }) =>
@@ -387,11 +418,15 @@ function tellErring(step: ProberStep): ProberStep {
     ),
     ...erring.flatMap((one) => {
       if (before.some((known) => isSameContent(known, one))) return [];
-      const impact: Impact = one.outcome === "failing" ? "most" : "some";
-      return { ...toAnswer(one.subject, one.outcome), detail: one.detail, impact };
+      const { sinceAt = now, ...told } = one;
+      return { ...told, askedMsAgo: now - sinceAt, goodMsAgo: null };
     }),
   ];
-  return change({ ...step, answers: [...step.answers, ...answers] }, { erring });
+  return change({ ...step, answers: [...step.answers, ...answers] }, { failing, reach, erring });
+}
+
+function openFacts({ context, turns }: Prober): FindFacts {
+  return (resource, part) => describePart(context, [...turns.values()], { resource, part });
 }
 
 function listPageResults({ turns }: Prober): NonNullable<ClientReport["pages"]> {
@@ -446,29 +481,72 @@ function listUncovered({ traffic, turns }: Prober, least: "part" | "all"): reado
 }
 
 function report(step: ProberStep, now: Instant): ProberStep {
-  const { context, traffic, report: last } = step.prober;
-  const unrecorded = [
-    ...new Set(listUncovered(step.prober, "part").map(({ probe }) => probe.subject.resource)),
-  ];
+  const { context, traffic, report: last, erring } = step.prober;
+  const unrecorded = listUnrecorded(step.prober);
   const pages = listPageResults(step.prober);
   const seen = traffic
-    ? reportClients(traffic)
+    ? reportClients(
+        traffic,
+        erring.filter(isOfMost).map(({ subject }) => subject.resource),
+      )
     : { counts: [], silentMs: 0, drops: 0, otherPorts: [] };
   const bodies = listBodies(step.prober, now);
   const brokenPages = step.prober.learned.map(({ page }) => page);
   const wanted = { ...(bodies[0] && { bodies }), ...(brokenPages[0] && { brokenPages }) };
-  const clients = context?.addresses.length ? { ...seen, unrecorded, pages, ...wanted } : null;
+  const told = { ...seen, unrecorded, pages, ...wanted, ...describeFollowed(step.prober, now) };
+  const clients = context?.addresses.length ? told : null;
   const shapeOf = (one: ClientReport | null): string => {
-    const states = one?.counts.map(({ state, percent }) => state + Math.round(percent / 25));
+    const states = one?.counts.map((n) => n.state + Math.round(n.percent / 25) + n.isAnswering);
     const probed = JSON.stringify([one?.pages, one?.bodies, one?.brokenPages]);
-    return `${states} ${one?.otherPorts.length} ${one?.unrecorded} ${probed}`;
+    const followed = [
+      one?.failingParts?.length,
+      one?.unreached?.length,
+      one?.reached,
+      one?.hasLoss,
+    ];
+    return `${states} ${one?.otherPorts.length} ${one?.unrecorded} ${probed} ${followed}`;
   };
   const hasNumbers = (one: ClientReport | null): boolean =>
     listTelling(one?.counts ?? []).length > 0 ||
     Boolean(one?.counts.some((n) => n.resource && n.good + n.bad > 0));
   const isDue = now - last.at >= REPORT_MS && [clients, last.clients].some(hasNumbers);
-  if (!isDue && shapeOf(clients) === shapeOf(last.clients)) return step;
+  const isSame = clients?.groups === last.clients?.groups;
+  if (!isDue && isSame && shapeOf(clients) === shapeOf(last.clients)) return step;
   return { ...change(step, { report: { clients, at: now } }), clients };
+}
+
+/** The servers without a usable log. One that hangs has nothing to log. */
+function listUnrecorded(prober: Prober): readonly string[] {
+  const isWaiting = (one: Turn): boolean =>
+    isHanging(one) || one.told?.outcome === "late" || one.told?.outcome === "waiting";
+  const silent = listUncovered(prober, "part").filter(
+    (one) =>
+      one.probe.parts === null ||
+      !(isWaiting(one) || prober.failing.some(({ state }) => state === "hanging")),
+  );
+  return [...new Set(silent.map(({ probe }) => probe.subject.resource))];
+}
+
+function describeFollowed(prober: Prober, now: Instant) {
+  const { failing, reach, groups } = prober;
+  return {
+    groups,
+    hasLoss: hasLoss(prober, now),
+    ...(failing.length > 0 && { failingParts: failing.map(({ sinceAt: _, ...one }) => one) }),
+    ...(reach.unreached.length > 0 && { unreached: reach.unreached }),
+    ...(reach.reached.length > 0 && { reached: reach.reached }),
+  };
+}
+
+/**
+ * True while a probe has found packet loss, and TCP still shows it. Pings alone must not keep this
+ * up, because routers limit them.
+ */
+function hasLoss({ turns, traffic, lossAt }: Prober, now: Instant): boolean {
+  if (now - lossAt >= WINDOW.pastMs) return false;
+  const isCounted = traffic !== null && measureLoss(traffic) !== null;
+  const isFound = [...turns.values()].some(({ bad }) => bad?.outcome === "lossy");
+  return isFound && (isCounted || now - lossAt < LOSS_MS);
 }
 
 function notePorts(step: ProberStep, ports: readonly PortCount[], now: Instant): ProberStep {
@@ -559,7 +637,9 @@ function noteReply(
   });
   const isAlone = outcome === "noAnswer" && !isLoss && now - step.prober.lossAt >= LOSS_MS;
   const isUnsure = isSlow || (isAlone && -noted.streak <= PING_RUN.ignored);
-  return tell(next, noted, { ...one, ...reply, outcome: isUnsure ? "slow" : outcome }, now);
+  const isTested = outcome === "ok" && probe.means.kind === "gateway" && one.isLossSeen;
+  const result = { ...one, ...reply, ...(isTested && { detail: LOSS_TESTED }) };
+  return tell(next, noted, { ...result, outcome: isUnsure ? "slow" : outcome }, now);
 }
 
 function hasWorked({ context }: Prober, { probe, goodAt }: Turn): boolean {
@@ -765,7 +845,8 @@ function takeLaneTurns(prober: Prober, all: readonly Turn[], now: Instant) {
         (probe.isMain || ["way", "folder"].includes(probe.means.kind))
       );
     });
-    const periodMs = isServed ? servedMs : ms;
+    // Where errors are in no log, connections of clients say nothing about the backends.
+    const periodMs = isServed && (lane !== "members" || uncovered.length === 0) ? servedMs : ms;
     if (
       fresh.length === 0 &&
       (periodMs === null || now - (lanes[lane] ?? NEVER) < periodMs - EARLY_MS)
@@ -802,7 +883,7 @@ function hold(step: ProberStep, turn: Turn): ProberStep {
 }
 
 function send(step: ProberStep, turn: Turn, isClose: boolean, now: Instant): ProberStep {
-  const { open, turns, nextId: id, lossAt } = step.prober;
+  const { open, turns, nextId: id, lossAt, context } = step.prober;
   const { probe } = turn;
   if (!isSafe(step.prober, turn, now)) return hold(step, turn);
   const own = open.filter(({ key }) => key === probe.key).length;
@@ -813,9 +894,11 @@ function send(step: ProberStep, turn: Turn, isClose: boolean, now: Instant): Pro
     4 * (now - other.askedAt) < 5 * Math.min(spacingOf(probe), spacingOf(other.probe));
   if (isFull || open.length >= OPEN_MAX.all) return step;
   if (spacingOf(probe) > 0 && [...turns.values()].some(isTooSoon)) return step;
-  const opened = [...open, { id, key: probe.key, askedAt: now, isClose, told: null }];
+  // Both hosts take the same test, and only that test can clear one of a loss.
+  const isLossSeen =
+    now - lossAt < LOSS_MS || context?.hasPeerLoss === true || hasLoss(step.prober, now);
+  const opened = [...open, { id, key: probe.key, askedAt: now, isClose, isLossSeen, told: null }];
   const hadBody = wantsBody(step.prober, probe);
-  const isLossSeen = now - lossAt < LOSS_MS;
   const orders = [...step.orders, { id, probe, isClose, isLossSeen, wantsBody: hadBody }];
   const streak =
     now - turn.askedAt > 2 * FRESH_MS ? Math.min(0, Math.sign(turn.streak)) : turn.streak;

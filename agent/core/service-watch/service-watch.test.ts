@@ -160,6 +160,12 @@ suite("service watch: one fault", () => {
     ["the standby's questions do not leave it", quiet, { way: "unsent" }, 0, []],
     ["neither reaches the other", { ...closed, ...quiet }, closed, 0, ["wayIn shared"]],
     ["the standby has no network", { ...closed, ...quiet }, { ...closed, gateway: "lossy" }, 0, []],
+    [
+      "both lose packets, and one is unlucky",
+      { gateway: "lossy", members: "noAnswer" },
+      { gateway: "lossy" },
+      0,
+    ],
     ["luck in one direction", { ...quiet, way: ["ok", "ok", "ok", "noAnswer"] }, closed, 0],
     ["a backend in maintenance", { page: "maintenance" }, {}, 0, []],
     [
@@ -390,6 +396,15 @@ suite("service watch: a move is an experiment", () => {
       assert.deepEqual([hosts.departure?.result, hosts.movesAt.length], [result, moves]);
     });
   }
+
+  test("a lucky look ends no trial while the same probe fails on the new host", () => {
+    const hosts = Object.assign(settled(), { clients: [0, 100] }).run(3000, ERROR);
+    hosts.impact = "none";
+    assert.equal(hosts.run(6000, {}, ERROR).departure?.result, null);
+    Object.assign(hosts, { impact: "most", clients: [0, 0] }).run(2000, {}, ERROR);
+    Object.assign(hosts, { impact: "none", clients: [0, 100] }).run(5000, {}, ERROR);
+    assert.equal(hosts.departure?.result, "same");
+  });
 
   test("a cause that has followed the address is futile an hour later; others are not", () => {
     const hosts = follow(Object.assign(settled(), { clients: [0, 0] }), 4_000_000, ERROR);

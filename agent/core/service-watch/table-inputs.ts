@@ -3,7 +3,13 @@
  * checks. No condition stands between the table's action and a move but the backoff of
  * `decide-move.ts`, and the operator's own orders.
  */
-import { type DeepFinding, isPeerBetter, type ProbeState, subjectKey } from "../model/index.ts";
+import {
+  type DeepFinding,
+  isPeerBetter,
+  LOSS_TESTED,
+  type ProbeState,
+  subjectKey,
+} from "../model/index.ts";
 import {
   type Fault,
   HEARD_MS,
@@ -91,12 +97,29 @@ function causeInputOf(fault: Fault): CauseInput {
   return clientInputOf(fault) === "fail" || hasPassedBefore ? "onlyHere" : "other";
 }
 
+/** True for an outcome that a host gets by bad luck where packets are lost. */
+export function mayBeOfLoss({ outcome }: ProbeState): boolean {
+  return ["lossy", "noAnswer", "noNeighbour", "dropped"].includes(outcome);
+}
+
+/** True if lost packets can explain a fault, and the standby has not shown that it loses none. */
+function mayLosePackets(fault: ProbeState, other: View): boolean {
+  const { subject, outcome } = fault;
+  if (!mayBeOfLoss(fault)) return false;
+  const { hasLoss } = other.clients ?? {};
+  if (hasLoss === true || listAll(other).some((one) => one.outcome === "lossy")) return true;
+  // An older release does not say which test it has passed.
+  if (subject.kind !== "gateway" || outcome !== "lossy" || hasLoss === undefined) return false;
+  return other.probeStates.get(subjectKey(subject))?.detail !== LOSS_TESTED;
+}
+
 /** True if the standby has passed probes since a fault began, and has not begun to fail any. */
 function hasStandbyPassed(fault: ProbeState, own: View, other: View): boolean {
   const [there, ways] = [listAll(other).filter((one) => !isWay(one)), listAll(own).filter(isWay)];
   // A fault of this host's network also breaks its probes of the standby's ports.
   const telling = isOfNetwork(fault) ? there : [...there, ...ways];
   if (telling.some(({ certainty }) => certainty === "failing")) return false;
+  if (mayLosePackets(fault, other)) return false;
   // The standby has its link, or has passed the deep checks, or else it would say so.
   const isImplied = ["link", "deepCheck"].includes(fault.subject.kind) && other.clients !== null;
   const pages = listWorkingPages(other);

@@ -44,7 +44,7 @@ export const NEW_DROPS = { times: 2, withinMs: 2500 } as const;
 /** Fewer unanswered clients than this are a ban, if as many others were served lately. */
 export const BAN = { clients: 5, servedMs: 60_000 } as const;
 /** Retransmitted segments that show packet loss: to some clients, and to most. */
-export const RESENT = { least: 3, somePercent: 5, mostPercent: 25 } as const;
+export const RESENT = { least: 3, somePercent: 5, mostPercent: 40 } as const;
 
 // What probes find.
 

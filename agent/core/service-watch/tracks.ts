@@ -115,7 +115,9 @@ export function addAnswer(known: Track | undefined, answer: ServiceAnswer, now: 
     const isHarm = outcome === "noRoute" || (before.impact === "none" && track.impact !== "none");
     const isNew = outcome !== track.outcome && isHarm;
     const sinceAt = isNew ? now - answer.askedMsAgo : track.sinceAt;
-    return proof(isSettled ? { ...agreed, outcome, detail, best, sinceAt } : agreed);
+    // A probe that is still open says less than one that has run into its timeout.
+    const isLess = outcome === "waiting" && track.outcome === "stalled";
+    return proof(isSettled && !isLess ? { ...agreed, outcome, detail, best, sinceAt } : agreed);
   }
   // Clients come and go, and their counts are no probe that could be repeated.
   const isCount = subject.kind === "answers" || (subject.kind === "clients" && run.grade < 2);

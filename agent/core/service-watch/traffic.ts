@@ -28,7 +28,7 @@ import {
   stateOf,
 } from "./client-meters.ts";
 import { type Probe, SUBJECTS_MAX } from "./plan-probes.ts";
-import { COVERAGE, NEW_DROPS, RESENT, SHARE, TRICKLE, WINDOW } from "./thresholds.ts";
+import { COVERAGE, NEW_DROPS, OUTAGE, RESENT, SHARE, TRICKLE, WINDOW } from "./thresholds.ts";
 
 /** Length of a look at the whole host, or at the kernel's counts of ports. */
 export const LOOK_MS = 4000;
@@ -49,6 +49,8 @@ export interface Requests extends Count {
   readonly notFound?: number;
   /** Requests that ended without their whole response. */
   readonly abandoned?: number;
+  /** Those among them that never arrived whole, as on the spare connections of browsers. */
+  readonly unread?: number;
   /** True if a page that has worked fails for several clients. For a part: its probe's page. */
   readonly isPageBroken?: boolean;
 }
@@ -87,6 +89,12 @@ export interface Watched {
   /** The end of the time in which its clients are suspected to fail or hang. */
   readonly troubleUntilAt: Instant;
   readonly meter: Meter;
+  /** The clients that have given up since the last good answer; null: none has. */
+  readonly gaveUp: {
+    readonly count: number;
+    readonly firstAt: Instant;
+    readonly lastAt: Instant;
+  } | null;
   readonly lookedAt: Instant;
   readonly gapMs: number;
 }
@@ -195,7 +203,8 @@ function addServer(
     const { good, bad } = isPages ? withoutCheap(requests) : requests;
     const known = find(own, resource, part) ?? startWatched(resource, part, 0, now);
     const meter = addCount(known.meter, { good, bad }, now, isExplained);
-    const next = { ...known, isBlind, isOneClient, isPageBroken, meter };
+    const gaveUp = meter.goodAt === now ? null : addGaveUp(known.gaveUp, requests, now);
+    const next = { ...known, isBlind, isOneClient, isPageBroken, meter, gaveUp };
     const state = judge(next);
     const hasStopped = !isSurelyMissing(known.meter) && isSurelyMissing(meter);
     // The sign that something breaks must not wait for the backoff of lesser ones.
@@ -210,9 +219,26 @@ function addServer(
       percentBad({ good, bad: abandoned }) >= SHARE.large ||
       (part === null ? state === "missing" : hasStopped);
     const isSign = isTrouble || (!isPages && notFound > good && state !== "quiet");
-    const looked = look(next, { isSign, isUrgent }, now);
+    const mayHang = part !== null && hasFallenSilent(known.meter, meter, find(own, resource, null));
+    const looked = look(next, { isSign, isUrgent: isUrgent || mayHang }, now);
     return isTrouble && looked !== next ? { ...looked, troubleUntilAt: now + TROUBLE_MS } : looked;
   });
+}
+
+/**
+ * True once in each silence of a large part, beside others that are served. Its earlier pauses do
+ * not count: one probe costs little, and only a probe can tell whether its requests hang.
+ */
+function hasFallenSilent(before: Meter, meter: Meter, total: Watched | undefined): boolean {
+  const silentAt = Math.max(missingAt(meter), (meter.goodAt ?? 0) + OUTAGE.afterMs);
+  if (before.countedAt >= silentAt || meter.countedAt < silentAt || !total) return false;
+  return judge(total) === "served" && 100 * meter.usual >= SHARE.large * total.meter.usual;
+}
+
+function addGaveUp(known: Watched["gaveUp"], requests: Requests, now: Instant): Watched["gaveUp"] {
+  const count = (requests.abandoned ?? 0) - (requests.unread ?? 0);
+  if (count <= 0) return known !== null && now - known.lastAt < WINDOW.pastMs ? known : null;
+  return { count: (known?.count ?? 0) + count, firstAt: known?.firstAt ?? now, lastAt: now };
 }
 
 /** The requests that an application had to answer. */
@@ -324,8 +350,11 @@ function measureCoverage(watched: readonly Watched[], segments: Watched): Traffi
   return recorded === 0 && recent(segments) >= COVERAGE.segments ? "part" : "all";
 }
 
-/** The numbers for the peer and for people. */
-export function reportClients(traffic: Traffic): Omit<ClientReport, "unrecorded"> {
+/** The numbers for the peer and for people. `down`: the servers most of whose clients fail. */
+export function reportClients(
+  traffic: Traffic,
+  down: readonly ResourceId[],
+): Omit<ClientReport, "unrecorded"> {
   const counts = traffic.watched.flatMap((one): readonly ClientCounts[] => {
     const { resource, part, meter } = one;
     if (part !== null) return [];
@@ -335,7 +364,11 @@ export function reportClients(traffic: Traffic): Omit<ClientReport, "unrecorded"
       usual: judge(one) === "quiet" ? 0 : meter.usual,
     };
     const isBlind = one.isBlind || traffic.coverage === "none";
-    return [{ resource, state: judge(one), ...numbers, isBlind }];
+    const state = judge(one);
+    const isDown =
+      down.includes(resource) || judge(find(traffic.pages, resource, null)) === "failing";
+    const isAnswering = state === "served" && numbers.good > 0 && !isDown;
+    return [{ resource, state, ...numbers, isBlind, isAnswering }];
   });
   const hit = listTotals(traffic).find((one) => ["failing", "missing"].includes(judge(one)));
   const silentMs = hit === undefined ? 0 : hit.meter.countedAt - (hit.meter.goodAt ?? 0);
@@ -409,7 +442,8 @@ function startWatched(
   now: Instant,
 ): Watched {
   const looks = { lookedAt: now - LOOK_GAP.mostMs, gapMs: LOOK_GAP.firstMs, troubleUntilAt: now };
-  return { resource, part, isBlind: resource === "", meter: startMeter(usual, now), ...looks };
+  const meter = startMeter(usual, now);
+  return { resource, part, isBlind: resource === "", meter, gaveUp: null, ...looks };
 }
 
 /** The meter of a part; `name` null: of the whole server. */

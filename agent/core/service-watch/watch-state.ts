@@ -1,6 +1,7 @@
 /** The state of the service watch, and the evidence that changes it. */
 import { compareText, earliest, type Instant, isSameContent } from "../../../base/index.ts";
 import {
+  type ClientCondition,
   type ClientReport,
   type Departure,
   type ProbeState,
@@ -66,6 +67,8 @@ export interface ServiceWatch {
   readonly minutes: readonly { minute: number; good: number; bad: number }[];
   /** The time of the last good answer while clients fail, and else that of the first after it. */
   readonly turnedAt: Instant;
+  /** The condition of the clients as it was last noted, and the time of that change. */
+  readonly condition: { readonly kind: ClientCondition; readonly at: Instant };
   readonly focus: WatchFocus;
   /** The starts of recent bursts, by their reasons. */
   readonly bursts: ReadonlyMap<string, Instant>;
@@ -87,6 +90,7 @@ export const NOT_WATCHED: ServiceWatch = {
   peerClients: null,
   minutes: [],
   turnedAt: 0,
+  condition: { kind: "fine", at: 0 },
   focus: [],
   bursts: new Map(),
   dueAt: null,
@@ -185,9 +189,13 @@ export function reviewEvidence(
     news: {
       changed: changed.map(([, one]) => shiftState(one, -now)),
       gone: [...told.probeStates.keys()].filter((key) => !probeStates.has(key)),
-      ...(clients === told.clients ? {} : { clients }),
+      ...(clients === told.clients ? {} : { clients: clients && withoutGroups(clients) }),
     },
   };
+}
+
+function withoutGroups({ groups: _, ...report }: ClientReport): ClientReport {
+  return report;
 }
 
 /** The answers that the servers have recorded in the last minute of a report. */
@@ -215,7 +223,11 @@ function addMinute({ minutes }: ServiceWatch, report: ServiceNews["clients"], no
 
 function findTurn(before: ClientReport | null, next: ClientReport | null, now: Instant) {
   const isSilent = (report: ClientReport | null): boolean => (report?.silentMs ?? 0) > 0;
-  return isSilent(before) === isSilent(next) ? null : now - (next?.silentMs ?? 0);
+  // After a long outage no client is missed any more, and the first answer is still its end.
+  const count = (report: ClientReport | null): number =>
+    report?.counts.filter((one) => one.resource !== "" && one.isAnswering).length ?? 0;
+  const isBack = !isSilent(next) && count(next) > count(before);
+  return isSilent(before) === isSilent(next) && !isBack ? null : now - (next?.silentMs ?? 0);
 }
 
 /** A port that is closed between the hosts in both directions, and open to clients, is intended. */

@@ -29,8 +29,9 @@ const ANSWER_MS = 500;
 const PAGE_SEGMENTS = 30;
 /** Most backends that are down and are asked why. */
 const DOWN_MAX = 8;
+const REQUEST_TIMEOUT = 408;
 /** The client has given up: the request was neither served nor refused. */
-const ABANDONED: readonly number[] = [408, 499];
+const ABANDONED: readonly number[] = [REQUEST_TIMEOUT, 499];
 /** A log that has not been read by then hangs. Its lines count whenever they come. */
 const READ_MAX_MS = 5000;
 /** Statuses of a page that is not there. */
@@ -47,6 +48,7 @@ class Counts {
   readonly cheap = { good: 0, bad: 0 };
   notFound = 0;
   abandoned = 0;
+  unread = 0;
   isPathServed = false;
   isPageBroken = false;
 
@@ -56,7 +58,7 @@ class Counts {
   }
 
   toRequests(): Requests {
-    const { cheap, notFound, abandoned, isPathServed, isPageBroken } = this;
+    const { cheap, notFound, abandoned, unread, isPathServed, isPageBroken } = this;
     const whole = (count: number): number => Math.max(0, Math.round(count));
     return {
       good: whole(this.good),
@@ -66,6 +68,7 @@ class Counts {
       }),
       ...(notFound > 0 && { notFound: whole(notFound) }),
       ...(abandoned > 0 && { abandoned: whole(abandoned) }),
+      ...(unread > 0 && { unread: whole(unread) }),
       ...(isPathServed && { isPathServed }),
       ...(isPageBroken && { isPageBroken }),
     };
@@ -82,7 +85,10 @@ class Tally {
     if (status < 100) return;
     const part = name === null ? new Counts() : this.partOf(name);
     if (ABANDONED.includes(status)) {
-      for (const counts of [this.total, part]) counts.abandoned += count;
+      for (const counts of [this.total, part]) {
+        counts.abandoned += count;
+        if (status === REQUEST_TIMEOUT) counts.unread += count;
+      }
       return;
     }
     const kind = status < 500 ? "good" : "bad";

@@ -28,10 +28,14 @@ import { causesOf, startedAtMs } from "./status-sections.ts";
 const COLUMNS_MAX = 79;
 /** Two names of this length fit beside the longest two states. */
 const NAME_MAX = 16;
+/** The serving host and a failing part may take this much, beside a ready standby. */
+const PART_COLUMNS_MAX = 55;
 /** Most resources that are named; beyond that only their number is shown. */
 const NAMED_MAX = 2;
 /** Clocks of two nodes that use a time server differ by less than this. */
 const CLOCK_ERROR_MS = 60_000;
+
+const PARTLY = "clients-partly-served";
 
 /** The verdict; its texts are whole sentences. */
 export interface Verdict {
@@ -104,7 +108,8 @@ function toneOf(seen: Seen): Tone {
   const { level } = seen.rating;
   if (level === "not-served") return "bad";
   if (level === "disabled") return "warning";
-  const stakes = seen.findings.map(({ affects }) => affects);
+  // Most clients are served while a part fails.
+  const stakes = seen.findings.map(({ code, affects }) => (code === PARTLY ? "failover" : affects));
   const isBad =
     stakes.includes("service") || (describeExpired(seen) ?? describeLost(seen)) !== null;
   // A starting or disabled resource is not a finding, but clients may still miss it.
@@ -153,9 +158,15 @@ function describeTrouble(seen: Seen): Clause | null {
     describeLost(seen) ??
     describeStopped(seen) ??
     describeExpired(seen) ??
+    describeUnreached(seen) ??
     describeAiling(seen) ??
     describeMissed(seen)
   );
+}
+
+function describeUnreached({ findings }: Seen): Clause | null {
+  const found = findings.find(({ code }) => code === "port-never-reached");
+  return found ? { state: "NO CLIENT GETS THROUGH", detail: `: ${found.summary}` } : null;
 }
 
 /** An interruption that goes on although all that should run does: somebody has stopped a part. */
@@ -278,7 +289,7 @@ const AILMENTS: Readonly<Record<string, string>> = {
 function describeAiling(seen: Seen): Clause | null {
   const found = seen.findings.find(
     ({ affects, code }) =>
-      affects === "service" && code !== "stopped-resource" && code !== "peer-away",
+      affects === "service" && !["stopped-resource", "peer-away", PARTLY].includes(code),
   );
   if (found === undefined || seen.wanted.length === 0) return null;
   const { code, resource, node, summary } = found;
@@ -301,6 +312,14 @@ function describeServing(seen: Seen): Clause {
     };
   }
   const state = `Serving on ${nameServing(seen)}`;
+  const part = seen.findings.find(({ code }) => code === PARTLY);
+  if (part !== undefined) {
+    // Both hosts stay in the line, even if the name of the part does not fit.
+    const isLong = seen.isTight && `${state}${part.summary}`.length > PART_COLUMNS_MAX;
+    const [name] = status.clients?.parts ?? [];
+    const short = name === undefined ? "some clients fail" : `${fitText(name, NAME_MAX + 8)} fails`;
+    return { state: `${state}, but ${isLong ? short : part.summary}` };
+  }
   if (off.length > 0) return { state, detail: `, with ${nameSome(seen, off)} disabled` };
   const [addresses = [], others = []] = [true, false].map((isAddress) =>
     listSingles(seen)

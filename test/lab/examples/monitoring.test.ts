@@ -41,7 +41,15 @@ const FACTS = {
       unsureMs: 0,
       cause: null,
     },
-    clients: { node: "p1", level: "served", good: 9, bad: 1, unrecorded: [] },
+    clients: {
+      node: "p1",
+      level: "served",
+      good: 9,
+      bad: 1,
+      unrecorded: [],
+      condition: "fine",
+      backends: [{ resource: "webserver", name: "app", members: [], count: 0, state: "ok" }],
+    },
     counters: {
       sent: 9,
       accepted: 8,

@@ -84,6 +84,12 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   cibCommitted: [TYPED],
   cibSetAside: [""],
   cibWriteFailed: ['problem="no space left on device"'],
+  clientConditionChanged: [
+    "condition=partial node=ip1 cause=answers outcome=failing name=/t2/api detail=100",
+    "condition=unreached node=ip1 cause=answers outcome=dropped port=80",
+    "condition=fine before=partial",
+    "condition=fine before=unreached",
+  ],
   clientsInDoubt: [`${CLOSED} clients=unknown`, `${CLOSED} clients=degraded`],
   moveChecked: [`${CLOSED} result=same`, `${CLOSED} result=worse`],
   clientsServed: ["node=ip2 servedMsAgo=0"],

@@ -255,6 +255,12 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
   "some requests fail": [
     watched({ kind: "answers", name: "/suggest/", port: 0 }, { here: "serverError" }, "20", "some"),
   ],
+  "one tenant fails": [
+    watched({ kind: "answers", name: "/t2/api", port: 0 }, { here: "failing" }, "100", "some"),
+  ],
+  "a port was never opened": [
+    watched({ kind: "answers", name: "port 80" }, { here: "dropped" }, "100", "some"),
+  ],
   "no client has seen a fault": [
     watched({ kind: "page" }, { here: "serverError", there: "serverError" }, "503", "unknown"),
   ],

@@ -101,7 +101,9 @@ export class ServiceJudge {
     const host = this.#sim.hosts.find(({ name }) => name === node);
     if (!this.#isJudging || host === undefined) return;
     if (event === "clientsUnserved") this.#sim.tally.judge(WATCH_RULES.outage);
-    if (event === "clientsUnserved" && !this.#haveClientsFailed(host, NOTICE_MS)) {
+    // A peak turns three clients in five away. That is an outage, and no reason for a move.
+    const isPeak = this.#since(host, NOTICE_MS, ["peak"]).length > 0;
+    if (event === "clientsUnserved" && !isPeak && !this.#haveClientsFailed(host, NOTICE_MS)) {
       this.#fail(`${host.name} is said not to serve, and no client has failed`);
     }
     if (event === "serviceLeaves") this.#judgeVerdict(host);

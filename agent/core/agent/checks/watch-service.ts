@@ -17,10 +17,8 @@ import {
   withoutNumber,
 } from "../../model/index.ts";
 import {
-  boundOutageStart,
   decideMove,
   forgetTold,
-  gradeOf,
   listAll,
   noteAnswers,
   noteLinkDown,
@@ -34,16 +32,14 @@ import {
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { nodeAttributes } from "../queries/effective-values.ts";
+import { findStartProblem } from "../queries/judge-clients.ts";
 import { hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import { judgeStandby } from "../queries/standby-verdict.ts";
 import {
-  awaitsAddress,
-  hasClients,
   holdsAddress,
   isOfDeleted,
   isOutdated,
   isPeerWatching,
-  judgeClients,
   listWatchedIds,
   watchMode,
 } from "../queries/watched-service.ts";
@@ -52,12 +48,11 @@ import type { OpenOrder } from "../state/operations-part.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
+import { logClients } from "./log-clients.ts";
 
 /** After maintenance the monitors get this long to put right in place what was left stopped. */
 const MONITORS_FIRST_MS = 3000;
 
-/** A doubt about clients is logged once it has lasted, and the same one not again for a while. */
-const DOUBT = { afterMs: 5000, againMs: 3_600_000, mostKept: 16 } as const;
 /** A link counts as dead a moment after the peer would have been lost over it. */
 const DEAD_LINK = { leastMs: 1000, moreMs: 500 } as const;
 
@@ -133,7 +128,6 @@ export function settleServiceWatch(state: AgentState, now: Instant): AgentStep {
     (next) => (isUntold ? shareAll(next, now) : withoutEffects(next)),
     (next) => (isDue || isUntold ? review(next, now) : withoutEffects(next)),
     (next) => logClients(next, now),
-    (next) => logDoubt(next, now),
     (next) => judge(next, now),
   ]);
 }
@@ -188,7 +182,12 @@ function judge(state: AgentState, now: Instant): AgentStep {
   }
   if (isBegun && now < state.serviceWatch.quietUntilAt) return withoutEffects(state);
   const noted = withWatch(state, { ...state.serviceWatch, departure });
-  const fields = departure && { node: departure.node, ...serviceCauseFields(departure.cause) };
+  const problem = departure && findStartProblem(state, departure.cause, isHere);
+  const fields = departure && {
+    node: departure.node,
+    ...serviceCauseFields(departure.cause),
+    ...(problem && { problem }),
+  };
   const result =
     departure?.result !== before?.result && before?.hold === "away" && departure?.result;
   const lines = [
@@ -231,91 +230,6 @@ function describeHost(state: AgentState, isHere: boolean): WatchedHost {
     isServing: holdsAddress(state, isHere),
     isEligible: isChecked && judgeStandby(state, isHere).obstacle === null && !isOut,
   };
-}
-
-/** Both nodes follow the outage, so that either can log its end. Only the DC logs. */
-function logClients(state: AgentState, now: Instant): AgentStep {
-  const { unserved: before, identity, serviceWatch } = state;
-  const worst = findWorst(state);
-  const found =
-    worst?.level === "failing" ? { node: worst.node, cause: worst.fault.probeState } : undefined;
-  const tell = (next: AgentState, line: AgentEffect): AgentStep =>
-    isDcHere(state) ? perform(next, line) : withoutEffects(next);
-  if (before === null && found !== undefined) {
-    const { here, there, turnedAt } = serviceWatch;
-    const reports = [here.clients, there.clients];
-    const probedAt = found.cause.sinceAt;
-    const { servedAt, failedAt } = boundOutageStart({ reports, turnedAt, probedAt }, now);
-    const line = log("error", "clientsUnserved", {
-      node: found.node,
-      ...serviceCauseFields(found.cause),
-      clients: worst?.fault.impact ?? "",
-      failedMsAgo: now - failedAt,
-      servedMsAgo: now - servedAt,
-    });
-    return tell({ ...state, unserved: { ...found, at: now } }, line);
-  }
-  if (before === null) return withoutEffects(state);
-  const wasHere = before.node === identity.local.name;
-  const hasMoved = !hasClients(state, wasHere);
-  const isNowhere = hasMoved && (!hasClients(state, !wasHere) || awaitsAddress(state, !wasHere));
-  if (found !== undefined) {
-    // The fault that is left last tells when the outage ends.
-    const isSame = found.node === before.node && found.cause === before.cause;
-    return withoutEffects(isSame ? state : { ...state, unserved: { ...before, ...found } });
-  }
-  // A fault that comes and goes is over when the service has left it.
-  const isLeaving = serviceWatch.departure?.hold === "leaving" && !hasMoved;
-  if (isNowhere || isLeaving) return withoutEffects(state);
-  const { name: node } = hasMoved === wasHere ? identity.peer : identity.local;
-  const servedAt = hasMoved ? now : recoveredAt(state, before.cause.subject, before.at);
-  const seen = servedAt === null ? {} : { servedMsAgo: now - servedAt };
-  const served = { ...state, unserved: null, servedAgainAt: now };
-  return tell(served, log("info", "clientsServed", { node, ...seen }));
-}
-
-/** The time of the first good answer after a fault; null: none has been seen. */
-function recoveredAt(
-  { serviceWatch }: AgentState,
-  subject: WatchTarget,
-  sinceAt: Instant,
-): Instant | null {
-  const { here, there, turnedAt } = serviceWatch;
-  const isSilent = [here, there].some(({ clients }) => (clients?.silentMs ?? 0) > 0);
-  if (!isSilent && turnedAt > sinceAt) return turnedAt;
-  const times = [here, there].flatMap(({ probeStates }) => {
-    const probeState = probeStates.get(subjectKey(subject));
-    const isFresh = probeState !== undefined && probeState.certainty !== "assumed";
-    return isFresh && gradeOf(probeState) < 2 ? [probeState.sinceAt] : [];
-  });
-  return times.length === 0 ? null : Math.max(...times);
-}
-
-/**
- * The DC logs a degraded part, and a fault that no client was seen to meet. Neither is an outage.
- */
-function logDoubt(state: AgentState, now: Instant): AgentStep {
-  const worst = isDcHere(state) && state.unserved === null ? findWorst(state) : undefined;
-  // The probes need a moment to confirm what the clients have shown.
-  const sinceAt = Math.max(worst?.fault.probeState.sinceAt ?? now, state.serviceWatch.turnedAt);
-  if (worst === undefined || now - sinceAt < DOUBT.afterMs) return withoutEffects(state);
-  const { node, fault } = worst;
-  const level = worst.warns ? worst.level : "degraded";
-  const key = `${level} ${subjectKey(fault.probeState.subject)}`;
-  const recent = state.doubtsLogged.filter(({ at }) => now - at < DOUBT.againMs);
-  if (recent.length >= DOUBT.mostKept || recent.some((one) => one.key === key))
-    return withoutEffects(state);
-  const line = log("warning", "clientsInDoubt", {
-    node,
-    clients: level,
-    ...serviceCauseFields(fault.probeState),
-  });
-  return perform({ ...state, doubtsLogged: [...recent, { key, at: now }] }, line);
-}
-
-function findWorst(state: AgentState) {
-  const [worst] = judgeClients(state);
-  return worst?.faults[0] && { ...worst, fault: worst.faults[0] };
 }
 
 function deepCheckOf(resource: ResourceId): WatchTarget {

@@ -4,24 +4,14 @@ import { type Instant, isSameContent, rememberFor } from "../../../../base/index
 import {
   type Cib,
   type ClientReport,
-  type ClientStatus,
   type NodeHistory,
-  type NodeName,
   type ResourceId,
   readProperty,
   type WatchedService,
   type WatchTarget,
 } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
-import {
-  areSuccessesCounted,
-  type Fault,
-  levelOf,
-  listFaults,
-  listMaintained,
-  pagesOf,
-  type View,
-} from "../../service-watch/index.ts";
+import { type Fault, listFaults, pagesOf, type View } from "../../service-watch/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import {
   hasSucceeded,
@@ -53,19 +43,6 @@ const FLAP_WAIT_MAX_MS = 30_000;
 
 /** What is also probed for a server that is stopped. */
 const NEED_NO_SERVER: readonly WatchTarget["kind"][] = ["members", "largePackets", "wayBack"];
-
-const FAULT_LEVELS = ["failing", "unknown", "degraded"] as const;
-
-/** What the clients of one node get. */
-export interface ClientVerdict {
-  readonly node: NodeName;
-  readonly isHere: boolean;
-  readonly level: ClientStatus["level"];
-  /** True while clients fail, or a probe does and no client was counted. */
-  readonly warns: boolean;
-  /** The faults behind that level, causes first. */
-  readonly faults: readonly Fault[];
-}
 
 /** The value of the property `service-watch`. */
 export function watchMode(state: AgentState, now: Instant): "move" | "warn" | "off" {
@@ -134,11 +111,13 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
 }
 
 function describePeerPages(view: View) {
-  const { bodies, brokenPages } = view.clients ?? {};
+  const { bodies, brokenPages, reached, hasLoss } = view.clients ?? {};
   return {
     peerPages: pagesOf(view),
     ...(bodies && { peerBodies: bodies }),
     ...(brokenPages && { peerBrokenPages: brokenPages }),
+    ...(reached && { peerReached: reached }),
+    ...(hasLoss === true && { hasPeerLoss: true }),
   };
 }
 
@@ -213,31 +192,6 @@ export function isOutdated(state: AgentState, isHere: boolean, subject: WatchTar
 /** True for a subject whose server is no longer in the configuration. */
 export function isOfDeleted({ cib }: AgentState, { resource }: WatchTarget): boolean {
   return resource !== "" && findPrimitive(cib, resource) === null;
-}
-
-/**
- * The verdicts on the nodes that have clients, the worst first. The level in the status, its
- * headline, the exit status of `lbctl mon` and the timeline all come from here.
- */
-export function judgeClients(state: AgentState): readonly ClientVerdict[] {
-  const verdicts = [true, false].flatMap((isHere): readonly ClientVerdict[] => {
-    const view = state.serviceWatch[isHere ? "here" : "there"];
-    const all = listServiceFaults(state, isHere);
-    if ((view.clients === null && all.length === 0) || !hasClients(state, isHere)) return [];
-    const worst = FAULT_LEVELS.find((level) => all.some((one) => levelOf(one) === level));
-    const faults = all.filter((one) => levelOf(one) === worst);
-    const isServed = view.clients !== null && areSuccessesCounted(view.clients);
-    const isClosed = listMaintained(view).some(({ impact }) => impact === "most");
-    const calm = isClosed ? "maintenance" : isServed ? "served" : "unknown";
-    // "Degraded" would claim that the other clients are served.
-    const isUnseen = worst === "degraded" && faults[0]?.impact !== "some" && !isServed;
-    const level = worst === undefined || isUnseen ? calm : worst;
-    const { name: node } = isHere ? state.identity.local : state.identity.peer;
-    return [{ node, isHere, level, warns: worst === "failing" || worst === "unknown", faults }];
-  });
-  const rank = ({ level, warns, faults }: ClientVerdict): number =>
-    Number(level === "failing") + Number(warns) + Math.sign(faults.length);
-  return verdicts.sort((a, b) => rank(b) - rank(a));
 }
 
 /** The addresses that are in no clone. */

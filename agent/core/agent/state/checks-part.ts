@@ -8,10 +8,9 @@ import type {
   NodeName,
   OperationReport,
   PartFailure,
-  ProbeState,
   ResourceId,
 } from "../../model/index.ts";
-import { NOT_WATCHED, type ServiceWatch } from "../../service-watch/index.ts";
+import { NOT_WATCHED, type OpenOutage, type ServiceWatch } from "../../service-watch/index.ts";
 import type { Asker } from "./asker.ts";
 import type { RingState } from "./ring-part.ts";
 
@@ -135,11 +134,7 @@ export interface ChecksPart {
   /** True once the peer of this ring was sent the whole view of the watch. */
   readonly isWatchShared: boolean;
   /** The outage that the watch has seen begin; null: clients are served, as far as it knows. */
-  readonly unserved: {
-    readonly node: NodeName;
-    readonly cause: ProbeState;
-    readonly at: Instant;
-  } | null;
+  readonly unserved: (OpenOutage & { readonly node: NodeName; readonly at: Instant }) | null;
   /** The time at which the last such outage seemed to end; null: there was none. */
   readonly servedAgainAt: Instant | null;
   /** Doubts about clients that were logged lately, by level and subject. */

@@ -30,6 +30,7 @@ import { hasClients } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import type { KnownInspection } from "../state/checks-part.ts";
 import { findPlaceholder } from "./describe-certificates.ts";
+import { renderAge } from "./describe-clients.ts";
 import { explainPaths } from "./describe-peer.ts";
 import {
   findWatchdogTrouble,
@@ -38,7 +39,7 @@ import {
   whyNothingStarts,
 } from "./describe-protection.ts";
 import { findFaults, findLeaseTrouble } from "./describe-self-tests.ts";
-import { explainDiskWaits, findServiceObstacle, listSlow, renderAge } from "./describe-service.ts";
+import { explainDiskWaits, findServiceObstacle, listSlow } from "./describe-service.ts";
 import { findForbidden } from "./find-forbidden.ts";
 
 // Finds problems of the two hosts that do not depend on what runs there.

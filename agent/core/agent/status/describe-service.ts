@@ -3,7 +3,6 @@
 import type { Instant } from "../../../../base/index.ts";
 import {
   type Aside,
-  type ClientStatus,
   describeServiceCause,
   type Finding,
   findingOf,
@@ -22,34 +21,31 @@ import {
   listBlindSpots,
   listFaults,
   listMaintained,
-  listMinutes,
-  listReasonsToLeave,
   mayUseOldAddress,
-  sumAnswers,
 } from "../../service-watch/index.ts";
 import { historyOf } from "../queries/active.ts";
 import { isInForce } from "../queries/asides.ts";
 import { listDiskWaits, listStarved } from "../queries/disk-waits.ts";
 import { isForEveryNode } from "../queries/effective-values.ts";
 import { isFailingThere, isWell } from "../queries/hanging-copies.ts";
+import { findStartProblem } from "../queries/judge-clients.ts";
 import { isServing } from "../queries/ownership.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import { judgeStandby } from "../queries/standby-verdict.ts";
-import { type ClientVerdict, judgeClients, watchMode } from "../queries/watched-service.ts";
+import { watchMode } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { explainClients } from "./describe-clients.ts";
 import { explainDrains } from "./describe-drains.ts";
 
 // Findings of the service watch: one for a host, with the first of its causes.
 
-/** Most degraded parts that are reported. */
-const DEGRADED_MAX = 3;
 /** A resource keeps failing if it has done so this often on each host, and this lately. */
 const LOOP = { failures: 3, withinMs: 10_000 } as const;
 
 /** Says what clients get, that the service has moved, and what cannot be probed. */
 export function explainService(state: AgentState, now: Instant): readonly Finding[] {
   return [
-    ...judgeClients(state).flatMap((verdict) => explainClients(state, verdict, now)),
+    ...explainClients(state, now),
     ...[true, false].flatMap((isHere) => explainMaintenance(state, isHere)),
     ...explainDiskWaits(state).filter(({ affects }) => affects === "service"),
     ...explainStarved(state),
@@ -63,12 +59,14 @@ export function explainService(state: AgentState, now: Instant): readonly Findin
 
 /** The reason why a standby would serve clients worse than the active host, if there is one. */
 export function findServiceObstacle(state: AgentState, node: NodeName): readonly Finding[] {
-  const { fault: probeState } = judgeStandby(state, node === state.identity.local.name);
-  if (probeState === null) return [];
+  const isHere = node === state.identity.local.name;
+  const { fault: probeState } = judgeStandby(state, isHere);
+  // A server that cannot start has its own finding, with the file and the line.
+  if (probeState === null || findStartProblem(state, probeState, isHere) !== "") return [];
   const resource = probeState.subject.resource || "network";
   const about = { node, resource, severity: "blocks" } as const;
   const text = describeServiceCause(probeState, node);
-  const advice = adviseReload(state, probeState, node === state.identity.local.name);
+  const advice = adviseReload(state, probeState, isHere);
   const told =
     advice === null
       ? { text, lookAt: lookAtServiceCause(probeState) }
@@ -120,46 +118,6 @@ export function isNetworkWatched(state: AgentState, now: Instant): boolean {
   return watchMode(state, now) === "move" && hasGateway(here) && hasGateway(there);
 }
 
-/** The level of the clients, and their numbers. */
-export function describeClients(state: AgentState, now: Instant): ClientStatus | null {
-  const [worst] = judgeClients(state);
-  const { clients } = state.serviceWatch[worst?.isHere ? "here" : "there"];
-  if (worst === undefined || clients === null) return null;
-  const [minutes, { unrecorded }] = [listMinutes(state.serviceWatch, now), clients];
-  return { node: worst.node, level: worst.level, ...sumAnswers(clients), minutes, unrecorded };
-}
-
-function explainClients(
-  state: AgentState,
-  verdict: ClientVerdict,
-  now: Instant,
-): readonly Finding[] {
-  const { node, isHere, level, warns, faults } = verdict;
-  const { here, there } = state.serviceWatch;
-  const [own, other] = isHere ? [here, there] : [there, here];
-  // Where clients fail, nothing tells which of several faults is to blame.
-  const isMet = faults.some(({ probeState }) => probeState.impact === "some");
-  const unmet = isMet ? "" : ". No failed client request was counted";
-  return faults.slice(0, warns ? 1 : DEGRADED_MAX).map(({ probeState, isShared }) => {
-    const isOfBoth = isShared && probeState.subject.kind !== "answers";
-    const cause = describeServiceCause(probeState, isOfBoth ? "both hosts" : node);
-    const lookAt = `on ${node}: ${lookAtServiceCause(probeState)}`;
-    const about = { node, resource: probeState.subject.resource, summary: cause, lookAt };
-    if (!warns) {
-      return findingOf("service-degraded", { ...about, text: `Degraded: ${cause}${unmet}` });
-    }
-    const age = renderAge(now - Math.min(...faults.map((one) => one.probeState.sinceAt)));
-    const verb = level === "failing" ? "are not" : "may not be";
-    const wouldMove = watchMode(state, now) === "warn" && listReasonsToLeave(own, other).length > 0;
-    return findingOf(isPortClosed(probeState) ? "clients-shut-out" : "clients-not-served", {
-      ...about,
-      severity: level === "failing" ? "blocks" : "warns",
-      text: `Clients ${verb} served: ${cause} (began ${age} ago)`,
-      fix: wouldMove ? "lbctl property set service-watch=move" : "",
-    });
-  });
-}
-
 function explainMaintenance(state: AgentState, isHere: boolean): readonly Finding[] {
   const [page] = listMaintained(state.serviceWatch[isHere ? "here" : "there"]);
   if (page === undefined) return [];
@@ -196,7 +154,9 @@ function explainDeparture(state: AgentState): readonly Finding[] {
     const text = `A move did not help clients${more}: ${describeServiceCause(cause, "a host")}`;
     return [findingOf("move-did-not-help", { summary, text, lookAt: "lbctl timeline" })];
   }
-  if (hold !== "away" || findServiceObstacle(state, node).length > 0) return [];
+  const { fault } = judgeStandby(state, node === state.identity.local.name);
+  const isBroken = findStartProblem(state, cause, node === state.identity.local.name) !== "";
+  if (hold !== "away" || fault !== null || isBroken) return [];
   const summary = `the service has left ${node}`;
   const text = `The service has left ${node}, because ${describeServiceCause(cause, node)}`;
   return [findingOf("service-moved", { node, summary, text, lookAt })];
@@ -220,11 +180,6 @@ function explainBlindSpot(state: AgentState, isHere: boolean): readonly Finding[
 
 function nameOf({ identity }: AgentState, isHere: boolean): NodeName {
   return (isHere ? identity.local : identity.peer).name;
-}
-
-export function renderAge(ms: number): string {
-  const seconds = Math.round(ms / 1000);
-  return seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
 }
 
 /** The monitor of a server that hangs has failed by then. */

@@ -62,6 +62,7 @@ import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-me
 import { listFailures, listOperations } from "../queries/shown-history.ts";
 import { hasSpareLevels, listUnfenceable } from "../queries/usable-devices.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { describeClients } from "./describe-clients.ts";
 import { explainUnmonitored } from "./describe-configuration.ts";
 import { describeDrift } from "./describe-drift.ts";
 import { describeReadiness, findHostTroubles } from "./describe-hosts.ts";
@@ -76,7 +77,6 @@ import {
 import { withMissingWays } from "./describe-routing.ts";
 import { withSelfTests } from "./describe-self-tests.ts";
 import {
-  describeClients,
   explainSlow,
   explainSlowStarts,
   isNetworkWatched,
@@ -109,7 +109,6 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
   const isBusy = pending.length > 0;
   const resources = withImpacts(state, { resources: found, failures, isBusy }, now);
   const unserved = explainUnserved(state, resources, isBusy);
-  const clients = describeClients(state, now);
   const facts: StatusFacts = {
     clusterName: config.clusterName,
     localNode: local.name,
@@ -152,7 +151,7 @@ export function describeStatus(state: AgentState, now: Instant): ClusterStatus {
       ({ servedUntil = [] }) => servedUntil,
     ),
     watched: listWatched(state),
-    clients: clients && unserved.some(isAboutClients) ? { ...clients, level: "failing" } : clients,
+    clients: describeClients(state, unserved.some(isAboutClients), now),
   };
   const troubles = listTroubles(state, unserved, now);
   const switchedOff = [...listSwitchedOff(facts), ...explainUnmonitored(state.cib, resources)];

@@ -29,6 +29,7 @@ const LOG_EVENT_NAMES = [
   "clientsUnserved",
   "clientsServed",
   "clientsInDoubt",
+  "clientConditionChanged",
   "serviceLeaves",
   "moveChecked",
   "stepsAside",

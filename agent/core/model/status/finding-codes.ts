@@ -84,6 +84,16 @@ const ROWS = {
     "outage",
     "a server's port is closed to clients on the active host",
   ],
+  "clients-partly-served": [
+    "service",
+    "confirmed",
+    "a large share of the clients fails, such as those of one tenant, while the others are served",
+  ],
+  "port-never-reached": [
+    "service",
+    "confirmed",
+    "clients try a server's port, and none has ever got through to that server",
+  ],
   "clients-not-served": [
     "service",
     "outage",

@@ -36,7 +36,7 @@ const ROWS: Readonly<Record<WatchTarget["kind"], readonly Row[]>> = {
     ["/shop", "busy", "", /\/shop .* wait in a queue/, LOG],
     ["/shop", "maintenance", "", /^\/shop .* is in maintenance/, LOG],
     ["/", "cut", "", /^port 443 .* closes connections/, LOG],
-    ["/", "refused", "", /^port 443 .* is closed$/, FIREWALL],
+    ["/", "refused", "", /^web refuses connections to port 443/, LOG],
   ],
   deepCheck: [["", "failing", "", /deep checks of web fail/, LOG]],
   clients: [["10.0.0.9", "dropped", "", /clients to port 443 are dropped/, FIREWALL]],

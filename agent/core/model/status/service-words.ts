@@ -66,7 +66,10 @@ export function lookAtServiceCause({ subject, outcome }: ServiceCause): string {
   if (subject.kind === "link" || subject.kind === "largePackets") return "ip -s link";
   if (outcome === "noName") return "/etc/hosts and /etc/resolv.conf";
   if (subject.kind === "members" || subject.kind === "clients") return "ip route; nft list ruleset";
-  return isPortClosed({ subject, outcome }) ? "nft list ruleset" : `the log of ${subject.resource}`;
+  // A server that refuses its own host has probably stopped listening.
+  const isFiltered =
+    isPortClosed({ subject, outcome }) && `${subject.kind} ${outcome}` !== "page refused";
+  return isFiltered ? "nft list ruleset" : `the log of ${subject.resource}`;
 }
 
 /** True for a fault that keeps clients from the server, as a firewall does. */
@@ -75,8 +78,15 @@ export function isPortClosed({ subject, outcome }: Omit<ServiceCause, "detail">)
   return subject.kind === "clients" || subject.kind === "wayIn" || subject.kind === "wayBack";
 }
 
-function describeAnswers({ subject: { resource, name }, detail }: ServiceCause, host: string) {
+function describeAnswers({ subject, outcome, detail }: ServiceCause, host: string): string {
+  const { resource, name, port } = subject;
+  if (outcome === "dropped") return `no client has ever got through to port ${port} on ${host}`;
+  if (outcome === "noAnswer") {
+    const isWhole = name === "" || name === "*";
+    return isWhole ? `requests to ${resource} hang on ${host}` : `${name} hangs on ${host}`;
+  }
   if (name === "") return `${resource} answers its clients with errors on ${host}`;
+  if (outcome === "failing" && detail === "100" && name !== "*") return `${name} fails on ${host}`;
   const share = detail === UNKNOWN_SHARE ? "some" : `about ${detail} %`;
   return `${share} of the requests ${name === "*" ? "" : `for ${name} `}fail on ${host}`;
 }
@@ -115,6 +125,8 @@ function describePage({ subject, outcome, detail }: ServiceCause, host: string):
       return `requests for ${name} on port ${port} wait in a queue on ${host}`;
     case "cut":
       return `port ${port} of ${host} closes connections without an answer`;
+    case "refused":
+      return `${subject.resource} refuses connections to port ${port} on ${host}`;
     default:
       return `port ${port} of ${host} is closed`;
   }

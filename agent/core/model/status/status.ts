@@ -3,6 +3,7 @@ import type { NameValues } from "../configuration/shape.ts";
 import type { FencingRecord } from "../fence-order.ts";
 import type { WatchdogFacts } from "../heartbeat/watchdog.ts";
 import type { ServiceCause } from "../service-evidence.ts";
+import type { ClientConditionStatus } from "./client-condition-status.ts";
 import type { ClusterEvent } from "./cluster-event.ts";
 import type { Finding, FixKind } from "./finding.ts";
 import type { ComparedFact, HostFacts, ServedCertificate } from "./inspection.ts";
@@ -73,7 +74,7 @@ export interface ClusterStatus {
 }
 
 /** What the service watch has seen of real clients. */
-export interface ClientStatus {
+export interface ClientStatus extends ClientConditionStatus {
   readonly node: string;
   /** `degraded`: most are served. `unknown`: none has come, or nothing records what they get. */
   readonly level: "served" | "degraded" | "failing" | "maintenance" | "unknown";

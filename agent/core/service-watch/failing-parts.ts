@@ -1,0 +1,365 @@
+/**
+ * Answers "what do clients get?" for each server, from its own records. The cause plays no part: a
+ * fault of both hosts, and load, count like any other. A probe only tells what a record means, as
+ * when a log is silent because requests hang.
+ *
+ *   working ──only errors, or no answer at all──▶ down ──one client is served──▶ working
+ *   working ──errors beside successes, for some seconds──▶ erratic ──errors have ended──▶ working
+ *
+ * Without clients, a part stays as it is until its probe passes.
+ */
+import type { Instant } from "../../../base/index.ts";
+import {
+  type FailingPart,
+  type ResourceId,
+  type ServiceAnswer,
+  UNKNOWN_SHARE,
+} from "../model/index.ts";
+import {
+  hasNewErrors,
+  lastMinute,
+  type Meter,
+  missingAfterMs,
+  missingAt,
+  percentBad,
+  stateOf,
+  surelyMissingAt,
+} from "./client-meters.ts";
+import { DEGRADED, ERRORS, MISSING, MIXED, OUTAGE, PAUSE, SHARE, WINDOW } from "./thresholds.ts";
+import { find, judge, type Traffic, type Watched } from "./traffic.ts";
+
+/** A failing part, with the time at which its clients began to fail on this host. */
+export interface FollowedPart extends FailingPart {
+  readonly sinceAt: Instant;
+}
+
+/** What the configuration and the probes say about a part. */
+export interface PartFacts {
+  /** False if it is skipped, in planned maintenance, or no longer in the configuration. */
+  readonly isWatched: boolean;
+  /** True if a rate limit gives errors there on purpose. */
+  readonly isLimited: boolean;
+  readonly isProbeFailing: boolean;
+  /** While probes hang, only those count. */
+  readonly hasProbeWorked: boolean;
+  /** The time since which its probes hang; null: they do not. */
+  readonly hangsSinceAt: Instant | null;
+}
+
+/** A finding about the answers of a server or a part. */
+export type Erring = Pick<ServiceAnswer, "subject" | "outcome" | "detail" | "impact"> & {
+  readonly sinceAt?: Instant;
+};
+
+/** Looks up the facts of a part. That is done only for one whose records look bad. */
+export type FindFacts = (resource: ResourceId, part: string | null) => PartFacts;
+
+/** The failing parts after one more interval. `mayHang`: a probe hangs. */
+export function followParts(
+  before: readonly FollowedPart[],
+  traffic: Traffic,
+  { factsOf, mayHang }: { readonly factsOf: FindFacts; readonly mayHang: boolean },
+): readonly FollowedPart[] {
+  const next = before.flatMap((one) => followPart(one, traffic, factsOf) ?? []);
+  // Requests are measured with and without the cheap ones. The latter show more, so they go first.
+  for (const isPages of [true, false]) {
+    for (const one of isPages ? traffic.pages : traffic.watched) {
+      const { resource, part, meter, gaveUp } = one;
+      if (meter.goodAt === null || (!mayHang && gaveUp === null && !hasErred(meter))) continue;
+      if (next.some((it) => it.resource === resource && [null, part].includes(it.part))) continue;
+      const found = findFailure(one, { traffic, isPages, facts: factsOf(resource, part) });
+      if (found !== null) next.push({ resource, part, isPages, ...found });
+    }
+  }
+  return next.length + before.length === 0 ? before : next;
+}
+
+/**
+ * Takes over the failing parts of the host that had the address: this one has never seen them work.
+ * Where its own probes pass, they count only once clients fail here too.
+ */
+export function inheritParts(
+  parts: readonly FailingPart[],
+  factsOf: FindFacts,
+  now: Instant,
+): readonly FollowedPart[] {
+  return parts.map((one) => {
+    const isStill = factsOf(one.resource, one.part).isProbeFailing;
+    return { ...one, sinceAt: now, ...(!isStill && { state: "erratic", percent: 0 }) };
+  });
+}
+
+/**
+ * The servers whose clients fail, and the parts that are failing or degraded. `before`: the last
+ * result. A level is left at a lower share than it is entered, so that it does not flap.
+ */
+export function listErring(
+  traffic: Traffic,
+  { failing, before }: { failing: readonly FollowedPart[]; before: readonly Erring[] },
+  factsOf: FindFacts,
+): readonly Erring[] {
+  const resources = new Set([...traffic.watched, ...failing].map(({ resource }) => resource));
+  return [...resources].flatMap((resource) => {
+    const own = failing.filter((one) => one.resource === resource && one.percent > 0);
+    const told = before.filter(({ subject }) => subject.resource === resource);
+    const share = sumOf(own, ({ weight, percent }) => weight * percent) / 100;
+    const wasLarge = told.some(({ outcome }) => outcome !== "serverError");
+    const large = share >= (wasLarge ? DEGRADED.percent : SHARE.large) ? own : [];
+    const lesser = traffic.watched.filter(
+      (one) => one.resource === resource && large.every(({ part }) => part !== one.part),
+    );
+    return [
+      ...findOutage(traffic, resource, { own, wasOutage: told.some(isOfMost) }),
+      ...large.flatMap(toErring),
+      ...lesser.flatMap((one) => findDegraded(traffic, one, factsOf)),
+    ];
+  });
+}
+
+/** True for the finding that most clients of a server fail. */
+export function isOfMost({ impact }: Erring): boolean {
+  return impact === "most";
+}
+
+/** True if failures outnumber successes by a large share. One tenant of two is not most. */
+export function isMostOf(percentFailing: number): boolean {
+  return percentFailing - (100 - percentFailing) >= SHARE.large;
+}
+
+function findOutage(
+  traffic: Traffic,
+  resource: ResourceId,
+  { own, wasOutage }: { readonly own: readonly FollowedPart[]; readonly wasOutage: boolean },
+): readonly Erring[] {
+  const subject = { kind: "answers", resource, name: "", port: 0 } as const;
+  const percent = own.length === 0 ? 0 : percentFailing(traffic, own);
+  if (wasOutage ? percent > SHARE.most : isMostOf(percent)) {
+    const outcome = own.every(({ state }) => state === "hanging") ? "noAnswer" : "failing";
+    const sinceAt = Math.max(...own.map((one) => one.sinceAt));
+    return [{ subject, outcome, detail: toTens(percent), impact: "most", sinceAt }];
+  }
+  // A server that gives nothing but errors is down, even if it has never been seen to work.
+  const [total, pages] = [traffic.watched, traffic.pages].map((all) => find(all, resource, null));
+  if (total === undefined || traffic.coverage !== "all" || !hasErred(total.meter)) return [];
+  const isDown = hasOnlyErrors(total) || (pages?.isPageBroken === true && hasOnlyErrors(pages));
+  return isDown && lastMinute(total.meter, total.meter.clearedAt).bad >= DEGRADED.answers
+    ? [{ subject, outcome: "failing", detail: "100", impact: "most" }]
+    : [];
+}
+
+/** The lower of two shares: by the traffic at the start, and by that of the other parts now. */
+function percentFailing(traffic: Traffic, own: readonly FollowedPart[]): number {
+  if (own.some(({ part }) => part === null)) return 100;
+  const meters = own.some(({ isPages }) => isPages) ? traffic.pages : traffic.watched;
+  const working = meters.filter(
+    (one) =>
+      one.part !== null &&
+      own.every(({ resource, part }) => one.resource === resource && one.part !== part) &&
+      judge(one) === "served",
+  );
+  const all = sumOf(own, ({ usual }) => usual) + sumOf(working, ({ meter }) => meter.usual);
+  return Math.min(
+    sumOf(own, ({ weight, percent }) => weight * percent) / 100,
+    sumOf(own, ({ usual, percent }) => usual * percent) / Math.max(1, all),
+  );
+}
+
+function toErring({ resource, part, state, percent, sinceAt }: FollowedPart): readonly Erring[] {
+  if (part === null) return [];
+  const outcome = state === "hanging" ? "noAnswer" : "failing";
+  const subject = subjectOf(resource, part);
+  return [{ subject, outcome, detail: toTens(percent), ...SOME, sinceAt }];
+}
+
+const SOME = { impact: "some" } as const;
+
+/** A part with some errors, which too few clients meet for a warning. */
+function findDegraded(traffic: Traffic, one: Watched, factsOf: FindFacts): readonly Erring[] {
+  const { resource, part, meter, isOneClient } = one;
+  if (part === null || !hasErred(meter, DEGRADED.forMs)) return [];
+  const minute = lastMinute(meter, meter.clearedAt);
+  if (minute.bad < DEGRADED.answers || percentBad(minute) < DEGRADED.percent) return [];
+  const { isLimited, isWatched } = factsOf(resource, part);
+  if (isLimited || !isWatched || hasRecovered(meter, listSinceGap(meter))) return [];
+  // The share of one client, or of an incomplete log, says nothing about the site.
+  const isServed = judge(find(traffic.watched, resource, null)) === "served";
+  const isKnown = traffic.coverage === "all" && isServed && !isOneClient;
+  const percent = toTens(percentBad(minute));
+  const detail = Number(percent) <= SHARE.most || isKnown ? percent : UNKNOWN_SHARE;
+  return [{ subject: subjectOf(resource, part), outcome: "serverError", detail, ...SOME }];
+}
+
+interface Surroundings {
+  readonly traffic: Traffic;
+  readonly isPages: boolean;
+  readonly facts: PartFacts;
+}
+
+/** The beginning of a failure of a part that has worked; null: there is none. */
+function findFailure(one: Watched, around: Surroundings) {
+  const { traffic, isPages, facts } = around;
+  const { meter } = one;
+  if (!facts.isWatched || meter.usual === 0 || one.isBlind) return null;
+  if (one.part === null) {
+    // On a quiet site, the silence of all parts together shows much sooner than that of each.
+    const hang = findHang(one, around);
+    return hang && { ...hang, weight: 100, usual: meter.usual };
+  }
+  // An incomplete log says nothing about the share of errors.
+  const errors = traffic.coverage === "all" ? findErrors(one, facts) : null;
+  const found = errors ?? findHang(one, around);
+  if (found === null) return null;
+  const used = (isPages ? traffic.pages : traffic.watched).filter(
+    (other) => other.resource === one.resource && other.part !== null && wasUsedBeside(other, one),
+  );
+  const weight = Math.round((100 * meter.usual) / sumOf(used, (other) => other.meter.usual));
+  return { ...found, weight, usual: meter.usual };
+}
+
+function wasUsedBeside(other: Watched, one: Watched): boolean {
+  const agoMs = one.meter.countedAt - (other.meter.goodAt ?? Number.NEGATIVE_INFINITY);
+  return other === one || judge(other) !== "quiet" || agoMs < PAUSE.mostMs;
+}
+
+function findErrors(one: Watched, facts: PartFacts) {
+  const { meter, isOneClient, isPageBroken } = one;
+  const { countedAt: now, intervals, goodAt } = meter;
+  if (hasOnlyErrors(one)) {
+    const sinceAt = intervals.find(({ at }) => at > (goodAt ?? now))?.at ?? now;
+    return { state: "down", percent: 100, usualPercent: 0, sinceAt } as const;
+  }
+  const isDense = countOf(intervals, now - WINDOW.sparseMs).all >= WINDOW.answers;
+  const recent = listSinceGap(meter);
+  const errors = recent.filter(
+    ({ at, bad }) => bad > 0 && now - at < (isDense ? WINDOW.sparseMs : ERRORS.forMs),
+  );
+  const [sinceAt = now, lastAt = now] = [errors[0]?.at, errors.at(-1)?.at];
+  if (isOneClient || lastAt - sinceAt < OUTAGE.afterMs || (goodAt ?? 0) <= sinceAt) return null;
+  const { bad, percent } = countOf(recent, sinceAt);
+  const usualPercent = countOf(recent.filter(({ at }) => at < sinceAt)).percent;
+  if (bad < MIXED.errors || percent - usualPercent < SHARE.large) return null;
+  // The errors of a crawler, or of a client above its limit, come on top of all the successes.
+  const hasWorked =
+    (facts.isProbeFailing && facts.hasProbeWorked) ||
+    (!facts.isLimited && (isPageBroken === true || hasNewErrors(meter, true)));
+  return hasWorked &&
+    !hasRecovered(meter, errors[0] ? recent.filter(({ at }) => at >= sinceAt) : [])
+    ? ({ state: "erratic", percent, usualPercent, sinceAt } as const)
+    : null;
+}
+
+/**
+ * A part hangs if it finishes no request although clients ask for it. nginx logs those that give
+ * up. httpd and HAProxy do not, so there a probe has to hang while connections keep coming.
+ */
+function findHang(one: Watched, { traffic, isPages, facts }: Surroundings) {
+  const { resource, meter, gaveUp } = one;
+  const { countedAt: now, goodAt } = meter;
+  const { hangsSinceAt, hasProbeWorked } = facts;
+  // Where a probe that used to pass hangs too, the silence is not one of the usual pauses.
+  const missedAt =
+    hangsSinceAt !== null && hasProbeWorked ? missingAt(meter) : surelyMissingAt(meter);
+  const dueAt = Math.max((goodAt ?? now) + OUTAGE.idleAfterMs, missedAt);
+  if (goodAt === null || now < dueAt) return null;
+  const wereExpected = (at: Instant): boolean => at < dueAt + MISSING.forMs;
+  const isGivenUp =
+    gaveUp !== null &&
+    gaveUp.count >= MISSING.answers &&
+    now - gaveUp.lastAt < OUTAGE.idleAfterMs &&
+    (wereExpected(gaveUp.firstAt) || hangsSinceAt !== null);
+  const total = find(isPages ? traffic.pages : traffic.watched, resource, null);
+  const isAlone = total !== undefined && (total.meter.goodAt ?? 0) > now - OUTAGE.idleAfterMs;
+  // A path that is always slower than a probe's patience may simply have a pause.
+  const isLong = hasProbeWorked || (one.part !== null && now - goodAt >= 2 * missingAfterMs(meter));
+  const isStuck =
+    hangsSinceAt !== null &&
+    isLong &&
+    (!isAlone || wereExpected(hangsSinceAt)) &&
+    areClientsComing(traffic);
+  if (!isGivenUp && !isStuck) return null;
+  // Clients that come after a long pause have failed only since then.
+  const sinceAt = wereExpected(now) ? goodAt + 1 : (gaveUp?.firstAt ?? now);
+  return { state: "hanging", percent: 100, usualPercent: 0, sinceAt } as const;
+}
+
+/** The kernel's total includes monitors. Its counts by port have only real clients. */
+function areClientsComing({ watched: [kernel], ports }: Traffic): boolean {
+  return (
+    judge(kernel) === "served" ||
+    ports.some(({ servedAt, countedAt }) => countedAt - (servedAt ?? -Infinity) < WINDOW.sparseMs)
+  );
+}
+
+/** A failing part after one more interval; null: it works again. */
+function followPart(known: FollowedPart, traffic: Traffic, factsOf: FindFacts) {
+  const { resource, part, isPages, state, sinceAt } = known;
+  const { isWatched, isProbeFailing } = factsOf(resource, part);
+  // A host that has just got the address has no separate meters until a cheap request comes.
+  const hasPages = isPages && find(traffic.pages, resource, null) !== undefined;
+  const one = find(hasPages ? traffic.pages : traffic.watched, resource, part);
+  const now = traffic.drops.meter.countedAt;
+  const erredAt = one?.meter.intervals.findLast(({ bad }) => bad > 0)?.at ?? sinceAt;
+  const hasLapsed = now - Math.max(erredAt, one?.gaveUp?.lastAt ?? sinceAt) >= ERRORS.forMs;
+  if (!isWatched || (hasLapsed && !isProbeFailing)) return null;
+  if (one === undefined) return known;
+  const { meter } = one;
+  if (state !== "erratic") return (meter.goodAt ?? 0) >= sinceAt ? null : known;
+  const recent = meter.intervals.filter(({ at }) => at >= sinceAt && now - at < ERRORS.forMs);
+  if (recent.length === 0) return known;
+  const percent = hasOnlyErrors(one) ? 100 : countOf(recent).percent;
+  const isOver = percent - known.usualPercent < DEGRADED.percent || hasRecovered(meter, recent);
+  return isOver ? null : { ...known, percent };
+}
+
+/** True after so many successes in a row that chance cannot explain them. */
+function hasRecovered({ intervals }: Meter, recent: Meter["intervals"]): boolean {
+  const erredAt = intervals.findLast(({ bad }) => bad > 0)?.at ?? 0;
+  const erring = recent.filter(({ at }) => at <= erredAt);
+  const run = countOf(intervals, erredAt + 1).all;
+  return run > 0 && (erring.length === 0 || run * countOf(erring).percent >= 100 * ERRORS.usual);
+}
+
+/** True when errors have replaced all successes, and not only for one client. */
+function hasOnlyErrors({ meter, isOneClient }: Watched): boolean {
+  const { countedAt: now, goodAt, usual, intervals } = meter;
+  if (isOneClient || stateOf(meter) !== "failing") return false;
+  if (usual * OUTAGE.idleGapMs >= 1_000_000) {
+    // Errors between the rare successes of a quiet site have not replaced them.
+    return now - (goodAt ?? now) >= OUTAGE.afterMs && now >= missingAt(meter);
+  }
+  const recent = lastMinute(meter, (intervals.at(-1)?.at ?? now) - OUTAGE.idleAfterMs);
+  const { good, bad } = lastMinute(meter);
+  return good === 0 && bad > recent.bad;
+}
+
+/** The intervals of the last minute, without an outage that has ended and all before it. */
+function listSinceGap(meter: Meter): Meter["intervals"] {
+  const minute = meter.intervals.filter(({ at }) => meter.countedAt - at < WINDOW.pastMs);
+  const served = meter.intervals.filter(({ good }) => good > 0);
+  const gapMs = Math.max(OUTAGE.afterMs, missingAfterMs(meter));
+  const back = served.findLast(({ at }, index) => at - (served[index - 1]?.at ?? at) >= gapMs);
+  return back === undefined ? minute : minute.filter(({ at }) => at > back.at);
+}
+
+function hasErred({ intervals, countedAt }: Meter, withinMs: number = ERRORS.forMs): boolean {
+  const last = intervals.findLast(({ at, bad }) => bad > 0 || countedAt - at > withinMs);
+  return last !== undefined && countedAt - last.at <= withinMs;
+}
+
+function countOf(intervals: Meter["intervals"], fromAt = Number.NEGATIVE_INFINITY) {
+  const own = intervals.filter(({ at }) => at >= fromAt);
+  const [good, bad] = [sumOf(own, (one) => one.good), sumOf(own, (one) => one.bad)];
+  return { bad, all: good + bad, percent: percentBad({ good, bad }) };
+}
+
+function subjectOf(resource: ResourceId, part: string) {
+  return { kind: "answers", resource, name: part === "" ? "*" : part, port: 0 } as const;
+}
+
+function toTens(percent: number): string {
+  return String(Math.min(100, Math.max(DEGRADED.percent, Math.round(percent / 10) * 10)));
+}
+
+function sumOf<One>(all: readonly One[], numberOf: (one: One) => number): number {
+  return all.reduce((sum, one) => sum + numberOf(one), 0);
+}

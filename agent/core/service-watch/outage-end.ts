@@ -1,0 +1,63 @@
+/**
+ * An outage ends when a client is served, or when the probes that had failed pass. A move, a
+ * restart or evidence that has lapsed does not end it.
+ */
+import type { Instant } from "../../../base/index.ts";
+import { type ProbeState, subjectKey, type WatchTarget } from "../model/index.ts";
+import { isWay, listAll, OWN_KINDS, type View } from "./compare-hosts.ts";
+import { gradeOf } from "./tracks.ts";
+
+/** An outage that the watch has seen begin. */
+export interface OpenOutage {
+  readonly cause: ProbeState;
+  /** The probes that failed meanwhile, and whether they failed on the other host too. */
+  readonly probes: readonly { readonly subject: WatchTarget; readonly isShared: boolean }[];
+}
+
+/** The views of the host that has the clients now, and of the other one. */
+interface Hosts {
+  readonly own: View;
+  readonly other: View;
+  /** True if the outage was last seen on the other host. */
+  readonly hasMoved: boolean;
+  /** True while a probe fails and no answer is counted. Connections alone prove nothing then. */
+  readonly isInDoubt: boolean;
+}
+
+/** True if there is evidence that an outage is over. */
+export function isOutageOver({ cause, probes }: OpenOutage, hosts: Hosts): boolean {
+  if (!hosts.isInDoubt && isAnswering(hosts.own, cause.subject.resource)) return true;
+  return probes.length > 0 && probes.every((one) => passes(one, hosts, cause.sinceAt));
+}
+
+/** True while real clients are served by a server; `resource` "": by any. */
+export function isAnswering({ clients }: View, resource: string): boolean {
+  const all = clients?.counts ?? [];
+  const own = all.filter(
+    (one) => one.resource !== "" && !one.isBlind && [one.resource, ""].includes(resource),
+  );
+  return (own.length > 0 ? own : all).some(
+    // Release 0.7.0 does not tell. A host that has just got the address only expects its clients.
+    (one) => one.isAnswering ?? (one.state === "served" && one.good > 0),
+  );
+}
+
+function passes(
+  { subject, isShared }: OpenOutage["probes"][number],
+  { own, other, hasMoved }: Hosts,
+  sinceAt: Instant,
+): boolean {
+  const hasPassed = (one: ProbeState): boolean =>
+    gradeOf(one) < 2 && one.certainty !== "failing" && (one.heardAt ?? -Infinity) >= sinceAt;
+  const known = (isWay({ subject }) ? other : own).probeStates.get(subjectKey(subject));
+  // The fault was that of the host that the service has left.
+  if (hasMoved && !isShared) return known === undefined || gradeOf(known) < 2;
+  if (subject.kind === "clients") return known?.outcome === "ok";
+  if (OWN_KINDS.includes(subject.kind)) return known === undefined || gradeOf(known) < 2;
+  if (known !== undefined) return hasPassed(known);
+  // The probe has ended with a change of the configuration, or has not begun again yet.
+  const alike = listAll(isWay({ subject }) ? other : own).filter(
+    (one) => one.subject.kind === subject.kind && one.subject.resource === subject.resource,
+  );
+  return alike.length > 0 && alike.every(hasPassed);
+}

@@ -1,0 +1,93 @@
+/** The parts of a server as its configuration and their probes show them, and their backends. */
+import type { Instant } from "../../../base/index.ts";
+import type { ResourceId, ServiceAnswer, WatchedGroup } from "../model/index.ts";
+import type { FailedProbe } from "./client-impact.ts";
+import type { PartFacts } from "./failing-parts.ts";
+import { type Probe, type ProbeContext, partOf } from "./plan-probes.ts";
+import { RUN } from "./thresholds.ts";
+
+/** Most backends of a group whose addresses are shown. */
+const MEMBERS_SHOWN = 8;
+
+/** A probe and its last results. */
+export interface ProbeResults {
+  readonly probe: Probe;
+  /** The time of the last good result; null: there was none. */
+  readonly goodAt: Instant | null;
+  /** The last bad outcome, and the time of the first one since a run of good ones. */
+  readonly bad: Pick<FailedProbe, "outcome" | "sinceAt" | "isOfSize"> | null;
+  /** Failures in a row, however far apart. */
+  readonly failures: number;
+  /** The last result that the agent was told. */
+  readonly told: Pick<ServiceAnswer, "outcome" | "detail" | "impact"> | null;
+}
+
+/** The facts about one part of a server. `part` null: all of it. "": the unknown paths. */
+export function describePart(
+  context: ProbeContext | null,
+  all: readonly ProbeResults[],
+  { resource, part }: { readonly resource: ResourceId; readonly part: string | null },
+): PartFacts {
+  const own = all.filter(
+    ({ probe: { subject, parts } }) =>
+      subject.resource === resource && parts !== null && (!part || parts.includes(part)),
+  );
+  const pages = own.filter(({ probe }) => probe.means.kind === "page");
+  const hanging = pages.filter(isHanging);
+  const isClosed = own.some(
+    ({ probe, told }) => told?.outcome === "maintenance" && (Boolean(part) || probe.isMain),
+  );
+  return {
+    isWatched: !isClosed && isConfigured(context, resource, part ?? ""),
+    isLimited: pages.some(({ probe: { means } }) => means.kind === "page" && means.spacingMs),
+    isProbeFailing: own.some(
+      ({ probe, failures, told }) =>
+        probe.means.kind !== "largePackets" && (failures > 0 || told?.outcome === "busy"),
+    ),
+    hasProbeWorked: (hanging.length > 0 ? hanging : pages).some(
+      ({ probe, goodAt }) => goodAt !== null || context?.peerPages?.[probe.key] === "works",
+    ),
+    hangsSinceAt:
+      hanging.length === 0 ? null : Math.max(...hanging.map(({ bad }) => bad?.sinceAt ?? 0)),
+  };
+}
+
+/** True if the last requests for a page got no answer, or wait in the balancer's queue. */
+export function isHanging({ probe, bad, failures, told }: ProbeResults): boolean {
+  if (probe.means.kind !== "page") return false;
+  const isStalled = bad?.outcome === "stalled" || bad?.outcome === "waiting";
+  return told?.outcome === "busy" || (isStalled && !bad.isOfSize && failures >= RUN.stuck);
+}
+
+/** The groups of backends that these probes cover. */
+export function listGroups(probes: readonly Probe[]): readonly WatchedGroup[] {
+  return probes.flatMap(({ subject: { resource, name }, means, parts }) => {
+    if (means.kind !== "members") return [];
+    const { members } = means.group;
+    const pages = probes.filter(
+      (one) => one.subject.resource === resource && "site" in one.means && one.means.group === name,
+    );
+    return {
+      resource,
+      name,
+      members: members
+        .slice(0, MEMBERS_SHOWN)
+        .map(({ host, port }) => `${host.includes(":") ? `[${host}]` : host}:${port}`),
+      count: members.length,
+      parts: parts ?? [],
+      pages: pages.map(({ key }) => key),
+    };
+  });
+}
+
+function isConfigured(context: ProbeContext | null, resource: ResourceId, part: string): boolean {
+  const server = context?.known.find((one) => one.resource === resource);
+  if (context === null || server === undefined) return false;
+  const uses = server.listeners.flatMap(({ port, pages }) =>
+    pages.filter((page) => partOf(server, page) === part).map(({ path }) => ({ port, path })),
+  );
+  if (uses.length === 0) return part === "" || server.groups.some(({ name }) => name === part);
+  return uses.some(({ port, path }) =>
+    context.skipped.every((word) => word !== String(port) && !path.startsWith(word)),
+  );
+}

@@ -1,0 +1,97 @@
+/** What the status says about clients: the end of an outage, failing parts, and the advice. */
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import { type AgentState, describeStatus, stepAgent } from "../../../agent/core/agent/index.ts";
+import { ratePair } from "../../../agent/core/inspection/index.ts";
+import type { ClientCounts } from "../../../agent/core/model/index.ts";
+import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
+import { type Edit, healthyPair, NOW, set, WEB, watched } from "./pair-states.ts";
+
+const TIME = { kind: "timePassed", wallMs: NOW + healthyPair().wallAheadMs } as const;
+const apply = (state: AgentState, ...edits: readonly Edit[]): AgentState => {
+  const next = edits.reduce((one, edit) => edit(one), set({ isWatchShared: true })(state));
+  const serviceWatch = { ...next.serviceWatch, focus: [{ key: "any", everyMs: 1000 }] };
+  return stepAgent({ ...next, serviceWatch }, TIME, NOW).state;
+};
+const statusOf = (...edits: readonly Edit[]) => describeStatus(apply(healthyPair(), ...edits), NOW);
+
+const GROUP = {
+  ...{ resource: WEB.id, name: "t2", members: ["10.0.0.2:8090", "10.0.0.3:8090"], count: 2 },
+  ...{ parts: ["/t2/api"], pages: [`page ${WEB.id} /t2/api 80`] },
+};
+
+/** The active host has these counts. */
+function counting(more: Partial<ClientCounts>): Edit {
+  const numbers = { percent: 100, good: 60, bad: 0, usual: 1000, isAnswering: true };
+  const counts = [{ resource: WEB.id, state: "served", ...numbers, ...more } as const];
+  const clients = {
+    counts,
+    silentMs: 0,
+    drops: 0,
+    otherPorts: [],
+    unrecorded: [],
+    groups: [GROUP],
+  };
+  return ({ serviceWatch: watch, ...state }) => ({
+    ...state,
+    serviceWatch: { ...watch, clients, here: { ...watch.here, clients } },
+  });
+}
+
+const SERVED = counting({});
+const SILENT = counting({ state: "quiet", good: 0, isAnswering: false });
+const BOTH = { here: "serverError", there: "serverError" } as const;
+
+suite("the end of an outage", () => {
+  const begun = () => apply(healthyPair(), watched({ kind: "page" }, BOTH, "502"), SILENT);
+  const lapsed = watched({ kind: "page" }, BOTH, "502", "none");
+  for (const [name, edits, isOver] of [
+    ["clients stay away", [watched({ kind: "page" }, BOTH, "502", "unknown"), SILENT], false],
+    ["a new host only expects clients", [lapsed, counting({ good: 0, isAnswering: false })], false],
+    ["a client is served", [lapsed, SERVED], true],
+    ["the failed probe passes", [watched({ kind: "page" }, { here: "ok" }), SILENT], true],
+  ] as const) {
+    test(`${name}: it is over: ${isOver}`, () => {
+      const state = apply(begun(), ...edits);
+      assert.equal(state.unserved === null, isOver);
+      assert.equal(ratePair(describeStatus(state, NOW)).level !== "not-served", isOver);
+    });
+  }
+});
+
+suite("a part of the site fails", () => {
+  const refused = { here: "refused", there: "refused" } as const;
+  const backends = watched({ kind: "members", name: "t2", port: 0 }, refused, "2", "some");
+  const page = watched({ kind: "page", name: "/t2/api" }, BOTH, "503", "some");
+  const answers = (outcome: "failing" | "serverError") =>
+    watched({ kind: "answers", name: "/t2/api", port: 0 }, { here: outcome }, "100", "some");
+
+  test("the first line has the part and both hosts, and the group is marked", () => {
+    const status = statusOf(backends, page, answers("failing"), SERVED);
+    const { state, tone, rating } = judgeStatus(status);
+    assert.equal(state, "Serving on ip1, but /t2/api fails on both hosts. ip2 is ready.");
+    assert.deepEqual([tone, rating, status.clients?.condition], ["warning", "at-risk", "partial"]);
+    assert.equal(status.clients?.backends?.[0]?.state, "failing");
+  });
+
+  for (const outcome of ["failing", "serverError"] as const) {
+    test(`${outcome}: one warning names the backends, and no firewall`, () => {
+      const { warnings } = statusOf(backends, page, answers(outcome), SERVED);
+      assert.equal(warnings.length, 1);
+      assert.match(warnings.join(), /look at: the backends 10\.0\.0\.2:8090, 10\.0\.0\.3:8090$/);
+    });
+  }
+
+  test("packet loss on both hosts is one warning, whatever else it makes fail", () => {
+    const gateway = { kind: "gateway", resource: "", name: "IPv4", port: 0 } as const;
+    const { findings } = statusOf(
+      watched(gateway, { here: "lossy", there: "lossy" }, "10.0.0.1", "some"),
+      watched({ kind: "members", name: "t2" }, { here: "noAnswer", there: "ok" }, "2", "unknown"),
+      SERVED,
+    );
+    assert.deepEqual(
+      findings.map(({ code }) => code),
+      ["clients-partly-served"],
+    );
+  });
+});
