@@ -1,11 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
+  describePortDuties,
   inspectedResources,
   isStoppedHere,
   isWorkUnderWay,
   lacksWayBack,
   listDifferingFiles,
+  listFixedPeerAddresses,
   mayRunApplication,
   runsEverywhere,
 } from "../core/agent/index.ts";
@@ -29,6 +31,7 @@ import { checkStartFiles, START_FILES } from "../shell/start-files.ts";
 import type { NodeSettings } from "./node-parts.ts";
 import { openSelfTest } from "./open-self-test.ts";
 import { PageKeeper } from "./page-keeper.ts";
+import { PortKeeper } from "./port-keeper.ts";
 import { openRuntimeNews } from "./runtime-queries.ts";
 
 /** No dead node stays a member for this many token timeouts. */
@@ -70,8 +73,20 @@ export function openInspection(parts: InspectionParts): Inspector {
     selfTestNews += 1;
   });
   const pages = new PageKeeper(settings, driver.state);
+  const keeper = new PortKeeper(settings.runFolder, () =>
+    describePortDuties(driver.state(), Date.now()),
+  );
   return openInspector({
     ...ports,
+    portKeeper: {
+      report: () => keeper.report(),
+      glance: () => void keeper.glance(driver.state().inspections.there?.inspection.ports ?? null),
+      close: () => keeper.close(),
+    },
+    describePair: () => ({
+      nodes: nodes.map(({ name }) => name),
+      peerAddresses: listFixedPeerAddresses(driver.state()),
+    }),
     listPages: (resource) => pages.listPages(resource),
     needsSockets: () => !mayRunApplication(driver.state()),
     testSelf: selfTest.refresh,
@@ -109,7 +124,11 @@ export function openInspection(parts: InspectionParts): Inspector {
       // An inspection's result is how the other node learns that the clock was set.
       const { cib, wallAheadMs } = state;
       const news =
-        operationsEnded() + selfTestNews + settings.malfunctions.news + runtimeNews(state);
+        operationsEnded() +
+        keeper.news +
+        selfTestNews +
+        settings.malfunctions.news +
+        runtimeNews(state);
       const faults = JSON.stringify(listWitnessFaults());
       return `${renderCibVersion(cib.version)} ${news} ${wallAheadMs} ${changed} ${faults}`;
     },

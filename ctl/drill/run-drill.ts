@@ -13,6 +13,7 @@ import {
   isAddressAgent,
   isReleasedWord,
   WITHOUT_END_MS,
+  withoutAdvice,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { listPrimitivesFor, viewFromStatus } from "../../agent/core/scheduler/index.ts";
@@ -277,7 +278,7 @@ function listProblems(scenario: DrillScenario, status: ClusterStatus): readonly 
     return [`the cluster is busy: ${underWay}; try again when it is done`];
   const serving = findings.filter(({ affects }) => affects === "service").map(({ text }) => text);
   if (serving.length > 0) return serving;
-  const own = readiness.find(({ node }) => node === localNode);
+  const own = readiness.map(withoutAdvice).find(({ node }) => node === localNode);
   if (own === undefined) return ["no resource is meant to run, so there is no failover to try"];
   if (own.state !== "ready") {
     const blocking = own.findings.filter(({ severity }) => severity === "blocks");

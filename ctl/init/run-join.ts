@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { type ClusterStatus, renderFinding } from "../../agent/core/model/index.ts";
+import { type ClusterStatus, renderFinding, withoutAdvice } from "../../agent/core/model/index.ts";
 import type { ClusterTexts } from "../../agent/wire/index.ts";
 import { digestText, isSameAddress, visibleLine } from "../../base/index.ts";
 import { isTooLargeToCopy } from "../../site/files/former-files.ts";
@@ -312,7 +312,7 @@ export async function reportPair(
   const isReady = ({ readiness, pending, findings, drift }: ClusterStatus): boolean =>
     pending.length === 0 &&
     drift.comparedAtWallMs !== 0 &&
-    readiness.every(({ state }) => state === "ready" || state === "active") &&
+    readiness.map(withoutAdvice).every(({ state }) => state === "ready" || state === "active") &&
     findings.every(({ affects }) => affects !== "service");
   showProgress("Checking both hosts, and comparing their pages");
   let status = await call.getStatus();
@@ -339,7 +339,8 @@ export async function reportPair(
   };
   const sites = renderSites(early).length === 0 ? early : await compareAgain();
   for (const line of renderSites(sites)) terminal.out(line);
-  for (const found of causesOf(status).filter(({ code }) => code === "readiness-warning"))
+  const warned = ["readiness-warning", "standby-cannot-serve"];
+  for (const found of causesOf(status).filter(({ code }) => warned.includes(code)))
     terminal.out(`Warning: ${visibleLine(renderFinding(found))}`);
   if (sites.findings.length > 0) {
     terminal.out(`Serving on ${holder}. ${standby} would not serve the same sites.`);

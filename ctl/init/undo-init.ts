@@ -1,5 +1,6 @@
 /** The part of `cluster destroy` and `leave` for a host that `init` or `join` has prepared. */
 
+import { withoutAdvice } from "../../agent/core/model/index.ts";
 import { isAddressHere } from "../../resource-agents/host-checks/index.ts";
 import { commandLine } from "../command-line.ts";
 import type { Call } from "../commands/call.ts";
@@ -99,10 +100,12 @@ export async function foreseeLeaving(call: Call) {
   const heir =
     status instanceof CtlError || call.has("all")
       ? undefined
-      : status.readiness.find(
-          ({ node, state }) =>
-            node !== status.localNode && state !== "notReady" && !isAlone(status),
-        )?.node;
+      : status.readiness
+          .map(withoutAdvice)
+          .find(
+            ({ node, state }) =>
+              node !== status.localNode && state !== "notReady" && !isAlone(status),
+          )?.node;
   const isLast = !(status instanceof CtlError) && (isAlone(status) || call.has("all"));
   const kept = listAdopted(paths).filter(
     ({ ip }) => isLast && (call.has("all") || isAddressHere(ip)),

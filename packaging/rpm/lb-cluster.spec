@@ -94,6 +94,7 @@ if [ "$1" -eq 0 ]; then
   systemctl --no-reload disable --now lb-agent.service lb-watchdog.service >/dev/null 2>&1 || :
   # An agent that was killed may have left its counters.
   if [ -e /run/lb-cluster/watch-table ]; then nft delete table inet lb_cluster_watch 2>/dev/null || :; fi
+  if [ -e /run/lb-cluster/ports-table ]; then nft delete table inet lb_cluster_ports 2>/dev/null || :; fi
   %{programs}/selinux-module remove || :
 fi
 

@@ -16,6 +16,7 @@ export {
 } from "./forwarding-rules.ts";
 export { HOLD_RULE_LASTS_MS, HOLD_TABLE, renderHold } from "./hold-rules.ts";
 export { noticeReaderCommand, parseHeard } from "./notice-rules.ts";
+export { PORT_USE_TABLE, renderPortUse } from "./port-use-rules.ts";
 export { probeTable, readProbeCount, renderProbeGate } from "./probe-port-rules.ts";
 export {
   listNft,

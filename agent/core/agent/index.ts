@@ -51,6 +51,11 @@ export {
 } from "./queries/inspected.ts";
 export { findGeneration, findImpliedPath } from "./queries/network-paths.ts";
 export { isKnownAsNode } from "./queries/own-identity.ts";
+export {
+  describePortDuties,
+  listFixedPeerAddresses,
+  type PortDuties,
+} from "./queries/port-duties.ts";
 export { hasManyResources } from "./queries/ring-members.ts";
 export { listRuntimeChanges } from "./queries/runtime-differences.ts";
 export { listNeededMechanisms } from "./queries/self-tests.ts";

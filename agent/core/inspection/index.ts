@@ -11,9 +11,11 @@ export {
   listPlaceholders,
   listUnusedEntries,
 } from "./compare-inspections.ts";
+export { isAccepted, isPortNeeded, type StartedResource } from "./compare-ports.ts";
 export { findMissingWay, type RoutedPair, routesNameOf } from "./compare-routing.ts";
 export { compareRuntime, labelOfRuntime, type RuntimeDifference } from "./compare-runtime.ts";
 export { explainSelfTest, listLackedFeatures } from "./explain-self-test.ts";
+export { followPortUse, NO_PORT_USE, type PortCounts } from "./follow-port-use.ts";
 export {
   describeAbsence,
   describeStop,

@@ -15,6 +15,7 @@ import {
   type HostFacts,
   inSentences,
   isAboutClients,
+  isAdvisory,
   KEPT_BY,
   mergeFindings,
   type NodeName,
@@ -327,6 +328,11 @@ function tellProblem(
   if (["port-closed", "standby-cannot-serve", "waits-for-disk"].includes(finding.code)) {
     const text = `${node} would not serve clients: ${problem}`;
     return [{ ...finding, summary: notReady(node, problem), text, ...remedy }];
+  }
+  if (isAdvisory(finding)) {
+    const text = `${node} would not serve clients: ${problem}`;
+    const about = { node, resource, severity, summary: notReady(node, finding.summary) };
+    return [findingOf("standby-cannot-serve", { ...about, text, ...remedy })];
   }
   // A witness or a watchdog is not a resource to start, but it can block every start.
   const isResource = status.resources.some(({ id }) => withoutNumber(id) === resource);

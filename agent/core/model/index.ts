@@ -318,6 +318,7 @@ export {
   type WatchFocus,
   type WatchTarget,
 } from "./service-evidence.ts";
+export { isAdvisory, withoutAdvice } from "./status/advisory.ts";
 export {
   type BackendGroupStatus,
   CLIENT_CONDITIONS,
@@ -373,9 +374,12 @@ export {
   fitsDriftEntry,
   type HostFacts,
   type HostInspection,
+  type HostPort,
+  type HostPorts,
   type Inspection,
   type Malfunction,
   type NicFacts,
+  type PortOwner,
   type PresentedCertificates,
   type ResourceInspection,
   type ResourceNote,

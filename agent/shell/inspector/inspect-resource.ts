@@ -3,6 +3,7 @@ import { stat } from "node:fs/promises";
 import {
   codeOf,
   compareText,
+  isSameAddress,
   messageOf,
   type Obstacle,
   OCF_STATUS,
@@ -16,13 +17,17 @@ import type {
 } from "../../../resource-agents/contract.ts";
 import {
   describeCertificate,
+  isAddressHere,
   isPlaceholder,
   openReaderDescriber,
   readCertificates,
+  showHostPort,
   statOf,
 } from "../../../resource-agents/host-checks/index.ts";
 import {
+  type AddressesOf,
   listApplications,
+  listBoundBackends,
   locateBackends,
 } from "../../../resource-agents/server-process/local-applications.ts";
 import { listUnresolved } from "../../../resource-agents/server-process/site-path.ts";
@@ -68,6 +73,8 @@ export interface Look {
   readonly unread: UnreadFiles;
   /** True when the applications behind a server have to run on both hosts. */
   readonly needsSockets?: boolean;
+  /** The names of both nodes, and the addresses that stay with the peer. */
+  readonly pair?: { readonly nodes: readonly string[]; readonly peerAddresses: readonly string[] };
   /** Number of inspections before this one. */
   readonly pass: number;
   /**
@@ -111,11 +118,11 @@ export async function inspectResource(
 /** What a server's configuration says beyond its files. Empty lists are left out. */
 async function describeServer(
   agent: ResourceAgent,
-  { context, needsSockets }: Look,
+  { context, needsSockets, pair }: Look,
   served: ServedParts,
 ) {
   const listeners = served.listeners.map(({ host, port }) => ({ host, port }));
-  const addressesOf = await locateBackends(served, []);
+  const addressesOf = await locateBackends(served, pair?.nodes ?? []);
   const applications = listApplications(served, addressesOf).map((name) =>
     needsSockets && name.startsWith("/")
       ? { name, hasSocket: statOf(name)?.isSocket() === true }
@@ -127,8 +134,29 @@ async function describeServer(
     ...(listeners.length > 0 && listeners.length <= LISTED_MAX && { listeners }),
     ...(served.sources?.some(({ address }) => address === "client") && { isTransparent: true }),
     ...(applications.length > 0 && { applications: applications.slice(0, LISTED_MAX) }),
+    ...describePeerBackends(served, addressesOf, pair?.peerAddresses ?? []),
     ...(unresolved.length > 0 && { unresolved: unresolved.slice(0, LISTED_MAX) }),
   };
+}
+
+function describePeerBackends(
+  { groups, loopbackGroups = [], applications = [] }: ServedParts,
+  addressesOf: AddressesOf,
+  peerAddresses: readonly string[],
+): Pick<ResourceInspection, "peerBackends"> {
+  // Both hosts have the address of a bridge for containers.
+  const isOfPeer = (ip: string): boolean =>
+    peerAddresses.some((one) => isSameAddress(one, ip)) && !isAddressHere(ip);
+  const isOnPeer = (host: string): boolean =>
+    addressesOf(host).length > 0 && addressesOf(host).every(isOfPeer);
+  const places = listBoundBackends(groups, isOnPeer)
+    .slice(0, LISTED_MAX)
+    .map(({ host, port }) => showHostPort(host, port));
+  if (places.length === 0) return {};
+  const areAll =
+    loopbackGroups.length + applications.length === 0 &&
+    groups.every(({ members }) => members.every(({ host }) => isOnPeer(host)));
+  return { peerBackends: { places, areAll } };
 }
 
 async function findOld(

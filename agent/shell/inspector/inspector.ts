@@ -69,6 +69,13 @@ export interface InspectorPorts extends ActionPorts {
   readonly listPages?: (resource: ResourceId) => ResourceInspection["pages"];
   /** See `Look`. */
   readonly needsSockets?: () => boolean;
+  readonly describePair?: () => NonNullable<Look["pair"]>;
+  /** Reports the host's ports. Its `glance` is called every few seconds. */
+  readonly portKeeper?: {
+    readonly report: () => Promise<Inspection["ports"]>;
+    readonly glance: () => void;
+    readonly close: () => Promise<void>;
+  };
   /** True while the comparison with the peer finds that this host lacks a route. */
   readonly lacksWayBack?: () => boolean;
   /** Repeats the self-test if that is due. */
@@ -161,9 +168,10 @@ export class Inspector {
     this.#timer = setTimeout(() => void this.#tick(), 0);
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#abort.abort();
     if (this.#timer !== null) clearTimeout(this.#timer);
+    await this.#ports.portKeeper?.close();
   }
 
   async #tick(): Promise<void> {
@@ -198,6 +206,7 @@ export class Inspector {
   /** A full log disk loses the requests' lines at once, so it is noticed within seconds. */
   #glance(): void {
     if (this.#isHostAmiss || performance.now() < this.#glanceDueAtMs) return;
+    if (!this.#ports.isBusy()) this.#ports.portKeeper?.glance();
     // Somebody may be adding that route.
     if (this.#ports.lacksWayBack?.()) this.#dueAtMs = Math.min(this.#dueAtMs, performance.now());
     this.#glanceDueAtMs = Number.POSITIVE_INFINITY; // The disk may hang.
@@ -233,12 +242,17 @@ export class Inspector {
     }
     const facts = await this.#readFacts(orders, disks);
     const routing = await this.#readRouting(orders);
+    // While a resource starts or stops, its state and its sockets do not match.
+    const ports = this.#ports.isBusy()
+      ? this.#reported?.ports
+      : await this.#ports.portKeeper?.report();
     if (this.#abort.signal.aborted) return;
     this.#reported = {
       resources: withinLimit(resources),
       host,
       macs: listOwnMacs(),
       ...(routing && { routing }),
+      ...(ports && { ports }),
     };
     this.#ports.onInspected(this.#reported, askId, ...facts);
   }
@@ -369,6 +383,7 @@ export class Inspector {
         unread: this.#unread,
         pass: this.#pass,
         needsSockets: this.#ports.needsSockets?.() ?? false,
+        ...(this.#ports.describePair && { pair: this.#ports.describePair() }),
         isStoppedHere,
       };
       const inspected = await inspectResource(agent, parts);

@@ -3,26 +3,19 @@
  * nft counts by port, and shows what no probe from the same network can: a rule that drops only
  * clients from outside, and a probe that never left its host.
  */
-import { existsSync, openSync, readSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
+import { openSync, readSync } from "node:fs";
 import { join } from "node:path";
-import { isDeepStrictEqual } from "node:util";
-import { runCommand } from "../../../resource-agents/index.ts";
 import {
   type CountedPlaces,
-  listNft,
-  loadTable,
-  type Ruleset,
-  removeTable,
   renderWatch,
   WATCH_TABLE,
 } from "../../../resource-agents/nft/index.ts";
 import type { PortCount } from "../../core/service-watch/index.ts";
+import { CountingTable, parseElements } from "../counting-table.ts";
 import type { SourceCounts } from "./shut-out-clients.ts";
 
 export { type CountedPlaces, KNOCK_PORTS } from "../../../resource-agents/nft/index.ts";
 
-const NFT = { run: runCommand, callMaxMs: 2000 };
 /** A short connection through a gateway, or to a container, has about this many packets. */
 const PACKETS_PER_CONNECTION = 10;
 const BYTES = Buffer.allocUnsafe(8192);
@@ -102,64 +95,25 @@ export interface TableCounts {
  * never accepts a connection.
  */
 export class WatchTable {
-  /** The rules in the kernel; "": none; null: unknown, an earlier agent may have left some. */
-  #rules: Ruleset | "" | null = "";
-  #work: Promise<unknown> = Promise.resolve();
-  #isWanted = false;
-  /** This file exists while the table may, for the next agent and the removal of the package. */
-  readonly #mark: string;
+  readonly #table: CountingTable;
 
   constructor(runFolder: string) {
-    this.#mark = join(runFolder, "watch-table");
-    if (!existsSync(this.#mark)) return;
-    this.#rules = null;
-    void this.#inTurn(() => this.#load(""));
+    this.#table = new CountingTable({ table: WATCH_TABLE, mark: join(runFolder, "watch-table") });
   }
 
   /** False: nft is missing or refuses. */
   open(places: CountedPlaces): Promise<boolean> {
-    this.#isWanted = true;
-    return this.#inTurn(() => this.#load(renderWatch(places)));
+    return this.#table.open(renderWatch(places));
   }
 
   /** The counts since it was opened; null: there are none. */
-  read(places: CountedPlaces): Promise<TableCounts | null> {
-    this.#isWanted = true;
-    return this.#inTurn(async () => {
-      const rules = renderWatch(places);
-      if (!isDeepStrictEqual(rules, this.#rules))
-        return (await this.#load(rules)) ? parseCounts("") : null;
-      const listed = await listNft(NFT, `table ${WATCH_TABLE}`);
-      if ("text" in listed) return parseCounts(listed.text);
-      this.#rules = null; // A reload of the firewall may have removed it.
-      return null;
-    });
+  async read(places: CountedPlaces): Promise<TableCounts | null> {
+    const listing = await this.#table.list(renderWatch(places));
+    return listing === null ? null : parseCounts(listing);
   }
 
   remove(): Promise<unknown> {
-    if (this.#isWanted) void this.#inTurn(() => this.#load(""));
-    this.#isWanted = false;
-    return this.#work;
-  }
-
-  #inTurn<Result>(act: () => Promise<Result>): Promise<Result> {
-    const result = this.#work.then(act);
-    this.#work = result;
-    return result;
-  }
-
-  async #load(rules: Ruleset | ""): Promise<boolean> {
-    if (isDeepStrictEqual(rules, this.#rules)) return true;
-    // Without the mark a killed agent leaves a table that does no harm, and is replaced when
-    // needed.
-    if (rules !== "") await writeFile(this.#mark, "").catch(() => {});
-    // The self-test reports an nft that refuses these rules.
-    const isLoaded =
-      (await (rules === "" ? removeTable(NFT, WATCH_TABLE) : loadTable(NFT, rules))) === null;
-    this.#rules = isLoaded ? rules : null;
-    // A mark that stays only makes the next agent remove the table again.
-    if (this.#rules === "") await rm(this.#mark).catch(() => {});
-    return isLoaded;
+    return this.#table.remove();
   }
 }
 
@@ -168,20 +122,15 @@ export function parseCounts(listing: string): TableCounts {
   const ports = new Map<string, PortCount>();
   const sent = new Set<string>();
   const sources: Record<string, Map<string, number>> = {};
-  for (const [, what = "", body = ""] of listing.matchAll(
-    /set ([a-z]+)_ip\w* \{(?:[^{}]*\{)?([^{}]*)\}/g,
-  )) {
-    const elements = body.matchAll(/\s([0-9a-f.:]{2,45})(?: \. (\d+))? counter packets (\d+)/g);
-    for (const [, ip = "", port, packets] of elements) {
-      if (port === undefined) {
-        sources[what] = (sources[what] ?? new Map()).set(ip, Number(packets));
-        continue;
-      }
-      const key = `${ip} ${port}`;
-      const none = { ip, port: Number(port), arrived: 0, answered: 0, acknowledged: 0 };
-      if (what === "sent") sent.add(key);
-      else ports.set(key, { ...none, ...ports.get(key), [what]: Number(packets) });
+  for (const { set, ip, port, packets } of parseElements(listing)) {
+    if (port === null) {
+      sources[set] = (sources[set] ?? new Map()).set(ip, packets);
+      continue;
     }
+    const key = `${ip} ${port}`;
+    const none = { ip, port, arrived: 0, answered: 0, acknowledged: 0 };
+    if (set === "sent") sent.add(key);
+    else ports.set(key, { ...none, ...ports.get(key), [set]: packets });
   }
   return { ports: [...ports.values()], sent, sources };
 }

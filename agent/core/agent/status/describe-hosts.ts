@@ -31,6 +31,7 @@ import type { AgentState } from "../state/agent-state.ts";
 import type { KnownInspection } from "../state/checks-part.ts";
 import { findPlaceholder } from "./describe-certificates.ts";
 import { renderAge } from "./describe-clients.ts";
+import { findLacks } from "./describe-lacks.ts";
 import { explainPaths } from "./describe-peer.ts";
 import {
   findWatchdogTrouble,
@@ -359,14 +360,17 @@ function describeNode(state: AgentState, standby: Standby, now: Instant): Readin
   // The watch has judged the names, by comparing the nodes.
   const others = obstacles.filter(({ code }) => code !== "unknown-names" || served.length === 0);
   const stock = isActive ? [] : findPlaceholder(state, name, isHere);
-  const findings = [...kept, ...served, ...slow, ...others, ...stock];
+  const found = [...kept, ...served, ...slow, ...others, ...stock];
+  // A server that cannot start or serve explains its missing ports.
+  const isExplained = whyNever !== null || found.some(({ severity }) => severity === "blocks");
+  const findings = [...found, ...(isExplained ? [] : findLacks(state, name, !isActive))];
   const reason = whyNever ?? whyUnknown(known, now + state.wallAheadMs);
   const isBlocked = findings.some(({ severity }) => severity === "blocks");
-  const found = isActive ? "active" : isBlocked || whyNever !== null ? "notReady" : "ready";
+  const judged = isActive ? "active" : isBlocked || whyNever !== null ? "notReady" : "ready";
   const isUnknown = whyNever === null && reason !== null && kept.length === 0;
   return {
     node: name,
-    state: isUnknown && !isActive ? "unknown" : found,
+    state: isUnknown && !isActive ? "unknown" : judged,
     reason: reason ?? "",
     reasonCode: ownReason === null ? (hold?.code ?? "") : "",
     checkedAtWallMs: known?.atWallMs ?? 0,

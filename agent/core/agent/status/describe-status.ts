@@ -43,6 +43,7 @@ import {
   renderRing,
   type Transition,
   withoutNumber,
+  withoutAdvice,
 } from "../../model/index.ts";
 import { listPrimitivesFor, planOnce } from "../../scheduler/index.ts";
 import { actionsUnderWay } from "../../transition/index.ts";
@@ -182,7 +183,8 @@ export function findReadiness(
   now: Instant,
 ): ClusterStatus["readiness"][number] | undefined {
   try {
-    return describeStatus(state, now).readiness.find(({ node }) => node === name);
+    const found = describeStatus(state, now).readiness.find(({ node }) => node === name);
+    return found && withoutAdvice(found);
   } catch (error) {
     const reason = `internal error in the status report: ${messageOf(error)}`;
     return { node: name, state: "notReady", reason, checkedAtWallMs: 0, findings: [] };

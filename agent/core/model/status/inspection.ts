@@ -89,6 +89,11 @@ export interface ResourceInspection {
   readonly hasSite?: boolean;
   /** See `ServedParts`. `hasSocket` is absent unless it has a socket that each host needs. */
   readonly applications?: readonly { readonly name: string; readonly hasSocket?: boolean }[];
+  /**
+   * The backends, as `HOST:PORT`, of the groups that are on the other node alone. `areAll`: the
+   * server has no other backend or application.
+   */
+  readonly peerBackends?: { readonly places: readonly string[]; readonly areAll: boolean };
   /** Paths of the configuration that begin with a variable. */
   readonly unresolved?: readonly string[];
   readonly pages?: readonly DifferingPage[];
@@ -158,6 +163,32 @@ export interface HostInspection {
   readonly addresses: readonly string[];
 }
 
+/** A TCP port at an address. For a socket that may be `0.0.0.0` or `::`. */
+export interface HostPort {
+  readonly ip: string;
+  readonly port: number;
+}
+
+/** The process that listens on a port. "": not visible, or in no unit. */
+export interface PortOwner {
+  readonly program: string;
+  readonly unit: string;
+  /** True if that unit is enabled, so that the host starts it without the cluster. */
+  readonly startsAtBoot: boolean;
+}
+
+/** The ports at which a host takes the clients of the service, whichever programs have them. */
+export interface HostPorts {
+  /** Its sockets on all addresses, or on one of the service. */
+  readonly listening: readonly HostPort[];
+  /** The resources other than addresses that did not run there at that time. */
+  readonly stopped: readonly ResourceId[];
+  /** The ports at which it has served clients, and which its peer would lack after a takeover. */
+  readonly used: readonly (HostPort & Pick<PortOwner, "program">)[];
+  /** True if those together have most of its traffic. */
+  readonly haveMostClients: boolean;
+}
+
 /** Findings of a node for all resources; ordered by resource, facts by kind and name. */
 export interface Inspection {
   readonly resources: readonly ResourceInspection[];
@@ -165,6 +196,8 @@ export interface Inspection {
   readonly macs?: readonly string[];
   /** Absent: there is no address, the tables are too large, or the release does not send them. */
   readonly routing?: HostRouting;
+  /** Absent: there is no address, there are too many sockets, or the release does not send them. */
+  readonly ports?: HostPorts;
   /** Left out by releases that do not inspect the host. */
   readonly host?: HostInspection;
 }
