@@ -71,6 +71,11 @@ function explainFault({ active, standby }: RoutedPair, ways: Ways): string | nul
   const { wanted, found, address } = ways;
   if (found === null || found.type === "drop") return "have no route";
   if (found.type === "local" || found.isOfCluster) return null;
+  // The client lives behind the standby, as with a VPN server or routed containers there.
+  if (wanted.gateways.some((one) => hasAddress(standby, one))) return null;
+  // The interface of a multipath route is that of its first hop, and the order means nothing.
+  const hopsOf = ({ gateways }: KernelRoute): string => gateways.toSorted().join();
+  if (wanted.gateways.length > 1 && hopsOf(wanted) === hopsOf(found)) return null;
   const [gateway] = found.gateways;
   const leave = `leave through ${found.nic}${gateway === undefined ? "" : ` to ${gateway}`}`;
   const [own, other] = [networksOf(standby, found.nic), networksOf(active, wanted.nic)];
@@ -94,6 +99,10 @@ function explainFault({ active, standby }: RoutedPair, ways: Ways): string | nul
     networksOf(standby).some((one) => other.includes(one)) ||
     (wanted.gateways.length > 0 && networksOf(active).some((one) => own.includes(one)));
   return hasChoice ? leave : null;
+}
+
+function hasAddress({ routes }: RouteTables, ip: string): boolean {
+  return routes.some(({ type, to }) => type === "local" && !isDefault(to) && isInPrefix(ip, to));
 }
 
 /** The subnets of an interface, or of the whole host. */

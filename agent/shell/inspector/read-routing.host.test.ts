@@ -150,6 +150,21 @@ suite("the way back to clients", () => {
       standby,
     ],
     ["a client in a container", `${active}; ${nic("docker0", "203.0.113.1/24")}`, standby],
+    [
+      "a client behind the standby",
+      `${active}; route add 203.0.113.0/24 via 192.0.2.19`,
+      `${standby}; ${nic("tun0", "203.0.113.1/24")}; route add 203.0.113.9 via 10.1.0.7`,
+    ],
+    [
+      "a client of the standby's VPN",
+      `${active}; route add 203.0.113.0/24 via 192.0.2.19`,
+      `${standby}; ${nic("tun0", "203.0.113.1/24")}`,
+    ],
+    [
+      "the hops of a route in another order",
+      `${twoNics(18)}; route add default nexthop via 10.1.0.1 nexthop via 192.0.2.1`,
+      `${twoNics(19)}; route add default nexthop via 192.0.2.1 nexthop via 10.1.0.1`,
+    ],
     ["no default route on either host", twoNics(18), twoNics(19)],
     ["a rule that only the standby has", active, `${standby}; ${TABLE}; ${RULE}`],
   ] as const) {
