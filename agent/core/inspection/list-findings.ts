@@ -344,7 +344,10 @@ function tellProblem(
       ...{ node, resource, severity },
       summary: isRunning ? `could not start again: ${node} (${found})` : notReady(node, found),
       text: inSentences(
-        `${node} cannot ${cannot}: ${problem}`,
+        // The words of an exclusion follow the name of their resource.
+        finding.code === "forbidden"
+          ? `${node} cannot take over: ${resource} ${problem}`
+          : `${node} cannot ${cannot}: ${problem}`,
         isEdit ? "Correct the file first" : "",
       ),
       ...remedy,

@@ -78,7 +78,7 @@ const FIRST_ROUND: readonly Fault[] = [
   {
     name: "a ban that was forgotten",
     plant: ({ active, standby }) => must(active, `lbctl resource ban webserver ${standby.name}`),
-    says: /cannot start webserver: .*cli-ban-webserver/,
+    says: /cannot take over: webserver may not run there: .*cli-ban-webserver/,
   },
   {
     name: "httpd started by hand on the standby",
@@ -184,7 +184,7 @@ export const ALONE: readonly Fault[] = [
       await must(standby, `cat /tmp/good.conf >${CONF}`);
       await must(active, "lbctl resource clear webserver");
     },
-    says: /cannot start webserver: may not run there: start ended/,
+    says: /cannot take over: webserver may not run there: start ended/,
   },
   {
     name: "a fail count at its limit",
@@ -193,7 +193,7 @@ export const ALONE: readonly Fault[] = [
       for (const pid of httpdPids(active)) killQuietly(pid);
       await untilRuns(standby, "webserver", standby.name);
     },
-    says: /cannot start webserver: .*1 failure on ip\d \(migration-threshold is 1\)/,
+    says: /cannot take over: webserver may not run there: .*1 failure on ip\d \(migration-threshold is 1\)/,
   },
   {
     name: "another key of the cluster",
