@@ -41,6 +41,12 @@ suite("the hazards of a start on ip1", () => {
     ]);
   });
 
+  test("a port that the node lacks is no reason to refuse a script", () => {
+    assert.deepEqual(find(about("vip", "port-missing")), [
+      ["ip1 is not ready for vip: port 80", false],
+    ]);
+  });
+
   test("a service that stays on the other node does not count", () => {
     assert.deepEqual(find(about("mail")), []);
   });

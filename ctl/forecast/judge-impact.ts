@@ -5,6 +5,7 @@ import {
   type ClusterStatus,
   type Command,
   isAddressAgent,
+  isAdvisory,
   listPrimitives,
   type NodeName,
   type ResourceId,
@@ -165,7 +166,8 @@ export function findHazards(
         if (start === undefined && (!isMove || staysAway(status, id, node))) return [];
         const says =
           start?.what === "restart" ? `could not start ${id} again` : `is not ready for ${id}`;
-        return { text: `${node} ${says}: ${text}`, isOfStart: start !== undefined };
+        const isOfStart = start !== undefined && !isAdvisory(finding);
+        return { text: `${node} ${says}: ${text}`, isOfStart };
       }),
     ];
   });

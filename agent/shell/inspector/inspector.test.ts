@@ -86,7 +86,7 @@ async function twoLooks(
       onInspected: ({ resources }) => {
         looks.push(resources[0]);
         if (looks.length < 2) return;
-        inspector.close();
+        void inspector.close();
         resolve();
       },
     });
@@ -200,7 +200,7 @@ suite("inspection of what resources need", function () {
     const second = next();
     isBusy = false;
     await second;
-    inspector.close();
+    void inspector.close();
     assert.deepEqual([checks.length, ended], [2, [0, 5]]);
   });
 
@@ -344,7 +344,7 @@ suite("inspection of what resources need", function () {
           count += 1;
           version = "0.2.0";
           if (count < 2) return;
-          inspector.close();
+          void inspector.close();
           resolve();
         },
       });
@@ -368,7 +368,7 @@ suite("inspection of what resources need", function () {
           looks.push([host?.stateFolder !== "", hostFacts !== undefined]);
           rmSync(stateFolder, { force: true });
           if (looks.length < 2) return;
-          inspector.close();
+          void inspector.close();
           resolve();
         },
       });
@@ -391,7 +391,7 @@ suite("inspection of what resources need", function () {
         isBusy: () => false,
         occasion: () => "0.1.0",
         onInspected: () => {
-          inspector.close();
+          void inspector.close();
           resolve(asked);
         },
       });
@@ -433,7 +433,7 @@ suite("inspection of what resources need", function () {
         onInspected: (inspection) => {
           count += 1;
           if (count < 2) return;
-          inspector.close();
+          void inspector.close();
           resolve(inspection);
         },
       });
@@ -465,7 +465,7 @@ suite("inspection of what resources need", function () {
           occasion: () => String(checks), // An operation ends during each check.
           onInspected: ({ resources }) => {
             if (checks === 1) return;
-            inspector.close();
+            void inspector.close();
             resolve(resources[0]?.findings);
           },
         });
@@ -495,7 +495,7 @@ suite("inspection of what resources need", function () {
         isBusy: () => isBusy,
         occasion: () => "0.1.0",
         onInspected: () => {
-          inspector.close();
+          void inspector.close();
           resolve();
         },
       });

@@ -436,6 +436,8 @@ function hintAt(seen: Seen, { code, resource }: Finding): string {
     "blocked-resource": `${name} is blocked`,
     "port-closed": "a port is closed",
     "standby-cannot-serve": `${name} would not serve clients`,
+    "port-missing": "it lacks a port that clients use",
+    "backend-on-peer": "its backend is on the other host",
     "witness-silent": "the witness does not answer",
     "witness-withholds": "the witness would not allow it",
     "watchdog-trouble": "a watchdog does not work",

@@ -42,8 +42,8 @@ import {
   renderResourceAgentName,
   renderRing,
   type Transition,
-  withoutNumber,
   withoutAdvice,
+  withoutNumber,
 } from "../../model/index.ts";
 import { listPrimitivesFor, planOnce } from "../../scheduler/index.ts";
 import { actionsUnderWay } from "../../transition/index.ts";
