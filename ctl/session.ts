@@ -44,8 +44,11 @@ export interface Session {
   withAgent<Result>(use: (agent: AgentClient) => Promise<Result>): Promise<Result>;
 }
 
-/** The session of this process. gRPC is loaded by the first command that needs the agent. */
-export function openSession(terminal: Terminal, typed = TYPED_WORDS): Session {
+/**
+ * The session of this process. gRPC is loaded by the first command that needs the agent. `step`: a
+ * command that the typed one runs by itself, as `init` does.
+ */
+export function openSession(terminal: Terminal, step?: readonly string[]): Session {
   const paths = readPaths(process.env);
   return {
     paths,
@@ -54,8 +57,8 @@ export function openSession(terminal: Terminal, typed = TYPED_WORDS): Session {
       // The socket is probed while gRPC loads.
       const finding = findAgent(paths.socket);
       const { connectAgent } = await import("./agent-client/connect.ts");
-      const by = whoAsks();
-      const command = commandLine(typed.map(withoutSecret));
+      const by = whoAsks(step === undefined ? "lbctl" : nameTyped());
+      const command = commandLine((step ?? TYPED_WORDS).map(withoutSecret));
       const person = { by, command, terminal: terminalName() };
       const agent = await connectAgent(paths, person, await finding);
       try {
@@ -68,8 +71,15 @@ export function openSession(terminal: Terminal, typed = TYPED_WORDS): Session {
 }
 
 /** The user and this host, in the form that the cluster's events use. */
-export function whoAsks(): string {
-  return `${userName()} via lbctl on ${hostname()}`;
+export function whoAsks(via = "lbctl"): string {
+  return `${userName()} via ${via} on ${hostname()}`;
+}
+
+/** The typed command without its options and values, such as `lbctl cluster destroy`. */
+function nameTyped(): string {
+  const [, name = "command"] =
+    /(?:^| )([a-z]+(?: [a-z]+)?)(?= |$)/.exec(TYPED_WORDS.slice(1).join(" ")) ?? [];
+  return `lbctl ${name}`;
 }
 
 /** The terminal that the command was typed on, `pts/0`; "": none. */

@@ -24,3 +24,13 @@ suite("words of events", () => {
     assert.equal(wordsOf(seen), "drill switchover is over: clients missed 0.3 s");
   });
 });
+
+suite("who has run a command", () => {
+  test("a step of init is not called typed", () => {
+    const command = "lbctl quorum unblock";
+    assert.deepEqual(
+      ["root via lbctl on ip1", "root via lbctl init on ip1"].map((by) => deedOf({ by, command })),
+      [`root typed "${command}"`, `root's lbctl init ran "${command}"`],
+    );
+  });
+});

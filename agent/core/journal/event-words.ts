@@ -226,7 +226,9 @@ export function personOf({ by = "", terminal }: Fields): string {
 export function deedOf(fields: Fields): string {
   const { command = "a change of the configuration" } = fields;
   const who = personOf(fields);
-  return who === CLUSTER ? `${who} ${command}` : `${who} typed "${command}"`;
+  if (who === CLUSTER) return `${who} ${command}`;
+  const outer = / via (lbctl .+) on \S+$/.exec(fields["by"] ?? "")?.[1];
+  return outer === undefined ? `${who} typed "${command}"` : `${who}'s ${outer} ran "${command}"`;
 }
 
 /** The node on which a command was typed; the event belongs to the node that carried it out. */
