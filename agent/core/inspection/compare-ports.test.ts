@@ -33,7 +33,7 @@ suite("the ports that a standby needs", () => {
     [unit("postfix"), AT_BOOT, true],
   ];
   for (const [agent, owner, expected] of rows) {
-    test(`a takeover starts ${agent.type}, and ${JSON.stringify(owner)} is needed: ${expected}`, () => {
+    test(`beside ${agent.type}, ${JSON.stringify(owner)} is needed: ${expected}`, () => {
       assert.equal(isPortNeeded(80, owner, [{ agent, ports: [8080] }]), expected);
     });
   }
@@ -74,7 +74,7 @@ suite("the clients of a port that the peer lacks", () => {
     test(`${what}: ${expected}`, () => assert.equal(verdictOf(play(times, counts)), expected));
   }
 
-  test("the verdict lasts through a night, and ends after a day or when the peer has the port", () => {
+  test("the verdict lasts through a night, and ends after a day or with the lack", () => {
     const used = play(3, [at("lacked", 50)]);
     assert.equal(verdictOf(play(1, [], used, 12 * HOUR_MS)), "most");
     assert.equal(verdictOf(play(1, [], used, 25 * HOUR_MS)), "none");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { exampleEvents } from "../../../test/support/agent/example-events.ts";
-import { wordsOf } from "./index.ts";
+import { deedOf, wordsOf } from "./index.ts";
 
 suite("words of events", () => {
   test("a stop of the unit is told as one, a command as it was typed", () => {

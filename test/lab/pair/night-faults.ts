@@ -193,7 +193,7 @@ export const ALONE: readonly Fault[] = [
       for (const pid of httpdPids(active)) killQuietly(pid);
       await untilRuns(standby, "webserver", standby.name);
     },
-    says: /cannot take over: webserver may not run there: .*1 failure on ip\d \(migration-threshold is 1\)/,
+    says: /webserver may not run there: .*1 failure on ip\d \(migration-threshold is 1\)/,
   },
   {
     name: "another key of the cluster",

@@ -27,7 +27,8 @@ listen web
 /** Starts a program that answers with its host's name on all addresses. Returns its pid. */
 async function startProgram(host: Host, port: number): Promise<string> {
   const answer = `(_, response) => response.end("${host.name}")`;
-  const script = `require("http").createServer(${answer}).listen(${port}, () => console.log(process.pid))`;
+  const listen = `listen(${port}, () => console.log(process.pid))`;
+  const script = `require("http").createServer(${answer}).${listen}`;
   const file = `/tmp/pid-${port}`;
   const wait = `until grep . ${file}; do sleep 0.1; done`;
   return (await must(host, `: >${file}; node -e '${script}' >${file} 2>&1 & ${wait}`)).trim();
@@ -56,7 +57,8 @@ suite("pair: a standby that lacks a port or a backend", function () {
     const { first, second } = pair;
     await must(first, `cat >${CONF}`, HAPROXY);
     await startProgram(first, 3000);
-    const init = `lbctl init ${VIRTUAL_IP} --peer 192.168.33.19 --server haproxy --profile vm --yes`;
+    const options = "--peer 192.168.33.19 --server haproxy --profile vm --yes";
+    const init = `lbctl init ${VIRTUAL_IP} ${options}`;
     const secret = `${/^lbc2:\S+$/m.exec(await must(first, init))?.[0]}\n`;
     assert.match(await must(second, "lbctl join - --plan 2>&1", secret), /on\s+127.0.0.1:3000/);
     await startProgram(second, 3000);
