@@ -169,7 +169,8 @@ function fullSections(status: ClusterStatus): readonly (readonly string[])[] {
   ];
 }
 
-function renderClients({ node, level, good, bad, unrecorded }: ClientStatus): string {
+function renderClients({ node, level, condition, good, bad, unrecorded }: ClientStatus): string {
+  if (condition === "unreached") return `${node}: none has ever got through`;
   const why =
     unrecorded.length === 0
       ? "no request is arriving now"
@@ -177,7 +178,7 @@ function renderClients({ node, level, good, bad, unrecorded }: ClientStatus): st
   const words = {
     served: "served",
     maintenance: "planned maintenance",
-    degraded: "served, but a part is degraded",
+    degraded: `served, but a part ${condition === "partial" ? "FAILS" : "is degraded"}`,
     failing: "FAILING",
     unknown: `unknown, because ${why}`,
   }[level];

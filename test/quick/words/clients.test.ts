@@ -3,9 +3,11 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { type AgentState, describeStatus, stepAgent } from "../../../agent/core/agent/index.ts";
 import { ratePair } from "../../../agent/core/inspection/index.ts";
+import { causeWordsOf } from "../../../agent/core/journal/index.ts";
 import type { ClientCounts } from "../../../agent/core/model/index.ts";
 import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
-import { type Edit, healthyPair, NOW, set, WEB, watched } from "./pair-states.ts";
+import { exampleEvents } from "../../support/agent/example-events.ts";
+import { type Edit, healthyPair, NOW, obstacles, set, WEB, watched } from "./pair-states.ts";
 
 const TIME = { kind: "timePassed", wallMs: NOW + healthyPair().wallAheadMs } as const;
 const apply = (state: AgentState, ...edits: readonly Edit[]): AgentState => {
@@ -94,4 +96,27 @@ suite("a part of the site fails", () => {
       ["clients-partly-served"],
     );
   });
+});
+
+suite("the cause of an interruption", () => {
+  test("a server that a typo has stopped is reported by file and line, not as a firewall", () => {
+    const typo = obstacles("here", {
+      severity: "blocks",
+      problem: "site.conf:7: typo",
+      remedy: "",
+    });
+    const refused = watched({ kind: "page" }, { here: "refused", there: "ok" });
+    const { findings, warnings } = statusOf(typo, refused);
+    assert.match(findings.find(({ affects }) => affects === "service")?.text ?? "", /site\.conf:7/);
+    assert.doesNotMatch(warnings.join(), /nft|closed/);
+  });
+
+  for (const [event, words] of [
+    ["unitBack resource=web unit=httpd.service isStopped=true", /asked to stop httpd\.service/],
+    ["clientsUnserved node=ip1 cause=page outcome=refused problem=site.conf:7", /site\.conf:7$/],
+  ] as const) {
+    test(`${event} is told as what broke, not as its effect or repair`, () => {
+      assert.match(causeWordsOf(exampleEvents(`1 ip1 ${event}`)[0] ?? assert.fail()) ?? "", words);
+    });
+  }
 });

@@ -29,6 +29,8 @@ const AFTER_THE_DC_MS = 20_000;
  * ends. So a flapping finding soon counts as one that lasts.
  */
 const GONE_FOR_MS = [20_000, 120_000, 1_200_000, 7_200_000, 21_600_000] as const;
+/** Clients meet a finding about the service, so its first few returns are each worth a message. */
+const FREE_ENDS = 3;
 /** Ends are recent until the finding has been gone for this long. */
 const REMEMBERED_MS = 86_400_000;
 /** A finding that was never mailed is forgotten sooner. After a shorter gap its time goes on. */
@@ -223,7 +225,8 @@ function followGone(
 ): Step {
   const { finding, goneAt, mailedAs, endCount } = followed;
   if (mailedAs === null || goneAt === null) return { key, followed };
-  const goneForMs = GONE_FOR_MS[Math.min(endCount, GONE_FOR_MS.length - 1)] ?? 0;
+  const countedEnds = Math.max(0, endCount - (finding.affects === "service" ? FREE_ENDS : 0));
+  const goneForMs = GONE_FOR_MS[Math.min(countedEnds, GONE_FOR_MS.length - 1)] ?? 0;
   const dueAt = goneAt + goneForMs + (isFirst ? 0 : AFTER_THE_DC_MS);
   if (now < dueAt) return { key, followed, dueAt };
   const over = { key, followed: end(followed, now), ended: mailedAs };
