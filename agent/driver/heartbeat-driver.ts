@@ -17,6 +17,7 @@ import {
   type GuardEvent,
   type GuardSettings,
   guardDeadline,
+  hasOverdueLease,
   initialGuard,
   leaseMarginMs,
   recordOf,
@@ -36,6 +37,7 @@ import {
   tokenOverdueAt,
   viewCustody,
   viewEcho,
+  viewHoldingBack,
   yieldsAddresses,
 } from "../core/membership/index.ts";
 import type {
@@ -354,6 +356,8 @@ export class HeartbeatDriver {
     }
     const peer = viewCustody(state, this.#guard.custody.peer, this.#ports.now());
     if (peer !== this.#guard.custody.peer) this.#stepGuard({ kind: "peerChanged", peer });
+    const holdingBack = hasOverdueLease(this.#guard) ? viewHoldingBack(state) : null;
+    if (holdingBack !== null) this.#stepGuard({ kind: "peerHoldsBack", ...holdingBack });
     // Work that may be a little late is done in a wake-up that happens anyway.
     this.#stepGuard({ kind: "timePassed" });
   }

@@ -33,7 +33,7 @@ import {
 import { listPrimitives, type OperationReport } from "../core/model/index.ts";
 import { type Driver, openDriver } from "../driver/index.ts";
 import type { Clock } from "../ports/index.ts";
-import { areSilent, openProber } from "../shell/address-prober.ts";
+import { areSilent } from "../shell/address-prober.ts";
 import {
   type LinkQueries,
   type OpenAddressTable,
@@ -63,6 +63,7 @@ import { closeNode } from "./end-node.ts";
 import { isUnderSystemd, type NodeParts, post, runPart } from "./node-parts.ts";
 import { openRehearsals, openTakeovers, tellHeartbeat } from "./open-heartbeat.ts";
 import { openInspection } from "./open-inspection.ts";
+import { openAddressProber } from "./open-prober.ts";
 import { ProcessRecorder } from "./open-recorder.ts";
 import { PathKeeper } from "./path-keeper.ts";
 import { reloadForDrain } from "./reload-for-drain.ts";
@@ -134,11 +135,7 @@ export function openCore(
   parts.recorder = recorder;
   const driver = openDriver(initialAgent(settings.start, clock.now(), clock.wallMs()), {
     clock: withTurnEnds(clock, parts, strays),
-    prober: openProber({
-      addresses,
-      ask: link.askAgain,
-      onProbed: (probeId, answers) => post(parts, { kind: "addressesProbed", probeId, answers }),
-    }),
+    prober: openAddressProber(parts, addresses, link),
     strays: addresses,
     inspector: { inspectNow: (askId) => parts.inspector?.use((one) => one.inspectNow(askId)) },
     witness: openWitnessOf(parts),

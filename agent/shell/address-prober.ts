@@ -1,11 +1,14 @@
-/** Asks the service network who has the addresses that the peer may still hold. */
+/**
+ * Asks the service network who has the addresses that the peer may still hold, and whether this
+ * host hears anybody there at all.
+ */
 
 import type { AddressTable, CommandResult } from "../../resource-agents/contract.ts";
-import { isInSubnet } from "../../resource-agents/host-checks/index.ts";
+import { findFixedMac, isInSubnet } from "../../resource-agents/host-checks/index.ts";
 import { runCommand } from "../../resource-agents/index.ts";
-import type { ProbeAnswer, ProbeTarget } from "../core/model/index.ts";
+import type { AgentEffect, AgentEvent, ProbeAnswer, ProbeTarget } from "../core/model/index.ts";
 import type { AddressProber } from "../ports/index.ts";
-import type { Asking } from "./addresses/index.ts";
+import type { Asking, KnownNeighbours } from "./addresses/index.ts";
 
 export interface ProberPorts {
   readonly addresses: Pick<AddressTable, "list" | "nics">;
@@ -14,8 +17,14 @@ export interface ProberPorts {
    * null: no answer.
    */
   readonly ask: (place: ProbeTarget, how: Asking) => Promise<string | null>;
-  readonly onProbed: (probeId: number, answers: readonly ProbeAnswer[]) => void;
+  readonly neighbours: Pick<KnownNeighbours, "ask" | "survey" | "knowsAny">;
+  /** The addresses on whose links neighbours are learned; none while the peer is not heard. */
+  readonly listSurveyed: () => readonly ProbeTarget[];
+  readonly onProbed: (event: Probed) => void;
 }
+
+type Order = AgentEffect & { readonly kind: "probeAddresses" };
+type Probed = AgentEvent & { readonly kind: "addressesProbed" };
 
 const REQUESTS = 3;
 const GAP_MS = 20;
@@ -23,15 +32,45 @@ const GAP_MS = 20;
 const SLACK_MS = 500;
 const ROUTE_MAX_MS = 2000;
 
+/** Time between two surveys of a link's neighbours: while none is known, and otherwise. */
+const SURVEY_GAP_MS = { searching: 5000, usual: 60_000 } as const;
+
 /** Makes the prober; all targets of one probe are asked at once. */
 export function openProber(ports: ProberPorts): AddressProber {
-  return {
-    probe: ({ probeId, targets, hosts, ...how }) => {
-      void Promise.all(targets.map((target) => ask(ports, target, how)))
-        .then((all) => (hosts === undefined ? all : withPings(all, hosts, how.waitMs)))
-        .then((all) => ports.onProbed(probeId, all));
-    },
+  keepSurveying(ports);
+  return { probe: (order) => void probe(ports, order).then(ports.onProbed) };
+}
+
+async function probe(ports: ProberPorts, order: Order): Promise<Probed> {
+  const { probeId, targets, hosts, neighboursOf = [], waitMs, requests } = order;
+  const asked = listLinks(ports, neighboursOf).then((nics) => ports.neighbours.ask(nics, waitMs));
+  const all = await Promise.all(targets.map((target) => ask(ports, target, { waitMs, requests })));
+  const answers = hosts === undefined ? all : await withPings(all, hosts, waitMs);
+  // An address that answers proves the link, so its answer need not wait for the neighbours.
+  const isAnswered = answers.some(({ answeredBy }) => answeredBy !== null);
+  const neighbours = isAnswered ? undefined : await asked;
+  return { kind: "addressesProbed", probeId, answers, ...(neighbours && { neighbours }) };
+}
+
+function keepSurveying(ports: ProberPorts): void {
+  const surveyedAt = new Map<string, number>();
+  const survey = async (): Promise<void> => {
+    for (const nic of await listLinks(ports, ports.listSurveyed())) {
+      const agoMs = performance.now() - (surveyedAt.get(nic) ?? Number.NEGATIVE_INFINITY);
+      if (ports.neighbours.knowsAny(nic) && agoMs < SURVEY_GAP_MS.usual) continue;
+      surveyedAt.set(nic, performance.now());
+      await ports.neighbours.survey(nic);
+    }
   };
+  // A failure of `ip` is reported where it happens, and the known neighbours stay as they are.
+  setInterval(() => void survey().catch(() => {}), SURVEY_GAP_MS.searching).unref();
+}
+
+/** The interfaces on which the neighbours of these addresses are; none if they cannot be read. */
+async function listLinks(ports: ProberPorts, targets: readonly ProbeTarget[]) {
+  const found = targets.map(({ ip, nic }) => (nic === "" ? findNic(ports, ip) : nic));
+  const nics = new Set(await Promise.all(found).catch(() => []));
+  return [...new Set([...nics].flatMap((nic) => (nic ? (findFixedMac(nic)?.parent ?? nic) : [])))];
 }
 
 /** The same answers, with whether their host is silent over IP. */

@@ -10,7 +10,7 @@ export interface Port {
   readonly mac: string;
 }
 
-/** What the switch drops between the two hosts. Only `cableLossPercent` hits the client too. */
+/** What the switch drops between the two hosts. The faults of cables and ports hit the client. */
 export interface Faults {
   readonly cutHosts: boolean;
   readonly cutUdpPorts: readonly number[];
@@ -19,6 +19,8 @@ export interface Faults {
   readonly cableLossPercent: number;
   /** Of these ports no frame reaches the other host; the other way passes. */
   readonly silentPorts: readonly string[];
+  /** These ports drop all frames in both directions, and keep their carrier. */
+  readonly deadPorts: readonly string[];
 }
 
 /** Nothing is dropped. */
@@ -28,6 +30,7 @@ export const NO_FAULTS: Faults = {
   lossPercent: 0,
   cableLossPercent: 0,
   silentPorts: [],
+  deadPorts: [],
 };
 
 /** All of several faults at the same time. */
@@ -38,6 +41,7 @@ export function joinFaults(faults: readonly Partial<Faults>[]): Faults {
     lossPercent: Math.max(0, ...faults.map(({ lossPercent = 0 }) => lossPercent)),
     cableLossPercent: Math.max(0, ...faults.map(({ cableLossPercent = 0 }) => cableLossPercent)),
     silentPorts: [...new Set(faults.flatMap(({ silentPorts = [] }) => silentPorts))],
+    deadPorts: [...new Set(faults.flatMap(({ deadPorts = [] }) => deadPorts))],
   };
 }
 
@@ -110,6 +114,7 @@ export function ruleset(faults: Faults): string {
     ...(cutHosts ? [`${between} drop`] : []),
     ...(cutUdpPorts.length > 0 ? [`${between} udp dport { ${cutUdpPorts.join(", ")} } drop`] : []),
     ...silentPorts.map((port) => `iifname "${port}" oifname "${HOST_PORTS}*" drop`),
+    ...faults.deadPorts.flatMap((port) => [`iifname "${port}" drop`, `oifname "${port}" drop`]),
     ...(lossPercent > 0 ? [`${between} numgen random mod 1000 < ${lossPercent * 10} drop`] : []),
     ...(cableLossPercent > 0 ? ["iifname", "oifname"] : []).map(
       (way) => `${way} "${HOST_PORTS}*" numgen random mod 100 < ${cableLossPercent} drop`,

@@ -26,7 +26,12 @@ import {
 } from "./faults/protection.ts";
 import { networkOf, PROVIDER_FAULT } from "./faults/provider-faults.ts";
 import { hasServiceFaults, SERVES_BADLY, WATCH_ON } from "./faults/service-faults.ts";
-import { breakActiveHost, crashActiveHost, loseActiveAgent } from "./faults/single-faults.ts";
+import {
+  breakActiveHost,
+  crashActiveHost,
+  disturbStandby,
+  loseActiveAgent,
+} from "./faults/single-faults.ts";
 import { beginWitnessFault } from "./faults/witness-faults.ts";
 import {
   ADDRESSES,
@@ -213,7 +218,10 @@ class RandomRun {
     this.#awaitStable("after the last fault", false);
     this.#repair();
     this.#awaitStable("after the repair", true);
-    if (this.#focusKind === null) this.#failOverAndBack();
+    if (this.#focusKind === null) {
+      disturbStandby(sim, new Dice(this.#settings.seed, "standby"));
+      this.#failOverAndBack();
+    }
     for (const { agent } of sim.hosts) agent?.end();
     return this.#result();
   }

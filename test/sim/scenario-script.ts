@@ -84,6 +84,31 @@ const COMMANDS: readonly Command[] = [
   { form: /^unplug (a|b)$/, run: (sim, [node]) => sim.unplug(sideOf(node), 1) },
   { form: /^plug in (a|b)$/, run: (sim, [node]) => sim.unplug(sideOf(node), -1) },
   {
+    form: /^(cut|heal) switch port of (a|b)$/,
+    run: (sim, [verb, node]) => sim.cutPort(sideOf(node), verb === "cut" ? 1 : -1),
+  },
+  {
+    form: /^the neighbours are (alive|dead|unknown)$/,
+    run: ({ network }, [state]) => {
+      network.neighbours = state === "dead" || state === "unknown" ? state : "alive";
+    },
+  },
+  {
+    form: /^lose (\d+) % of (heartbeats|all frames) for (\d+) s$/,
+    run: (sim, [percent, what, seconds]) => {
+      const lossPermille = 10 * Number(percent);
+      const end = sim.network.worsen({ lossPermille, delayMaxMs: 0, repeatPermille: 0 });
+      if (what === "all frames") sim.network.loseRequests(lossPermille);
+      sim.runMs(1000 * Number(seconds));
+      sim.network.loseRequests(0);
+      end();
+    },
+  },
+  {
+    form: /^(a|b) has no fault from now on$/,
+    run: (sim, [node]) => sim.sparedOwner.begin(sim.hosts[sideOf(node)]),
+  },
+  {
     form: /^cut service link of (a|b)$/,
     run: (sim, [node]) => sim.cutServiceLink(sideOf(node), 1),
   },
@@ -176,9 +201,9 @@ const COMMANDS: readonly Command[] = [
     },
   },
   {
-    form: /^freeze processes of (a|b) for (\d+) s$/,
-    run: ({ hosts, timeline }, [node, seconds]) =>
-      timeline.after(1000 * Number(seconds), hosts[sideOf(node)].freeze()),
+    form: /^freeze processes of (a|b) for (\d+) (s|ms)$/,
+    run: ({ hosts, timeline }, [node, time, unit]) =>
+      timeline.after(Number(time) * (unit === "s" ? 1000 : 1), hosts[sideOf(node)].freeze()),
   },
   { form: /^kill heartbeat of (a|b)$/, run: (sim, [node]) => sim.killHeartbeat(sideOf(node)) },
   {

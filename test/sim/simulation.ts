@@ -19,6 +19,7 @@ import { Headline } from "./judge/headline.ts";
 import { Meetings } from "./judge/meetings.ts";
 import { Owners } from "./judge/owners.ts";
 import { ServiceJudge } from "./judge/service.ts";
+import { SparedOwner } from "./judge/spared-owner.ts";
 import { Tally } from "./judge/tally.ts";
 import { Unattended } from "./judge/unattended.ts";
 import { Trace } from "./trace.ts";
@@ -86,6 +87,7 @@ export class Simulation {
   readonly headline = new Headline(this);
   readonly meetings = new Meetings(this);
   readonly owners: Owners;
+  readonly sparedOwner = new SparedOwner(this);
   readonly service = new ServiceJudge(this);
   readonly fenceDevice: FenceDevice;
   /** Hosts on which the agent's program does not start, as after a bad update. */
@@ -143,6 +145,7 @@ export class Simulation {
       this.doubles.afterEvent();
       this.handovers.afterEvent();
       this.owners.afterEvent();
+      this.sparedOwner.afterEvent();
       this.availability.afterEvent();
       this.headline.afterEvent();
       return isOver();
@@ -308,6 +311,14 @@ export class Simulation {
     this.hosts[side].agent?.noteServiceLink();
   }
 
+  /** The switch port of a host drops all frames in both directions, and its carrier stays. */
+  cutPort(side: Side, by: 1 | -1): void {
+    for (const from of [0, 1] as const) this.cutFrames(from, by);
+    this.network.change((cuts) => {
+      cuts.port[side] += by;
+    });
+  }
+
   /** The only cable of a host is out, or in again. */
   unplug(side: Side, by: 1 | -1): void {
     for (const from of [0, 1] as const) this.cutFrames(from, by);
@@ -393,6 +404,7 @@ export class Simulation {
           this.doubles.noteActive(host, active);
           this.availability.noteActive(host, active);
           this.owners.noteActive(active);
+          this.sparedOwner.noteActive(host, active);
           if (active.resource === "ip") this.service.noteMove(host);
         },
         onInactive: (host, resource) => {
@@ -402,6 +414,7 @@ export class Simulation {
           this.unattended.noteInactive(host, resource);
           this.doubles.noteInactive(host, resource);
           this.handovers.noteInactive(host, resource);
+          this.sparedOwner.noteInactive(host, resource);
         },
         onCib: (host, cib) => this.checks.noteCibOnDisk(host, cib),
         onReset: (host) => {

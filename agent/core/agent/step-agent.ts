@@ -51,6 +51,7 @@ import {
   settleWithheld,
 } from "./takeover/peer-lost.ts";
 import { settlePeerMark } from "./takeover/peer-mark.ts";
+import { settleUnheard, unheardDeadline } from "./takeover/unheard-takeover.ts";
 import { settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
 import { settlePromises } from "./takeover/witness-promises.ts";
 import { withBurstEnd } from "./updates/effects.ts";
@@ -107,6 +108,7 @@ const ACT: readonly Pass[] = [
 /** Tells clients, the network, the disk and the peer. Nothing here changes what was decided. */
 const REPORT: readonly Pass[] = [
   settleForwarded,
+  settleUnheard,
   settleAnnouncing,
   settleChecks,
   shareInspection,
@@ -202,6 +204,7 @@ export function agentDeadline(state: AgentState, now: Instant): Instant | null {
     earliest(state.inspections.checks.map(({ endsAt }) => endsAt)),
     meetingDeadline(state),
     announcingDeadline(state),
+    unheardDeadline(state),
     ownLinkDeadline(state, now),
     deepDeadline(state),
     isPartOff(state, "watch") ? null : serviceWatchDeadline(state, now),

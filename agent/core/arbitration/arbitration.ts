@@ -14,12 +14,14 @@
  * peer whose tokens still come is there, whatever its addresses say.
  *
  * Packets get lost, so one silence proves little: an address is asked for many times
- * (docs/decisions/0022).
+ * (docs/decisions/0022). And silence is evidence only for a host that hears somebody: while none of
+ * its neighbours answers, this host is probably the one that is cut off (docs/decisions/0085).
  */
 import { earliest, type Instant } from "../../../base/index.ts";
 import {
   isQuick,
   leaseLifetimeSec,
+  type NeighboursFound,
   type PeerVoice,
   type ProbeAnswer,
   type ProbeTarget,
@@ -29,6 +31,15 @@ import {
 
 /** Probes in a row that must stay silent before an address counts as free. */
 export const SILENT_PROBES_NEEDED = 3;
+
+/** The same on a link that has just lost tokens, where requests get lost too. */
+const SILENT_PROBES_ON_LOSSY_LINK = 8;
+
+/**
+ * Time after which silence counts although no neighbour answers, in milliseconds. The neighbours
+ * may have failed together with the peer, and there may be clients that this host does not know.
+ */
+export const ISOLATED_WAIT_MS = 5000;
 
 /**
  * Requests that must stay without an answer once a host has answered in the same silence: then a
@@ -102,6 +113,10 @@ export interface Arbitration {
   readonly answers: readonly ProbeAnswer[];
   /** False when the last probe could not ask for every address. */
   readonly couldAsk: boolean;
+  /** Since then neither the addresses nor any known neighbour has answered; null: one has. */
+  readonly isolatedSince: Instant | null;
+  /** Tokens were lost shortly before this silence. */
+  readonly isLinkLossy: boolean;
 }
 
 /** Effects of arbitration; the agent passes them on. */
@@ -140,6 +155,8 @@ export function initialArbitration(tokenTimeoutMs: number, now: Instant): Arbitr
     peerVoice: "silent",
     answers: [],
     couldAsk: true,
+    isolatedSince: null,
+    isLinkLossy: false,
   };
 }
 
@@ -195,6 +212,11 @@ export function noteSuspicion(
   if (state.isProbing) return noteTargets(state, targets);
   const afresh = { silentProbes: 0, halfSilentAt: null, wasAnswered: false, answers: [] };
   return { ...state, ...afresh, isProbing: true, targets, nextProbeAt: now };
+}
+
+/** The link has lost tokens shortly before the peer fell silent. */
+export function noteLossyLink(state: Arbitration): Arbitration {
+  return { ...state, isLinkLossy: true };
 }
 
 /** The peer was heard again before the token timeout. */
@@ -276,6 +298,7 @@ export function noteProbed(
   given: Arbitration,
   answers: readonly ProbeAnswer[],
   now: Instant,
+  neighbours?: NeighboursFound,
 ): Arbitration {
   const state = forgetOldSilence(given, now);
   const answered = answers.filter((answer) => answer.answeredBy !== null);
@@ -286,13 +309,16 @@ export function noteProbed(
   // The link is back: the peer hears this node again, and needs time to notice and let go.
   const hasLinkAgain = couldAsk && !state.couldAsk;
   const hearsAt = hasLinkAgain ? now + state.tokenTimeoutMs : state.lostUntilAt;
+  const isolatedSince = isSilent && neighbours === "silent" ? (state.isolatedSince ?? now) : null;
+  const isEvidence = isolatedSince === null || now - isolatedSince >= ISOLATED_WAIT_MS;
   const probed = {
     ...state,
+    isolatedSince,
     lostUntilAt: Math.max(state.lostUntilAt, hearsAt),
     openProbeId: null,
     probedAt: now,
     probeEndedAt: now,
-    silentProbes: isSilent && isWhole ? state.silentProbes + 1 : 0,
+    silentProbes: isSilent && isWhole ? state.silentProbes + Number(isEvidence) : 0,
     wasAnswered: state.wasAnswered || answered.length > 0,
     answers: state.targets.length === 0 ? [] : answered,
     offSince: answered.length === 0 ? state.offSince : null,
@@ -312,6 +338,9 @@ function probeGapMs(state: Arbitration, isSilent: boolean, now: Instant): number
   if (!isSilent && isDue && isHost) return VETOED_PROBE_GAP_MS;
   // An answer comes at once: without a gap the next request would follow it every millisecond.
   if (!isSilent) return isDue ? HELD_PROBE_GAP_MS : probeWaitMs(tokenTimeoutMs);
+  // The wait of an isolated host is long, so short probes leave a gap.
+  const isWaiting = isDue && state.isolatedSince !== null && state.silentProbes === 0;
+  if (isWaiting) return PROBE_WAIT_MAX_MS - probeWaitMs(tokenTimeoutMs);
   if (!isSilentEnough(state, now)) return 0;
   // No host has it, but something else holds back the takeover, or its time has not come.
   return isDue ? VETOED_PROBE_GAP_MS : Math.max(0, Math.floor(tokenTimeoutMs / 20) - 100);
@@ -331,8 +360,6 @@ export interface Veto {
   readonly lacksWitness: boolean;
   /** The peer may still run what it could not stop, until its watchdog has surely reset it. */
   readonly mayStillRun: boolean;
-  /** This host's own link keeps going down, so the peer's silence says little. */
-  readonly isLinkFlapping?: boolean;
 }
 
 /** True when any reason forbids a takeover. */
@@ -453,6 +480,8 @@ function stopProbing(state: Arbitration): Arbitration {
     wasAnswered: false,
     answers: [],
     couldAsk: true,
+    isolatedSince: null,
+    isLinkLossy: false,
   };
 }
 
@@ -482,8 +511,8 @@ function isSilentEnough(state: Arbitration, now: Instant): boolean {
  * A host that answers while its tokens do not come is there, and may stand still for as long as the
  * token timeout allows. After less than a lease it would still have its address when it goes on.
  */
-function silentProbesNeeded({ wasAnswered, tokenTimeoutMs }: Arbitration): number {
-  if (!wasAnswered) return SILENT_PROBES_NEEDED;
+function silentProbesNeeded({ wasAnswered, isLinkLossy, tokenTimeoutMs }: Arbitration): number {
+  if (!wasAnswered) return isLinkLossy ? SILENT_PROBES_ON_LOSSY_LINK : SILENT_PROBES_NEEDED;
   // Counted for one address: with several, the peer has to miss the requests for each.
   const requests = requestsOfProbe(tokenTimeoutMs, 1);
   const pauseMs = Math.max(tokenTimeoutMs, 1000 * leaseLifetimeSec(tokenTimeoutMs));
@@ -526,6 +555,11 @@ export function explainHold(
   if (!state.couldAsk) {
     const reason = "this node cannot probe its addresses: its own service link is down";
     return { kind: "ownLinkDown", reason };
+  }
+  if (state.isolatedSince !== null) {
+    const reason =
+      "no other machine on the service network answers either, so this node may be cut off";
+    return { kind: "isolated", reason };
   }
   if (isLeftUnheard(state, now)) {
     const reason = "its agent left its addresses there a moment ago, and they do not answer";

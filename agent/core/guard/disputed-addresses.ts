@@ -34,7 +34,7 @@ export function timeDispute(state: Guard, now: Instant): Guard {
   const { custody, owning, settings } = state;
   const isDisputed = listDisputed(state).length > 0;
   if (isDisputed === (custody.disputedUntil !== null)) return state;
-  const turns = (owning.tookOver ? 2 : 0) + (settings.localId < settings.peerId ? 1 : 0);
+  const turns = (owning.tookOver === true ? 2 : 0) + (settings.localId < settings.peerId ? 1 : 0);
   const disputedUntil = isDisputed ? now + AGENTS_MS + turns * TURN_MS : null;
   return withCustody(state, { disputedUntil });
 }

@@ -38,7 +38,7 @@ export function recordOf(state: Guard): OwnershipRecord {
     keeping: describeKeeping(state),
     right: state.gate.granted,
     isPeerOlder,
-    tookOver: owning.tookOver,
+    tookOver: owning.tookOver === true,
     restoring: { restorable, cloned, isPeerFenced, wasRestored, missing, isBound },
     decision,
   };

@@ -86,6 +86,8 @@ export type GuardEvent =
     }
   /** Tokens of a peer that is a member come in time, or no longer do. */
   | { readonly kind: "hearingChanged"; readonly isPeerHeard: boolean }
+  /** The peer has echoed the token of `sentAt`. It claims no takeover, and holds only these. */
+  | { readonly kind: "peerHoldsBack"; readonly sentAt: Instant; readonly holds: readonly string[] }
   /** The peer is no member, or its next token is overdue; or that is over. */
   | { readonly kind: "latenessChanged"; readonly isPeerLate: boolean }
   | { readonly kind: "ownersViewed"; readonly view: OwnersView }
@@ -198,6 +200,18 @@ export interface Lease {
   /** The kernel keeps it until somebody removes it. */
   readonly isEndless: boolean;
   readonly renewal: Renewal | null;
+  /** Present while a lease that has missed its renewal in a pause waits for the peer's token. */
+  readonly overdue?: Overdue;
+}
+
+/** The wait of a lease after a pause; see renew-leases.ts. */
+export interface Overdue {
+  /** An echo of a token from this time on proves that the peer has heard this host again. */
+  readonly awakeFromAt: Instant;
+  /** Such an echo has come, in a token that claims no takeover. */
+  readonly isCleared: boolean;
+  /** The reason to report if the lease is lost after all. */
+  readonly reason: string;
 }
 
 /** A renewal that the kernel has not answered. */

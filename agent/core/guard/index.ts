@@ -16,5 +16,5 @@ export {
   NO_LEASE_RINGS,
   noteLeaseRing,
 } from "./refuse-lease.ts";
-export { ADDRESSES_OF_SECOND } from "./renew-leases.ts";
+export { ADDRESSES_OF_SECOND, hasOverdueLease } from "./renew-leases.ts";
 export { guardDeadline, refuseTask, stepGuard } from "./step-guard.ts";

@@ -18,8 +18,10 @@ import {
   type HeardNotice,
   type HoldNotice,
   isSameRing,
+  type OwnerRank,
   type OwnersView,
   staysBefore,
+  type TookOver,
 } from "../model/index.ts";
 import { announceAll, enforceCustody } from "./custody.ts";
 import { listDisputed } from "./disputed-addresses.ts";
@@ -152,7 +154,7 @@ export function hearPeer(
 /** The newest notice of the peer for one address. */
 interface LastNotice {
   readonly at: Instant;
-  readonly tookOver: boolean;
+  readonly tookOver: TookOver;
 }
 
 /** An address that the rule applies to. `heldAt` null: it was removed amid its contest. */
@@ -193,8 +195,8 @@ function judge(
   // An address that is down stays contested, and goes in the first round after its return.
   const waits = { verdict: "none", contest } as const;
   const giveUp: Verdict = heldAt === null ? waits : { verdict: "givesWay", contest: null };
-  const here = { nodeId: settings.localId, recency: Number(owning.tookOver) };
-  const there = { nodeId: settings.peerId, recency: Number(notice.tookOver) };
+  const here = rankOf(settings.localId, owning.tookOver);
+  const there = rankOf(settings.peerId, notice.tookOver);
   if (staysBefore(there, here)) {
     const { restartSaidAt } = owning;
     const isIgnored = restartSaidAt !== null && notice.at - restartSaidAt <= UNHEARD_MS;
@@ -208,16 +210,23 @@ function judge(
   return { verdict: "none", contest: { namedAt, heardAt: notice.at } };
 }
 
+function rankOf(nodeId: number, tookOver: TookOver): OwnerRank {
+  return { nodeId, recency: tookOver === false ? 0 : 1, isUnheard: tookOver === "unheard" };
+}
+
 /** False only while the peer's tokens come, and the agents have agreed in this very ring. */
 function isInDoubt({ owning: { isPeerLate, agreedIn }, ring }: Guard): boolean {
   return isPeerLate || agreedIn === null || ring === null || !isSameRing(agreedIn, ring);
 }
 
-/** The source of a handover holds its address on purpose, and every host has its own `lo`. */
+/**
+ * The source of a handover holds its address on purpose, and every host has its own `lo`. An
+ * overdue lease may have expired, and the peer must not give way to that.
+ */
 function listHeld(state: Guard): readonly Holding[] {
   const { holdings, owning } = state;
   return holdings
-    .filter((holding) => !isUnseen(state, holding))
+    .filter((holding) => !isUnseen(state, holding) && holding.lease?.overdue === undefined)
     .filter(
       ({ lease, place }) =>
         lease !== null && place.nic !== "lo" && !owning.handed.includes(place.address),
@@ -283,6 +292,7 @@ function listAwaited(places: readonly AddressPlace[]): readonly HoldNotice[] {
   return [...single, ...together, ...restarts].flatMap(({ nic, addresses }) => [
     { nic, addresses, tookOver: false },
     { nic, addresses, tookOver: true },
+    { nic, addresses, tookOver: "unheard" as const },
   ]);
 }
 

@@ -1,9 +1,17 @@
 /** Renewing the leases of addresses. */
 import { earlier, type Instant, inTurn, notePeak, unchanged } from "../../../base/index.ts";
-import { FOREVER_SEC, GUEST_MS, isGuest, type KernelTask } from "../model/index.ts";
+import {
+  type AddressPlace,
+  AFTER_PAUSE_MS,
+  FOREVER_SEC,
+  GUEST_MS,
+  isGuest,
+  type KernelTask,
+} from "../model/index.ts";
 import { findRight, isGateOpen } from "./gate.ts";
 import {
   type Guard,
+  type GuardEvent,
   type GuardStep,
   type Holding,
   isKept,
@@ -13,7 +21,15 @@ import {
   lifetimeMs,
   needsNoRenewal,
 } from "./guard.ts";
-import { FRESH, loseLease, put, RENEW_AFTER_MS, RIGHT_EXPIRED, refuseUse } from "./take-turns.ts";
+import {
+  FRESH,
+  find,
+  loseLease,
+  put,
+  RENEW_AFTER_MS,
+  RIGHT_EXPIRED,
+  refuseUse,
+} from "./take-turns.ts";
 
 /**
  * Longest wait for something else to wake the process: one renewal may still fail before the
@@ -25,7 +41,8 @@ const RETRY_AFTER_MS = 30;
 
 /**
  * Renews all leases as soon as one is old enough, so that none is older than the others. One that
- * was not renewed for too long is given up: the peer may have taken it over in between.
+ * was not renewed for too long is given up, because the peer may have taken it over in between.
+ * After a pause the peer is asked first: see `awaitPeer`.
  */
 export function renewDue(state: Guard, now: Instant): GuardStep {
   const isDue = state.holdings.some(
@@ -80,7 +97,9 @@ function dueFrom(state: Guard, { renewedAt, renewAfter }: Lease): Instant {
 
 /** Reason why a renewal must no longer be sent to the kernel; null: it may. */
 export function refuseRenewal(state: Guard, lease: Lease, now: Instant): string | null {
-  return refuseUse(state, "renew", { ...FRESH, renewedAgoMs: ageMs(lease, now) });
+  const isBeingChecked = lease.overdue !== undefined && lease.renewal !== null;
+  const renewedAgoMs = isBeingChecked ? 0 : ageMs(lease, now);
+  return refuseUse(state, "renew", { ...FRESH, renewedAgoMs });
 }
 
 /** The kernel has answered a renewal. */
@@ -91,6 +110,7 @@ export function endRenewal(
 ): GuardStep {
   const { lease } = holding;
   if (lease === null) return unchanged(state);
+  if (lease.overdue !== undefined) return endCheck(state, { holding, told }, now);
   const { answer, writtenAt } = told;
   if (answer.kind !== "answered") {
     const again = { ...lease, renewal: null, renewAfter: now + RETRY_AFTER_MS }; // Until the limit.
@@ -132,7 +152,9 @@ function renew(state: Guard, holding: Holding, now: Instant): GuardStep {
   if (lease === null || !isWaiting(state, holding)) return unchanged(state);
   const refusal = refuseRenewal(state, lease, now);
   if (refusal !== null) {
-    const lost = loseLease(state, holding, { reason: refusal });
+    const waiting = awaitPeer(state, holding, refusal, now);
+    if (waiting !== null) return waiting;
+    const lost = loseLease(state, holding, { reason: lease.overdue?.reason ?? refusal });
     return isGateOpen(state, now) ? lost : { ...lost, effects: [RIGHT_EXPIRED, ...lost.effects] };
   }
   const taskId = state.nextTaskId;
@@ -149,6 +171,83 @@ function renew(state: Guard, holding: Holding, now: Instant): GuardStep {
     state: put({ ...state, nextTaskId: taskId + 1 }, { ...holding, lease: renewing }),
     effects: [{ kind: "tellKernel", taskId, task }],
   };
+}
+
+// A lease that has missed its renewal in a pause of this process is overdue. The kernel may still
+// have the address, and then the peer has seen it answer. So the lease goes on if the peer claims
+// no takeover and the address is still there (docs/decisions/0086):
+//
+//   overdue ──the peer hears this host and holds back──▶ cleared ──the kernel has it──▶ renewed
+//   overdue, cleared ──the kernel lacks it, or `AFTER_PAUSE_MS` has passed──▶ lost
+
+/** Begins or continues the wait for the peer; null: the lease is lost. */
+function awaitPeer(state: Guard, holding: Holding, reason: string, now: Instant): GuardStep | null {
+  const { lease } = holding;
+  // With a witness the gate decides. Any refusal other than for the lease's age is final.
+  if (lease === null || state.settings.hasWitness || refuseUse(state, "renew", FRESH)) return null;
+  const awakeFromAt = state.watch.lookedAt + RENEW_AFTER_MS;
+  if (now <= awakeFromAt) return lease.overdue && now < lease.renewAfter ? unchanged(state) : null;
+  const overdue = { awakeFromAt, isCleared: false, reason };
+  // An address that has expired already is reported at once.
+  return check(state, holding, { ...lease, overdue, renewAfter: now + AFTER_PAUSE_MS });
+}
+
+/** True while a lease waits for a token of the peer. */
+export function hasOverdueLease({ holdings }: Guard): boolean {
+  return holdings.some(({ lease }) => lease?.overdue?.isCleared === false);
+}
+
+/** Clears the overdue leases of the addresses that the peer has not taken. */
+export function clearOverdue(
+  state: Guard,
+  { sentAt, holds }: GuardEvent & { readonly kind: "peerHoldsBack" },
+): GuardStep {
+  const clear = (holding: Holding) => (next: Guard) => {
+    const { lease, place } = holding;
+    if (lease?.overdue === undefined) return unchanged(next);
+    if (sentAt < lease.overdue.awakeFromAt || holds.includes(place.ip)) return unchanged(next);
+    return check(next, holding, { ...lease, overdue: { ...lease.overdue, isCleared: true } });
+  };
+  return inTurn(state, state.holdings.map(clear));
+}
+
+/**
+ * Ends an overdue lease before the agent stops its address. The report tells the agent that an
+ * address which has expired in the meantime is no failure of the resource.
+ */
+export function loseOverdue(state: Guard, place: AddressPlace): GuardStep {
+  const holding = find(state, place);
+  const overdue = holding.lease?.overdue;
+  return overdue ? loseLease(state, holding, { reason: overdue.reason }) : unchanged(state);
+}
+
+/** Asks the kernel whether the address is still there, unless that question is open already. */
+function check(state: Guard, holding: Holding, lease: Lease): GuardStep {
+  if (lease.renewal !== null) return unchanged(put(state, { ...holding, lease }));
+  const taskId = state.nextTaskId;
+  const checked = { ...lease, renewal: { taskId, isEndless: false, extraMs: 0 } };
+  return {
+    state: put({ ...state, nextTaskId: taskId + 1 }, { ...holding, lease: checked }),
+    effects: [{ kind: "tellKernel", taskId, task: { kind: "show", place: holding.place } }],
+  };
+}
+
+function endCheck(
+  state: Guard,
+  { holding, told }: { readonly holding: Holding; readonly told: KernelAnswered },
+  now: Instant,
+): GuardStep {
+  if (holding.lease?.overdue === undefined) return unchanged(state);
+  const { overdue, ...lease } = { ...holding.lease, overdue: holding.lease.overdue, renewal: null };
+  const { answer, writtenAt } = told;
+  const isThere =
+    answer.kind === "answered" && answer.prefixLengths.includes(lease.request.prefixLength);
+  // After another pause, both this answer and the peer's token are out of date.
+  if (!isThere || now - writtenAt > RENEW_AFTER_MS) return loseOverdue(state, holding.place);
+  if (!overdue.isCleared) {
+    return unchanged(put(state, { ...holding, lease: { ...lease, overdue } }));
+  }
+  return renew(state, { ...holding, lease: { ...lease, renewedAt: writtenAt } }, now);
 }
 
 /** True for a lease that has to be renewed some time, and is not being renewed. */

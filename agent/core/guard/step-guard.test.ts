@@ -218,7 +218,7 @@ suite("guard: leases of many addresses", () => {
   test("a pause that ends a short lease ends a long one", () => {
     const world = heldMany(3);
     world.now += 850;
-    world.run(100);
+    world.run(250);
     assert.equal(world.shown.size, 0);
     assert.ok(world.told.includes("lost: not renewed for 950 ms"));
   });
@@ -277,12 +277,32 @@ suite("guard: leases", () => {
     assert.equal(world.told.at(-1), "held 2: yes");
   });
 
-  test("after a pause it is removed before anything else", () => {
+  // The token that the peer echoes, the addresses that it names, and whether the lease goes on.
+  for (const [what, sentAt, holds, goesOn] of [
+    ["holds back", 2300, [], true],
+    ["echoes only a token from before the pause", 0, [], false],
+    ["names the address", 2300, ["192.0.2.7"], false],
+  ] as const) {
+    test(`after a pause, with a peer that ${what}, it goes on: ${goesOn}`, () => {
+      const world = held();
+      world.now += 2300;
+      world.post({ kind: "timePassed" });
+      world.post({ kind: "peerHoldsBack", sentAt, holds });
+      world.run(200);
+      const news = world.told.filter((text) => text !== "ping");
+      assert.deepEqual(news, goesOn ? [] : ["lost: not renewed for 2300 ms"]);
+      assert.equal(world.shown.size, Number(goesOn));
+    });
+  }
+
+  test("one that has expired in a pause is reported at once, and never put back", () => {
     const world = held();
     world.now += 2300;
+    world.shown.clear();
     world.post({ kind: "timePassed" });
     world.answer();
-    assert.deepEqual(world.told, ["lost: not renewed for 2300 ms"]);
+    world.answer();
+    assert.ok(world.told.includes("lost: not renewed for 2300 ms"));
     assert.equal(world.shown.size, 0);
   });
 

@@ -77,7 +77,9 @@ import {
 } from "./one-owner.ts";
 import {
   checkLongLeases,
+  clearOverdue,
   endRenewal,
+  loseOverdue,
   refuseRenewal,
   renewalDueAt,
   renewDue,
@@ -140,7 +142,9 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
       return askLeaseAtGate(noteAsked(state, event.place), event, now);
     case "releaseAsked": {
       const { requestId, place } = event;
-      return releasePlace(noteAsked(state, place), place, { kind: "asked", requestId });
+      return andThen(loseOverdue(noteAsked(state, place), place), (next) =>
+        releasePlace(next, place, { kind: "asked", requestId }),
+      );
     }
     case "aheadEnded":
       return endAhead(state);
@@ -160,6 +164,8 @@ function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
       return hearPeer(state, event, now);
     case "hearingChanged":
       return unchanged(endLoneRight({ ...state, isPeerHeard: event.isPeerHeard }, now));
+    case "peerHoldsBack":
+      return clearOverdue(state, event);
     case "keptChanged":
       return renewKept({ ...state, kept: event.addresses }, now);
     case "granted":

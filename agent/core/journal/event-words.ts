@@ -283,7 +283,8 @@ function tellRing(fields: Fields, event: ClusterEvent): string | null {
   const { members = "", reason = "", peer = "the other node" } = fields;
   if (reason === "joined") return `${members.replace(" ", " and ")} see each other`;
   if (reason === "started") return null;
-  if (reason === "evicted") return `${peer} lost contact with ${event.node}`;
+  if (reason === "evicted" || reason === "peerTimedOut")
+    return `${peer} lost contact with ${event.node}`;
   if (reason === "agentAway") return `${event.node} kept its addresses while its agent stalled`;
   if (reason === "goodbye") return `${peer} left the cluster`;
   if (reason === "peerRestarted") return `the agent of ${peer} restarted`;

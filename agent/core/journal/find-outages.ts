@@ -394,8 +394,10 @@ function noteWaiting({ waiting }: Picture, event: ClusterEvent): void {
 /** Notes withheld takeovers: a node is still lost, and its resources are active nowhere. */
 function noteNeverTakenOver(picture: Picture): void {
   for (const [node, { atWallMs, had, backAtMs, shownBy }] of picture.lost) {
-    // A node that evicted this one, or won a split brain, still runs its resources.
-    const isServing = shownBy.fields["reason"] === "evicted" || shownBy.code === "resourcesCeded";
+    // A node that lost contact with this one, or won a split brain, still runs its resources.
+    const { reason } = shownBy.fields;
+    const isServing =
+      reason === "evicted" || reason === "peerTimedOut" || shownBy.code === "resourcesCeded";
     const isGone = backAtMs === null && !isServing;
     for (const resource of isGone ? had : []) {
       const isActive = (picture.facts.activeNow.get(resource) ?? []).length > 0;

@@ -3,6 +3,7 @@ import type { Token, TokenEcho } from "../model/index.ts";
 import { standAlone } from "./change-ring.ts";
 import { noteHeardByPeer, noteLastToken } from "./judge-peer.ts";
 import {
+  CALM_AFTER_TIMEOUTS,
   calmIntervalMs,
   type Heard,
   hurryToken,
@@ -18,7 +19,6 @@ import {
   suspicionMs,
   tokenIntervalMs,
 } from "./membership.ts";
-import { noteLostToken } from "./take-ahead.ts";
 
 /**
  * Takes in one token. It proves life of the peer only if it echoes this incarnation and a round
@@ -60,6 +60,11 @@ function noteHeard(state: Membership, token: Token, now: Instant): Membership {
   const isAfterGap = before !== undefined && sequence > before.sequence + 1;
   const noted = { ...(isAfterGap ? noteLostToken(state, now) : state), links };
   return isNews ? hurryToken(noted, now) : noted;
+}
+
+/** A gap in the peer's sequence numbers shows a loss. Late tokens are no such sign. */
+function noteLostToken(state: Membership, now: Instant): Membership {
+  return { ...state, lossyUntilAt: now + CALM_AFTER_TIMEOUTS * state.settings.tokenTimeoutMs };
 }
 
 function noteSequence(link: LinkLife, fresh: Heard, peer: Peer | null): readonly Heard[] {

@@ -16,7 +16,7 @@ export interface Separation {
 }
 
 /** Reasons caused by this node itself; the peer must not take them for its own eviction. */
-const OWN_REASONS: readonly RingReason[] = ["started", "evicted", "agentAway"];
+const OWN_REASONS: readonly RingReason[] = ["started", "peerTimedOut", "evicted", "agentAway"];
 
 /**
  * Forms a ring of this node alone, under a number above all rings that it was in, and above its own

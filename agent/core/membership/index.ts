@@ -4,6 +4,7 @@ export {
   tokenOverdueAt,
   viewCustody,
   viewEcho,
+  viewHoldingBack,
   yieldsAddresses,
 } from "./judge-peer.ts";
 export type {

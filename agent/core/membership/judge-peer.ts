@@ -1,6 +1,7 @@
 /** Judges the peer by its tokens: is it a member, and is it heard? */
 import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import {
+  AFTER_PAUSE_MS,
   compareCibVersion,
   type Echo,
   GUEST_MS,
@@ -11,6 +12,7 @@ import {
   leaseEndMaxMs,
   type PeerCustody,
   type PeerVoice,
+  TOKEN_HOLDS_MAX,
   type Token,
   type TokenFacts,
 } from "../model/index.ts";
@@ -33,7 +35,7 @@ import {
 
 /** Updates the ring and the links from the tokens received and the time that has passed. */
 export function judgePeer(state: Membership, now: Instant): MembershipStep {
-  const heard = judgeHearing(state, now);
+  const heard = andThen(judgeResumed(state, now), (next) => judgeHearing(next, now));
   const parted = andThen(heard, (next) =>
     isPaired(next) ? judgePair(next, now) : unchanged(next),
   );
@@ -42,6 +44,24 @@ export function judgePeer(state: Membership, now: Instant): MembershipStep {
   );
   const linked = andThen(ringed, (next) => judgeLinks(next, now));
   return andThen(linked, (next) => unchanged(judgeCalm(next, now)));
+}
+
+/** After a pause, this node keeps its resources only if the peer has taken nothing. */
+function judgeResumed(state: Membership, now: Instant): MembershipStep {
+  const { resumedAt, lastToken } = state;
+  if (resumedAt === null) return unchanged(state);
+  const decided = { ...state, resumedAt: null };
+  const isClaimed = lastToken !== null && lastToken.at >= resumedAt && claimsOurs(state);
+  // All tokens from before the pause are too old to count as echoed.
+  if (!isClaimed && isPeerLive(state, now)) return unchanged(decided);
+  if (!isClaimed && now < resumedAt + AFTER_PAUSE_MS) return unchanged(state);
+  return standAlone(decided, { reason: "evicted", hasPeerReleased: false }, now);
+}
+
+/** True if the peer's last token claims a takeover, or names an address of this node as its own. */
+function claimsOurs(state: Membership): boolean {
+  const { lastToken } = state;
+  return lastToken !== null && (lastToken.isClaim || isHeldByBoth(state, lastToken));
 }
 
 function judgePair(state: Membership, now: Instant): MembershipStep {
@@ -58,13 +78,15 @@ function judgePair(state: Membership, now: Instant): MembershipStep {
   }
   if (isLeftOut(state, peer)) {
     // A peer that left the ring for a reason of its own has no objection to this node.
-    const reason = peer.hasWithdrawn ? "peerRestarted" : "evicted";
+    // One that claims nothing has only timed out first, as this node might have done.
+    const leftOut = claimsOurs(state) ? "evicted" : "peerTimedOut";
+    const reason = peer.hasWithdrawn ? "peerRestarted" : leftOut;
     return standAlone(state, { reason, hasPeerReleased: false }, now);
   }
   if (isProposedAgain(state, peer)) {
     return standAlone(state, { reason: "peerRestarted", hasPeerReleased: false }, now);
   }
-  return judgeSilence(state, now - peer.lifeAt);
+  return judgeSilence(state, peer, now);
 }
 
 /**
@@ -81,13 +103,13 @@ function isLeftOut(state: Membership, peer: Peer): boolean {
   return peer.ring.seq > state.ring.seq && !peer.memberIds.includes(state.settings.localId);
 }
 
-function judgeSilence(state: Membership, silentForMs: number): MembershipStep {
-  const isSuspected = silentForMs >= suspicionMs(state.settings);
+function judgeSilence(state: Membership, { lifeAt }: Peer, now: Instant): MembershipStep {
+  const isSuspected = now - lifeAt >= suspicionMs(state.settings);
   if (isSuspected === state.isSuspected) return unchanged(state);
-  return reporting(
-    { ...state, isSuspected },
-    { kind: isSuspected ? "peerSuspected" : "peerHeard" },
-  );
+  const judged = { ...state, isSuspected };
+  if (!isSuspected) return reporting(judged, { kind: "peerHeard" });
+  const isLinkLossy = now < state.lossyUntilAt;
+  return reporting(judged, { kind: "peerSuspected", ...(isLinkLossy && { isLinkLossy }) });
 }
 
 /**
@@ -365,4 +387,12 @@ export function viewEcho(state: Membership, known: Echo | null): Echo | null {
   const isKnown = sentAt === known?.sentAt && isPeerUnwell === known.isPeerUnwell;
   if (isKnown || !(isMember || holdsBack)) return known;
   return { sentAt, ring: isMember ? state.ring : null, isPeerUnwell };
+}
+
+/** The last echo of a peer that claims no takeover, with all that it holds; null: there is none. */
+export function viewHoldingBack({ peer, lastToken, heardByPeerAt: sentAt }: Membership) {
+  if (sentAt === null || lastToken === null || lastToken.isClaim) return null;
+  const { holds } = lastToken.facts;
+  const isComplete = lastToken.incarnation === peer?.incarnation && holds.length < TOKEN_HOLDS_MAX;
+  return isComplete ? { sentAt, holds } : null;
 }

@@ -38,6 +38,8 @@ export interface MembershipSettings {
   readonly tokenTimeoutMs: number;
   /** The profile `instant` is in force. Absent: it is not. */
   readonly isInstant?: boolean;
+  /** Absent: the cluster has no witness. */
+  readonly hasWitness?: boolean;
   /** Random, 16 hexadecimal digits. */
   readonly incarnation: string;
   /** Rings of this life are numbered above it. */
@@ -209,6 +211,10 @@ export interface Membership {
   /** Highest sequence number of all rings and proposals, made here or shown by live tokens. */
   readonly seqSeen: number;
   readonly isSuspected: boolean;
+  /** End of a pause that has ended the ring, until the peer's reaction is known; else null. */
+  readonly resumedAt: Instant | null;
+  /** Until then the link counts as lossy, because a token of the peer was lost. */
+  readonly lossyUntilAt: Instant;
   readonly ahead: Ahead;
   readonly peer: Peer | null;
   readonly pastIncarnations: readonly string[];
@@ -254,6 +260,8 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     seqProposed: state.seqProposed,
     seqSeen: state.seqSeen,
     isSuspected: state.isSuspected,
+    resumedAt: state.resumedAt,
+    lossyUntilAt: state.lossyUntilAt,
     ahead: state.ahead,
     peer: state.peer,
     pastIncarnations: state.pastIncarnations,

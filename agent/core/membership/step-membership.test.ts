@@ -193,7 +193,7 @@ suite("membership of two machines", () => {
     world.run(1490);
     assert.deepEqual(world.said(2), ["peerSuspected", "tokenLost n2", "link 0 down"]);
     world.run(500);
-    assert.deepEqual(world.said(1).slice(0, 2), ["paused", "evicted n1"]);
+    assert.deepEqual(world.said(1).slice(0, 2), ["paused", "peerTimedOut n1"]);
     assert.ok(world.isWhole());
     assert.ok(!world.said(2).includes("evicted n2"));
   });
@@ -204,20 +204,25 @@ suite("membership of two machines", () => {
     const node = world.node(1);
     node.state = { ...node.state, lastStepAt: node.state.lastStepAt - 2 * TIMEOUT_MS };
     world.run(500);
-    assert.deepEqual(world.said(1), ["paused", "evicted n1", "peer heard", "joined n1+n2"]);
+    assert.deepEqual(world.said(1), ["paused", "peerTimedOut n1", "peer heard", "joined n1+n2"]);
     assert.deepEqual(world.said(2), ["peerRestarted n2", "joined n1+n2"]);
   });
 
-  test("a node that finds itself left out of a newer ring is evicted, then joins", () => {
-    const world = formed();
-    const peer = world.node(1);
-    // Node 1 lost node 2 a moment ago; node 2 has not noticed anything.
-    const lost = { ...peer.state, ring: { representative: 1, seq: peer.state.ring.seq + 1 } };
-    peer.state = { ...lost, seqSeen: lost.ring.seq, memberIds: [1] };
-    world.run(300);
-    assert.deepEqual(world.said(2), ["evicted n2", "joined n1+n2"]);
-    assert.ok(world.isWhole());
-  });
+  for (const [claims, reason] of [
+    [true, "evicted"],
+    [false, "peerTimedOut"],
+  ] as const) {
+    test(`a node that is left out of a newer ring with claim ${claims} is ${reason}`, () => {
+      const world = formed();
+      const peer = world.node(1);
+      // Node 1 lost node 2 a moment ago; node 2 has not noticed anything.
+      const lost = { ...peer.state, ring: { representative: 1, seq: peer.state.ring.seq + 1 } };
+      peer.state = { ...lost, seqSeen: lost.ring.seq, memberIds: [1], claims };
+      world.run(300);
+      assert.deepEqual(world.said(2), [`${reason} n2`, "joined n1+n2"]);
+      assert.ok(world.isWhole());
+    });
+  }
 
   test("other configuration bytes are told, and the ring still forms", () => {
     const world = new MembershipWorld(1);

@@ -8,6 +8,7 @@
 
 import { andThen, assertNever, earlier, type Instant, unchanged } from "../../../base/index.ts";
 import {
+  AFTER_PAUSE_MS,
   type CustodyChange,
   leaseLifetimeSec,
   type Token,
@@ -63,6 +64,8 @@ export function initialMembership(settings: MembershipSettings, now: Instant): M
     seqProposed: 0,
     seqSeen: settings.ringSeqFloor,
     isSuspected: false,
+    resumedAt: null,
+    lossyUntilAt: now,
     ahead: {
       requests: [],
       isProven: false,
@@ -117,6 +120,7 @@ export function nextJudgement(state: Membership): Instant | null {
     judgement = earlier(judgement, peer.lifeAt + waitMs);
   }
   judgement = earlier(judgement, silenceDueAt(state));
+  if (state.resumedAt !== null) judgement = earlier(judgement, state.resumedAt + AFTER_PAUSE_MS);
   const linkWaitMs = state.wellSince === null ? settings.tokenTimeoutMs : latenessMs(settings);
   for (const { isUp, lifeAt } of state.links) {
     if (isUp && lifeAt !== null) judgement = earlier(judgement, lifeAt + linkWaitMs);
@@ -135,7 +139,17 @@ function noticePause(state: Membership, now: Instant): MembershipStep {
   const toldFromMs = Math.min(tokenTimeoutMs, leaseLifetimeSec(tokenTimeoutMs) * 1000);
   if (gapMs <= toldFromMs) return unchanged(awake);
   const told = reporting(awake, { kind: "paused", gapMs, isAgent: false });
-  return gapMs <= tokenTimeoutMs ? told : andThen(told, (next) => withdraw(next, now));
+  return gapMs <= tokenTimeoutMs ? told : andThen(told, (next) => resume(next, now));
+}
+
+/**
+ * The peer has timed out during the pause, and its next token will show whether it has taken over.
+ * With a witness this node does not wait for that, because its right to serve has expired.
+ */
+function resume(state: Membership, now: Instant): MembershipStep {
+  if (!isPaired(state) || state.settings.hasWitness === true) return withdraw(state, now);
+  const timedOut = { reason: "peerTimedOut", hasPeerReleased: false } as const;
+  return standAlone({ ...state, resumedAt: now }, timedOut, now);
 }
 
 function react(state: Membership, event: MembershipEvent, now: Instant): MembershipStep {

@@ -10,7 +10,6 @@ import { INSTANT_MS, isSameRing, type ProbeAnswer } from "../model/index.ts";
 import { giveUpOnPeer } from "./change-ring.ts";
 import {
   type Ahead,
-  CALM_AFTER_TIMEOUTS,
   isPaired,
   type Membership,
   type MembershipEvent,
@@ -52,12 +51,6 @@ export function noteProbedAhead(
   return { ...counted, nextTokenAt: now };
 }
 
-/** A link that loses packets gets the wait of `fast`. Late tokens are no such sign. */
-export function noteLostToken(state: Membership, now: Instant): Membership {
-  const fromAt = now + CALM_AFTER_TIMEOUTS * state.settings.tokenTimeoutMs;
-  return withAhead(state, { trustedFromAt: Math.max(state.ahead.trustedFromAt, fromAt) });
-}
-
 /** Takes the next step that is due. */
 export function judgeAhead(state: Membership, now: Instant): MembershipStep {
   const { silence, openProbeId, takenUntilAt, requests } = state.ahead;
@@ -77,9 +70,11 @@ export function judgeAhead(state: Membership, now: Instant): MembershipStep {
 }
 
 /** Time at which `judgeAhead` acts by itself; null: never. */
-export function aheadDueAt({ ahead, lastToken }: Membership): Instant | null {
+export function aheadDueAt({ ahead, lastToken, lossyUntilAt }: Membership): Instant | null {
   if (!ahead.isProven || ahead.silence !== null || lastToken === null) return ahead.takenUntilAt;
-  return lastToken.at < ahead.trustedFromAt ? null : lastToken.at + INSTANT_MS.suspicion;
+  // A link that loses packets gets the wait of `fast`.
+  const isTrusted = lastToken.at >= Math.max(ahead.trustedFromAt, lossyUntilAt);
+  return isTrusted ? lastToken.at + INSTANT_MS.suspicion : null;
 }
 
 const NOTHING_PREPARED = { requests: [], isProven: false, silence: null, openProbeId: null };

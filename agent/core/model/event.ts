@@ -86,6 +86,9 @@ export interface ProbeAnswer {
   readonly isSilentOverIp?: boolean;
 }
 
+/** Whether any third machine on the link has answered, of those that this host knows. */
+export type NeighboursFound = "answered" | "silent";
+
 /**
  * All events of the agent. `now` is passed separately; `wallMs`, in milliseconds since 1970, is for
  * people to read, and for rules on dates.
@@ -109,6 +112,8 @@ export type AgentEvent =
       readonly kind: "addressesProbed";
       readonly probeId: number;
       readonly answers: readonly ProbeAnswer[];
+      /** Absent: no neighbour was probed, or none is known. */
+      readonly neighbours?: NeighboursFound;
     }
   /** This host has the address of a resource, and the agent has not asked for it. */
   | {
@@ -273,6 +278,8 @@ export type AgentEffect =
       readonly requests: number;
       /** Addresses of the peer that are pinged if there is an answer by ARP or NDP. */
       readonly hosts?: readonly string[];
+      /** The known neighbours on the links of these addresses are probed at the same time. */
+      readonly neighboursOf?: readonly ProbeTarget[];
     }
   /** Ask the store that both nodes reach; after `limitMs` the answer is `failed`. */
   | {

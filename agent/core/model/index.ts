@@ -173,6 +173,7 @@ export type {
   AgentEffect,
   AgentEvent,
   Deadline,
+  NeighboursFound,
   OperationReport,
   ProbeAnswer,
   ProbeTarget,
@@ -200,6 +201,7 @@ export {
   type KernelAnswer,
   type KernelTask,
   type LeaseRequest,
+  type OwnerRank,
   type OwnershipRecord,
   type OwnersView,
   type PacketCounters,
@@ -213,6 +215,7 @@ export {
   staysBefore,
   TOKEN_HOLDS_MAX,
   type TokenFacts,
+  type TookOver,
   TWO_OWNERS_MAX_MS,
 } from "./heartbeat/heartbeat-protocol.ts";
 export {
@@ -225,7 +228,12 @@ export {
   RESTART_GRACE_MS,
   shortEchoMs,
 } from "./heartbeat/hold-right.ts";
-export { HELD_FOR_AGENT_MAX_MS, leaseEndMaxMs, leaseLifetimeSec } from "./heartbeat/lease-time.ts";
+export {
+  AFTER_PAUSE_MS,
+  HELD_FOR_AGENT_MAX_MS,
+  leaseEndMaxMs,
+  leaseLifetimeSec,
+} from "./heartbeat/lease-time.ts";
 export {
   type MessagePacket,
   TOKEN_ECHOES_MAX,

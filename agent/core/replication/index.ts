@@ -41,7 +41,7 @@ export { packBatch, unpackBatch } from "./batch.ts";
 /** One side of a new ring, as both sides know it from the two hellos. */
 export interface Side {
   readonly nodeId: number;
-  readonly hello: Pick<Hello, "stamp" | "memberForMs" | "active" | "ancestors">;
+  readonly hello: Pick<Hello, "stamp" | "memberForMs" | "active" | "ancestors" | "isUnheard">;
 }
 
 /**
@@ -93,7 +93,12 @@ export function decideOwnership(a: Side, b: Side): Ownership {
     active
       .filter((entry) => names.includes(entry.resource))
       .reduce((least, entry) => Math.min(least, entry.forMs ?? AGE_UNKNOWN), AGE_UNKNOWN);
-  const rankOf = ({ nodeId, hello }: Side) => ({ nodeId, recency: -youngest(hello.active) });
+  // Both sides must get the same result, and a release up to 0.7.0 compares only the ages.
+  const doBothKnow = a.hello.isUnheard !== undefined && b.hello.isUnheard !== undefined;
+  const rankOf = ({ nodeId, hello }: Side) => {
+    const isUnheard = doBothKnow && hello.isUnheard === true;
+    return { nodeId, isUnheard, recency: -youngest(hello.active) };
+  };
   const keeper = staysBefore(rankOf(a), rankOf(b)) ? a.nodeId : b.nodeId;
   return { shared: names, keeper };
 }
@@ -157,6 +162,8 @@ export interface Hello {
   readonly drainReport?: DrainReport;
   /** Digests of the ancestors of `stamp`; an older release does not send them. */
   readonly ancestors?: readonly string[];
+  /** The sender has taken over while no neighbour answered it. Absent up to release 0.7.0. */
+  readonly isUnheard?: boolean;
 }
 
 /** Messages between the two members of a ring; JSON in the ordered channel. */

@@ -26,6 +26,7 @@ import { START_MAX_MS } from "../ip-batch.ts";
 import { type Place, placeKey } from "./address-place.ts";
 import { NIC_NAME } from "./address-table.ts";
 import { IpQueries } from "./ip-queries.ts";
+import type { NeighbourPorts } from "./known-neighbours.ts";
 import { ExpectedAddresses } from "./stray-addresses.ts";
 
 /** A query with a short answer, for lines whose own answer is not needed. */
@@ -68,6 +69,8 @@ export interface LinkQueries extends Pick<AddressTable, "whoHas" | "announce"> {
   readonly find: (ip: string, nic: string) => Promise<string | null>;
   /** The hardware address to which the kernel sends for an address now; null: it knows none. */
   readonly recall: (ip: string, nic: string) => Promise<string | null>;
+  /** The operations on the kernel's table that `KnownNeighbours` needs. */
+  readonly table: Pick<NeighbourPorts, "show" | "confirm" | "resolve">;
   /** Ends the children. */
   readonly close: () => void;
 }
@@ -77,6 +80,8 @@ const POLL_MS = 3;
 interface AskableNeighbours extends NeighbourTable {
   /** Has the kernel ask the machine with this hardware address, and no other. */
   readonly ask: (place: Place, mac: string) => Promise<void>;
+  /** All entries of an interface, as `ip` prints them. */
+  readonly show: (nic: string) => Promise<string>;
 }
 
 /** Time to wait for an answer, and number of requests. */
@@ -134,6 +139,11 @@ export function openLinkQueries(log: WriteLog, peer: PeerPorts): LinkQueries {
     find: (ip, nic) => ask({ ip, nic }, FINDING),
     recall: async (ip, nic) =>
       (await neighbours.list(nic, performance.now())).find((one) => one.ip === ip)?.mac ?? null,
+    table: {
+      show: neighbours.show,
+      confirm: (nic, ip, mac) => neighbours.ask({ ip, nic }, mac),
+      resolve: (nic, ip, waitMs) => whoHas({ ip, nic, waitMs }, neighbours),
+    },
     expect: (place) => expected.note(place),
     noteOwners: (place, macs) => thirdMachines.note(place, macs),
     announce: (request, options) => {
@@ -200,6 +210,8 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
       await change(`neigh replace ${ip} lladdr ${mac} dev ${nic} nud probe`);
     },
     list: (nic, since) => list(`${nic} ${ANSWERED}`, since),
+    show: async (nic) =>
+      NIC_NAME.test(nic) && hasNeighbours(nic) ? ask(null, `neigh show dev ${nic} nud all`) : "[]",
     listAsked: (nic) => list(nic, Number.NEGATIVE_INFINITY),
     request: async (ip, nic) => {
       if (isIP(ip) === 0 || !NIC_NAME.test(nic) || !hasNeighbours(nic)) return false;

@@ -261,7 +261,7 @@ suite("lb-heartbeat, two real processes", function () {
     });
   }
 
-  test("after a pause a lease is given up, not renewed, and the ring left", async () => {
+  test("after a pause an expired lease is given up, and the ring left", async () => {
     const { a, b } = await startPair(pairConfig(UNICAST));
     await holdLease(b, LEASE);
     b.child.kill("SIGSTOP");
@@ -271,7 +271,7 @@ suite("lb-heartbeat, two real processes", function () {
     a.forget();
     b.child.kill("SIGCONT");
     await b.waitFor(({ kind }) => kind === "paused");
-    await b.waitFor(isRing("evicted"));
+    await b.waitFor(isRing("peerTimedOut"));
     const { report } = await b.waitFor(({ kind }) => kind === "leaseLost");
     assert.match(report.kind === "leaseLost" ? report.reason : "", /^not renewed for \d+ ms$/);
     await b.waitFor(isRing("joined"));

@@ -1,4 +1,4 @@
 export { parseFinished } from "./client-records.ts";
 export { countConnections } from "./kernel-counts.ts";
-export { BackendSample, probePage } from "./send-probes.ts";
+export { BackendSample, probePage, readDefaultRoute } from "./send-probes.ts";
 export { RunningProbes, type ServiceProbePorts } from "./service-probes.ts";

@@ -386,6 +386,7 @@ function parseRouter(hex: string): string {
   return canonicalAddress(hex.replace(/(.{4})(?=.)/g, "$1:"));
 }
 
+/** The best default route of this host; null: there is none. */
 export function readDefaultRoute(family: Family): Route | null {
   return parseDefaultRoute(readText(`/proc/net/${family === 4 ? "" : "ipv6_"}route`), family);
 }

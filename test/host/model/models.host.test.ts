@@ -10,6 +10,7 @@ import { suite, test } from "mocha";
 
 const TWO_OWNERS = /assertion violated \(\(holds\[0\]\+holds\[1\]\)<2\)/;
 const SECOND_OWNER = /assertion violated .*hasTaken/;
+const NO_OWNER = /assertion violated \(holds\[0\]\|\|holds\[1\]\)/;
 const NOT_ISOLATED = /assertion violated \(isolated==3\)/;
 
 /** Each variant with the assertion that it breaks; null: the model itself. */
@@ -30,9 +31,17 @@ const CASES = [
   ["gate", "IGNORES_SOLE", SECOND_OWNER],
   ["gate", "SOLE_SHOWS_NO_LIFE", SECOND_OWNER],
   ["one-owner", "", null],
-  ["one-owner", "NAMES_CONTESTED", /assertion violated \(holds\[0\]\|\|holds\[1\]\)/],
+  ["one-owner", "NAMES_CONTESTED", NO_OWNER],
   ["one-owner", "NEVER_UNHEARD", /assertion violated \(audible<30\)/],
-  ["one-owner", "RESTARTS_UNBOUND", /assertion violated \(holds\[0\]\|\|holds\[1\]\)/],
+  ["one-owner", "RESTARTS_UNBOUND", NO_OWNER],
+  ["unheard-takeover", "", null],
+  ["unheard-takeover", "RANK_FALLS", NO_OWNER],
+  ["unheard-takeover", "RISES_IN_MEETING", NO_OWNER],
+  ["unheard-takeover", "TELLS_OLD_PEER", NO_OWNER],
+  ["overdue-lease", "", null],
+  ["overdue-lease", "RENEWS_BLINDLY", SECOND_OWNER],
+  ["overdue-lease", "TRUSTS_OLD_TOKEN", SECOND_OWNER],
+  ["overdue-lease", "IGNORES_CLAIM", SECOND_OWNER],
   ["witness-lease", "", null],
   ["witness-lease", "FORGETS_KERNEL", /assertion violated \(stays==0\)/],
   ["witness-lease", "COUNTS_FROM_ANSWER", /assertion violated \(stays==0\)/],

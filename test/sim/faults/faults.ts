@@ -163,15 +163,26 @@ function loseRequests({ sim, dice }: FaultContext): Lasting | null {
   return { forMs: dice.between(1000, 60_000), end };
 }
 
+/** A cable is out. Or the switch port drops all frames, which the host cannot see. */
 function unplug({ sim, dice }: FaultContext): Lasting {
   const side = dice.pick(SIDES);
+  const forMs = dice.between(100, 60_000);
+  if (forMs % 2 === 1) {
+    sim.cutPort(side, 1);
+    sim.write("world", `switch port of ${namesOf(sim, [side])} drops all frames`);
+    const heal = (): void => {
+      sim.cutPort(side, -1);
+      sim.write("world", `switch port of ${namesOf(sim, [side])} works`);
+    };
+    return { forMs, end: heal };
+  }
   sim.unplug(side, 1);
   sim.write("world", `cable of ${namesOf(sim, [side])} is out`);
   const end = (): void => {
     sim.unplug(side, -1);
     sim.write("world", `cable of ${namesOf(sim, [side])} is in`);
   };
-  return { forMs: dice.between(100, 60_000), end };
+  return { forMs, end };
 }
 
 function cutServiceLink({ sim, dice }: FaultContext): Lasting {

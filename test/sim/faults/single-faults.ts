@@ -2,8 +2,11 @@
 // is rare among random faults. So a run begins and ends with these.
 
 import type { Dice } from "../dice.ts";
-import { outageMaxMs } from "../judge/limits.ts";
+import { outageMaxMs, TWO_OWNERS_MAX_MS } from "../judge/limits.ts";
+import { SPARED_OWNER } from "../judge/spared-owner.ts";
 import type { Simulation } from "../simulation.ts";
+import { isCloned } from "../world/host.ts";
+import { otherSide, type Side } from "../world/network.ts";
 import { HOST_FAULTS } from "../world/service-probes.ts";
 import { ask } from "./workload.ts";
 
@@ -28,6 +31,38 @@ export function loseActiveAgent(sim: Simulation, dice: Dice): void {
   sim.cannotStart[side] = false;
   sim.unhangAgent(side);
   sim.startNode(side);
+}
+
+/** The standby's link or the heartbeats fail for a while. The active host has no fault. */
+export function disturbStandby(sim: Simulation, dice: Dice): void {
+  const owner = findHolder(sim);
+  const standby = otherSide(owner.side);
+  const reason = findReasonToSkip(sim, standby);
+  if (reason !== null) {
+    sim.tally.skip(SPARED_OWNER, reason);
+    return;
+  }
+  const fault = dice.pick(["switch port", "switch port", "cable", "heartbeats"]);
+  const weather = { lossPermille: dice.between(300, 950), delayMaxMs: 0, repeatPermille: 0 };
+  const cut = (by: 1 | -1): void =>
+    fault === "cable" ? sim.unplug(standby, by) : sim.cutPort(standby, by);
+  sim.write("world", `the standby is disturbed: ${fault}`);
+  sim.sparedOwner.begin(owner);
+  if (fault !== "heartbeats") cut(1);
+  const end = fault === "heartbeats" ? sim.network.worsen(weather) : () => cut(-1);
+  sim.runMs(dice.below(dice.pick([2 * sim.tokenTimeoutMs, 20_000])));
+  end();
+  sim.runMs(TWO_OWNERS_MAX_MS + sim.tokenTimeoutMs);
+  sim.sparedOwner.end();
+}
+
+function findReasonToSkip(sim: Simulation, standby: Side): string | null {
+  const { network, fenceDevice, config, hosts } = sim;
+  if (!network.path.hasArp) return "the hosts share no segment";
+  if (fenceDevice.isInForce || config.watchdog !== undefined) return "fencing is on";
+  if (config.profile === "instant") return "the profile is instant";
+  const isServing = [...hosts[standby].active.keys()].some((id) => !isCloned(id));
+  return isServing ? "both hosts serve" : null;
 }
 
 /** The active host crashes, and boots once clients are served again or the bound has passed. */

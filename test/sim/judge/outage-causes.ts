@@ -77,7 +77,7 @@ export function findOutageCause(one: Case): string | null {
 }
 
 export function isReachable({ network }: Simulation, { isUp, isPaused, side }: Host): boolean {
-  return isUp && !isPaused && network.cuts.serviceLink[side] === 0;
+  return isUp && !isPaused && network.isConnected(side);
 }
 
 export function isServing(host: Host, site: Site): boolean {

@@ -326,7 +326,7 @@ export class AgentProcess {
       probe: (order, life, then) => this.#probe(order, life, then),
       announce: (ip) => {
         const held = [...host.active.values()].find((active) => active.ip === ip);
-        if (held !== undefined) network.announced.set(held.resource, host.side);
+        if (held !== undefined) network.announce(held.resource, host.side);
       },
       report: (report) => this.#takeReport(report),
     });
@@ -374,7 +374,7 @@ export class AgentProcess {
       mayRepair: () => mayRepairHere(this.#driver.state()),
       isUncontested: (resource) => isUncontested(this.#driver.state(), resource),
       onAnnounced: (resource) => {
-        if (network.path.name !== "api") network.announced.set(resource, host.side);
+        if (network.path.name !== "api") network.announce(resource, host.side);
         if (network.isServiceOpen) peerHost().handovers.hearAnnouncement(resource);
       },
       onRun: (order) => events.onRun(host, order),
@@ -449,10 +449,7 @@ export class AgentProcess {
       strays: { removeStray: () => {} },
       witness: { ask: (order) => this.#askWitness(order) },
       prober: {
-        probe: (order) =>
-          this.#probe(order, this.life, (answers) =>
-            this.#take({ kind: "addressesProbed", probeId: order.probeId, answers }),
-          ),
+        probe: (order) => this.#probeWithNeighbours(order),
       },
       replies: {
         reply: (requestId, reply) => {
@@ -524,6 +521,16 @@ export class AgentProcess {
       const rule = `agent of ${this.#ports.host.name} wakes ${this.#wakes} times in a second`;
       throw new Violation(rule, nowMs);
     }
+  }
+
+  /** The neighbours get one request, at the beginning of the probe. */
+  #probeWithNeighbours(order: ProbeOrder): void {
+    const { network, host } = this.#ports;
+    const neighbours = order.neighboursOf && network.askNeighbours(host.side);
+    const probed = { kind: "addressesProbed", probeId: order.probeId } as const;
+    this.#probe(order, this.life, (answers) =>
+      this.#take({ ...probed, answers, ...(neighbours && { neighbours }) }),
+    );
   }
 
   /** Somebody answers at once, or nobody does until the wait is over. */

@@ -3,6 +3,7 @@
 import type {
   HoldNotice,
   MessagePacket,
+  NeighboursFound,
   ResourceId,
   Token,
 } from "../../../agent/core/model/index.ts";
@@ -50,6 +51,8 @@ interface Cuts {
   service: number;
   /** The host's own service link is down. */
   readonly serviceLink: [number, number];
+  /** The host's switch port drops all its frames, also those of clients. The carrier stays. */
+  readonly port: [number, number];
 }
 
 /** The network; every method takes effect at once. */
@@ -61,6 +64,7 @@ export class Network {
     frames: [0, 0],
     service: 0,
     serviceLink: [0, 0],
+    port: [0, 0],
   };
   /** To which host clients send what is for an address: to the one that announced it last. */
   readonly announced = new Map<ResourceId, Side>();
@@ -69,6 +73,8 @@ export class Network {
   readonly provider: SimulatedProvider;
   /** What requests about addresses, and their answers, get lost each. */
   serviceLossPermille = 0;
+  /** The third machines on the service network that the hosts know, such as the gateway. */
+  neighbours: "alive" | "dead" | "unknown" = "alive";
   /** Since when the whole network is well; null while it is not. */
   wellSinceMs: number | null = 0;
   /** When the hosts could last not know of each other. */
@@ -143,7 +149,27 @@ export class Network {
 
   /** True when one of so many requests about an address that answers is answered. */
   isAnswered(requests: number): boolean {
-    if (!this.isServiceOpen) return false;
+    return this.isServiceOpen && this.#survivesLoss(requests);
+  }
+
+  /** True while the frames of a host reach the switch, and so its clients and neighbours. */
+  isConnected(side: Side): boolean {
+    return this.cuts.serviceLink[side] + this.cuts.port[side] === 0;
+  }
+
+  /** The result of one request to each of two neighbours; undefined: none is known. */
+  askNeighbours(side: Side): NeighboursFound | undefined {
+    if (this.neighbours === "unknown") return undefined;
+    const isHeard = this.neighbours === "alive" && this.isConnected(side) && this.#survivesLoss(2);
+    return isHeard ? "answered" : "silent";
+  }
+
+  /** A host announces an address. Clients follow it, unless its switch port drops that. */
+  announce(resource: ResourceId, side: Side): void {
+    if (this.cuts.port[side] === 0) this.announced.set(resource, side);
+  }
+
+  #survivesLoss(requests: number): boolean {
     const isLost = (): boolean => {
       const isSo = this.#dice.happens(this.serviceLossPermille);
       if (isSo) this.packets.lost += 1;

@@ -297,7 +297,7 @@ export function acceptHeartbeat(
     case "ringChanged":
       return changeRing(state, report, now);
     case "peerSuspected":
-      return withoutEffects(notePeerSuspected(state, now));
+      return withoutEffects(notePeerSuspected(state, report.isLinkLossy === true, now));
     case "peerHeard":
       return withoutEffects(notePeerHeard(state));
     case "peerVoice":

@@ -11,12 +11,12 @@ import {
   type ProbeState,
   subjectKey,
 } from "../../model/index.ts";
-import { NOT_WATCHED, noteLinkDown } from "../../service-watch/index.ts";
+import { NOT_WATCHED } from "../../service-watch/index.ts";
 import { settleServiceWatch } from "../checks/watch-service.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { explainService } from "../status/describe-service.ts";
 import { placementsOf } from "./ask-scheduler.ts";
-import { describeWatched, isLinkFlapping } from "./watched-service.ts";
+import { describeWatched } from "./watched-service.ts";
 
 const NOW = 5_000_000;
 const LINK = { kind: "link", resource: "", name: "eth0", port: 0 } as const;
@@ -121,25 +121,4 @@ suite("the verdict of the service watch", () => {
     const met: ProbeState = { ...page, subject: answers, detail: "40", impact: "some" };
     assert.deepEqual(areHarmless([page, met]), [false, false]);
   });
-
-  test("two VLANs that go down with one cable are no flapping link", () => {
-    const serviceWatch = noteLinkDown(noteLinkDown(NOT_WATCHED, "eth0.1", NOW), "eth0.2", NOW);
-    assert.equal(isLinkFlapping({ ...stateOf([]), serviceWatch }, NOW + 1000), false);
-  });
-
-  // Seconds at which the link went down, the present second, and whether a takeover waits.
-  for (const [downs, second, waits] of [
-    [[0], 3, false],
-    [[0, 4], 7, true],
-    [[0, 4], 9, false],
-    [[28, 32], 35, false],
-  ] as const) {
-    test(`a link that went down at ${downs} s holds a takeover at ${second} s: ${waits}`, () => {
-      const serviceWatch = downs.reduce(
-        (watch, at) => noteLinkDown(watch, "eth0", NOW + 1000 * at),
-        NOT_WATCHED,
-      );
-      assert.equal(isLinkFlapping({ ...stateOf([]), serviceWatch }, NOW + 1000 * second), waits);
-    });
-  }
 });

@@ -36,11 +36,6 @@ const NOTHING: WatchedService = {
 /** What the peer's clients got is expected of them here for this long. */
 const PEER_CLIENTS_MS = 60_000;
 
-/** A link that flaps is trusted again this long after it last went down. */
-const FLAP_MS = 5000;
-/** Once the peer has been away this long, a link that flaps is better than no service. */
-const FLAP_WAIT_MAX_MS = 30_000;
-
 /** What is also probed for a server that is stopped. */
 const NEED_NO_SERVER: readonly WatchTarget["kind"][] = ["members", "largePackets", "wayBack"];
 
@@ -62,15 +57,6 @@ export function isPeerSteady(state: AgentState): boolean {
 /** True while the peer is suspected, and while this node acts on its loss. */
 export function isTakeoverNear(state: AgentState): boolean {
   return hasPeer(state) ? state.arbitration.isProbing : isWorkUnderWay(state);
-}
-
-/** True while a takeover has to wait: links that flap on both hosts would keep moving it. */
-export function isLinkFlapping(state: AgentState, now: Instant): boolean {
-  const { linkLosses: downs } = state.serviceWatch;
-  const last = downs.at(-1);
-  const isRepeated = downs.some((one, at) => downs.findIndex(({ nic }) => nic === one.nic) < at);
-  if (last === undefined || !isRepeated || now - last.at >= FLAP_MS) return false;
-  return now - state.meeting.beganAt < FLAP_WAIT_MAX_MS && watchMode(state, now) === "move";
 }
 
 /** The parts of the cluster that this node's probes follow from. */

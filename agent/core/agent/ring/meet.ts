@@ -82,6 +82,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     drainReport: packDrainReport(state, now),
     storesOnlyCopy: true,
     ancestors: listAncestors(state.cib),
+    isUnheard: state.unheard !== null,
   };
   const greeted = { ...state, meeting: { ...state.meeting, sentHello: hello } };
   return inTurn(greeted, [(next) => send(next, hello, now), (next) => meet(next, now)]);

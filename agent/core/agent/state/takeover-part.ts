@@ -9,6 +9,7 @@ import type {
   LeftToOthers,
   OwnersView,
   PeerMark,
+  ProbeTarget,
   ResourceId,
   RingId,
   ServiceCause,
@@ -47,6 +48,10 @@ export interface TakeoverPart {
   readonly terms: Terms;
   /** The takeover that is worked out beforehand: when that is due, and whether one stands. */
   readonly prepared: { readonly dueAt: Instant | null; readonly isTold: boolean };
+  /** Null: this node has not taken over while it heard no neighbour, or that has been settled. */
+  readonly unheard: UnheardTakeover | null;
+  /** True if the peer's last hello showed a release that ranks such a takeover lowest. */
+  readonly peerKnowsUnheard: boolean;
   /** What the guard was told last. */
   readonly ownersView: OwnersView;
   readonly keepingTerms: {
@@ -131,6 +136,14 @@ export interface Release {
   readonly resources: readonly { readonly resource: ResourceId; readonly digest: string }[];
 }
 
+interface UnheardTakeover {
+  /** The addresses on whose links the neighbours are probed. */
+  readonly links: readonly ProbeTarget[];
+  readonly probeAt: Instant;
+  /** Since then every probe has had an answer; null: the last one had none. */
+  readonly heardSince: Instant | null;
+}
+
 interface Announcing {
   readonly apartSinceAt: Instant;
   readonly nextAt: Instant;
@@ -163,6 +176,8 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     terms: NO_TERMS,
     prepared: { dueAt: null, isTold: false },
     ownersView: { agreedIn: null, handed: [], tookOver: false },
+    unheard: null,
+    peerKnowsUnheard: false,
     keepingTerms: null,
     offer: null,
     offeredService: null,

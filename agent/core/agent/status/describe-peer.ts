@@ -62,6 +62,7 @@ export function explainLoss(state: AgentState): { readonly loss: string; readonl
     peerRestarted: `${there} has restarted its agent and is coming back`,
     peerUnwell: `lb-agent on ${there} has stopped responding`,
     agentAway: `lb-agent on ${here} has stalled, and has not met ${there} since`,
+    peerTimedOut: `${there} has lost contact with ${here}`,
     evicted: `${there} has lost contact with ${here}`,
   }[reason];
   if (reason !== "tokenLost" && reason !== "started") return { loss };

@@ -30,7 +30,7 @@ export function repeatAnnouncements(state: AgentState, now: Instant): AgentStep 
     const at = arrivedAt(entry);
     return at !== null && REPEATS_MS.some((ms) => repeatedAt < at + ms && at + ms <= now);
   });
-  if (due.length === 0 || isDropping) return withoutEffects(state);
+  if (due.length === 0 || isDropping || state.unheard !== null) return withoutEffects(state);
   const resources = due.map(({ resource }) => resource);
   return perform(
     { ...state, repeatedAt: now },
@@ -71,7 +71,7 @@ export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
   if (hasPeer(state)) {
     if (announcing === null || !isMeetingOver(state) || state.isDropping)
       return withoutEffects(state);
-    return announce({ ...state, announcing: null }, now);
+    return announceHeld({ ...state, announcing: null }, now);
   }
   // A peer that said goodbye holds nothing.
   if (state.ring === null || state.ring.reason === "goodbye") {
@@ -87,7 +87,7 @@ export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
   const { apartSinceAt } = announcing;
   const shareMs = Math.floor((now - apartSinceAt) / GAP_SHARE);
   const gapMs = Math.min(GAP_MAX_MS, Math.max(GAP_MIN_MS, shareMs));
-  return announce({ ...state, announcing: { apartSinceAt, nextAt: now + gapMs } }, now);
+  return announceHeld({ ...state, announcing: { apartSinceAt, nextAt: now + gapMs } }, now);
 }
 
 /** Time of the next announcement; null: the peer is there, or has left. */
@@ -95,7 +95,9 @@ export function announcingDeadline(state: AgentState): Instant | null {
   return hasPeer(state) ? null : (state.announcing?.nextAt ?? null);
 }
 
-function announce(state: AgentState, now: Instant): AgentStep {
+/** Announces all addresses of this node, unless that could draw clients from the real owner. */
+export function announceHeld(state: AgentState, now: Instant): AgentStep {
+  if (state.unheard !== null && !hasPeer(state)) return withoutEffects(state);
   const active = listContestable(state, now);
   const resources = active.map(({ resource }) => resource);
   return resources.length === 0

@@ -19,7 +19,7 @@ export type PeerLoss =
   | "neverMet"
   /** The peer's tokens stopped. It may have crashed, or it may be serving behind a network cut. */
   | "silent"
-  /** The peer left the ring by itself, and is expected to rejoin. */
+  /** The peer has restarted or timed out, but has taken nothing over. It is expected to rejoin. */
   | "rejoining"
   /** This node's own agent hung, while its guard kept the addresses. */
   | "ownAgentHung"
@@ -54,6 +54,7 @@ export function classifyLoss(state: AgentState, end: RingEnd, now: Instant): Pee
       return "neverMet";
     case "joined": // Membership never reports this for a ring of one. If it did, nothing is known.
     case "peerRestarted":
+    case "peerTimedOut":
       return "rejoining";
     case "tokenLost":
       return "silent";

@@ -16,7 +16,6 @@ import { isWorkUnderWay } from "../queries/inspected.ts";
 import { isHeld } from "../queries/ownership.ts";
 import { countVotes, hasOtherFiles, hasPeer } from "../queries/ring-members.ts";
 import { explainNotReady } from "../queries/standby-verdict.ts";
-import { isLinkFlapping } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { withoutEffects } from "../updates/effects.ts";
 import { isOfferedFailing, probeOffered } from "./probe-offered.ts";
@@ -95,7 +94,6 @@ function findDelay(state: AgentState, now: Instant): string | null {
   if (countVotes(state, now).isWaiting) return "this node has no quorum";
   if (hasOtherFiles(state)) return "the cluster files differ";
   if (lacksDevice(state)) return "fencing is on, and has no device";
-  if (isLinkFlapping(state, now)) return "the link of this node is flapping";
   return mustFencePeer(state) || isWitnessWell(state) ? null : "the witness does not answer";
 }
 

@@ -9,6 +9,7 @@ import {
   type OperationRequest,
   type ResourceId,
   readProperty,
+  type TookOver,
 } from "../../model/index.ts";
 import { listPrimitivesFor, planOperationOn } from "../../scheduler/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
@@ -50,7 +51,8 @@ export function settleOwners(state: AgentState, before: AgentState, now: Instant
     hasSameResults(state, before) &&
     state.ownership === before.ownership &&
     state.meeting === before.meeting &&
-    state.ceded === before.ceded;
+    state.ceded === before.ceded &&
+    state.unheard === before.unheard;
   if (isSame) return withoutEffects(state);
   return inTurn(state, [(next) => takeBack(next, now), (next) => tellOwners(next, now)]);
 }
@@ -69,7 +71,8 @@ function tellOwners(state: AgentState, now: Instant): AgentStep {
     (told.agreedIn === ring?.ring || !awaitsOlderPeer(state));
   const isStarting = ({ order }: OpenOrder): boolean =>
     order.operation === "start" && isAddressAgent(order.agent);
-  const tookOver = !isAgreed && (told.tookOver || [...orders.values()].some(isStarting));
+  const hasStarted = told.tookOver !== false || [...orders.values()].some(isStarting);
+  const tookOver: TookOver = !isAgreed && hasStarted && (state.unheard === null || "unheard");
   const yielded = (isAgreed || !hasPeer(state) ? [] : listUnreleased(state, "local"))
     .filter(({ resource }) => !open.has(resource) && isYieldedOffLink(state, resource, now))
     .flatMap(({ ip }) => ip ?? []);

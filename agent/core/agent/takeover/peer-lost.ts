@@ -16,6 +16,7 @@ import {
   type Loss,
   noteHeard,
   noteLoss,
+  noteLossyLink,
   notePeerJoined,
   noteProbed,
   noteSuspicion,
@@ -35,7 +36,7 @@ import {
   type LeftToOthers,
   listPrimitives,
   type PeerVoice,
-  type ProbeAnswer,
+  type ProbeTarget,
   type RingReason,
 } from "../../model/index.ts";
 import {
@@ -86,7 +87,7 @@ import {
 } from "../queries/ring-members.ts";
 import { usesShortWait } from "../queries/short-wait.ts";
 import { judgeStandby } from "../queries/standby-verdict.ts";
-import { hasSameWatchContext, isLinkFlapping } from "../queries/watched-service.ts";
+import { hasSameWatchContext } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { RingChange } from "../state/ring-part.ts";
 import { NO_TERMS, NOTHING_OWN, type TakeoverPart } from "../state/takeover-part.ts";
@@ -103,13 +104,19 @@ import {
   type PeerLoss,
 } from "./classify-loss.ts";
 import { markAfterRelease, markAtLoss, markAtStart } from "./peer-mark.ts";
+import { acceptNeighbours, NEIGHBOUR_PROBE_ID, noteTakeover } from "./unheard-takeover.ts";
 import { overruleWitness } from "./witness-events.ts";
 
 // 1. The peer is suspected.
 
 /** Half of the token timeout has passed in silence: the peer's addresses are probed. */
-export function notePeerSuspected(state: AgentState, now: Instant): AgentState {
-  const arbitration = noteSuspicion(state.arbitration, listEvidence(state, now), now);
+export function notePeerSuspected(
+  state: AgentState,
+  isLinkLossy: boolean,
+  now: Instant,
+): AgentState {
+  const suspected = noteSuspicion(state.arbitration, listEvidence(state, now), now);
+  const arbitration = isLinkLossy ? noteLossyLink(suspected) : suspected;
   return { ...state, arbitration, witness: state.witness && noteSuspected(state.witness) };
 }
 
@@ -236,7 +243,10 @@ function findShortWait(state: AgentState, { silentForMs }: RingChange, now: Inst
 
 function noteOwn(state: AgentState, now: Instant): Partial<TakeoverPart> {
   const peerMark = markAtLoss(state, now);
-  return { ownAtLoss: listOwn(state), peerMark, isPeerBound: findPeerBound(state) };
+  const { peerHello } = state.meeting;
+  const peerKnowsUnheard = peerHello ? peerHello.isUnheard !== undefined : state.peerKnowsUnheard;
+  const isPeerBound = findPeerBound(state);
+  return { ownAtLoss: listOwn(state), peerMark, isPeerBound, peerKnowsUnheard };
 }
 
 /**
@@ -340,16 +350,18 @@ export function pingMember(given: AgentState, now: Instant): AgentStep {
 
 export function acceptProbe(
   state: AgentState,
-  probed: { readonly probeId: number; readonly answers: readonly ProbeAnswer[] },
+  probed: Omit<AgentEvent & { readonly kind: "addressesProbed" }, "kind">,
   now: Instant,
 ): AgentStep {
+  if (probed.probeId === NEIGHBOUR_PROBE_ID) return acceptNeighbours(state, probed.neighbours, now);
   if (probed.probeId === MEMBER_PROBE_ID && hasPeer(state)) {
     const answersPings = probed.answers.some(({ answeredBy }) => answeredBy !== null);
     const isKnown = probed.answers.some(({ couldAsk }) => couldAsk);
     return withoutEffects(isKnown ? { ...state, answersPings } : state);
   }
   if (state.arbitration.openProbeId !== probed.probeId) return dropEvent(state);
-  const arbitration = noteProbed(state.arbitration, weighAnswers(state, probed.answers, now), now);
+  const answers = weighAnswers(state, probed.answers, now);
+  const arbitration = noteProbed(state.arbitration, answers, now, probed.neighbours);
   const isSilent = isClaiming(arbitration);
   // The scheduler is slow, so it runs once for each period of silence. With a witness a negative
   // result is checked again, or a node that has become able to serve would never ask for the lease.
@@ -402,13 +414,26 @@ export function settleArbitration(state: AgentState, now: Instant): AgentStep {
   const { state: arbitration, probe } = stepArbitration(asked, now, findVeto(state, now));
   const stepped = arbitration === state.arbitration ? state : { ...state, arbitration };
   const hosts = needsPing(state) ? { hosts: state.identity.peer.addresses } : {};
-  const effects: readonly AgentEffect[] = probe === null ? [] : [{ ...probe, ...hosts }];
+  const effects: readonly AgentEffect[] =
+    probe === null ? [] : [{ ...probe, ...hosts, ...chooseLinks(state, probe.targets) }];
   const isFreed = wasHeld && decidePresence(arbitration) === "offline";
   if (!isFreed) return { state: stepped, effects };
   const peer = state.identity.peer.name;
   const left = withPeerHistory(stepped, markLeftThere(stepped));
-  const freed = withPlanDue(forgetGone(left), "takeover");
+  const noted = { ...left, unheard: noteTakeover(state, now) };
+  const freed = withPlanDue(forgetGone(noted), "takeover");
   return perform(freed, ...effects, log("warning", "takeoverAllowed", { peer }));
+}
+
+/** Says on which links a probe also checks that this host hears its neighbours. */
+function chooseLinks(state: AgentState, targets: readonly ProbeTarget[]) {
+  const { answers, offSince } = state.arbitration;
+  // An address that answers proves the link. A peer that is known to be off serves nobody.
+  if (answers.length > 0 || offSince !== null || state.wasUnblocked) return {};
+  // With this profile the heartbeat process has taken over before an answer could come.
+  if (isInstant(state.identity.config)) return {};
+  const neighboursOf = targets.filter(({ isHost }) => isHost !== true);
+  return neighboursOf.length === 0 ? {} : { neighboursOf };
 }
 
 function findVeto(state: AgentState, now: Instant): Veto {
@@ -420,7 +445,6 @@ function findVeto(state: AgentState, now: Instant): Veto {
     mustFence: awaitsFencing(state, now),
     lacksWitness: witness !== null && !mayTakeOver(witness, now),
     mayStillRun: mayPeerStillRun(state, now),
-    isLinkFlapping: isLinkFlapping(state, now),
   };
 }
 

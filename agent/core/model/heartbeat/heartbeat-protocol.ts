@@ -80,7 +80,7 @@ export interface OwnershipRecord {
   /** Addresses that may be here without a lifetime; they need no guard. */
   readonly unmanaged: readonly string[];
   readonly isPeerOlder: boolean;
-  /** See `HoldNotice`. */
+  /** See `TookOver`. An unheard takeover is stored as none. */
   readonly tookOver: boolean;
   /** Absent up to release 0.4.0. */
   readonly restoring?: Required<Pick<KeepingTerms, "restorable" | "cloned" | "isPeerFenced">> & {
@@ -148,8 +148,7 @@ export interface OwnersView {
   readonly handed: readonly string[];
   /** The same by the ownership record, which no cleanup erases: the peer may have them too. */
   readonly doubted?: readonly string[];
-  /** See `HoldNotice`. */
-  readonly tookOver: boolean;
+  readonly tookOver: TookOver;
   /** Addresses without a link that the peer has, and whose stop here has not succeeded yet. */
   readonly yielded?: readonly string[];
 }
@@ -332,7 +331,11 @@ export type HeartbeatReport =
       readonly silentForMs?: number;
     }
   /** Nothing heard for half of the token timeout or so: time to probe the addresses. */
-  | { readonly kind: "peerSuspected" }
+  | {
+      readonly kind: "peerSuspected";
+      /** Tokens of the peer were lost shortly before. */
+      readonly isLinkLossy?: true;
+    }
   | { readonly kind: "peerHeard" } // Ends a suspicion without a ring change.
   /**
    * The peer is not a member, but its tokens come; `deaf`: it has not heard this node for most of
@@ -413,9 +416,14 @@ export interface HoldNotice {
    * "restarted": an address on this link has come back; releases up to 0.4.0 ignore that.
    */
   readonly addresses: string;
-  /** The sender has started an address since the nodes last agreed on the owners. */
-  readonly tookOver: boolean;
+  readonly tookOver: TookOver;
 }
+
+/**
+ * Whether a host has started an address since the nodes last agreed on the owners. "unheard": it
+ * has, but no neighbour answered it then. Releases up to 0.7.0 are never sent that value.
+ */
+export type TookOver = boolean | "unheard";
 
 /** A notice of the peer, and how long before the query it came last. */
 export interface HeardNotice extends HoldNotice {
@@ -427,13 +435,17 @@ export interface OwnerRank {
   readonly nodeId: number;
   /** Higher for a later takeover, on a scale that both nodes share. */
   readonly recency: number;
+  /** It has taken over while no neighbour answered, so the network has not followed it. */
+  readonly isUnheard: boolean;
 }
 
 /**
  * The one tie-break between two owners: the one that took over last stays, because the network
- * believes its announcement. Among equals the lower id stays (docs/decisions/0005).
+ * believes its announcement. An unheard takeover ranks lowest, for the same reason. Among equals
+ * the lower id stays (docs/decisions/0005).
  */
 export function staysBefore(a: OwnerRank, b: OwnerRank): boolean {
+  if (a.isUnheard !== b.isUnheard) return b.isUnheard;
   return a.recency === b.recency ? a.nodeId < b.nodeId : a.recency > b.recency;
 }
 

@@ -12,6 +12,12 @@ const REMOVED_LATE_MAX_MS = 1250;
  */
 export const HELD_FOR_AGENT_MAX_MS = 12_000;
 
+/**
+ * Time for which a host that resumes from a pause waits for a token that shows that the peer has
+ * taken nothing over. The peer answers at once, so this only has to cover a busy host.
+ */
+export const AFTER_PAUSE_MS = 100;
+
 /** Kernel lifetime of a leased address: whole seconds, at least the kernel's smallest, 1. */
 export function leaseLifetimeSec(tokenTimeoutMs: number): number {
   return Math.max(1, Math.ceil(tokenTimeoutMs / 2 / 1000));

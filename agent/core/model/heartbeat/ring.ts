@@ -23,4 +23,5 @@ export type RingReason =
   | "peerRestarted" // A new incarnation of the peer: what it held before is unknown.
   | "peerUnwell" // The peer's heartbeat process says that its agent is gone or hangs.
   | "agentAway" // This node's agent hung, and its guard has kept the addresses.
-  | "evicted"; // The peer formed a newer ring without this node.
+  | "peerTimedOut" // The peer has stopped hearing this node, and claims no takeover.
+  | "evicted"; // The peer is taking over, or may have done so.

@@ -1,0 +1,71 @@
+// The standby's switch port drops all frames, and its carrier stays. The client is its only
+// neighbour, and it knows that one in a single address family.
+
+import assert from "node:assert/strict";
+import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { type Host, VIRTUAL_IP } from "../index.ts";
+import {
+  formPair,
+  holds,
+  must,
+  openPair,
+  type Pair,
+  untilQuiet,
+  untilServing,
+  untilTrue,
+} from "./pair.ts";
+
+const FAMILIES = [
+  { name: "IPv4", ip: VIRTUAL_IP, client: "192.168.33.1" },
+  { name: "IPv6", ip: "fd33::20", client: "fd33::1" },
+];
+
+function countInLog(host: Host, text: string): number {
+  return (host.readFile("/var/log/lb-cluster/agent.log") ?? "").split(text).length - 1;
+}
+
+for (const { name, ip, client } of FAMILIES) {
+  suite(`pair: a standby that is cut off, with ${name}`, function () {
+    this.timeout(300_000);
+    let pair: Pair;
+    let active: Host;
+    let standby: Host;
+
+    suiteSetup(async () => {
+      pair = await openPair();
+      await formPair(pair, "ip1 ip2 --profile vm");
+      await must(pair.first, `lbctl resource create vip ocf:heartbeat:IPaddr2 ip=${ip}`);
+      active = await untilServing(pair);
+      standby = pair.lab.peerOf(active);
+      // Only the agent's survey turns a stale entry into a confirmed one.
+      await must(standby, `ping -c 1 ${client} && ip neigh change ${client} dev eth0 nud stale`);
+      await untilTrue("the standby has found its neighbour", async () =>
+        (await must(standby, `ip neigh show ${client}`)).includes("REACHABLE"),
+      );
+    });
+    suiteTeardown(async () => {
+      await pair?.lab.close();
+    });
+
+    test("takes over unheard, and gives way when it is back", async () => {
+      const heal = await pair.lab.strike({ deadPorts: standby.ports });
+      await untilTrue("the standby has the address", () => holds(standby, ip));
+      await heal();
+      await untilTrue("the standby has given way", async () => !(await holds(standby, ip)));
+      await untilQuiet(pair);
+      assert.equal(await holds(active, ip), true);
+      for (const event of ["leaseLost", "resourcesDropped", "resourcesCeded"]) {
+        assert.equal(countInLog(active, event), 0, event);
+      }
+    });
+
+    test("keeps the address if its neighbour has answered", async () => {
+      const heal = await pair.lab.strike({ cutHosts: true });
+      await untilTrue("the standby has the address", () => holds(standby, ip));
+      await heal();
+      await untilTrue("the other host has given way", async () => !(await holds(active, ip)));
+      await untilQuiet(pair);
+      assert.equal(await holds(standby, ip), true);
+    });
+  });
+}
