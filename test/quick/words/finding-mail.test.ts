@@ -188,6 +188,14 @@ suite("mail about findings", () => {
     assert.deepEqual(node.told(), ["+standby-not-ready"]);
   });
 
+  test("a check that names another file each time gets few messages, and no all-clear", () => {
+    const node = openMailbox();
+    for (let round = 0; round < 40; round++)
+      node.stay(30, obstacles("there", blocks(`/tmp/${round}/a.conf:1: oops`)));
+    assert.ok(node.news.length <= 8, node.told().join());
+    assert.match(node.news.at(-1)?.text ?? "", /Other warnings remain$/);
+  });
+
   for (const seconds of [8, 30, 150, 1500, 7500]) {
     test(`one that comes and goes every ${seconds} s gets a few messages, and its true end`, () => {
       const node = openMailbox();

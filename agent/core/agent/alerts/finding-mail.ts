@@ -71,7 +71,7 @@ function mailOf({ code }: Finding): FindingMail {
   return FINDING_CODES.get(code)?.mail ?? "harmless";
 }
 
-/** The start or the end of a finding. `othersCount`: the mailed findings that have not ended. */
+/** The start or the end of a finding. `othersCount`: the findings that are mailed, or will be. */
 interface Change {
   readonly isOver: boolean;
   readonly atWallMs: number;

@@ -12,7 +12,7 @@
  */
 import { digestText, earliest, type Instant } from "../../../../base/index.ts";
 import { mergeCauses } from "../../inspection/index.ts";
-import type { ClusterEvent, Finding } from "../../model/index.ts";
+import { type ClusterEvent, type Finding, MAILED_AFTER_MS } from "../../model/index.ts";
 import {
   isMailDeferred,
   type MailFacts,
@@ -37,6 +37,8 @@ const REMEMBERED_MS = 86_400_000;
 const GAP_MAX_MS = 30_000;
 /** This node may see a finding this much later than the other one has mailed it. */
 const HEARD_FOR_MS = 900_000;
+/** After this many ended findings with other paths, the next one of that check is mailed `later`. */
+const ENDS_OF_A_CHECK_MAX = 3;
 const FOLLOWED_MAX = 200;
 
 interface Followed {
@@ -93,10 +95,11 @@ export function followFindings(
   const { heard, followed: known } = takeNotes(before, events, context);
   const seen = [...observe(known, context)];
   const causes = new Map(mergeCauses(status, status.findings).map((one) => [keyOf(one), one]));
+  const around = { ...context, all: seen.map(([, one]) => one) };
   const steps = seen.map(([key, one]) =>
     one.goneAt === null
-      ? followPresent(key, adopt(key, one, heard, context), causes.get(key), context)
-      : followGone(key, one, seen, context),
+      ? followPresent(key, adopt(key, one, heard, context), causes.get(key), around)
+      : followGone(key, one, around),
   );
   const open = steps.filter(({ followed }) => followed.mailedAs !== null);
   // A node that has restarted knows nothing of what was mailed.
@@ -104,11 +107,12 @@ export function followFindings(
     ({ code, node, fields }) =>
       code === "ringChanged" && node === status.localNode && fields["reason"] === "joined",
   );
+  const othersCount = steps.filter(({ followed, dueAt }) => followed.mailedAs ?? dueAt).length;
   const news = steps.flatMap(({ followed, told }) => {
     if (told === undefined) return [];
     const isOver = followed.mailedAs === null;
     const atWallMs = (followed.goneAt ?? followed.sinceAt) + context.wallAheadMs;
-    return newsOf(told, { isOver, atWallMs, othersCount: open.length }, status.localNode);
+    return newsOf(told, { isOver, atWallMs, othersCount }, status.localNode);
   });
   const noted = steps.filter((one) => one.told !== undefined || (isMeeting && open.includes(one)));
   const ended = new Set(steps.flatMap(({ ended }) => ended ?? []));
@@ -130,9 +134,13 @@ export function followFindings(
 }
 
 /** Tells findings apart without their words, which may count days or seconds. */
-function keyOf({ code, check, node, resource, severity, paths = [] }: Finding): string {
-  // The check stays when the nodes swap roles, and the code does not.
-  return digestText([check ?? code, node, resource, severity, ...paths].join("\n"));
+function keyOf(finding: Finding): string {
+  return digestText([checkOf(finding), finding.severity, ...(finding.paths ?? [])].join("\n"));
+}
+
+/** The check stays when the nodes swap roles, and the code does not. */
+function checkOf({ code, check, node, resource }: Finding): string {
+  return [check ?? code, node, resource].join("\n");
 }
 
 /** Takes what the other node has mailed. A node that returns brings its old events, too. */
@@ -190,6 +198,10 @@ function adopt(
   return { ...one, mailedAs: heard.has(key) ? key : isFirst || one.finding.check ? null : alike };
 }
 
+interface Surroundings extends FindingsContext {
+  readonly all: readonly Followed[];
+}
+
 interface Step {
   readonly key: string;
   readonly followed: Followed;
@@ -205,24 +217,24 @@ function followPresent(
   key: string,
   followed: Followed,
   cause: Finding | undefined,
-  context: FindingsContext,
+  context: Surroundings,
 ): Step {
   const { now, isFirst } = context;
   if (followed.mailedAs !== null) return { key, followed };
   const delayMs = mailDelayOf(followed.finding);
   if (cause === undefined || delayMs === null || isMailDeferred(cause, context))
     return { key, followed: { ...followed, sinceAt: now } };
-  const dueAt = followed.sinceAt + delayMs + (isFirst ? 0 : AFTER_THE_DC_MS);
+  const { finding } = followed;
+  const ended = context.all.filter(
+    (one) => one !== followed && one.endCount > 0 && checkOf(one.finding) === checkOf(finding),
+  );
+  const waitMs = ended.length < ENDS_OF_A_CHECK_MAX ? delayMs : MAILED_AFTER_MS.later;
+  const dueAt = followed.sinceAt + waitMs + (isFirst ? 0 : AFTER_THE_DC_MS);
   if (now < dueAt) return { key, followed, dueAt };
   return { key, followed: { ...followed, mailedAs: key }, told: cause };
 }
 
-function followGone(
-  key: string,
-  followed: Followed,
-  all: readonly (readonly [string, Followed])[],
-  { now, isFirst }: FindingsContext,
-): Step {
+function followGone(key: string, followed: Followed, { now, isFirst, all }: Surroundings): Step {
   const { finding, goneAt, mailedAs, endCount } = followed;
   if (mailedAs === null || goneAt === null) return { key, followed };
   const countedEnds = Math.max(0, endCount - (finding.affects === "service" ? FREE_ENDS : 0));
@@ -232,7 +244,7 @@ function followGone(
   const over = { key, followed: end(followed, now), ended: mailedAs };
   // A certificate that was about to expire, and has now expired, is not resolved.
   const isReplaced = all.some(
-    ([, other]) =>
+    (other) =>
       other.goneAt === null &&
       other.sinceAt > followed.sinceAt &&
       other.finding.node === finding.node &&
