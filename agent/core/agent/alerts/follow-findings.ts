@@ -37,7 +37,7 @@ const REMEMBERED_MS = 86_400_000;
 const GAP_MAX_MS = 30_000;
 /** This node may see a finding this much later than the other one has mailed it. */
 const HEARD_FOR_MS = 900_000;
-/** After this many ended findings with other paths, the next one of that check is mailed `later`. */
+/** After this many ended findings with other paths, the next one of a check is mailed `later`. */
 const ENDS_OF_A_CHECK_MAX = 3;
 const FOLLOWED_MAX = 200;
 
