@@ -3,7 +3,7 @@ import { findServer, isSameAddress, isSupportAgent } from "../../../base/index.t
 import type { HostPort, PortOwner, Primitive } from "../model/index.ts";
 
 /** Programs that hold a port for a unit or a container, which any resource may have started. */
-const STAND_INS = ["systemd", "docker-proxy", "conmon", "rootlessport"];
+const STAND_INS = ["systemd", "docker-proxy", "dockerd", "conmon", "rootlessport"];
 /** Administrators and password guessers come here, and neither needs the virtual IP. */
 const SSH = { port: 22, program: "sshd" } as const;
 

@@ -320,6 +320,14 @@ function describeServing(seen: Seen): Clause {
     const short = name === undefined ? "some clients fail" : `${fitText(name, NAME_MAX + 8)} fails`;
     return { state: `${state}, but ${isLong ? short : part.summary}` };
   }
+  const closed = status.readiness
+    .flatMap(({ findings }) => findings)
+    .find(
+      ({ code, node, resource }) =>
+        code === "port-missing" &&
+        wanted.some(({ id, nodes }) => id === resource && nodes.includes(node)),
+    );
+  if (closed !== undefined) return { state: `${state}, but ${closed.summary}` };
   if (off.length > 0) return { state, detail: `, with ${nameSome(seen, off)} disabled` };
   const [addresses = [], others = []] = [true, false].map((isAddress) =>
     listSingles(seen)

@@ -63,6 +63,7 @@ suite("pair: a standby that lacks a port or a backend", function () {
     assert.match(await must(second, "lbctl join - --plan 2>&1", secret), /on\s+127.0.0.1:3000/);
     await startProgram(second, 3000);
     assert.match(await must(second, "lbctl join -", secret, 300_000), /ip2 is ready/);
+    assert.match(await must(first, "lbctl timeline"), /root's lbctl init ran "lbctl resource/);
     assert.equal(await isCounting(), false);
   });
 
@@ -91,6 +92,9 @@ suite("pair: a standby that lacks a port or a backend", function () {
     await untilStandby("notReady port-missing");
     assert.match(await must(first, "lbctl node standby ip1 2>&1"), /Warning: .*port 8080/);
     await untilServedBy(pair, "ip2");
+    await untilTrue("the first line has the port", async () =>
+      /^Serving on ip2, but nothing listens on port 8080/.test(await must(first, "lbctl status")),
+    );
     await must(first, "lbctl node unstandby ip1 && lbctl resource move virtual_ip ip1");
     await untilServedBy(pair, "ip1");
   });
