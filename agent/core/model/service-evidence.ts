@@ -111,8 +111,11 @@ export interface FailingPart {
   readonly resource: ResourceId;
   /** "": the requests that fit no known path. Null: the whole server. */
   readonly part: string | null;
-  /** `down`: only errors. `hanging`: no answers. `erratic`: errors beside successes. */
-  readonly state: "down" | "hanging" | "erratic";
+  /**
+   * `down`: only errors. `hanging`: no answers. `erratic`: errors beside successes. `recovered`: it
+   * has failed until a moment ago.
+   */
+  readonly state: "down" | "hanging" | "erratic" | "recovered";
   /** True if it is measured without static files and other cheap requests. */
   readonly isPages: boolean;
   /** The share of its requests that fail, now and before. */

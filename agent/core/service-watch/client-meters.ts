@@ -166,6 +166,13 @@ export function hasNewErrors(meter: Meter, isSteady = false): boolean {
   return present.bad >= MIXED.errors && isReplaced && now - firstAt >= MIXED.overMs;
 }
 
+/** True when the share of errors in the last seconds is far above that of the minute before. */
+export function hasErrorsRisen(meter: Meter): boolean {
+  const [all, recent] = [lastMinute(meter), lastMinute(meter, meter.countedAt - WINDOW.sparseMs)];
+  const before = { good: all.good - recent.good, bad: all.bad - recent.bad };
+  return recent.bad >= MIXED.errors && percentBad(recent) - percentBad(before) >= SHARE.large;
+}
+
 /** True when the rate since `sinceAt` is several times that of the seconds before. */
 export function isPeak({ intervals, countedAt: now }: Meter, sinceAt: Instant): boolean {
   const during = sum(intervals.filter(({ at }) => at > sinceAt));
@@ -257,6 +264,8 @@ export interface PortCount {
   readonly acknowledged: number;
   /** True if the unanswered requests come from a few clients, while others are being served. */
   readonly areOthersServed?: boolean;
+  /** True if they come from too many clients for a ban. */
+  readonly areManyShutOut?: boolean;
 }
 
 /** The counts of one port, and what they have shown so far. */

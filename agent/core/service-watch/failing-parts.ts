@@ -3,8 +3,9 @@
  * fault of both hosts, and load, count like any other. A probe only tells what a record means, as
  * when a log is silent because requests hang.
  *
- *   working ──only errors, or no answer at all──▶ down ──one client is served──▶ working
- *   working ──errors beside successes, for some seconds──▶ erratic ──errors have ended──▶ working
+ *   working ──only errors, or no answers──▶ down, hanging ──one client is served──▶ recovered
+ *   working ──errors beside successes, for some seconds──▶ erratic ──they end──▶ recovered
+ *   recovered ──a minute passes──▶ working; until then new errors need no further proof
  *
  * Without clients, a part stays as it is until its probe passes.
  */
@@ -40,6 +41,8 @@ export interface PartFacts {
   /** True if a rate limit gives errors there on purpose. */
   readonly isLimited: boolean;
   readonly isProbeFailing: boolean;
+  /** The time of the last failure of a page that had worked. */
+  readonly probeFailedAt: Instant;
   /** While probes hang, only those count. */
   readonly hasProbeWorked: boolean;
   /** The time since which its probes hang; null: they do not. */
@@ -60,15 +63,18 @@ export function followParts(
   traffic: Traffic,
   { factsOf, mayHang }: { readonly factsOf: FindFacts; readonly mayHang: boolean },
 ): readonly FollowedPart[] {
-  const next = before.flatMap((one) => followPart(one, traffic, factsOf) ?? []);
+  let next = before.flatMap((one) => followPart(one, traffic, factsOf) ?? []);
   // Requests are measured with and without the cheap ones. The latter show more, so they go first.
   for (const isPages of [true, false]) {
     for (const one of isPages ? traffic.pages : traffic.watched) {
       const { resource, part, meter, gaveUp } = one;
       if (meter.goodAt === null || (!mayHang && gaveUp === null && !hasErred(meter))) continue;
-      if (next.some((it) => it.resource === resource && [null, part].includes(it.part))) continue;
-      const found = findFailure(one, { traffic, isPages, facts: factsOf(resource, part) });
-      if (found !== null) next.push({ resource, part, isPages, ...found });
+      const own = next.filter((it) => it.resource === resource && [null, part].includes(it.part));
+      if (own.some(({ state }) => state !== "recovered")) continue;
+      const former = own.find((it) => it.part === part);
+      const found = findFailure(one, { traffic, isPages, facts: factsOf(resource, part), former });
+      if (found === null) continue;
+      next = [...next.filter((it) => it !== former), { resource, part, isPages, ...found }];
     }
   }
   return next.length + before.length === 0 ? before : next;
@@ -84,7 +90,7 @@ export function inheritParts(
   now: Instant,
 ): readonly FollowedPart[] {
   return parts.map((one) => {
-    const isStill = factsOf(one.resource, one.part).isProbeFailing;
+    const isStill = one.state === "recovered" || factsOf(one.resource, one.part).isProbeFailing;
     return { ...one, sinceAt: now, ...(!isStill && { state: "erratic", percent: 0 }) };
   });
 }
@@ -101,7 +107,7 @@ export function listErring(
   const resources = new Set([...traffic.watched, ...failing].map(({ resource }) => resource));
   return [...resources].flatMap((resource) => {
     const own = failing.filter((one) => one.resource === resource && one.percent > 0);
-    const told = before.filter(({ subject }) => subject.resource === resource);
+    const told = before.filter(({ subject }) => subject.resource === resource && !subject.port);
     const share = sumOf(own, ({ weight, percent }) => weight * percent) / 100;
     const wasLarge = told.some(({ outcome }) => outcome !== "serverError");
     const large = share >= (wasLarge ? DEGRADED.percent : SHARE.large) ? own : [];
@@ -193,6 +199,8 @@ interface Surroundings {
   readonly traffic: Traffic;
   readonly isPages: boolean;
   readonly facts: PartFacts;
+  /** The same part, if it has recovered within the last minute. */
+  readonly former: FollowedPart | undefined;
 }
 
 /** The beginning of a failure of a part that has worked; null: there is none. */
@@ -206,7 +214,7 @@ function findFailure(one: Watched, around: Surroundings) {
     return hang && { ...hang, weight: 100, usual: meter.usual };
   }
   // An incomplete log says nothing about the share of errors.
-  const errors = traffic.coverage === "all" ? findErrors(one, facts) : null;
+  const errors = traffic.coverage === "all" ? findErrors(one, around) : null;
   const found = errors ?? findHang(one, around);
   if (found === null) return null;
   const used = (isPages ? traffic.pages : traffic.watched).filter(
@@ -221,31 +229,42 @@ function wasUsedBeside(other: Watched, one: Watched): boolean {
   return other === one || judge(other) !== "quiet" || agoMs < PAUSE.mostMs;
 }
 
-function findErrors(one: Watched, facts: PartFacts) {
+function findErrors(one: Watched, { facts, former }: Surroundings) {
   const { meter, isOneClient, isPageBroken } = one;
   const { countedAt: now, intervals, goodAt } = meter;
   if (hasOnlyErrors(one)) {
     const sinceAt = intervals.find(({ at }) => at > (goodAt ?? now))?.at ?? now;
-    return { state: "down", percent: 100, usualPercent: 0, sinceAt } as const;
+    const usualPercent = former?.usualPercent ?? calmestPercent(meter, sinceAt);
+    return { state: "down", percent: 100, usualPercent, sinceAt } as const;
   }
   const isDense = countOf(intervals, now - WINDOW.sparseMs).all >= WINDOW.answers;
-  const recent = listSinceGap(meter);
-  const errors = recent.filter(
-    ({ at, bad }) => bad > 0 && now - at < (isDense ? WINDOW.sparseMs : ERRORS.forMs),
-  );
+  const fromAt = Math.max(now - (isDense ? WINDOW.sparseMs : ERRORS.forMs), former?.sinceAt ?? 0);
+  const errors = listSinceGap(meter).filter(({ at, bad }) => bad > 0 && at > fromAt);
   const [sinceAt = now, lastAt = now] = [errors[0]?.at, errors.at(-1)?.at];
   if (isOneClient || lastAt - sinceAt < OUTAGE.afterMs || (goodAt ?? 0) <= sinceAt) return null;
-  const { bad, percent } = countOf(recent, sinceAt);
-  const usualPercent = countOf(recent.filter(({ at }) => at < sinceAt)).percent;
+  const recent = intervals.filter(({ at }) => at >= sinceAt);
+  const { bad, percent } = countOf(recent);
+  const usualPercent = former?.usualPercent ?? calmestPercent(meter, sinceAt);
   if (bad < MIXED.errors || percent - usualPercent < SHARE.large) return null;
   // The errors of a crawler, or of a client above its limit, come on top of all the successes.
-  const hasWorked =
-    (facts.isProbeFailing && facts.hasProbeWorked) ||
-    (!facts.isLimited && (isPageBroken === true || hasNewErrors(meter, true)));
-  return hasWorked &&
-    !hasRecovered(meter, errors[0] ? recent.filter(({ at }) => at >= sinceAt) : [])
+  const isReplacing = former !== undefined || isPageBroken === true || hasNewErrors(meter, true);
+  const hasWorked = facts.probeFailedAt >= sinceAt || (isReplacing && !facts.isLimited);
+  return hasWorked && !hasRecovered(meter, recent)
     ? ({ state: "erratic", percent, usualPercent, sinceAt } as const)
     : null;
+}
+
+/** The share of errors that a part always has: the lowest of the minute before `untilAt`. */
+function calmestPercent({ intervals }: Meter, untilAt: Instant): number {
+  const shares: number[] = [];
+  let [good, bad] = [0, 0];
+  for (const one of intervals.filter(({ at }) => at < untilAt && untilAt - at < WINDOW.pastMs)) {
+    [good, bad] = [good + one.good, bad + one.bad];
+    if (good + bad < 2 * WINDOW.answers) continue;
+    shares.push(percentBad({ good, bad }));
+    [good, bad] = [0, 0];
+  }
+  return shares.length === 0 ? 0 : Math.min(...shares);
 }
 
 /**
@@ -290,8 +309,16 @@ function areClientsComing({ watched: [kernel], ports }: Traffic): boolean {
   );
 }
 
-/** A failing part after one more interval; null: it works again. */
+/** A part after one more interval; null: it is forgotten. */
 function followPart(known: FollowedPart, traffic: Traffic, factsOf: FindFacts) {
+  const now = traffic.drops.meter.countedAt;
+  if (known.state === "recovered") return now - known.sinceAt < WINDOW.pastMs ? known : null;
+  const recovered = { ...known, state: "recovered", percent: 0, sinceAt: now } as const;
+  return followFailure(known, traffic, factsOf) ?? recovered;
+}
+
+/** Null: the part works again. */
+function followFailure(known: FollowedPart, traffic: Traffic, factsOf: FindFacts) {
   const { resource, part, isPages, state, sinceAt } = known;
   const { isWatched, isProbeFailing } = factsOf(resource, part);
   // A host that has just got the address has no separate meters until a cheap request comes.
@@ -306,7 +333,11 @@ function followPart(known: FollowedPart, traffic: Traffic, factsOf: FindFacts) {
   if (state !== "erratic") return (meter.goodAt ?? 0) >= sinceAt ? null : known;
   const recent = meter.intervals.filter(({ at }) => at >= sinceAt && now - at < ERRORS.forMs);
   if (recent.length === 0) return known;
-  const percent = hasOnlyErrors(one) ? 100 : countOf(recent).percent;
+  // The longer time evens out chance. It must not hide a change that is too large for chance.
+  const [long, short] = [countOf(recent), countOf(recent, now - WINDOW.sparseMs)];
+  const hasChanged =
+    short.all >= WINDOW.answers && Math.abs(short.percent - long.percent) >= SHARE.unsteady;
+  const percent = hasOnlyErrors(one) ? 100 : (hasChanged ? short : long).percent;
   const isOver = percent - known.usualPercent < DEGRADED.percent || hasRecovered(meter, recent);
   return isOver ? null : { ...known, percent };
 }
@@ -316,7 +347,13 @@ function hasRecovered({ intervals }: Meter, recent: Meter["intervals"]): boolean
   const erredAt = intervals.findLast(({ bad }) => bad > 0)?.at ?? 0;
   const erring = recent.filter(({ at }) => at <= erredAt);
   const run = countOf(intervals, erredAt + 1).all;
-  return run > 0 && (erring.length === 0 || run * countOf(erring).percent >= 100 * ERRORS.usual);
+  // Fewer errors are no recovery, so a high share is held to the test of a low one.
+  const percent = Math.min(
+    SHARE.unsteady,
+    countOf(erring).percent,
+    countOf(erring, erredAt - WINDOW.sparseMs).percent,
+  );
+  return run > 0 && (erring.length === 0 || run * percent >= 100 * ERRORS.usual);
 }
 
 /** True when errors have replaced all successes, and not only for one client. */

@@ -50,9 +50,10 @@ function passes(
   const hasPassed = (one: ProbeState): boolean =>
     gradeOf(one) < 2 && one.certainty !== "failing" && (one.heardAt ?? -Infinity) >= sinceAt;
   const known = (isWay({ subject }) ? other : own).probeStates.get(subjectKey(subject));
+  // No probe stands in for clients whose SYNs were dropped.
+  if (subject.kind === "clients") return known?.outcome === "ok";
   // The fault was that of the host that the service has left.
   if (hasMoved && !isShared) return known === undefined || gradeOf(known) < 2;
-  if (subject.kind === "clients") return known?.outcome === "ok";
   if (OWN_KINDS.includes(subject.kind)) return known === undefined || gradeOf(known) < 2;
   if (known !== undefined) return hasPassed(known);
   // The probe has ended with a change of the configuration, or has not begun again yet.

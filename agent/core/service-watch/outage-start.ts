@@ -15,17 +15,20 @@ interface Evidence {
   readonly turnedAt: Instant;
   /** The first probe that has met the fault. */
   readonly probedAt: Instant;
+  /** True if no probe has found the fault: `probedAt` is when clients began to get no answer. */
+  readonly isCounted?: boolean;
 }
 
 /** Clients were surely served until `servedAt`, and have surely failed since `failedAt`. */
 export function boundOutageStart(
-  { reports, turnedAt, probedAt }: Evidence,
+  { reports, turnedAt, probedAt, isCounted }: Evidence,
   now: Instant,
 ): { readonly servedAt: Instant; readonly failedAt: Instant } {
   const silent = reports.flatMap((report) => (report && report.silentMs > 0 ? [report] : []));
   // Probes are rare, so the last good answer to a client tells better when it began.
   const seenAt = silent.length > 0 ? turnedAt : now;
-  const beganAt = seenAt - probedAt > UNMET_MS ? seenAt : Math.min(seenAt, probedAt);
+  const wasUnmet = isCounted !== true && seenAt - probedAt > UNMET_MS;
+  const beganAt = wasUnmet ? seenAt : Math.min(seenAt, probedAt);
   const isProven = silent.some(({ counts }) => counts.some(provesFailure));
   return {
     servedAt: beganAt - (silent.length > 0 ? SAMPLE_MS : UNNOTICED_MS),

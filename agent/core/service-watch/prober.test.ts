@@ -664,7 +664,7 @@ suite("what clients get, whatever the cause", () => {
       for (const ms of [10_000, 60_000, 200_000]) {
         assert.deepEqual(told(host.run(ms, clients)), expected, `after ${host.now} ms`);
       }
-      assert.deepEqual(told(host.run(6000, each(GOOD, GOOD, GOOD))), []);
+      assert.deepEqual(told(host.run(8000, each(GOOD, GOOD, GOOD))), []);
     });
   }
 
@@ -679,6 +679,18 @@ suite("what clients get, whatever the cause", () => {
     const overrun = [4, 12] as const;
     const host = served().run(9000, each(overrun, overrun, overrun), ofPages("busy"));
     assert.equal(told(host)[0], "all failing");
+  });
+
+  test("errors that come back soon after a failure need no probe and no fewer successes", () => {
+    const host = served().run(30_000, each(GOOD, [2, 2], GOOD));
+    assert.deepEqual(told(host.run(8000, each(GOOD, GOOD, GOOD))), []);
+    assert.deepEqual(told(host.run(8000, each(GOOD, [4, 9], GOOD))), ["/t2/"]);
+  });
+
+  test("a crawler's errors do not prolong a failure", () => {
+    const crawled = each(GOOD, [4, 4], GOOD);
+    const host = new Host(contextWith()).run(70_000, crawled).run(20_000, each(GOOD, [0, 8], GOOD));
+    assert.deepEqual([told(host), told(host.run(35_000, crawled))], [["/t2/"], []]);
   });
 
   test("a client above its rate limit sets off nothing", () => {

@@ -60,12 +60,12 @@ import {
   type TrafficSample,
   withoutCheap,
 } from "./traffic.ts";
-import { followReach, NOTHING_REACHED, type Reach } from "./unreached-ports.ts";
+import { followReach, listShutOut, NOTHING_REACHED, type Reach } from "./unreached-ports.ts";
 
 const CALM_MS = 1000;
 /** Time between two probes that only keep a result fresh. */
 const FRESH_MS = 2000;
-/** Time between two readings of the kernel's counts while no client has ever got through. */
+/** Time between two readings of the kernel's counts while clients may be shut out for long. */
 const UNREACHED_MS = 5000;
 /** Most open probes of one subject, and in all. */
 const OPEN_MAX = { each: 4, all: 48 } as const;
@@ -122,7 +122,6 @@ interface Turn extends ProbeResults {
   readonly usualMs: number | null;
   /** Close probes in a row with a good result, or negative with a bad one. */
   readonly streak: number;
-  readonly failedAt: Instant;
   /** True if a client has fetched its path since it was last sent. */
   readonly isUsed: boolean;
   /** True if a client ever has. */
@@ -403,12 +402,19 @@ function tellErring(step: ProberStep, now: Instant): ProberStep {
   const factsOf = openFacts(step.prober);
   const mayHang = traffic !== null && [...turns.values()].some(isHanging);
   const failing = traffic ? followParts(step.prober.failing, traffic, { factsOf, mayHang }) : [];
-  const reach = followReach(step.prober.reach, { context, traffic, results: turns.values() }, now);
+  const known = followReach(step.prober.reach, { context, traffic, results: turns.values() }, now);
+  const shut = traffic ? listShutOut(traffic, turns.values(), now) : [];
+  const reach = shut.length === 0 ? known : { ...known, countUntilAt: now + WINDOW.sparseMs };
   const erring: readonly Erring[] = [
     ...(traffic ? listErring(traffic, { failing, before }, factsOf) : []),
     ...reach.unreached.map(({ resource, port }): Erring => {
       const subject = { kind: "answers", resource, name: `port ${port}`, port } as const;
       return { subject, outcome: "dropped", detail: "100", impact: "some" };
+    }),
+    ...shut.flatMap(({ resource, port, sinceAt, isSure }): readonly Erring[] => {
+      if (!isSure || !reach.reached.includes(resource)) return [];
+      const subject = { kind: "answers", resource, name: `port ${port}`, port } as const;
+      return [{ subject, outcome: "refused", detail: "100", impact: "most", sinceAt }];
     }),
   ];
   const keys = erring.map(({ subject }) => subjectKey(subject));
@@ -499,7 +505,7 @@ function report(step: ProberStep, now: Instant): ProberStep {
     const states = one?.counts.map((n) => n.state + Math.round(n.percent / 25) + n.isAnswering);
     const probed = JSON.stringify([one?.pages, one?.bodies, one?.brokenPages]);
     const followed = [
-      one?.failingParts?.length,
+      one?.failingParts?.map(({ state }) => state),
       one?.unreached?.length,
       one?.reached,
       one?.hasLoss,

@@ -18,6 +18,8 @@ export interface ProbeResults {
   readonly bad: Pick<FailedProbe, "outcome" | "sinceAt" | "isOfSize"> | null;
   /** Failures in a row, however far apart. */
   readonly failures: number;
+  /** The time of the last failure. */
+  readonly failedAt: Instant;
   /** The last result that the agent was told. */
   readonly told: Pick<ServiceAnswer, "outcome" | "detail" | "impact"> | null;
 }
@@ -37,16 +39,16 @@ export function describePart(
   const isClosed = own.some(
     ({ probe, told }) => told?.outcome === "maintenance" && (Boolean(part) || probe.isMain),
   );
+  const hasWorked = ({ probe, goodAt }: ProbeResults): boolean =>
+    goodAt !== null || context?.peerPages?.[probe.key] === "works";
   return {
     isWatched: !isClosed && isConfigured(context, resource, part ?? ""),
     isLimited: pages.some(({ probe: { means } }) => means.kind === "page" && means.spacingMs),
-    isProbeFailing: own.some(
-      ({ probe, failures, told }) =>
-        probe.means.kind !== "largePackets" && (failures > 0 || told?.outcome === "busy"),
+    isProbeFailing: own.some((one) => one.probe.means.kind !== "largePackets" && isTurnedAway(one)),
+    probeFailedAt: Math.max(
+      ...pages.filter(hasWorked).map((one) => (isTurnedAway(one) ? Infinity : one.failedAt)),
     ),
-    hasProbeWorked: (hanging.length > 0 ? hanging : pages).some(
-      ({ probe, goodAt }) => goodAt !== null || context?.peerPages?.[probe.key] === "works",
-    ),
+    hasProbeWorked: (hanging.length > 0 ? hanging : pages).some(hasWorked),
     hangsSinceAt:
       hanging.length === 0 ? null : Math.max(...hanging.map(({ bad }) => bad?.sinceAt ?? 0)),
   };
@@ -78,6 +80,10 @@ export function listGroups(probes: readonly Probe[]): readonly WatchedGroup[] {
       pages: pages.map(({ key }) => key),
     };
   });
+}
+
+function isTurnedAway({ failures, told }: ProbeResults): boolean {
+  return failures > 0 || told?.outcome === "busy";
 }
 
 function isConfigured(context: ProbeContext | null, resource: ResourceId, part: string): boolean {

@@ -14,6 +14,7 @@ import {
   addCount,
   addPortCount,
   type Count,
+  hasErrorsRisen,
   hasNewErrors,
   isSurelyMissing,
   judgePort,
@@ -220,7 +221,10 @@ function addServer(
       (part === null ? state === "missing" : hasStopped);
     const isSign = isTrouble || (!isPages && notFound > good && state !== "quiet");
     const mayHang = part !== null && hasFallenSilent(known.meter, meter, find(own, resource, null));
-    const looked = look(next, { isSign, isUrgent: isUrgent || mayHang }, now);
+    // Errors on top of as many successes count once a probe gets them too.
+    const isRise =
+      part !== null && bad > 0 && hasErrorsRisen(meter) && !hasErrorsRisen(known.meter);
+    const looked = look(next, { isSign, isUrgent: isUrgent || mayHang || isRise }, now);
     return isTrouble && looked !== next ? { ...looked, troubleUntilAt: now + TROUBLE_MS } : looked;
   });
 }

@@ -5,7 +5,7 @@
  *   untried ──SYNs keep coming, and none is answered──▶ unreached
  *   untried, unreached ──one client gets through──▶ reached, for good
  */
-import type { Instant } from "../../../base/index.ts";
+import { groupBy, type Instant } from "../../../base/index.ts";
 import type { ResourceId, UnreachedPort } from "../model/index.ts";
 import type { PortMeter } from "./client-meters.ts";
 import type { ProbeContext } from "./plan-probes.ts";
@@ -70,6 +70,26 @@ export function followReach(before: Reach, evidence: Evidence, now: Instant): Re
     unreached.push(...[...all].map((port) => ({ resource, port })));
   }
   return { reached, unreached, countUntilAt };
+}
+
+/**
+ * The servers at whose first port many clients get no answer, while none gets through at any port.
+ * This finds a firewall that was closed at night, when no client could be missed. `sinceAt`: the
+ * first such SYN.
+ */
+export function listShutOut(traffic: Traffic, results: Iterable<ProbeResults>, now: Instant) {
+  if (!traffic.ports.some(({ areManyShutOut }) => areManyShutOut)) return [];
+  const all = [...results].filter(({ probe }) => probe.means.kind === "clients");
+  return [...groupBy(all, ({ probe }) => probe.subject.resource)].flatMap(([resource, own]) => {
+    const ports = listPorts(traffic, own);
+    // Later ports may be those for administrators.
+    const { port = 0, open = null } = ports[0] ?? {};
+    if (resource === "" || open === null || now - open.toAt >= WINDOW.sparseMs) return [];
+    const servedAts = [...ports, { servedAt: find(traffic.watched, resource, null)?.meter.goodAt }];
+    if (servedAts.some(({ servedAt }) => (servedAt ?? 0) > open.fromAt)) return [];
+    const isSure = open.toAt - open.fromAt >= OUTAGE.idleAfterMs;
+    return { resource, port, sinceAt: open.fromAt, isSure };
+  });
 }
 
 /** The kernel's counts for the ports of one server. */

@@ -221,7 +221,11 @@ export class RunningProbes implements ServiceProbes {
       const counts = await this.#table.read(this.#places);
       if (counts === null) return;
       const areOthersServed = await clients.areOthersServed(counts.sources);
-      const ports = counts.ports.map((one) => ({ ...one, areOthersServed }));
+      const ports = counts.ports.map((one) => ({
+        ...one,
+        areOthersServed,
+        areManyShutOut: clients.areMany,
+      }));
       this.#step({ kind: "counted", ports });
     });
   }

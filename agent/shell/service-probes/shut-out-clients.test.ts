@@ -22,6 +22,7 @@ suite("clients whose SYNs get no answer", () => {
         setOf("arrived", arrived) + setOf("answered", answered) + setOf("acknowledged", answered);
       const clients = new ShutOutClients(async () => recent.map(ipOf));
       assert.equal(await clients.areOthersServed(parseCounts(listing).sources), isBan);
+      assert.equal(clients.areMany, arrived.length >= 5);
     });
   }
 });

@@ -24,6 +24,11 @@ export class ShutOutClients {
     this.#listServed = listServed;
   }
 
+  /** True if, by the readings so far, more clients get no answer than a ban would explain. */
+  get areMany(): boolean {
+    return this.#unanswered.size >= BAN.clients;
+  }
+
   /** Takes a reading. True if only a few clients get no answer, and as many others are served. */
   async areOthersServed(counts: SourceCounts): Promise<boolean> {
     const listGrown = (kind: string): readonly string[] =>

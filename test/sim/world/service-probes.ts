@@ -243,7 +243,14 @@ export class SimulatedProbes implements ServiceProbes {
     const { arrived, answered, knocks } = before;
     const ip = this.#prober.context?.addresses[0]?.ip ?? "";
     const closed = { ip, port: CLOSED_PORT, arrived: knocks, answered: 0, acknowledged: 0 };
-    const open = { ip, port: PORT, arrived, answered, acknowledged: 3 * answered };
+    const open = {
+      ip,
+      port: PORT,
+      arrived,
+      answered,
+      acknowledged: 3 * answered,
+      areManyShutOut: this.#isShut(),
+    };
     this.#step({ kind: "counted", ports: knocks > 0 ? [open, closed] : [open] });
   }
 

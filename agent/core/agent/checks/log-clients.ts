@@ -48,7 +48,8 @@ function followOutage(state: AgentState, verdict: ClientVerdict, now: Instant): 
   if (before !== null) return withoutEffects(next);
   const { here, there, turnedAt } = serviceWatch;
   const evidence = { reports: [here.clients, there.clients], turnedAt, probedAt: cause.sinceAt };
-  const { servedAt, failedAt } = boundOutageStart(evidence, now);
+  const isCounted = cause.subject.kind === "answers" && cause.outcome !== "failing";
+  const { servedAt, failedAt } = boundOutageStart({ ...evidence, isCounted }, now);
   const problem = findStartProblem(state, cause, isHere);
   const line = log("error", "clientsUnserved", {
     node,

@@ -75,11 +75,13 @@ export function lookAtServiceCause({ subject, outcome }: ServiceCause): string {
 /** True for a fault that keeps clients from the server, as a firewall does. */
 export function isPortClosed({ subject, outcome }: Omit<ServiceCause, "detail">): boolean {
   if (subject.kind === "page") return outcome === "noAnswer" || outcome === "refused";
+  if (subject.kind === "answers") return outcome === "refused" || outcome === "dropped";
   return subject.kind === "clients" || subject.kind === "wayIn" || subject.kind === "wayBack";
 }
 
 function describeAnswers({ subject, outcome, detail }: ServiceCause, host: string): string {
   const { resource, name, port } = subject;
+  if (outcome === "refused") return `no client gets through to port ${port} on ${host}`;
   if (outcome === "dropped") return `no client has ever got through to port ${port} on ${host}`;
   if (outcome === "noAnswer") {
     const isWhole = name === "" || name === "*";
