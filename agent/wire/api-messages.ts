@@ -1,5 +1,12 @@
 /** API messages <-> model, by the shapes of the model. */
-import { asList, asObject, assert, type Obstacle, parseJson } from "../../base/index.ts";
+import {
+  asList,
+  asObject,
+  assert,
+  canonicalJson,
+  type Obstacle,
+  parseJson,
+} from "../../base/index.ts";
 import {
   ASIDE_ORDER,
   ASIDE_PROGRESS,
@@ -154,9 +161,12 @@ export function decodeAsideProgress(message: ApiMessage): AsideProgress {
   return decodeKnown(ASIDE_PROGRESS, message) ?? { ...unknown, connections: 0 };
 }
 
-/** The message of a configuration. */
+/**
+ * The message of a configuration, with all names in sorted order. Two hosts that have the same
+ * configuration may have got its values in different orders, because digests ignore the order.
+ */
 export function encodeCib(cib: Cib): ApiMessage {
-  return encodeBy(CIB, cib);
+  return encodeBy(CIB, parseJson(canonicalJson(cib)));
 }
 
 /** The configuration of a message that an agent sent. */

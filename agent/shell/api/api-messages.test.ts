@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { isObject } from "../../../base/index.ts";
 import { loadApiDefinition } from "../../../proto/api-definition.ts";
 import { EVERY_CHANGE } from "../../../test/support/configuration/every-change.ts";
 import { FULL_CIB } from "../../../test/support/configuration/full-cib.ts";
@@ -35,6 +36,16 @@ suite("messages of the API", () => {
   test("every member of a configuration arrives, and none that was not sent", () => {
     assert.deepEqual(passCib(FULL_CIB), FULL_CIB);
     assert.deepEqual(passCib(emptyCib(["ip1"])), emptyCib(["ip1"]));
+  });
+
+  test("a configuration arrives as the same text, in whatever order its values were set", () => {
+    const reversed: Cib = JSON.parse(JSON.stringify(FULL_CIB), (_name, value: unknown) =>
+      isObject(value) && !Array.isArray(value)
+        ? Object.fromEntries(Object.entries(value).reverse())
+        : value,
+    );
+    assert.deepEqual(reversed, FULL_CIB);
+    assert.equal(JSON.stringify(passCib(reversed)), JSON.stringify(passCib(FULL_CIB)));
   });
 
   for (const change of Object.values(EVERY_CHANGE)) {
