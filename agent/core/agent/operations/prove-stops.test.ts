@@ -80,6 +80,29 @@ suite("a failed stop", () => {
     assert.deepEqual(play({}, unimplemented), { looks: 1, isBlocked: true });
   });
 
+  for (const [operation, status] of [
+    ["start", ok],
+    ["stop", error],
+  ] as const) {
+    test(`is not ended by a look that began before a later ${operation}`, () => {
+      const { state, effects } = proveStops(afterFailedStop({}), 0);
+      const look = effects.find((effect) => effect.kind === "runOperation") ?? assert.fail();
+      const outcome = { kind: "exited", status } as const;
+      const later = { ...EXAMPLE_RECORD, operation, intervalMs: 0, callId: 99, outcome };
+      const counting = { isStartFailureFatal: true, onFail: "block" } as const;
+      const localHistory = recordResult(state.localHistory, "web", later, counting);
+      const proof = {
+        orderId: look.orderId,
+        outcome: { kind: "exited", status: notRunning },
+        ranForMs: 1,
+        reason: "",
+        wasRepaired: false,
+      } as const;
+      const step = acceptStopProof({ ...state, localHistory }, proof, { now: 1, wallMs: 1 });
+      assert.deepEqual(step?.state.localHistory, localHistory);
+    });
+  }
+
   const lasting: readonly (readonly [string, Setting])[] = [
     ["without auto-recovery", { properties: { "auto-recovery": "false" } }],
     ["with fencing", { properties: { "stonith-enabled": "true" } }],
