@@ -52,6 +52,7 @@ export interface Obstacle {
     | "second-server"
     | "server-starts-itself"
     | "serves-old-certificate"
+    | "share-hangs"
     | "tool-missing"
     | "unknown-names";
 }

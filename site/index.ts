@@ -2,5 +2,6 @@
 export type { ScanInput } from "./drift/scan-site.ts";
 export { SiteComparer } from "./drift/site-comparer.ts";
 export { withNamedFile } from "./files/read-named.ts";
-export { listSharedMounts } from "./inventory/shared-mounts.ts";
+export { openResolver } from "./files/real-paths.ts";
+export { listRemoteMounts, listSharedMounts, type Mount } from "./inventory/shared-mounts.ts";
 export { describeSite } from "./inventory/site-source.ts";

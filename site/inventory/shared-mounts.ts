@@ -6,15 +6,35 @@ const SHARED_TYPES: ReadonlySet<string> = new Set(
   fuse.sshfs fuse.s3fs fuse.gcsfuse fuse.rclone fuse.juicefs fuse.mfs autofs`.split(/\s+/),
 );
 
+/** One mounted file system. */
+export interface Mount {
+  /** A new mount at the same place has another id. */
+  readonly id: string;
+  readonly point: string;
+  readonly type: string;
+}
+
 /** The mount points of network and cluster file systems. */
-export function listSharedMounts(mountinfo = readText("/proc/self/mountinfo")): readonly string[] {
-  const lines = mountinfo.split("\n").map((line) => line.split(" "));
-  // The last mount at a place hides the others, such as that of the automounter.
-  const types = new Map(lines.map((fields) => [fields[4], fields[fields.indexOf("-") + 1]]));
-  return [...types].flatMap(([point = "", type = ""]) => {
-    if (!SHARED_TYPES.has(type) || point === "/") return [];
-    return point.replace(/\\([0-7]{3})/g, (_all, code: string) =>
+export function listSharedMounts(mountinfo?: string): readonly string[] {
+  return listMounts(mountinfo).flatMap(({ point, type }) => (SHARED_TYPES.has(type) ? point : []));
+}
+
+/** The mounted file systems that depend on another machine or on a program, and so may hang. */
+export function listRemoteMounts(mountinfo?: string): readonly Mount[] {
+  return listMounts(mountinfo).filter(
+    ({ type }) => type !== "autofs" && (SHARED_TYPES.has(type) || /^fuse(?:\.|$)/.test(type)),
+  );
+}
+
+function listMounts(mountinfo = readText("/proc/self/mountinfo")): readonly Mount[] {
+  const mounts = mountinfo.split("\n").map((line) => {
+    const fields = line.split(" ");
+    const point = (fields[4] ?? "").replace(/\\([0-7]{3})/g, (_all, code: string) =>
       String.fromCharCode(Number.parseInt(code, 8)),
     );
+    return { id: fields[0] ?? "", point, type: fields[fields.indexOf("-") + 1] ?? "" };
   });
+  // The last mount at a place hides the others, such as that of the automounter.
+  const visible = new Map(mounts.map((mount) => [mount.point, mount]));
+  return [...visible.values()].filter(({ point }) => point !== "/");
 }

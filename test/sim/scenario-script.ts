@@ -301,7 +301,7 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [id, operation, trouble, node]) => {
       const kind = trouble === "fails" ? "fails" : "hangs";
       sim.hosts[sideOf(node)].troubles.set(`${id} ${operation}`, kind);
-      if (operation === "answer" || operation === "disk")
+      if (/^(answer|disk|share)$/.test(operation ?? ""))
         sim.hosts[sideOf(node)].agent?.noteStandingStill(id ?? "");
     },
   },

@@ -29,6 +29,8 @@ const LEAVES_NO_RECORD: ReadonlySet<string> = new Set(["notify", "reload", "vali
 export interface RecordOptions {
   /** The property start-failure-is-fatal: a failed start forbids the node at once. */
   readonly isStartFailureFatal: boolean;
+  /** True: a restart on this node cannot help, so a failure counts as infinity. */
+  readonly bansNode?: boolean;
   /** The `on-fail` of the operation, resolved, as its order says it. */
   readonly onFail: OnFail;
   /** Agent and parameters of the operation, kept for the stop; absent: what is known stays. */
@@ -146,7 +148,10 @@ function countFailure(
   options: RecordOptions,
 ): readonly Failcount[] {
   const { operation, intervalMs } = record;
-  const isFatal = operation === "stop" || (operation === "start" && options.isStartFailureFatal);
+  const isFatal =
+    operation === "stop" ||
+    (operation === "start" && options.isStartFailureFatal) ||
+    options.bansNode === true;
   const isOwn = (entry: Failcount) => entry.resource === resource && isSameKey(entry, record);
   const before = failcounts.find(isOwn)?.count ?? 0;
   const counted: Failcount = {

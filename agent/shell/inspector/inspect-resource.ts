@@ -45,6 +45,7 @@ import type { FileReader } from "../../ports/index.ts";
 import { reasonLine } from "../executor/index.ts";
 import type { ReadReportPart } from "../report-parts.ts";
 import { inspectRuntime } from "./inspect-runtime.ts";
+import { findHungShares } from "./probe-shares.ts";
 import type { Running, UnreadFiles } from "./unread-files.ts";
 
 /**
@@ -89,7 +90,7 @@ export async function inspectResource(
   agent: ResourceAgent,
   look: Look,
 ): Promise<ResourceInspection> {
-  const problems = await findProblems(agent, look);
+  const problems = [...(await checkShares(agent, look)), ...(await findProblems(agent, look))];
   const listedAtWallMs = Date.now();
   const facts = await listFacts(agent, look);
   const parts = (await agent.describeServed?.(look.context)) ?? null;
@@ -183,6 +184,10 @@ async function runsUnasked(agent: ResourceAgent, look: Look): Promise<boolean> {
   if (RUNNING.has(status)) return true;
   // It may be running although its monitor fails: then there is a process to watch.
   return status === OCF_STATUS.error && ((await agent.watches?.(context)) ?? []).length > 0;
+}
+
+async function checkShares(agent: ResourceAgent, { context }: Look): Promise<readonly Obstacle[]> {
+  return findHungShares((await (await agent.describeFiles?.(context))?.listPaths()) ?? []);
 }
 
 async function findProblems(

@@ -388,11 +388,13 @@ export class AgentProcess {
     this.life.after(INSPECTION_MS, () => {
       const finding = { severity: "blocks", problem: "made to fail", remedy: "" } as const;
       const resources = listPrimitives(this.#driver.state().cib).map(({ id }) => {
-        return {
-          resource: id,
-          findings: host.troubles.has(`${id} check`) ? [finding] : [],
-          facts: [],
-        };
+        const findings = [
+          ...(host.troubles.has(`${id} check`) ? [finding] : []),
+          ...(host.troubles.has(`${id} share`)
+            ? [{ ...finding, code: "share-hangs" } as const]
+            : []),
+        ];
+        return { resource: id, findings, facts: [] };
       });
       this.#post({ kind: "inspected", inspection: { resources }, askId, wallMs: host.wallMs() });
     });

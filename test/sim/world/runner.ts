@@ -332,7 +332,7 @@ export class SimulatedRunner implements OperationRunner {
     const trouble = host.troubles.get(`${order.resource} ${order.operation}`);
     if (order.operation === PROVE_STOPPED) {
       life.after(1, () => this.#proveStopped(order, done));
-    } else if (waitsForDisk(host, order.resource) && /^(monitor|stop)$/.test(order.operation)) {
+    } else if (waitsForDisk(host, order.resource) && isHeldUp(host, order)) {
       this.#awaitDisk(job, done);
     } else if (trouble === "hangs") {
       host.noteOperationHangs(order);
@@ -452,7 +452,14 @@ export function standsStill(host: Host, resource: ResourceId): boolean {
 }
 
 function waitsForDisk({ troubles, active }: Host, resource: ResourceId): boolean {
-  return troubles.has(`${resource} disk`) && active.has(resource);
+  return (
+    ["disk", "share"].some((one) => troubles.has(`${resource} ${one}`)) && active.has(resource)
+  );
+}
+
+/** SIGKILL ends a wait for a share, but not one for a local disk. */
+function isHeldUp({ troubles }: Host, { resource, operation }: OperationRequest): boolean {
+  return operation === "monitor" || (operation === "stop" && troubles.has(`${resource} disk`));
 }
 
 /** What of the deep checks of a resource fails on a host; null: nothing. */

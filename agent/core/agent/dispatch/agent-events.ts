@@ -39,6 +39,7 @@ import {
   checksAfterRing,
   noteClockSet,
 } from "../checks/inspect.ts";
+import { leaveHungShare } from "../checks/leave-hung-share.ts";
 import { closeQuery } from "../checks/open-queries.ts";
 import { acceptPartFailures, runOptional, switchOff } from "../checks/optional-parts.ts";
 import { endFileChange } from "../checks/replace-cluster-file.ts";
@@ -206,6 +207,7 @@ function passTime(state: AgentState, wallMs: number, now: Instant): AgentStep {
   return inTurn(state, [
     (next) => noteWallClock(next, wallMs - now),
     (next) => proveStops(next, now),
+    (next) => leaveHungShare(next, wallMs, now),
     (next) => retryFailed(next, now),
     (next) => repeatAnnouncements(next, now),
   ]);

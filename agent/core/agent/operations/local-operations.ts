@@ -327,6 +327,7 @@ function recordOutcome(state: AgentState, open: OpenOrder, result: Result): Agen
   const isFatal = readProperty(propertiesOf(state, result.now), "start-failure-is-fatal");
   const localHistory = recordResult(state.localHistory, order.resource, record, {
     isStartFailureFatal: isFatal,
+    bansNode: result.waitsForDisk === true,
     onFail: hasFailed && isNoFault(state, open) ? "ignore" : order.onFail,
     call: { agent: order.agent, parameters: order.parameters },
     lockedSinceS: order.lockedSinceS,
