@@ -11,12 +11,7 @@ const WORTH_TELLING_MS = 10_000;
 /** The last message may wait for a retry. */
 const END_WITHIN_MS = 90_000;
 /** A host with one of these cannot start the program that sends a message. */
-const SILENCING: readonly FaultName[] = [
-  "no-forks",
-  "no-descriptors",
-  "little-memory",
-  "paused-host",
-];
+const SILENCING: readonly FaultName[] = ["no-forks", "no-descriptors", "paused-host"];
 
 interface Message {
   readonly at: number;

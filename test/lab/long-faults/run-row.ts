@@ -18,7 +18,7 @@ import { endChild } from "../run-command.ts";
 import { findOutages, longestDoubleOwnerMs } from "../watch/outage.ts";
 import { followRatings } from "../watch/ratings.ts";
 import { Watch } from "../watch/watch.ts";
-import { addDisk, type FaultName, strike } from "./faults.ts";
+import { addDisk, type FaultName, prepareFault, strike } from "./faults.ts";
 import { startBackend, startProxy, useNameServer } from "./proxies.ts";
 
 /** The first host of a lab, which is also the single server in its own lab. */
@@ -99,9 +99,10 @@ export async function runRow(row: Row, judges: readonly RowJudge[]): Promise<voi
   }
 }
 
-async function install(pair: Pair, single: Lab, { server, timeouts }: Row): Promise<void> {
+async function install(pair: Pair, single: Lab, { server, fault, timeouts }: Row): Promise<void> {
   const { lab, first, second } = pair;
   await Promise.all([addDisk(lab, first), addDisk(lab, second), addDisk(single, single.hosts[0])]);
+  await Promise.all([first, second, single.hosts[0]].map((host) => prepareFault(host, fault)));
   await Promise.all([first, second, single.hosts[0]].map(useNameServer));
   await Promise.all([first, single.hosts[0]].map((host) => startProxy(host, server)));
   const words = `--peer ${SECOND_IP} --server ${SITES[server].name} --profile guest --yes`;
