@@ -14,7 +14,7 @@ import {
   report,
   runHeartbeat,
 } from "./run-heartbeat.ts";
-import { tuneEngine } from "./shell/engine-settings.ts";
+import { nameProcess, tuneEngine } from "./shell/engine-settings.ts";
 import { endGuard, pauseOptimizer, requestRealtime } from "./shell/heartbeat/index.ts";
 import { HEARTBEAT_LINE_MAX, parseHeartbeatCommand } from "./wire/index.ts";
 
@@ -25,6 +25,7 @@ const OPTIMIZED_FROM_MS = 500;
 type Task = (heartbeat: RunningHeartbeat) => void;
 
 function main(): void {
+  nameProcess("lb-heartbeat");
   tuneEngine("heartbeatStart");
   const scheduling = requestRealtime();
   let running: RunningHeartbeat | null = null;

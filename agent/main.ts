@@ -12,7 +12,7 @@ import { openEvents, tellJournal } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
 import { replayFile } from "./replay-file.ts";
 import { type ClusterDisk, openDisk } from "./shell/cluster-disk.ts";
-import { startFileThreads, tuneEngine } from "./shell/engine-settings.ts";
+import { nameProcess, startFileThreads, tuneEngine } from "./shell/engine-settings.ts";
 import { type EventLog, openLog } from "./shell/event-log.ts";
 import { FaultBoundary } from "./shell/fault-boundary.ts";
 import { takePeerMark } from "./shell/fence-devices.ts";
@@ -66,6 +66,7 @@ function main(): void {
   }
   // As in the unit. Without systemd the agent would inherit the umask of whoever started it.
   process.umask(0o022);
+  nameProcess("lb-agent");
   tuneEngine("agentStart");
   startFileThreads();
   const folders = readFolders(process.env);

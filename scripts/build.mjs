@@ -79,6 +79,8 @@ writeFileSync(join(fresh, "bundled.json"), `${JSON.stringify(listBundled(inputs)
 cpSync(join(root, "packaging/pacemaker-tools"), join(fresh, "attribute-tools"), {
   recursive: true,
 });
+// Without the suffix, rpmbuild does not compile it for the Python of the build host.
+cpSync(join(root, "agent/shell/memory/lb-memlock.py"), join(fresh, "lb-memlock"));
 const former = join(root, "dist.old");
 rmSync(former, { recursive: true, force: true });
 if (existsSync(join(root, "dist"))) renameSync(join(root, "dist"), former);

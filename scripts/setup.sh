@@ -127,6 +127,7 @@ test                              /usr/lib/nginx/modules/ngx_stream_module.so  l
 test,haproxy                      haproxy             haproxy                haproxy
 test,certbot                      certbot             certbot                -
 test,certbot,systemd              pebble              pebble                 -
+test                              /usr/bin/python3    python3                python3
 test                              php-cgi             php-cgi                php-cli
 test                              dehydrated          dehydrated             -
 test                              spin                spin                   -

@@ -38,6 +38,7 @@ const COPIED = [
   ["packaging/lb-watchdog", "usr/libexec/lb-cluster/lb-watchdog"],
   ["packaging/systemd/lb-agent.service", "usr/lib/systemd/system/lb-agent.service"],
   ["packaging/systemd/lb-watchdog.service", "usr/lib/systemd/system/lb-watchdog.service"],
+  ["packaging/systemd/lbcluster.slice", "usr/lib/systemd/system/lbcluster.slice"],
   ["packaging/sysusers.d/lb-cluster.conf", "usr/lib/sysusers.d/lb-cluster.conf"],
   ["packaging/tmpfiles.d/lb-cluster.conf", "usr/lib/tmpfiles.d/lb-cluster.conf"],
   ["packaging/firewalld/firewall-service", `${PROGRAMS}/firewall-service`],

@@ -12,6 +12,7 @@ import type { MessagePacket } from "../core/model/index.ts";
 import { openLinkQueries } from "../shell/addresses/index.ts";
 import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell/api/index.ts";
 import { readBootedMsAgo } from "../shell/host-lists.ts";
+import { keepInMemory } from "../shell/memory/index.ts";
 import { openRequests } from "../shell/open-requests.ts";
 import { raisePriority, SignsOfLife, Supervisor } from "../shell/supervisor.ts";
 import { openAnswers, openReaderAnswers } from "./answer-requests.ts";
@@ -123,6 +124,11 @@ async function serve(parts: NodeParts, watch: StatusWatch): Promise<void> {
     environment: settings.environment,
     isWell: () => parts.signs.isWell(),
     log: log.write,
+  });
+  keepInMemory({
+    ...settings,
+    unit: settings.environment["LB_AGENT_UNIT"] ?? "",
+    daemons: [process.pid, parts.heartbeat.pid ?? []].flat(),
   });
   await raisePriority(); // Last: a restarted agent must renew its addresses first.
 }

@@ -1,5 +1,5 @@
 /** Applies the settings of V8 and of Node.js to this process. */
-import { access } from "node:fs";
+import { access, writeFileSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { v8Settings } from "../../base/index.ts";
 
@@ -9,6 +9,18 @@ let isCompacting = false;
 
 export function tuneEngine(moment: keyof typeof V8_SETTINGS): void {
   setFlagsFromString(V8_SETTINGS[moment].join(" "));
+}
+
+/**
+ * Gives this process its name in `ps` and `top`, so that `killall node` misses it. `process.title`
+ * would also overwrite the command line, which scripts search.
+ */
+export function nameProcess(name: "lb-agent" | "lb-heartbeat"): void {
+  try {
+    writeFileSync("/proc/self/comm", name);
+  } catch {
+    // /proc is read-only. Nothing depends on the name.
+  }
 }
 
 /**

@@ -68,6 +68,10 @@ export const DOCTOR_CODES = {
     "the service watch cannot count failed requests, and has to rely on its own probes",
   ],
   "nft-feature-missing": ["nothing", "the kernel or nft is older; all other rules work"],
+  "memory-unlocked": [
+    "nothing",
+    "if both hosts run out of memory, heartbeats stall and the address can vanish for seconds",
+  ],
   "no-watchdog": ["nothing", "a host that hangs, or cannot stop a resource, is not reset"],
 } as const satisfies Readonly<Record<string, readonly [FindingStake, string]>>;
 

@@ -119,6 +119,7 @@ if [ "$1" -eq 0 ]; then systemctl daemon-reload >/dev/null 2>&1 || :; fi
 %{_unitdir}/lb-agent.service
 %{_unitdir}/lb-handover@.service
 %{_unitdir}/lb-watchdog.service
+%{_unitdir}/lbcluster.slice
 %{_sysusersdir}/lb-cluster.conf
 %{_tmpfilesdir}/lb-cluster.conf
 %config(noreplace) /etc/sysconfig/lb-agent

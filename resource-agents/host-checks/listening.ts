@@ -171,6 +171,7 @@ function endOf({ pid }: SocketOwner): string | null {
   if (readText(`/proc/${pid}/cgroup`) === readText("/proc/self/cgroup")) return null;
   const unit = unitOfProcess(pid);
   if (unit === null) return `kill ${pid}`;
+  if (unit === "lb-agent.service") return null; // Started by an agent in its former slice.
   return existsSync(overridePath(unit)) || isUnitActive(handoverUnitOf(unit))
     ? null
     : `systemctl disable --now ${shellWord(unit.replace(/\.service$/, ""))}`;

@@ -15,6 +15,9 @@ export const UNIT_FOLDERS = [
 /** Folders whose links of `systemctl enable` are read; a distribution's own cannot be disabled. */
 const ENABLING_FOLDERS = UNIT_FOLDERS.slice(0, 2);
 const RUN_LEVELS = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"] as const;
+/** A system service in /proc/PID/cgroup. lb-agent.service has a slice of its own. */
+const SERVICE_GROUP =
+  /^\d+:(?:name=systemd)?:\/(?:system|lbcluster)\.slice\/(?:[^/\n]+\.slice\/)*([^/\n]+\.service)/m;
 
 /** `enabled`: it starts at boot. `absent`: this host has no such unit. */
 export type UnitState = "enabled" | "disabled" | "masked" | "absent";
@@ -90,8 +93,7 @@ function isThere(path: string): boolean {
 /** The system service that a process belongs to; null: none, as for a process of a login. */
 export function unitOfProcess(pid: number): string | null {
   const groups = readText(`/proc/${pid}/cgroup`);
-  const own = /^\d+:(?:name=systemd)?:\/system\.slice\/(?:[^/\n]+\.slice\/)*([^/\n]+\.service)/m;
-  return own.exec(groups)?.[1] ?? null;
+  return SERVICE_GROUP.exec(groups)?.[1] ?? null;
 }
 
 /** The unit that holds up a stop of this service until the agent has handed the address over. */

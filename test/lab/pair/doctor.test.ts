@@ -32,7 +32,14 @@ interface Shown {
 const ADDRESSES = { ip1: "192.168.33.18", ip2: "192.168.33.19" } as const;
 const INPUT_CHAIN = "add chain inet site input { type filter hook input priority 0; }";
 /** This machine may be so busy that any program stands still, and may lack some tools. */
-const OF_THE_MACHINE = ["host-stalls", "packets-lost", "slow-link", "no-watchdog", "tool-missing"];
+const OF_THE_MACHINE = [
+  "host-stalls",
+  "packets-lost",
+  "slow-link",
+  "no-watchdog",
+  "tool-missing",
+  "memory-unlocked",
+];
 
 async function examine(host: Host, words: string): Promise<Shown> {
   const { stdout, stderr, status } = await run(host, `lbctl doctor --output-format json ${words}`);

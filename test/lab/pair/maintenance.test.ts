@@ -54,7 +54,7 @@ suite("pair: in maintenance", function () {
   test("a host that stands still, or whose agent is killed, keeps its address", async () => {
     const active = await untilServing(pair);
     await untilTrue("no lease", () => isForGood(active));
-    const pids = active.processes().flatMap(({ name, pid }) => (name === "node" ? [pid] : []));
+    const pids = active.agentPids().map(({ pid }) => pid);
     for (const pid of pids) killQuietly(pid, "SIGSTOP");
     await pause(PAUSE_MS);
     assert.equal(await whoServes(pair), active.name);

@@ -88,6 +88,19 @@ suite("pair: cluster start says what came of it", function () {
     await untilQuiet(pair);
   });
 
+  test("the daemons have their own names, keep their command lines, and are locked", async () => {
+    const { first } = pair;
+    await startBoth(pair);
+    const namesOf = (file: string) =>
+      first
+        .processes()
+        .flatMap(({ name, command }) => (command.at(-1)?.endsWith(file) ? name : []));
+    assert.deepEqual(namesOf("/lb-agent.cjs"), ["lb-agent"]);
+    assert.deepEqual(namesOf("/lb-heartbeat.cjs"), ["lb-heartbeat"]);
+    const locked = "grep -Eq '^VmLck:\\s+[1-9]' /proc/$(pgrep -x lb-memlock)/status";
+    await untilTrue("memory is locked", async () => (await run(first, locked)).status === 0);
+  });
+
   test("a host of another cluster joins without its configuration", async () => {
     const { first, second } = pair;
     await startBoth(pair);

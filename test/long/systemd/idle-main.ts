@@ -18,7 +18,9 @@ import { BRIDGE, makeNetwork, ROOM_OPTIONS } from "./two-machines.ts";
 
 const SAMPLE_EVERY_MS = 10_000;
 /** Counts the unit's ended processes too. The server has a unit of its own. */
-const CPU_FILE = "/sys/fs/cgroup/system.slice/lb-agent.service/cpu.stat";
+const CPU_FILES = ["lbcluster", "system"].map(
+  (slice) => `/sys/fs/cgroup/${slice}.slice/lb-agent.service/cpu.stat`,
+);
 
 interface IdleCost {
   readonly cpuPercent: number;
@@ -80,7 +82,8 @@ async function makeIdlePair(packages: string, index: number): Promise<Hosts> {
 
 /** Memory rises and falls with each collection, so its mean is taken. */
 async function measure(machine: Machine, forMs: number): Promise<IdleCost> {
-  const readCpuMs = () => Number(/^usage_usec (\d+)/.exec(machine.read(CPU_FILE))?.[1]) / 1000;
+  const readStat = () => CPU_FILES.map((path) => machine.read(path)).join("");
+  const readCpuMs = () => Number(/^usage_usec (\d+)/.exec(readStat())?.[1]) / 1000;
   const [beganAt, cpuBeforeMs] = [monotonicMs(), readCpuMs()];
   const sizes: number[] = [];
   while (monotonicMs() - beganAt < forMs) {
