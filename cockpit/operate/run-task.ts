@@ -158,7 +158,9 @@ export function listMoveTasks(
 
 /** Reload, restart and rollback of each server that runs. */
 export function listServerTasks({ resources }: ClusterStatus): readonly Task[] {
-  const servers = resources.filter(({ agent, nodes }) => findServer(agent) && nodes.length > 0);
+  const servers = resources.filter(
+    ({ agent, nodes, isServerUnit }) => (isServerUnit || findServer(agent)) && nodes.length > 0,
+  );
   return [...new Set(servers.map(({ id }) => withoutNumber(id)))].flatMap((id) => [
     {
       name: `Reload ${id}`,

@@ -15,6 +15,7 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   init: [
     ["init 192.0.2.20 --peer 192.0.2.19", "on the host that has the balancer"],
+    ["init 192.0.2.20 --peer ip2 --server proxy", "the same for the unit proxy.service"],
     ["init 192.0.2.21", "later: one more address"],
     ["init --server nginx", "later: one more server"],
   ],

@@ -86,6 +86,14 @@ suite("what init finds of a unit", () => {
     assert.deepEqual(findConfig(facts, ["frontd"], root), ["/etc/front/front.yml", "/etc/front"]);
   });
 
+  test("not the folder of its interpreter, nor that of a built-in server", () => {
+    for (const path of ["/etc/python3/a", "/etc/nginx/a.pem", "/opt/app.py"]) write(path);
+    const script = { ...facts, id: "app.service", program: "/usr/bin/python3" };
+    assert.deepEqual(findConfig(script, ["python3", "app.py", "/etc/nginx"], root), [
+      "/opt/app.py",
+    ]);
+  });
+
   test("of a container, the host's side of its volumes and ports", () => {
     for (const path of ["/etc/edge/a.yml", "/etc/inner/a.yml", "/etc/docker/x"]) write(path);
     const line =

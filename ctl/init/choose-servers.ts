@@ -1,5 +1,9 @@
 /** Decides which servers one run of `init` is about. */
-import { readListening, socketsOf } from "../../resource-agents/host-checks/index.ts";
+import {
+  readListening,
+  socketsOf,
+  unitOfProcess,
+} from "../../resource-agents/host-checks/index.ts";
 import type { Call } from "../commands/call.ts";
 import { refused } from "../ctl-error.ts";
 import { listWords } from "../list-words.ts";
@@ -69,12 +73,15 @@ export async function decideServers(
 export async function withBackends(names: readonly string[]): Promise<readonly string[]> {
   const all = new Set(names);
   for (const unit of names.filter(isUnit)) {
-    for (const name of SERVER_NAMES) if (await namesPort(unit, listPorts(name))) all.add(name);
+    for (const name of SERVER_NAMES)
+      if (await namesPort(unit, listPorts(name, unit))) all.add(name);
   }
   return [...all];
 }
 
-function listPorts(name: string): readonly number[] {
-  const open = new Set(listRunning(name).flatMap(({ pid }) => [...socketsOf(pid)]));
+/** The ports of a built-in server, unless it is the very program of that unit. */
+function listPorts(name: string, unit: string): readonly number[] {
+  const others = listRunning(name).filter(({ pid }) => unitOfProcess(pid) !== `${unit}.service`);
+  const open = new Set(others.flatMap(({ pid }) => [...socketsOf(pid)]));
   return readListening().flatMap(({ inode, port }) => (open.has(inode) ? port : []));
 }

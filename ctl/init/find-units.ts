@@ -125,14 +125,10 @@ export function findConfig(
   words: readonly string[],
   root = "",
 ): readonly string[] {
-  const names = [facts.id.replace(/[@.].*/, ""), facts.isContainer ? "" : basename(facts.program)];
-  const folders = [...new Set(names.filter(Boolean))]
-    .map((name) => `/etc/${name}`)
-    .filter((path) => isInOwnFolder(path) && statOf(root + path)?.isDirectory());
   const given = words
     .slice(1)
     // The second path of a container's volume is inside of the container.
-    .map((word) => word.replace(/(?<=[^:]):\/[^/].*/, ""))
+    .map((word) => (facts.isContainer ? word.replace(/:\/.*/, "") : word))
     .flatMap((word) => word.split(/[=,:]/))
     .filter((word) => /^[^-].*[./]|^\//.test(word))
     .map((word) => resolve(facts.workingFolder, word))
@@ -141,6 +137,13 @@ export function findConfig(
       const stat = statOf(root + path);
       return stat?.isFile() || (stat?.isDirectory() && isInOwnFolder(path));
     });
+  const hasFile = given.some((path) => statOf(root + path)?.isFile());
+  // The program may be an interpreter or a container engine, whose folder is not the server's.
+  const program = hasFile || facts.isContainer ? "" : basename(facts.program);
+  const names = [facts.id.replace(/[@.].*/, ""), program];
+  const folders = [...new Set(names.filter(Boolean))]
+    .map((name) => `/etc/${name}`)
+    .filter((path) => isInOwnFolder(path) && statOf(root + path)?.isDirectory());
   // Without an option, programs look for a file of their own name.
   const usual = folders.flatMap((folder) =>
     listFolder(root + folder)
@@ -148,7 +151,6 @@ export function findConfig(
       .filter((file) => [...names, "config"].includes(file.replace(/\..*/, "")))
       .map((file) => join(folder, file)),
   );
-  const hasFile = given.some((path) => statOf(root + path)?.isFile());
   return [...new Set([...given, ...(hasFile ? [] : usual), ...folders])];
 }
 

@@ -75,7 +75,7 @@ export function writeFile(path: string, input: string): FixStep {
   return { words: ["tee", path], input };
 }
 
-export function reloadIfRunning(unit: string): readonly FixStep[] {
+function reloadIfRunning(unit: string): readonly FixStep[] {
   return unit === "" ? [] : [command("systemctl", "try-reload-or-restart", unit)];
 }
 

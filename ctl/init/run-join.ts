@@ -55,7 +55,7 @@ import {
   planFirewall,
   planHost,
   planWitnessCa,
-  reloadIfRunning,
+  reloadRestored,
 } from "./plan-steps.ts";
 import { type Pair, pairOf, readPair } from "./read-pair.ts";
 import { ownName, WITNESS_CA } from "./read-request.ts";
@@ -153,7 +153,7 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   wakeDeployer(paths, recipe.servers);
   const saved = [...copied.filter((path) => !large.includes(path)), ...certbot.files];
   const files = [...new Set(saved.map(topOf))];
-  const reload = states.flatMap(({ unit }) => reloadIfRunning(unit));
+  const reload = reloadRestored(states);
   // Each change of a unit has systemd reload for a second, in which the first host can work.
   await takeFiles(call, status, { files, reload, needs }, () => carryOut(call, atBoot));
   // The server of this host may have failed with the files that it had.

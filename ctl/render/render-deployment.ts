@@ -152,7 +152,7 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   testFailed: ({ node, subject }) => [`The test on ${node} fails: ${subject}.`],
   loadFailed: ({ node, subject, detail }) => [
     subject === ""
-      ? `The server on ${node} did not start${detail ? `: ${detail}` : ""}.`
+      ? `The server on ${node} ${detail ? `failed: ${detail}` : "did not start"}.`
       : `${subject}.`,
     ...(subject === "" ? [] : ["If this change needs a restart, add --restart."]),
   ],

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { toStop } from "../files/stopped.ts";
 import { load } from "./host-steps.ts";
 
 // The agent and the server are mocks.
@@ -28,5 +29,25 @@ suite("loading the first files of a host", () => {
     const plan = { resource: "web", revision: { number: 2 }, hosts: [{}, {}] };
     await load(Object({ host, plan, deployment: { leader: "ip1" }, note: () => {} }));
     assert.deepEqual(commands, ["cleanup"]);
+  });
+
+  test("a server without a test of its own has to start, or its complaint stops all", async () => {
+    const failure = { resource: "web", node: "ip2", operation: "start", reason: "bad line 3" };
+    const host = {
+      node: "ip2",
+      store: { readList: () => ({ inForce: 1 }) },
+      openServer: async () => ({ findPid: async () => 0, readErrors: async () => "" }),
+      link: {
+        describe: async () => ({ order: {}, isCloned: true, isBusy: false }),
+        request: async ({ kind }: { readonly kind: string }) =>
+          kind === "getStatus"
+            ? { kind: "status", status: { failures: [{ ...failure, atWallMs: Date.now() }] } }
+            : { kind: "done" },
+      },
+    };
+    const plan = { resource: "web", revision: { number: 2 } };
+    const error = await load(Object({ host, plan })).catch((thrown: unknown) => thrown);
+    const { code, detail } = toStop(error, "ip2");
+    assert.deepEqual([code, detail], ["loadFailed", "bad line 3"]);
   });
 });

@@ -22,6 +22,7 @@ import {
   isRunning,
   listClientSockets,
   listProcesses,
+  recallUnit,
   type UnitFacts,
 } from "./unit-facts.ts";
 
@@ -31,6 +32,8 @@ const POLL_MS = 50;
  * has succeeded anyway, because the operator may have retired them.
  */
 const WARM_UP_MAX_MS = 3000;
+/** Some servers open their ports first, and then compile their configuration. */
+const ANSWER_MAX_MS = 10_000;
 /** A server may close its ports for a moment when it reads its files by itself. */
 const CLOSED_MAX_MS = 300;
 /** A unit that somebody else has started gets this long to listen, when it is first found. */
@@ -68,7 +71,7 @@ async function untilServing({ context, unit, settings }: UnitServer): Promise<st
   const endsAtMs = deadlineOf(context);
   let [invocation, warmAtMs] = ["", Number.POSITIVE_INFINITY];
   for (;;) {
-    const facts = await askUnit(context, unit);
+    const facts = await recallUnit(context, unit);
     if (facts === null) return unanswered(unit).reason;
     invocation ||= facts.invocation;
     if (facts.invocation !== invocation || !isRunning(facts)) return `${unit} did not start`;
@@ -78,7 +81,7 @@ async function untilServing({ context, unit, settings }: UnitServer): Promise<st
       warmAtMs = Math.min(warmAtMs, performance.now() + WARM_UP_MAX_MS);
       if (isOver || performance.now() >= warmAtMs) return null;
       const isOpen = settings.ports.every((port) => sockets.some((one) => one.port === port));
-      if (isOpen && (await hasPage(settings.pages[0], warmAtMs))) return null;
+      if (isOpen && (await hasPage(settings.pages[0], endsAtMs))) return null;
     } else if (isOver) return explainDeaf(unit, settings);
     await context.wait(POLL_MS);
   }
@@ -88,7 +91,7 @@ async function untilServing({ context, unit, settings }: UnitServer): Promise<st
 async function hasPage(page: UnitPage | undefined, endsAtMs: number): Promise<boolean> {
   if (page === undefined) return true;
   const url = new URL(`${page.speaks}://${showHostPort("127.0.0.1", page.port)}${page.path}`);
-  const timeoutMs = Math.max(POLL_MS, endsAtMs - performance.now());
+  const timeoutMs = Math.max(POLL_MS, Math.min(ANSWER_MAX_MS, endsAtMs - performance.now()));
   const answer = await fetchPage(url, { timeoutMs, wants: "head", host: page.site || null });
   return answer.kind === "answered" && answer.status !== 404;
 }

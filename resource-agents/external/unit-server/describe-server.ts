@@ -13,7 +13,7 @@ import {
   warns,
 } from "../../contract.ts";
 import { findProgram } from "../../find-program.ts";
-import { checkPorts, type ListeningSocket, stampFile } from "../../host-checks/index.ts";
+import { checkPorts, type ListeningSocket, readText, stampFile } from "../../host-checks/index.ts";
 import { compareWithLink } from "../../server-process/compared-items.ts";
 import { type ServerFiles, toNeededPaths } from "../../server-process/server-files.ts";
 import { checkFiles } from "./check-files.ts";
@@ -80,7 +80,19 @@ export function locateProgram(name: string): string | null {
 
 export async function describeServed({ context, unit, settings }: UnitServer) {
   const facts = await recallUnit(context, unit);
-  return toServed(facts === null ? [] : listClientSockets(facts, settings.ports), settings);
+  const served = toServed(facts === null ? [] : listClientSockets(facts, settings.ports), settings);
+  const bound = readUdpPorts();
+  // Only beside a TCP port: an outgoing query has an unconnected socket too.
+  const udpListeners = served.listeners
+    .filter(({ port }) => bound.has(port))
+    .map(({ host, port, speaks }) => ({ host, port, isQuic: speaks === "https" || port === 443 }));
+  return { ...served, udpListeners };
+}
+
+function readUdpPorts(): ReadonlySet<number> {
+  const tables = ["/proc/net/udp", "/proc/net/udp6"].map(readText).join("\n");
+  const rows = tables.matchAll(/^ *\d+: \w+:(\w{4}) 0+:0000 /gm);
+  return new Set([...rows].map(([, port = ""]) => Number.parseInt(port, 16)));
 }
 
 /** The listeners as the kernel has them. For a server that does not run, its ports stand in. */

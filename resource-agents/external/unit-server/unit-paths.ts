@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
-import { isWithin } from "../../../base/index.ts";
+import { isWithin, SERVER_UNITS } from "../../../base/index.ts";
 import { readText, statOf } from "../../host-checks/index.ts";
 import { type SitePath, uniquePaths, withRole } from "../../server-process/site-path.ts";
 import type { UnitSettings } from "./settings.ts";
@@ -21,7 +21,9 @@ const NAMED_MAX = 2000;
 
 /** True for a path in a folder of /etc that a deployment may take as a whole. */
 export function isInOwnFolder(path: string): boolean {
-  return path.startsWith("/etc/") && !SHARED_IN_ETC.test(path);
+  // The folder of a built-in server is deployed with that server.
+  const isOfBuiltIn = SERVER_UNITS.some((name) => isWithin(path, `/etc/${name}`));
+  return path.startsWith("/etc/") && !SHARED_IN_ETC.test(path) && !isOfBuiltIn;
 }
 
 /** The files that systemd reads for a start: the unit's own, and its environment. */

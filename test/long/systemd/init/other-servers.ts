@@ -137,9 +137,8 @@ const VARNISH: OtherServer = {
 ExecStart=
 ExecStart=/usr/sbin/varnishd -F -a :80 -T localhost:6082 \\
   -f /etc/varnish/default.vcl -S /etc/varnish/secret -s malloc,32m
-LimitMEMLOCK=
-LimitNOFILE=
-LimitCORE=0
+# varnishadm gives the compiler 5 s, also on a busy machine.
+Nice=-15
 `,
     "/etc/varnish/default.vcl": `vcl 4.1;
 backend default { .host = "127.0.0.1"; .port = "8080"; }
@@ -157,7 +156,7 @@ sub vcl_deliver { set resp.http.X-Release = "one"; }
   portFile: VARNISH_DROP_IN,
 };
 
-export const OTHER_SERVERS: readonly OtherServer[] = [CADDY, TRAEFIK, VARNISH];
+export const OTHER_SERVERS: readonly OtherServer[] = [TRAEFIK, CADDY, VARNISH];
 
 /** Serves the page, and at /download a stream that goes on until `endDownloads` is called. */
 export function startOwnBackend(): { readonly server: Server; readonly endDownloads: () => void } {

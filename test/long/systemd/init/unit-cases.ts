@@ -20,6 +20,7 @@ import {
   destroy,
   FIRST,
   type Hosts,
+  INIT,
   listHosts,
   mainPid,
   must,
@@ -51,6 +52,7 @@ const STEPS: Readonly<Record<string, (life: Life) => Promise<string>>> = {
   kill,
   lacks,
   restore,
+  later,
 };
 
 export const UNIT_STEPS = Object.keys(STEPS);
@@ -160,9 +162,10 @@ async function move({ hosts, endDownloads }: Life): Promise<string> {
     const lastBytes = await startDownload(VIRTUAL_IP);
     const leaving = must(hosts, active, `lbctl node standby ${active.name} --wait`);
     await until("the address has moved", LIMIT_MS, () => holds(standby));
-    const draining = await must(hosts, standby, "lbctl status");
+    // The download goes on at the old host for as long as this takes.
+    const { said } = await must(hosts, standby, "lbctl status | grep draining");
     endDownloads();
-    assert.equal(await lastBytes(), "end", draining.said);
+    assert.equal(await lastBytes(), "end", said);
     await leaving;
     await must(hosts, active, `lbctl node unstandby ${active.name} --wait`);
   });
@@ -255,7 +258,7 @@ async function lacks({ hosts, server }: Life): Promise<string> {
   const faults = {
     program: away(program),
     file: away(edited),
-    port: [setPort(80, 8088), setPort(8088, 80), "80"],
+    port: [setPort(80, 8088), setPort(8088, 80), "port 80 "],
   };
   const figures: string[] = [];
   const [active, standby] = await findRoles(hosts);
@@ -264,16 +267,35 @@ async function lacks({ hosts, server }: Life): Promise<string> {
       const atMs = monotonicMs();
       await must(hosts, standby, fault);
       await until(`the status names the missing ${name}`, LIMIT_MS, async () => {
-        const [first = ""] = (await active.run(["lbctl", "status"])).stdout.split("\n\n");
-        return first.includes("NOT READY") && first.includes(cause);
+        const { stdout } = await active.run(["lbctl", "status"]);
+        return /^.*NOT READY/.test(stdout) && stdout.includes(cause);
       });
       figures.push(`${name} after ${Math.round((monotonicMs() - atMs) / 1000)} s`);
-      await must(hosts, active, "lbctl status | head -n 12; lbctl drift || true");
+      await must(hosts, active, "lbctl status; lbctl drift || true");
       await must(hosts, standby, `${cure}; lbctl resource check || true`);
       await untilReady(hosts);
     }
   });
   return `NOT READY for the ${figures.join(", the ")}`;
+}
+
+/** The pair is made of the built-in server first, as `init --yes` does, and the unit is added. */
+async function later({ hosts, server }: Life): Promise<string> {
+  if (!commandsOf(server.title).some((line) => line.includes("--server"))) return "does not apply";
+  const { ip1, ip2 } = hosts;
+  await destroy(hosts);
+  await ip2.run(["sh", "-c", `${server.remove}; systemctl daemon-reload`]);
+  await ip2.must(["sh", "-ec", server.install]);
+  return unnoticed(FIRST, async () => {
+    const first = await must(hosts, ip1, INIT);
+    await must(hosts, ip2, "lbctl join -", secretOf(first));
+    const [add = ""] = /lbctl init --server \S+/.exec(first.said) ?? [];
+    await unnoticed(VIRTUAL_IP, async () => {
+      await must(hosts, ip1, `${add} --yes`);
+      await must(hosts, ip2, "lbctl init --yes");
+    });
+    await expectRelease("one");
+  });
 }
 
 /** Both hosts are lost. The new ones have nothing but the program. */
