@@ -1,61 +1,112 @@
 /** The picture of the pair as SVG; its label says the same for screen readers. */
 import { h, type JSX } from "preact";
-import {
-  type ClusterStatus,
-  lacksServer,
-  type NodeStatus,
-  type ResourceStatus,
-} from "../../agent/core/model/index.ts";
-import { isAddressName } from "../../base/index.ts";
+import { type ClientsView, SIGNS } from "./view-clients.ts";
+import type {
+  BackendsView,
+  GroupView,
+  HostView,
+  ItemView,
+  LinkView,
+  PairView,
+} from "./view-pair.ts";
 
-/** A sign beside each colour, for people who cannot tell colours apart. */
-const SIGNS: Readonly<Record<Tone, string>> = { good: "●", warning: "▲", bad: "✕", off: "○" };
 /** Widest usual letter in relation to the size of the font. */
 const LETTER_SHARE = 0.56;
 const TEXT_SIZE = 14;
 
 export function drawPair(view: PairView, width: number): JSX.Element {
   const places = layOutPair(view, width);
-  const { height, clients, nowhere } = places;
+  const { height, nowhere } = places;
   const lines = [...view.links, ...(view.witness === null ? [] : [view.witness])];
   return h(
     "svg",
     { class: "pair", role: "img", "aria-label": describePair(view), width, height },
-    view.hasAddress ? drawClients(clients, places.ways) : null,
+    view.hasAddress ? drawClients(view.clients, places) : null,
     lines.map((link, index) => drawLink(link, places.links[index])),
     view.hosts.map((host, index) => drawHost(host, places.hosts[index])),
+    view.backends === null ? null : drawBackends(view.backends, places.backends),
     view.nowhere.length === 0 ? null : drawNowhere(view.nowhere, nowhere),
   );
 }
 
 /** The picture in one sentence for each part. */
-export function describePair({ hosts, links, witness, nowhere, hasAddress }: PairView): string {
+export function describePair(view: PairView): string {
+  const { hosts, links, witness, nowhere, hasAddress, clients, backends } = view;
   const served = hosts.filter(({ isServing }) => isServing).map(({ name }) => name);
   const lines = witness === null ? links : [...links, witness];
   return [
     ...(hasAddress ? [`Clients reach ${served.join(" and ") || "no host"}`] : []),
+    ...(hasAddress && clients.label !== null ? [clients.words] : []),
     ...hosts.map(({ name, state, duty, items }) => {
       const runs = items.map(({ id, note }) => (note === "" ? id : `${id} (${note})`)).join(", ");
       return `${name}: ${state}, ${duty}, runs ${runs || "nothing"}`;
     }),
     ...lines.map(({ name, isUp }) => `${name} is ${isUp ? "up" : "down"}`),
+    ...(backends?.groups ?? []).map(
+      ({ name, state, members }) => `Backends of ${name}: ${state}, ${members}`,
+    ),
     ...nowhere.map(({ id, note }) => `${id} runs on no host: ${note}`),
   ].join(". ");
 }
 
-function drawClients({ x, y, width, height }: Box, ways: readonly WayPlace[]): JSX.Element {
-  const isServed = ways.length > 0;
+function drawClients({ tone, label }: ClientsView, { clients, ways }: PairLayout): JSX.Element {
+  const { x, y, width, height } = clients;
+  const trouble =
+    ways.length === 0 ? { tone: "bad" as const, label: "no service" } : { tone, label };
+  const isWell = trouble.label === null;
+  return h(
+    "g",
+    { class: isWell ? "" : `troubled ${trouble.tone}` },
+    drawWays(ways),
+    h("rect", {
+      x,
+      y,
+      width,
+      height,
+      rx: 16,
+      class: `box ${ways.length > 0 ? "serving" : "absent"}`,
+    }),
+    h(
+      "text",
+      { x: x + width / 2, y: y + 21, "text-anchor": "middle", class: isWell ? "" : "sign" },
+      isWell ? "clients" : `${SIGNS[trouble.tone]} ${trouble.label}`,
+    ),
+  );
+}
+
+function drawWays(ways: readonly WayPlace[]): JSX.Element[] {
+  return ways.flatMap(({ path, head }) => [
+    h("path", { d: path, class: "way" }),
+    h("path", { d: head, class: "head" }),
+  ]);
+}
+
+function drawBackends({ node, groups }: BackendsView, place: BackendsPlace): JSX.Element {
+  const { x, y, width, height } = place.box;
+  const more = groups.length - place.cells.length;
+  const title = `backends, as ${node} sees them${more > 0 ? ` (${more} more groups)` : ""}`;
   return h(
     "g",
     {},
-    ways.map(({ path }) => h("path", { d: path, class: "way" })),
-    ways.map(({ head }) => h("path", { d: head, class: "head" })),
-    h("rect", { x, y, width, height, rx: 16, class: `box ${isServed ? "serving" : "absent"}` }),
-    h(
-      "text",
-      { x: x + width / 2, y: y + 21, "text-anchor": "middle", class: isServed ? "" : "sign bad" },
-      isServed ? "clients" : "✕ no service",
-    ),
+    drawWays(place.ways),
+    h("rect", { x: x + 1, y, width: width - 2, height, rx: 8, class: "box" }),
+    h("text", { x: x + 16, y: y + 22, class: "quiet" }, fitText(title, width - 24)),
+    groups.map((group, index) => drawGroup(group, place.cells[index])),
+  );
+}
+
+function drawGroup(group: GroupView, place: Box | undefined): JSX.Element | null {
+  if (place === undefined) return null;
+  const { x, y, width, height } = place;
+  const edge = { x: x + 8, y: y + 1, width: width - 16, height: height - 8, rx: 6 };
+  const { name, state, tone, members } = group;
+  return h(
+    "g",
+    {},
+    h("title", {}, `${name}: ${members}`),
+    h("rect", { ...edge, class: tone === "bad" ? "box absent" : "box" }),
+    drawItems([{ id: name, note: state, tone }], place),
+    h("text", { x: x + 34, y: y + 39, class: "quiet small" }, fitText(members, width - 48, 12)),
   );
 }
 
@@ -159,7 +210,15 @@ export interface PairLayout {
   readonly ways: readonly WayPlace[];
   /** One line for each link, and one for the witness; the label stands at `textX`, `textY`. */
   readonly links: readonly LinkPlace[];
+  readonly backends: BackendsPlace;
   readonly nowhere: Box;
+}
+
+/** The frame of the backends, the arrows to it, and a cell for each group that is shown. */
+interface BackendsPlace {
+  readonly box: Box;
+  readonly ways: readonly WayPlace[];
+  readonly cells: readonly Box[];
 }
 
 /** An arrow: its line and its head, as SVG paths. */
@@ -182,7 +241,10 @@ const HEAD_HEIGHT = 66;
 const ITEMS_MAX = 8;
 
 const COLUMN_BELOW = 620;
-const CLIENTS = { width: 108, height: 32 };
+const CLIENTS = { width: 180, height: 32 };
+const GROUP = { widthMin: 290, height: 56, rowsMax: 4 };
+/** Room above the backends, for the arrow to them. */
+const BACKENDS_GAP = 28;
 const HOST_WIDTH_MAX = 400;
 const GAP_MIN = 150;
 const LINK_STEP = 34;
@@ -221,11 +283,18 @@ function inRow(view: PairView, width: number): PairLayout {
   const middle = width / 2;
   const turn = CLIENTS.height + 22;
   const [from, to] = [left + hostWidth, left + hostWidth + gap];
-  const belowTop = top + height + 18;
+  const frame = { x: left, width: 2 * hostWidth + gap };
+  const { box, cells } = layOutBackends(view, { ...frame, y: top + height });
+  const bottom = box.y + box.height;
   const lost = nowhereHeight(view);
+  const down = (x: number): WayPlace => ({
+    path: `M${x} ${top + height}V${box.y - ARROW}`,
+    head: `M${x - 6} ${box.y - ARROW}h12l-6 ${ARROW}z`,
+  });
   return {
     width,
-    height: lost === 0 ? top + height + 2 : belowTop + lost + 2,
+    height: lost === 0 ? bottom + 2 : bottom + 18 + lost + 2,
+    backends: { box, cells, ways: serving(view, hosts).map(({ x }) => down(x + hostWidth / 2)) },
     clients: { ...CLIENTS, x: middle - CLIENTS.width / 2, y: 1 },
     hosts,
     ways: serving(view, hosts).map(({ x }) => {
@@ -237,7 +306,7 @@ function inRow(view: PairView, width: number): PairLayout {
       const y = top + 46 + index * LINK_STEP;
       return { path: `M${from} ${y}H${to}`, textX: middle, textY: y - 8, anchor: "middle" };
     }),
-    nowhere: { x: left, y: belowTop, width: 2 * hostWidth + gap, height: lost },
+    nowhere: { ...frame, y: bottom + 18, height: lost },
   };
 }
 
@@ -253,7 +322,14 @@ function inColumn(view: PairView, width: number): PairLayout {
   const [first] = hosts;
   const linksFrom = first === undefined ? top : first.y + first.height;
   const last = hosts.at(-1);
-  const bottom = last === undefined ? top : last.y + last.height;
+  const below = last === undefined ? top : last.y + last.height;
+  const { box, cells } = layOutBackends(view, { x: RAIL, y: below, width: hostWidth });
+  const bottom = box.y + box.height;
+  const along = (from: string, end: number): WayPlace => ({
+    path: `${from}V${end}H${RAIL - ARROW}`,
+    head: `M${RAIL - ARROW} ${end - 6}v12l${ARROW} -6z`,
+  });
+  const rail = RAIL / 2 - 3;
   const lost = nowhereHeight(view);
   const step = Math.min(130, (hostWidth - 20) / Math.max(1, linkCount(view)));
   return {
@@ -261,11 +337,13 @@ function inColumn(view: PairView, width: number): PairLayout {
     height: lost === 0 ? bottom + 2 : bottom + 18 + lost + 2,
     clients: { ...CLIENTS, x: 1, y: 1 },
     hosts,
-    ways: serving(view, hosts).map(({ y }) => {
-      const end = y + 24;
-      const path = `M${RAIL / 2 - 3} ${CLIENTS.height + 1}V${end}H${RAIL - ARROW}`;
-      return { path, head: `M${RAIL - ARROW} ${end - 6}v12l${ARROW} -6z` };
-    }),
+    ways: serving(view, hosts).map(({ y }) => along(`M${rail} ${CLIENTS.height + 1}`, y + 24)),
+    backends: {
+      ...{ box, cells },
+      ways: serving(view, hosts).map(({ y, height }) =>
+        along(`M${RAIL} ${y + height - 24}H${rail}`, box.y + 18),
+      ),
+    },
     links: Array.from({ length: linkCount(view) }, (_none, index) => {
       const x = RAIL + 24 + index * step;
       const path = `M${x} ${linksFrom}V${linksFrom + between}`;
@@ -275,138 +353,21 @@ function inColumn(view: PairView, width: number): PairLayout {
   };
 }
 
+/** `y` is the lower edge of the hosts. Without backends the frame lies there, and has no height. */
+function layOutBackends({ backends }: PairView, { x, y, width }: Omit<Box, "height">) {
+  if (backends === null) return { box: { x, y, width, height: 0 }, cells: [] };
+  const columns = Math.max(1, Math.floor(width / GROUP.widthMin));
+  const top = y + BACKENDS_GAP;
+  const cells = backends.groups.slice(0, columns * GROUP.rowsMax).map((_group, index) => ({
+    x: x + ((index % columns) * width) / columns,
+    y: top + 32 + Math.floor(index / columns) * GROUP.height,
+    width: width / columns,
+    height: GROUP.height,
+  }));
+  const height = 34 + Math.ceil(cells.length / columns) * GROUP.height;
+  return { box: { x, y: top, width, height }, cells };
+}
+
 function serving(view: PairView, hosts: readonly Box[]): readonly Box[] {
   return hosts.filter((_box, index) => view.hosts[index]?.isServing === true);
-}
-
-// The contents of the picture of the pair, in words.
-
-/** The condition of an item; the picture shows each with a sign as well as a colour. */
-type Tone = "good" | "warning" | "bad" | "off";
-
-export interface ItemView {
-  readonly id: string;
-  /** Its address, role or trouble; "": it is started, and there is no more to say. */
-  readonly note: string;
-  readonly tone: Tone;
-}
-
-export interface HostView {
-  readonly name: string;
-  readonly state: string;
-  readonly tone: Tone;
-  /** Its role: serving, or able to take over. */
-  readonly duty: string;
-  readonly dutyTone: Tone;
-  /** It has an address of the cluster, and runs the server that clients ask for there. */
-  readonly isServing: boolean;
-  readonly items: readonly ItemView[];
-}
-
-/** A heartbeat link, or the witness. */
-interface LinkView {
-  readonly name: string;
-  readonly isUp: boolean;
-}
-
-export interface PairView {
-  readonly hosts: readonly HostView[];
-  readonly links: readonly LinkView[];
-  /** Null: the cluster has none. */
-  readonly witness: LinkView | null;
-  /** Resources that run on no host. */
-  readonly nowhere: readonly ItemView[];
-  /** False when no address is configured: then the picture cannot show where clients go. */
-  readonly hasAddress: boolean;
-}
-
-/** Derives the contents of the picture from a status; `addresses` are keyed by resource. */
-export function viewPair(status: ClusterStatus, addresses: ReadonlyMap<string, string>): PairView {
-  const shown = status.resources.filter(({ agent }) => !agent.startsWith("stonith:"));
-  const { device } = status.quorum;
-  return {
-    hosts: status.nodes.map((node) => viewHost(node, { status, shown, addresses })),
-    links: status.links.map(({ link, isUp }) => ({ name: `link ${link}`, isUp })),
-    witness: device === null ? null : { name: "witness", isUp: device.state !== "silent" },
-    nowhere: shown
-      .filter(({ nodes }) => nodes.length === 0)
-      .map((one) => ({
-        id: one.id,
-        note: one.isDisabled ? "disabled" : "stopped",
-        tone: one.isDisabled ? "off" : "bad",
-      })),
-    hasAddress: shown.some(isAddress),
-  };
-}
-
-interface SenderPorts {
-  readonly status: ClusterStatus;
-  readonly shown: readonly ResourceStatus[];
-  readonly addresses: ReadonlyMap<string, string>;
-}
-
-function viewHost(node: NodeStatus, { status, shown, addresses }: SenderPorts): HostView {
-  const { name, state, isOnline, isStandby, isMaintenance } = node;
-  const here = shown.filter(({ nodes }) => nodes.includes(name));
-  const isWell = isOnline && !isStandby && !isMaintenance;
-  return {
-    name,
-    state,
-    tone: isWell ? "good" : isOnline || isUnheard(node) ? "warning" : "bad",
-    ...viewDuty(node, status),
-    isServing: here.some(isAddress) && !lacksServer(status, name),
-    items: here.map((one) => viewItem(one, name, addresses)),
-  };
-}
-
-/** The node's role, as in `Failover readiness` of `lbctl status`. */
-function viewDuty(node: NodeStatus, status: ClusterStatus): Pick<HostView, "duty" | "dutyTone"> {
-  if (isUnheard(node)) return { duty: "unreachable, and may be running", dutyTone: "warning" };
-  if (!node.isOnline) return { duty: "cannot take over", dutyTone: "bad" };
-  const found = status.readiness.find((one) => one.node === node.name);
-  switch (found?.state) {
-    case "active":
-      return { duty: "active", dutyTone: "good" };
-    case "ready":
-      return { duty: "ready to take over", dutyTone: "good" };
-    case "notReady":
-      return { duty: "NOT READY to take over", dutyTone: "bad" };
-    case "unknown":
-      return { duty: "readiness not known yet", dutyTone: "off" };
-    case undefined:
-      return { duty: "nothing to run", dutyTone: "off" };
-  }
-}
-
-/** True for a node that is lost, and whose resources may run anyway. */
-function isUnheard({ state }: NodeStatus): boolean {
-  return state === "held" || state === "UNCLEAN";
-}
-
-function viewItem(
-  one: ResourceStatus,
-  node: string,
-  addresses: ReadonlyMap<string, string>,
-): ItemView {
-  const place = one.places.find((each) => each.node === node);
-  const role = place?.role ?? one.role;
-  const troubles = [
-    ...(one.isFailed ? ["FAILED"] : []),
-    ...(one.isBlocked ? ["blocked"] : []),
-    ...(one.slowOn?.includes(node) === true ? ["slow to answer"] : []),
-    ...(place?.isManaged === false ? ["unmanaged"] : []),
-    ...(one.isOrphan ? ["orphaned"] : []),
-  ];
-  const [trouble] = troubles;
-  const isSettled = ["Started", "Promoted", "Unpromoted"].includes(role);
-  const words = isSettled ? role.replace("Started", "") : role;
-  return {
-    id: one.id,
-    note: trouble ?? (words === "" ? (addresses.get(one.id) ?? "") : words),
-    tone: one.isFailed || one.isBlocked ? "bad" : trouble || !isSettled ? "warning" : "good",
-  };
-}
-
-function isAddress({ agent }: ResourceStatus): boolean {
-  return isAddressName(agent);
 }

@@ -1,8 +1,13 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { ClusterStatus, ResourceStatus } from "../../agent/core/model/index.ts";
+import {
+  type ClientStatus,
+  type ClusterStatus,
+  findingOf,
+  type ResourceStatus,
+} from "../../agent/core/model/index.ts";
 import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
-import { viewPair } from "./draw-pair.ts";
+import { viewPair } from "./view-pair.ts";
 
 /** An address on ip1, whose state is this; ip2 is ready. */
 function statusWith(state: string, address: Partial<ResourceStatus> = {}): ClusterStatus {
@@ -57,5 +62,41 @@ suite("what the picture says of a host", () => {
     const view = viewPair(statusWith("online", { nodes: [], places: [] }), new Map());
     assert.deepEqual(view.nowhere, [{ id: "vip", note: "stopped", tone: "bad" }]);
     assert.ok(view.hasAddress && view.hosts.every(({ isServing }) => !isServing));
+  });
+});
+
+suite("what the picture says of clients and backends", () => {
+  const SERVED = { node: "ip1", level: "served", good: 9, bad: 0, unrecorded: [] } as const;
+  const view = (clients: Partial<ClientStatus>, findings: ClusterStatus["findings"] = []) =>
+    viewPair({ ...statusWith("online"), findings, clients: { ...SERVED, ...clients } }, new Map());
+  const outage = findingOf("clients-not-served", { severity: "blocks", text: "they fail" });
+
+  for (const [clients, findings, tone, label] of [
+    [{}, [], "good", null],
+    [{ level: "degraded" }, [], "warning", null],
+    [{ level: "degraded", condition: "partial" }, [], "warning", "some clients fail"],
+    [{ level: "unknown", condition: "unreached" }, [], "bad", "clients shut out"],
+    [{ level: "unknown" }, [outage], "bad", "clients not served"],
+  ] as const) {
+    test(`${JSON.stringify(clients)} with ${findings.length} findings is ${tone}`, () => {
+      const shown = view(clients, findings).clients;
+      assert.deepEqual([shown.tone, shown.label], [tone, label]);
+    });
+  }
+
+  test("a failing group comes first, with its addresses", () => {
+    const group = { resource: "web", members: ["192.0.2.7:80"] };
+    const backends = [
+      { ...group, name: "app", count: 1, state: "ok" },
+      { ...group, name: "api", count: 3, state: "failing" },
+    ] as const;
+    assert.deepEqual(view({ backends }).backends?.groups, [
+      { name: "api", state: "FAILING", tone: "bad", members: "192.0.2.7:80, 2 more" },
+      { name: "app", state: "works", tone: "good", members: "192.0.2.7:80" },
+    ]);
+  });
+
+  test("the status of an older agent has no backends", () => {
+    assert.equal(view({}).backends, null);
   });
 });

@@ -16,7 +16,9 @@ import {
   type Task,
 } from "../operate/run-task.ts";
 import { drawOutages } from "../outages/draw-outages.ts";
-import { drawPair, viewPair } from "../picture/draw-pair.ts";
+import { drawPair } from "../picture/draw-pair.ts";
+import { SIGNS } from "../picture/view-clients.ts";
+import { viewPair } from "../picture/view-pair.ts";
 import { renderWatch } from "./watch-table.ts";
 
 export interface PageFacts {
@@ -95,9 +97,6 @@ function renderLost(time: string, lost: string): JSX.Element {
   ]);
 }
 
-const SIGNS = { good: "●", warning: "▲", bad: "✕" } as const;
-const STAKES = { service: "bad", failover: "warning", nothing: "off" } as const;
-
 /** The first line of `lbctl status`: does the service run, and what if its node fails now? */
 function renderVerdict({ verdictParts }: PairStatus): JSX.Element {
   const { state, ongoing, past, tone } = verdictParts;
@@ -113,15 +112,22 @@ function renderVerdict({ verdictParts }: PairStatus): JSX.Element {
 function renderFindings(status: PairStatus): JSX.Element | null {
   const findings = mergeCauses(status, status.findings);
   if (findings.length === 0) return null;
+  // A fault of the service has the colour of the first line: red only if that is red.
+  const service = status.verdictParts.tone === "bad" ? "bad" : "warning";
+  const tones = { service, failover: "warning", nothing: "off" };
   return h("section", { class: "card", "aria-labelledby": "findings" }, [
     h("h2", { id: "findings" }, "What is wrong"),
-    h("ul", { class: "findings" }, findings.map(renderFinding)),
+    h(
+      "ul",
+      { class: "findings" },
+      findings.map((one) => renderFinding(one, tones[one.affects])),
+    ),
   ]);
 }
 
-function renderFinding(finding: Finding): JSX.Element {
-  const [{ code, affects, text }, found] = [finding, commandOf(finding)];
-  return h("li", { class: STAKES[affects], key: `${code} ${text}` }, [
+function renderFinding(finding: Finding, tone: string): JSX.Element {
+  const [{ code, text }, found] = [finding, commandOf(finding)];
+  return h("li", { class: tone, key: `${code} ${text}` }, [
     text,
     found === null ? null : h("div", {}, [`${found.label}: `, h("code", {}, found.command)]),
   ]);

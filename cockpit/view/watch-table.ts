@@ -8,24 +8,18 @@ import {
 } from "../../agent/core/model/index.ts";
 import { compareText, groupBy } from "../../base/index.ts";
 import type { HostClock, PairFacts, PairStatus } from "../live/follow-pair.ts";
-
-const LEVELS = {
-  served: ["sign good", "● Clients are served"],
-  degraded: ["sign warning", "▲ Clients are served, but a part is degraded"],
-  failing: ["sign bad", "✕ Clients were seen to fail"],
-  maintenance: ["sign warning", "▲ The site is in planned maintenance"],
-  unknown: ["quiet", "Nothing is known of clients: none was seen"],
-} as const;
+import { SIGNS, viewClients } from "../picture/view-clients.ts";
 
 /** The plot of answers, in pixels. It fits a phone. */
 const PLOT = { minutes: 15, bar: 18, gap: 3, height: 48, label: 16 } as const;
 
 /** What clients got, and the probes with one column for each host. */
 export function renderWatch(
-  { watched = [], nodes, clients }: PairStatus,
+  status: PairStatus,
   certificates: PairFacts["certificates"],
   clock: HostClock,
 ): JSX.Element | null {
+  const { watched = [], nodes, clients } = status;
   if (watched.length === 0 && certificates.size === 0) return null;
   const head = ["Checked", ...nodes.map(({ name }) => name)].map((x) =>
     h("th", { scope: "col" }, x),
@@ -36,12 +30,12 @@ export function renderWatch(
       nodes.map((one) => renderCell(all.filter(({ node }) => node === one.name))),
     ]),
   );
-  const [tone, words] = clients ? LEVELS[clients.level] : [];
+  const { tone, words } = viewClients(status);
   const { good = 0, bad = 0 } = clients ?? {};
   const numbers = good + bad === 0 ? "" : `. Last minute: ${good} good answers, ${bad} errors`;
   return h("section", { class: "card watch", "aria-labelledby": "watch" }, [
     h("h2", { id: "watch" }, "What the service watch sees"),
-    words === undefined ? null : h("p", { class: tone }, `${words}${numbers}`),
+    clients ? h("p", { class: `sign ${tone}` }, `${SIGNS[tone]} ${words}${numbers}`) : null,
     drawMinutes(clients?.minutes ?? []),
     rows.length === 0
       ? null
