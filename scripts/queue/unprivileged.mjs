@@ -4,8 +4,9 @@ import { existsSync, mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 
 /** All the commands that a quick test may call, besides Node.js. */
-const BASIC_TOOLS = `sh bash basename cat chmod cp cut date dirname echo env false grep head ln ls
-  mkdir mkfifo mv nice readlink rm sed sleep sort tail timeout touch tr true wc xargs`.split(/\s+/);
+const BASIC_TOOLS = `sh bash basename cat chmod cp cut date dirname echo env false grep gzip head ln
+  ls mkdir mkfifo mv nice readlink rm sed sleep sort tail tar timeout touch tr true wc
+  xargs`.split(/\s+/);
 // Not nobody, who may have a cache of tsx in /tmp already, which root could not write then.
 const AS_USER = ["--user", "--map-user=1", "--map-group=1"];
 const HAS_ACCESS =
