@@ -62,7 +62,7 @@ suite("taking back changes of the configuration", () => {
     );
   });
 
-  test("a screen wraps the history, and a pipe gets each command whole", async () => {
+  test("a long command gets a line of its own on a screen, but not in a pipe", async () => {
     const command = `lbctl resource create web ${"name=value ".repeat(9)}end`;
     write("cib.json", third, command);
     let shown = "";
@@ -73,10 +73,7 @@ suite("taking back changes of the configuration", () => {
       withAgent: () => assert.fail("no agent is needed"),
     };
     assert.equal(await runProgram(["config", "history"], session), 0);
-    assert.ok(
-      shown.split("\n").every((line) => line.length <= 80),
-      shown,
-    );
+    assert.match(shown, new RegExp(`^3 .* root:\\n {4}${command}\\n`));
     assert.ok((await run("config history")).out.includes(`root: ${command}\n`));
   });
 
