@@ -42,7 +42,7 @@ export function renderReport(report: DrillReport): string {
     ["lost requests", `${report.lostRequests} of ${report.requests}`],
     ["announcements", `${report.announcements} of the address`],
   ];
-  const verdict = isKept ? "the promise was kept" : "THE PROMISE WAS NOT KEPT";
+  const verdict = isKept ? "passed" : "FAILED";
   const end = problem === "" ? verdict : `${verdict}: ${problem}`;
   const table = rows.map(([name = "", value]) => `  ${name.padEnd(13)}  ${value}`);
   return [`${scenario} of ${node}: ${end}`, ...table].join("\n");
