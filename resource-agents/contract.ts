@@ -350,6 +350,8 @@ export interface ResourceAgentContext {
   readonly isPeerAlive?: () => Promise<boolean>;
   /** For `checkReadiness`: nobody has asked for it, so a costly result may be reused. */
   readonly isRoutine?: boolean;
+  /** For `checkReadiness`: the caller has checked before, so the same files need no new test. */
+  readonly isRepeat?: boolean;
   /** For `checkReadiness`: its last findings with these parameters. Absent: there was no check. */
   readonly foundBefore?: readonly Obstacle[];
   /**

@@ -61,6 +61,9 @@ import { type FoundAgent, mayNotChange, noAgent } from "./find-agent.ts";
 
 const READ_TIMEOUT_MS = 5_000;
 const CHANGE_TIMEOUT_MS = 60_000;
+/** Before these changes a server tests its configuration, which may take a minute. */
+const TESTED_CHANGES: readonly string[] = ["createResource", "updateResource"];
+const TESTED_TIMEOUT_MS = 180_000;
 /** Room for a whole configuration with the histories of both nodes. */
 const REPLY_BYTES_MAX = 64 * 1024 * 1024;
 /** Interval at which a watching client checks that the agent answers, and its timeout. */
@@ -162,7 +165,9 @@ export async function connectAgent(
     getCib: async () => decodeCib((await calls.unary("GetCib", {}))["cib"]),
     apply: async (changes, options = {}) => {
       const message = { changes: changes.map(encodeChange), by, command, terminal, ...options };
-      const reply = await calls.unary("Apply", message, CHANGE_TIMEOUT_MS);
+      const isTested = changes.some(({ kind }) => TESTED_CHANGES.includes(kind));
+      const timeoutMs = isTested ? TESTED_TIMEOUT_MS : CHANGE_TIMEOUT_MS;
+      const reply = await calls.unary("Apply", message, timeoutMs);
       return {
         cibVersion: String(reply["cibVersion"]),
         notes: texts(reply["notes"]),

@@ -83,7 +83,7 @@ export function serverKey({ binary, configFile }: ServerFiles): string {
  * for a minute at most.
  */
 export async function readRunConfig(
-  context: Pick<ResourceAgentContext, "run" | "log">,
+  context: Pick<ResourceAgentContext, "run" | "log"> & { readonly timeoutMs?: number },
   settings: ServerFiles,
   { variables, options, isRefusalKept }: ServerVariables & { readonly isRefusalKept: boolean },
 ): Promise<RunConfigResult> {
@@ -97,7 +97,8 @@ export async function readRunConfig(
     runCheck(context, [...command, ...more, "-t", ...DUMPS], {
       touched: listTouchedByTest(variables),
       environment: variables,
-      timeoutMs: DUMP_TIMEOUT_MS,
+      // The action needs time for its other work too.
+      timeoutMs: Math.max(DUMP_TIMEOUT_MS, (context.timeoutMs ?? 0) / 2),
       outputBytesMax: DUMP_BYTES_MAX,
     });
   const ran = await ask([]);

@@ -4,6 +4,7 @@ import { type CommandResult, isDone, type ResourceAgentContext } from "../contra
 import { readText } from "../host-checks/index.ts";
 import { placeFirst } from "../server-process/complaints.ts";
 import type { Refusal } from "../server-process/master-agent.ts";
+import { testTimeoutMs } from "../server-process/passed-tests.ts";
 import {
   findKnownParent,
   listProcesses,
@@ -19,7 +20,6 @@ import { readUnitCommand } from "../server-process/unit-environment.ts";
 import { type HaproxyConfig, readHaproxyConfig } from "./read-config.ts";
 import { HAPROXY_UNIT, type HaproxySettings, takeFiles, valueAfter } from "./settings.ts";
 
-const TEST_TIMEOUT_MS = 15_000;
 /**
  * A path of a socket has 107 characters at most, and haproxy first creates it under a longer name.
  */
@@ -98,7 +98,7 @@ export async function testHaproxyConfig(server: HaproxyServer): Promise<Refusal 
     return { reason };
   }
   const words = [...(await serverWords(server)), "-c"];
-  const timeoutMs = Math.min(TEST_TIMEOUT_MS, context.timeoutMs);
+  const timeoutMs = testTimeoutMs(context);
   const { environment } = settings;
   const result = await context.run(settings.binary, words, { timeoutMs, environment });
   if (isDone(result)) return null;

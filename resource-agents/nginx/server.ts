@@ -4,6 +4,7 @@ import { type CommandResult, isDone, type ResourceAgentContext } from "../contra
 import { listFolder } from "../host-checks/index.ts";
 import { placeFirst, withFile } from "../server-process/complaints.ts";
 import type { Refusal } from "../server-process/master-agent.ts";
+import { testTimeoutMs } from "../server-process/passed-tests.ts";
 import {
   allOf,
   findKnownParent,
@@ -26,7 +27,6 @@ import { boundListens, type NginxConfig, readNginxConfig } from "./read-config.t
 import { NGINX_UNIT, type NginxSettings } from "./settings.ts";
 import { listAlteredFolders } from "./written-paths.ts";
 
-const TEST_TIMEOUT_MS = 10_000;
 /** The beginning of a line of the server: its name, or the time when it goes to a log. */
 const PREFIX = /^(?:nginx: |[0-9]{4}\/[0-9/]+ [0-9:]+ )/;
 
@@ -99,7 +99,7 @@ export async function testNginxConfig(server: NginxServer): Promise<Refusal | nu
     altered: listAlteredFolders(written),
   };
   const words = [...serverWords(settings), "-t"];
-  const timeoutMs = Math.min(TEST_TIMEOUT_MS, context.timeoutMs);
+  const timeoutMs = testTimeoutMs(context);
   const { environment } = settings;
   const options = { timeoutMs, environment, touched };
   const result = await runCheck(context, [settings.binary, ...words], options);

@@ -1,4 +1,4 @@
-/** Spares a large site the server's own test, which loads every certificate, in routine checks. */
+/** Spares a large site the server's own test, which loads every certificate, where it can. */
 import { createHash } from "node:crypto";
 import type { ResourceAgentContext } from "../contract.ts";
 import { stampFile } from "../host-checks/index.ts";
@@ -9,23 +9,60 @@ const FILES_MIN = 100;
 /** A test can also fail for a cause outside of the files, such as a name that does not resolve. */
 const PASS_KEPT_MS = 300_000;
 
+/** Between a validation and its reload. */
+const JUST_PASSED_MS = 10_000;
+/** The longest time for a test, and what an action keeps for reporting a late one. */
+const TEST_MS = { max: 60_000, usual: 15_000, reserve: 2000 };
+
 const passed = new Map<string, { readonly digest: string; readonly atMs: number }>();
 
-/** Runs the test, unless it has recently passed with the same files. Null: it passes. */
-export async function testUnlessPassed<Refusal>(
-  context: Pick<ResourceAgentContext, "resource" | "parameters" | "isRoutine">,
+type Tested = Pick<ResourceAgentContext, "resource" | "parameters">;
+
+/** The time that a test gets: a large site needs all that the action has. */
+export function testTimeoutMs({ timeoutMs }: Pick<ResourceAgentContext, "timeoutMs">): number {
+  const { max, usual, reserve } = TEST_MS;
+  return Math.min(max, timeoutMs > usual ? timeoutMs - reserve : timeoutMs);
+}
+
+/** Runs the test, unless it is routine or a repeat, and has recently passed with the same files. */
+export function testUnlessPassed<Refusal>(
+  {
+    resource,
+    parameters,
+    isRoutine,
+    isRepeat,
+  }: Tested & Pick<ResourceAgentContext, "isRoutine" | "isRepeat">,
   paths: readonly SitePath[],
   test: () => Promise<Refusal | null>,
 ): Promise<Refusal | null> {
-  const { resource, parameters, isRoutine } = context;
+  const keptMs = isRoutine || isRepeat ? PASS_KEPT_MS : 0;
+  return testOrRecall({ key: `check ${resource}`, parameters, keptMs }, paths, test);
+}
+
+/** The same for actions, of a server that keeps its configuration if it cannot load a new one. */
+export function testUnlessJustPassed<Refusal>(
+  { resource, parameters, isRepeat }: Tested & { readonly isRepeat: boolean },
+  paths: readonly SitePath[],
+  test: () => Promise<Refusal | null>,
+): Promise<Refusal | null> {
+  const keptMs = isRepeat ? JUST_PASSED_MS : 0;
+  return testOrRecall({ key: `action ${resource}`, parameters, keptMs }, paths, test);
+}
+
+/** Null: it passes. */
+async function testOrRecall<Refusal>(
+  { key, parameters, keptMs }: Pick<Tested, "parameters"> & { key: string; keptMs: number },
+  paths: readonly SitePath[],
+  test: () => Promise<Refusal | null>,
+): Promise<Refusal | null> {
   if (paths.length < FILES_MIN) return test();
   const hash = createHash("sha256").update(JSON.stringify(parameters));
   for (const { path } of paths) hash.update(`${path} ${stampFile(path)}\n`);
-  const now = { digest: hash.digest("hex"), atMs: performance.now() };
-  const last = passed.get(resource);
-  if (isRoutine && last?.digest === now.digest && now.atMs - last.atMs < PASS_KEPT_MS) return null;
-  passed.delete(resource);
+  const digest = hash.digest("hex");
+  const last = passed.get(key);
+  if (last?.digest === digest && performance.now() - last.atMs < keptMs) return null;
+  passed.delete(key);
   const refusal = await test();
-  if (refusal === null) passed.set(resource, now);
+  if (refusal === null) passed.set(key, { digest, atMs: performance.now() });
   return refusal;
 }

@@ -1,4 +1,10 @@
-import { messageOf, OCF_STATUS, secretValues, withoutSecrets } from "../../../base/index.ts";
+import {
+  findServer,
+  messageOf,
+  OCF_STATUS,
+  secretValues,
+  withoutSecrets,
+} from "../../../base/index.ts";
 import type {
   AddressTable,
   Obstacle,
@@ -20,6 +26,8 @@ export { metadataName } from "../../../resource-agents/index.ts";
 
 /** Longest time that an agent's own check may take, in milliseconds. */
 export const VALIDATE_TIMEOUT_MS = 10_000;
+/** A server tests its whole configuration, and gets the time that a deployment gives it. */
+const SERVER_TIMEOUT_MS = 60_000;
 
 const RESOURCE_AGENTS_LISTED_MAX = 1000;
 
@@ -98,7 +106,9 @@ async function validate(
   parts: CatalogueParts,
 ): Promise<ResourceAgentResult> {
   try {
-    return await agent.validate(contextOf(call, parts));
+    const isServer = findServer(agent.metadata.type) !== undefined;
+    const timeoutMs = isServer ? SERVER_TIMEOUT_MS : VALIDATE_TIMEOUT_MS;
+    return await agent.validate(contextOf(call, parts, timeoutMs));
   } catch (error) {
     // One agent's mistake is a refusal of its resource, not the end of the daemon.
     const reason = messageOf(error);
@@ -121,8 +131,9 @@ async function checkReadiness(
 function contextOf(
   call: ValidateCall,
   { addresses, runFolder, network }: CatalogueParts,
+  timeoutMs = VALIDATE_TIMEOUT_MS,
 ): ResourceAgentContext {
-  const signal = AbortSignal.timeout(VALIDATE_TIMEOUT_MS);
+  const signal = AbortSignal.timeout(timeoutMs);
   return {
     ...call,
     ...(network && { network }),
@@ -131,7 +142,7 @@ function contextOf(
     runFolder,
     signal,
     isProbe: false,
-    timeoutMs: VALIDATE_TIMEOUT_MS,
+    timeoutMs,
     isSupervised: true,
     run: (command, args, options = {}) => runCommand(command, args, { ...options, signal }),
     wait: (ms) => waitMs(ms, signal),
