@@ -6,7 +6,7 @@ const PATH_KINDS = ["file", "link", "certificate", "key", "folder"];
 
 /** True for the folder itself and for all below it. */
 export function isWithin(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(`${folder}/`);
+  return path.startsWith(folder) && (path.length === folder.length || path[folder.length] === "/");
 }
 
 /** The folders above a path, outermost first, without `/`. */

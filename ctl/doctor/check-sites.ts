@@ -80,7 +80,11 @@ export function renderSites({ findings, untried }: CheckedSites): readonly strin
  * Has the pages that the hosts produce themselves compared; the status then has the result.
  * Returns one line for each server for which that has failed, and the URLs that differ.
  */
-export async function compareOwnPages(paths: Paths, { resources }: ClusterStatus) {
+export async function compareOwnPages(
+  paths: Paths,
+  { resources }: ClusterStatus,
+  which: "ownPages" | "differingPages" = "ownPages",
+) {
   // HAProxy produces no pages.
   const servers = resources.filter(
     ({ agent, nodes }) =>
@@ -89,7 +93,7 @@ export async function compareOwnPages(paths: Paths, { resources }: ClusterStatus
   const untried: string[] = [];
   const urls: string[] = [];
   for (const { id } of servers) {
-    const result = await askDeployer(paths, compareRequest(id, "ownPages"));
+    const result = await askDeployer(paths, compareRequest(id, which));
     if (typeof result === "string") untried.push(`The pages of ${id} were not compared. ${result}`);
     else urls.push(...result.pages.map(({ url }) => url));
   }

@@ -1,4 +1,10 @@
-import { GAP_MAX_MS, type ServerNeeds, toNeededPaths } from "../server-process/server-files.ts";
+import { groupBy } from "../../base/index.ts";
+import {
+  GAP_MAX_MS,
+  listRootFolders,
+  type ServerNeeds,
+  toNeededPaths,
+} from "../server-process/server-files.ts";
 import { withRole } from "../server-process/site-path.ts";
 import type { Directive } from "./directives.ts";
 import type { RunConfig } from "./run-config.ts";
@@ -28,7 +34,20 @@ export function findApacheNeeds(
     closedPaths: logins,
     sites: valuesOf(/^servername$/).map((name) => name.replace(/^\w+:\/\/|:\d+$/g, "")),
     hasCache: valuesOf(/^cacheenable$/).length > 0,
+    siteRoots: listSiteRoots(directives, serverRoot),
   };
+}
+
+/** A virtual host inherits the roots of the main server. */
+function listSiteRoots(directives: readonly Directive[], serverRoot: string | null) {
+  const byHost = groupBy(directives, hostOf);
+  const rootsOf = (own: readonly Directive[] = []) =>
+    listRootFolders(findApachePaths(own, serverRoot));
+  const inherited = rootsOf(byHost.get(""));
+  return [...byHost.values()].map((own) => {
+    const [name = ""] = own.findLast((one) => one.name === "servername")?.args ?? [];
+    return { name: name.replace(/^\w+:\/\/|:\d+$/g, ""), roots: [...inherited, ...rootsOf(own)] };
+  });
 }
 
 /** A virtual host sees its own balancers and those of the main server. */

@@ -22,8 +22,10 @@ import type { ServerProcess } from "../server-process/processes/find-processes.t
 import { checkLogs, checkPlaces, checkPresent } from "../server-process/server-checks.ts";
 import {
   GAP_MAX_MS,
+  listRootFolders,
   type PlainBackend,
   type ServerNeeds,
+  type SiteRoots,
   toNeededPaths,
 } from "../server-process/server-files.ts";
 import { findOpenFilesAtStart, readOpenFiles } from "../server-process/server-unit.ts";
@@ -149,6 +151,7 @@ export function findNginxNeeds(tree: NginxTree): ServerNeeds {
     all.flatMap(({ name, args }) => (names.test(name) ? args.slice(0, 1) : []));
   return {
     sites: valuesOf(/^server_name$/),
+    siteRoots: listSiteRoots(tree, http),
     hasCache: valuesOf(/_cache_path$/).length > 0,
     undefinedNames: [
       ...new Set([
@@ -164,6 +167,15 @@ export function findNginxNeeds(tree: NginxTree): ServerNeeds {
       return path.startsWith("/") && (why === "limit" || hasLogin) ? [{ path, why } as const] : [];
     }),
   };
+}
+
+/** Each server also has the root of the block around it. */
+function listSiteRoots(tree: NginxTree, http: readonly Directive[]): readonly SiteRoots[] {
+  const inherited = named(http, "root");
+  return named(http, "server").map((server) => ({
+    name: named(server.block ?? [], "server_name")[0]?.args[0] ?? "",
+    roots: listRootFolders(findNginxPaths({ ...tree, directives: [...inherited, server] })),
+  }));
 }
 
 /** A target with a variable is looked up for each request, as an upstream or by a resolver. */

@@ -1,15 +1,17 @@
 /** ocf:heartbeat:nginx, see README.md of this folder. */
 
 import { OCF_STATUS, withSources } from "../../base/index.ts";
-import { failed, type ResourceAgent, SUCCEEDED } from "../contract.ts";
+import { failed, type ResourceAgent, type ResourceAgentContext, SUCCEEDED } from "../contract.ts";
 import { findComplaint, markLog, readSince, reloadedBut } from "../server-process/complaints.ts";
 import { masterAgent, type ReloadLook } from "../server-process/master-agent.ts";
+import { testUnlessJustPassed } from "../server-process/passed-tests.ts";
 import type { ServerProcess } from "../server-process/processes/find-processes.ts";
 import { NGINX_RESTART } from "../server-process/restart-rules.ts";
+import type { ServerNeeds } from "../server-process/server-files.ts";
 import { readBuild } from "./build.ts";
 import { checkNginxReadiness, findNginxNeeds, listNginxCompared } from "./check-readiness.ts";
 import { checkDeeper, explainServing, findNginxDeep } from "./check-server.ts";
-import { readNginxTree, udpListens } from "./read-config.ts";
+import { type NginxConfig, readNginxConfig, readNginxTree, udpListens } from "./read-config.ts";
 import { NGINX_RUNTIME } from "./runtime.ts";
 import {
   describeKnownNginx,
@@ -25,8 +27,14 @@ import {
   processesOf,
   testNginxConfig,
 } from "./server.ts";
-import { askForDefaultConfig, NGINX_METADATA, neededFiles, readNginxSettings } from "./settings.ts";
-import { listNginxPaths } from "./site-paths.ts";
+import {
+  askForDefaultConfig,
+  NGINX_METADATA,
+  type NginxSettings,
+  neededFiles,
+  readNginxSettings,
+} from "./settings.ts";
+import { listLoadedPaths, listNginxPaths } from "./site-paths.ts";
 
 /** The resource agent for an nginx server. */
 export const NGINX_AGENT: ResourceAgent = masterAgent({
@@ -47,7 +55,12 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
   filesOf: ({ config }) => config,
   prepareStart,
   staysInForeground: ({ config }) => config.daemon === "off",
-  testConfig: testNginxConfig,
+  testConfig: (server, isRepeat = false) =>
+    testUnlessJustPassed(
+      { ...server.context, isRepeat },
+      listLoadedPaths(server.config, server.settings),
+      () => testNginxConfig(server),
+    ),
   explainOutput,
   explainListening,
   explainServing,
@@ -82,11 +95,21 @@ export const NGINX_AGENT: ResourceAgent = masterAgent({
     configs: [settings.configFile],
     needsRestart: NGINX_RESTART,
     listPaths: () => listNginxPaths(context, settings),
-    readNeeds: async () =>
-      findNginxNeeds(readNginxTree(settings, await readBuild(context, settings.binary))),
+    readNeeds: () => readNeeds(context, settings),
   }),
   listCompared: listNginxCompared,
 });
+
+const needsOf = new WeakMap<NginxConfig, ServerNeeds>();
+
+/** The directives are read again only after a change. */
+async function readNeeds(context: ResourceAgentContext, settings: NginxSettings) {
+  const build = await readBuild(context, settings.binary);
+  const config = readNginxConfig(settings, build);
+  const needs = needsOf.get(config) ?? findNginxNeeds(readNginxTree(settings, build));
+  needsOf.set(config, needs);
+  return needs;
+}
 
 /** nginx tries a port that is in use five times. A test of the new files holds it for a moment. */
 const RETRIED = /(?:bind|listen)\(\) to .* failed \(98:/;

@@ -62,8 +62,8 @@ export interface MasterKind<Settings extends StopSettings, Server>
   readonly prepareStart: (server: Server) => Promise<string[] | ResourceAgentResult>;
   /** True when the program does not go into the background by itself. */
   readonly staysInForeground?: (server: Server) => boolean;
-  /** Null when the server accepts its configuration. */
-  readonly testConfig: (server: Server) => Promise<Refusal | null>;
+  /** Null when the server accepts its configuration. `isRepeat`: it may just have been tested. */
+  readonly testConfig: (server: Server, isRepeat?: boolean) => Promise<Refusal | null>;
   /** The server's complaints in one line. */
   readonly explainOutput: (result: CommandResult) => string;
   /** Puts the reasons why the server cannot listen here in front of a complaint. */
@@ -185,7 +185,8 @@ async function reload<Settings extends StopSettings, Server extends MasterServer
   const obstacle = kind.whyNoReload?.(server) ?? null;
   if (obstacle !== null) return failed(OCF_STATUS.error, `not reloaded: ${obstacle}`);
   const explain = (problem: string): string => kind.explainListening(server, problem);
-  const refusal = await kind.testConfig(server);
+  // The cluster validates before each reload.
+  const refusal = await kind.testConfig(server, true);
   if (refusal?.isAddressMissing) {
     return failed(OCF_STATUS.error, `not reloaded: ${explain(refusal.reason)}`);
   }

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import type { RestartRule } from "./restart-rules.ts";
 import { type PathRole, pathsOf, type SitePath } from "./site-path.ts";
 
@@ -40,6 +41,22 @@ export interface ServerNeeds {
   readonly variableRoots?: readonly string[];
   /** True if it caches responses, so that two hosts may serve different versions of a page. */
   readonly hasCache?: boolean;
+  /** Absent up to release 0.7.0, and where the server's files are not parsed. */
+  readonly siteRoots?: readonly SiteRoots[];
+}
+
+/** A virtual host by its first name, and the folders that it may serve files from. */
+export interface SiteRoots {
+  readonly name: string;
+  readonly roots: readonly string[];
+}
+
+/** The folders of the roots among these paths. One with a variable stands for all it could be. */
+export function listRootFolders(paths: readonly SitePath[]): readonly string[] {
+  const variable = pathsOf(paths, "variable-root").map((path) =>
+    path.startsWith("/") ? dirname(path.replace(/[$%].*/s, "x")) : "/",
+  );
+  return [...pathsOf(paths, "root"), ...variable];
 }
 
 /** `data` is read for requests, as passwords are. `content` is served, and may be absent. */

@@ -1,6 +1,6 @@
 /** The one way to request a page, for monitors, the service watch, deployments and drills. */
 import type { X509Certificate } from "node:crypto";
-import { type IncomingMessage, request as requestHttp } from "node:http";
+import { type Agent, type IncomingMessage, request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
 import { isIP, type Socket } from "node:net";
 import { unescape as unescapePercents } from "node:querystring";
@@ -58,6 +58,8 @@ export interface FetchOptions {
   readonly host?: string | null;
   /** The server name of TLS; by default that of the Host header, or of the address. */
   readonly tlsName?: string | null;
+  /** Keeps the connection of a HEAD request for the next one. Absent: each has its own. */
+  readonly agent?: Agent;
 }
 
 export interface Expectation {
@@ -179,29 +181,36 @@ export async function tryConnect(
 }
 
 function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page> {
-  const { timeoutMs, connectMs = timeoutMs, signal, wants, sampleBytes } = options;
-  const headers = { connection: "close", "user-agent": "lb-cluster", ...options.headers };
+  const { timeoutMs, connectMs = timeoutMs, signal, wants, sampleBytes, agent = false } = options;
+  const connection = agent ? "keep-alive" : "close";
+  const headers = { connection, "user-agent": "lb-cluster", ...options.headers };
   const request = (url.protocol === "https:" ? requestHttps : requestHttp)({
     host,
     port: portOf(url),
     method: wants === "head" ? "HEAD" : "GET",
     path: `${url.pathname}${url.search}`,
-    agent: false,
+    agent,
     ...(url.protocol === "https:" && unverifiedTls()),
     ...serverName(url, options),
     headers: { host: options.host ?? url.host, ...headers },
     ...(url.username === "" ? {} : { auth: credentials(url) }),
   });
   return new Promise((resolve) => {
-    let isConnected = false;
+    let [isConnected, isOver] = [false, false];
     let awaited = "answer";
     const end = (page: Page): void => {
+      isOver = true;
       for (const cancel of timers) cancel();
       signal?.removeEventListener("abort", abort);
       resolve(page);
-      request.destroy();
+      if (!agent || page.kind === "failed") request.destroy();
     };
-    const fail = (error: Error): void => end(failureOf(error, isConnected));
+    const fail = (error: Error): void => {
+      // The server may have closed a kept connection just now, which is no fault of the page.
+      const isStale = request.reusedSocket && !isOver;
+      if (isStale) resolve(fetchFrom(host, url, options));
+      end(failureOf(error, isConnected));
+    };
     const late = (time: string): void => end(failureOf(`no ${awaited} ${time}`, isConnected));
     const abort = (): void => late("in time");
     const timers = [
@@ -209,7 +218,10 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
       afterReading(connectMs, () => isConnected || late(`within ${connectMs} ms`)),
     ];
     signal?.addEventListener("abort", abort, { once: true });
-    request.on("socket", (socket: Socket) => socket.once("connect", () => (isConnected = true)));
+    request.on("socket", (socket: Socket) => {
+      isConnected = request.reusedSocket;
+      if (!isConnected) socket.once("connect", () => (isConnected = true));
+    });
     request.on("error", fail).on("close", () => fail(new Error("closed without an answer")));
     request.on("response", (response) => {
       const head = readHead(response, url);
@@ -232,9 +244,17 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
   });
 }
 
+/** Node.js gives the certificate of a connection only once. */
+const certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
+
+function readCertificate(socket: TLSSocket): X509Certificate | undefined {
+  if (!certificates.has(socket)) certificates.set(socket, socket.getPeerX509Certificate());
+  return certificates.get(socket);
+}
+
 function readHead({ socket, statusCode: status = 0, headers }: IncomingMessage, url: URL) {
   const isTls = url.protocol === "https:" && socket instanceof TLSSocket;
-  const certificate = isTls ? socket.getPeerX509Certificate() : undefined;
+  const certificate = isTls ? readCertificate(socket) : undefined;
   const { server, "retry-after": retryAfter, "content-type": type = "" } = headers;
   return {
     status,

@@ -29,7 +29,16 @@ import { Stopped } from "../files/stopped.ts";
 import { readUndated } from "../files/time-of-writing.ts";
 import { diffContent, toFileChange } from "../plan/content-changes.ts";
 import { openScans } from "../plan/plan-content.ts";
-import { ask, fetchObjects, type Host, type Outline, type Survey } from "./deploy-host.ts";
+import {
+  ask,
+  askTogether,
+  fetchObjects,
+  type Host,
+  isStillStored,
+  type Outline,
+  type Plan,
+  type Survey,
+} from "./deploy-host.ts";
 import { readPages, toRecorded, writePages } from "./differing-pages.ts";
 import {
   canEject,
@@ -42,9 +51,12 @@ import {
 import { digestBody } from "./page-content.ts";
 import { planProbes } from "./probes.ts";
 import { type AgreedLayout, agreeOnLayout, readOwnLayout, scanHosts } from "./survey-content.ts";
+import { hasCovered } from "./survey-hosts.ts";
 
 const PAGES_MAX = 200;
 const FILES_MAX = 50;
+/** So many sites are compared within a moment. */
+const FEW_SITES = 20;
 /** Requests in a row that confirm a difference, so that each backend gets its turn. */
 const REPEATS = 8;
 /** After this time, pages that still need a confirmation count as not compared. */
@@ -124,6 +136,13 @@ export async function compareSites(
   };
 }
 
+/** True if a comparison of all pages would take long, and could find little after this plan. */
+export function hasStaticSites({ hosts, revision }: Plan): boolean {
+  const [{ served, needs }] = hosts;
+  const isStatic = served.applications?.length === 0 && revision.restores === 0;
+  return isStatic && (needs?.sites?.length ?? 0) > FEW_SITES;
+}
+
 /** The start pages whose files differ only in their own time of writing. */
 async function listDated<Page extends { source: string | undefined; difference: PageDifference }>(
   host: Host,
@@ -186,6 +205,8 @@ async function compareSafely(
 /** Requests the recorded pages again. One that a host cannot be asked for stays. */
 async function compareAgain(host: Host, resource: string, onRecorded: () => Promise<void>) {
   const before = readPages(host.store, resource) ?? { pages: [], gapMs: 0, masked: [] };
+  const none = { sides: [host.node, host.peer] as const, pageCount: 0, pages: [], files: [] };
+  if (before.pages.length === 0) return none;
   const outlined = await outlineSides(host, resource);
   const sides: Sides = outlined[0].node === host.node ? outlined : [outlined[1], outlined[0]];
   const pages = sides.some(({ pid }) => pid === 0) ? [] : before.pages.map(({ page }) => page);
@@ -195,12 +216,7 @@ async function compareAgain(host: Host, resource: string, onRecorded: () => Prom
     compared.some((one) => one.page === page && one.difference === null);
   const left = { ...before, pages: before.pages.filter((one) => !isGone(one)) };
   if (writePages(host.store, resource, left)) await onRecorded();
-  return {
-    sides: [host.node, host.peer] as const,
-    pageCount: compared.length,
-    pages: [],
-    files: [],
-  };
+  return { ...none, pageCount: compared.length };
 }
 
 /** Replaces the record, whichever host has it. True if that has changed anything. */
@@ -222,9 +238,12 @@ async function comparePages(
   [first, second]: Sides,
   pages: readonly ProbedPage[],
 ) {
-  // One after the other: two addresses of one balancer would share its backends in lockstep.
-  const probe = async (some: readonly ProbedPage[]) =>
-    [await request(first, some), await request(second, some)] as const;
+  const probe = async (some: readonly ProbedPage[]) => {
+    // Two addresses of one balancer would share its backends in lockstep.
+    if (first.node === second.node)
+      return [await request(first, some), await request(second, some)] as const;
+    return Promise.all([request(first, some), request(second, some)]);
+  };
   const [before, after] = await probe(pages);
   const mayBeEjected = (page: ProbedPage, at: number): boolean =>
     canEject([second.served], page) && isServed(before[at]) && looksEjected(after[at]);
@@ -290,8 +309,15 @@ async function surveySides(host: Host, { resource, compares }: DeployRequest) {
   const { hasLayouts } = await ask(host, peer, { kind: "list", resource });
   const agreed = hasLayouts && (await agreeOnLayout(host, resource, holders[0] ?? node));
   const both = { ...asked, ...(agreed && { layout: agreed.layout }) };
-  const own = { ...(await ask(host, node, both)), node };
-  const other = { ...(await ask(host, peer, { ...both, names: own.names })), node: peer };
+  const [ours, early] = await askTogether(host, node, both);
+  const isOfUse =
+    hasCovered(early, { names: ours.names, paths: [] }) &&
+    (await isStillStored(fetchObjects(host, [early.files])));
+  const theirs = isOfUse ? early : await ask(host, peer, { ...both, names: ours.names });
+  const [own, other] = [
+    { ...ours, node },
+    { ...theirs, node: peer },
+  ];
   await fetchObjects(host, [other.files]);
   const sides: Sides<Survey & Place> = holders[0] === peer ? [other, own] : [own, other];
   return { sides, agreed };

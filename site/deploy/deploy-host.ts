@@ -33,6 +33,7 @@ import { digestFile } from "../files/read-entry.ts";
 import { inFolder, placeOf, withOpen } from "../files/real-paths.ts";
 import { listContents, type RevisionStore } from "../files/revision-store.ts";
 import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
+import { Stopped } from "../files/stopped.ts";
 import { readUndated } from "../files/time-of-writing.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import type { ContentLayout, HostContent } from "../plan/content-layout.ts";
@@ -135,6 +136,8 @@ export interface Plan {
     /** The same for the note `packaged`, which release 0.6.0 does not know. */
     readonly reportsPackaged?: boolean;
   };
+  /** The sites whose pages are not compared, because only the content of others changes. */
+  readonly untouched?: readonly string[];
 }
 
 interface Requests {
@@ -325,6 +328,19 @@ export function ask<Kind extends keyof Requests>(
   return node === host.node ? ANSWERS[kind](host, request) : host.link.call(Object(request));
 }
 
+/** Asks both hosts at once. The answer of the node `first` comes first. */
+export async function askTogether<Kind extends keyof Requests>(
+  host: Host,
+  first: string,
+  request: Request<Kind>,
+): Promise<readonly [Requests[Kind][1], Requests[Kind][1]]> {
+  const [other, own] = await Promise.all([
+    ask(host, host.peer, request),
+    ask(host, host.node, request),
+  ]);
+  return first === host.node ? [own, other] : [other, own];
+}
+
 /** The server of a resource on this host, by this host's copy of its definition. */
 export async function serverOf(host: Host, resource: string) {
   return host.openServer(await host.link.describe(resource), host);
@@ -343,6 +359,17 @@ export async function fetchRevision(host: Host, digest: string): Promise<void> {
   if (digest === "") return;
   await fetchObjects(host, [digest]);
   await fetchObjects(host, listContents(host.store.readFiles(digest)));
+}
+
+/** False if a fetch fails: the peer's process ends when idle, and drops what it has stored. */
+export async function isStillStored(fetching: Promise<void>): Promise<boolean> {
+  try {
+    await fetching;
+    return true;
+  } catch (error) {
+    if (error instanceof Stopped) return false;
+    throw error;
+  }
 }
 
 /** Gets the objects that this host lacks. */
@@ -374,7 +401,23 @@ async function survey(host: Host, asked: Requests["survey"][0]): Promise<Survey>
   const [scope, source] = [await server.readScope(layout), await server.readSource()];
   // What is too large is refused before the server has to read it.
   const { found } = findFiles(scope, [], true);
-  const problem = asked.skipsTest ? "" : await server.test();
+  const readFiles = () => readSurvey(host, asked, { server, scope, source, found });
+  if (asked.skipsTest) return { ...(await readFiles()), problem: "" };
+  const [problem, read] = await server.testDuring(readFiles);
+  return { ...read, problem };
+}
+
+async function readSurvey(
+  host: Host,
+  asked: Requests["survey"][0],
+  known: Pick<ReturnType<typeof findFiles>, "found"> & {
+    readonly server: Awaited<ReturnType<typeof serverOf>>;
+    readonly scope: FileScope;
+    readonly source: SiteSource;
+  },
+): Promise<Omit<Survey, "problem">> {
+  const { server, scope, source, found } = known;
+  const { layout } = asked;
   const needs = await server.readNeeds();
   const isOfRelease = (path: string): boolean =>
     layout !== undefined && isInRelease(layout, path) && isContent(scope, path);
@@ -414,7 +457,7 @@ async function survey(host: Host, asked: Requests["survey"][0]): Promise<Survey>
   const served = await server.readServed();
   const { refused } = host.store.readDrafts(asked.resource);
   return {
-    ...{ scope, names, files, outside: Object.fromEntries(digests), problem, needs, wanted },
+    ...{ scope, names, files, outside: Object.fromEntries(digests), needs, wanted },
     served,
     used: listUsedPages(served),
     pid: await server.findPid(),

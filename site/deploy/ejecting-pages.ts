@@ -12,7 +12,7 @@ import {
   type ProbedPage,
 } from "../../agent/core/deployment/index.ts";
 import { isSafeToProbe } from "../../agent/core/service-watch/index.ts";
-import { makeLogScanner, type ServedParts } from "../../base/index.ts";
+import { groupBy, makeLogScanner, type ServedPage, type ServedParts } from "../../base/index.ts";
 import { statOf } from "../../resource-agents/host-checks/index.ts";
 import { withOpen } from "../files/real-paths.ts";
 
@@ -21,6 +21,9 @@ const TAIL_BYTES = 256 * 1024;
 const LOGS_MAX = 64;
 /** nginx ejects a backend for 10 s by default. */
 export const EJECTED_MS = 12_000;
+
+/** The pages of a listener by their sites, because each of thousands is looked up. */
+const indexes = new WeakMap<readonly ServedPage[], ReadonlyMap<string, readonly ServedPage[]>>();
 
 /** What is known about the pages of a server. */
 export interface PageEvidence {
@@ -51,9 +54,11 @@ export function canEject(configs: readonly ServedParts[], page: ProbedPage): boo
     .flatMap((one) => one.listeners)
     .filter(({ port }) => port === page.port);
   return listeners.some(({ pages, speaks }) => {
-    const own = pages.filter(({ site }) => site === page.site || site === "");
+    const bySite = indexes.get(pages) ?? groupBy(pages, ({ site }) => site);
+    indexes.set(pages, bySite);
+    const own = page.site === "" ? undefined : bySite.get(page.site);
     // Any other name may be an alias, or lead to the default site.
-    const reached = own.some(({ site }) => site !== "") ? own : pages;
+    const reached = own === undefined ? pages : [...own, ...(bySite.get("") ?? [])];
     return (
       speaks !== "tcp" && reached.some((one) => one.canEject && page.path.startsWith(one.path))
     );

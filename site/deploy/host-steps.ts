@@ -94,7 +94,7 @@ export async function put(context: StepContext): Promise<readonly LeftPath[]> {
   for (const { path, why } of unmet.slice(0, SKIPPED_MAX))
     note(why === "packaged" ? why : "skipped", path);
   replaceFiles(context, plan.revision.files, plan.gone, isKept);
-  const problem = await (await serverOf(host, plan.resource)).test();
+  const problem = await (await serverOf(host, plan.resource)).test(true);
   if (problem !== "") throw new Stopped("testFailed", problem);
   note("tested");
   return left.map(({ path }) => ({ node: host.node, path }));

@@ -59,6 +59,8 @@ export class Leader {
   #aside: HeldAside<ApiReply> | null = null;
   /** The pages, with the answers that clients got before. */
   #former: readonly Trial[] | null = null;
+  /** The same, as far as they were requested ahead of the first comparison. */
+  #early: Promise<readonly Trial[]> = Promise.resolve([]);
   /** The last results on the standby, by the keys of the pages. */
   readonly #onStandby = new Map<string, "works" | "fails" | "none">();
   #withheld: ReturnType<typeof listWithheld> = [];
@@ -81,13 +83,23 @@ export class Leader {
     await this.#keepClientsAway(context, node);
     if (node !== plan.first || deployment.stop !== null) return;
     await this.#screen(plan);
-    if (!plan.sparesLeader) await this.#askOwnFormer(plan);
+    if (plan.sparesLeader) return;
+    await this.#askOwnFormer(plan);
+    if (await this.#hasStandby(plan)) this.#early = this.#askActive(plan).catch(() => []);
+  }
+
+  /** Gets the active host's answers while the standby loads the files. */
+  #askActive(plan: Plan): Promise<readonly Trial[]> {
+    const { hosts, first, wishes, untouched } = plan;
+    const probing = planProbes([hosts[1]], hosts[0], wishes, untouched);
+    const pages = this.#listSafe(plan, hosts, probing.pages);
+    return probeFormer(this.#host, this.#other(first), { ...probing, pages, hasTwin: true });
   }
 
   /** Asks the first host while it still runs its former files. */
   async #askOwnFormer(plan: Plan): Promise<void> {
     const { content, hosts, first, wishes } = plan;
-    const probing = planProbes([hosts[1]], hosts[0], wishes);
+    const probing = planProbes([hosts[1]], hosts[0], wishes, plan.untouched);
     const configs = hosts.map(({ served }) => served);
     const pages = probing.pages.filter((page) => !canEject(configs, page));
     const answers = await probe(this.#host, ifRuns(plan, first), { ...probing, pages, times: 1 });
@@ -107,7 +119,7 @@ export class Leader {
     const { hosts, first, wishes } = plan;
     // A new host has other files so far, and its answers say nothing about the backends.
     if (plan.sparesLeader || !(await this.#hasStandby(plan))) return;
-    const { pages, gapMs } = planProbes([hosts[1]], hosts[0], wishes);
+    const { pages, gapMs } = planProbes([hosts[1]], hosts[0], wishes, plan.untouched);
     const { configs } = gatherEvidence(plan, hosts);
     const ejecting = pages.filter((page) => canEject(configs, page));
     const request = (some: readonly ProbedPage[]) =>
@@ -134,11 +146,16 @@ export class Leader {
   }
 
   /** The pages that a host with clients may be asked for while it runs one of these readings. */
-  #allow(plan: Plan, readings: readonly Reading[], all: readonly ProbedPage[]) {
+  #listSafe(plan: Plan, readings: readonly Reading[], all: readonly ProbedPage[]) {
     const evidence = gatherEvidence(plan, readings);
-    const pages = all.filter((page) =>
+    return all.filter((page) =>
       mayRequest(evidence, page, this.#onStandby.get(keyOf(page)) ?? "none"),
     );
+  }
+
+  /** The same, and the others are noted as not compared. */
+  #allow(plan: Plan, readings: readonly Reading[], all: readonly ProbedPage[]) {
+    const pages = this.#listSafe(plan, readings, all);
     this.#withheld = [...this.#withheld, ...listWithheld(all, pages)];
     return pages;
   }
@@ -159,7 +176,11 @@ export class Leader {
     const pages = this.#allow(plan, readings, probing.pages);
     const hasTwin = ifRuns(plan, plan.first) !== null;
     const active = ifRuns(plan, this.#other(plan.first));
-    return probeFormer(this.#host, active, { ...probing, pages, hasTwin });
+    const early = new Map((await this.#early).map((trial) => [keyOf(trial.page), trial]));
+    const missed = pages.filter((page) => !early.get(keyOf(page))?.before.length);
+    const late = await probeFormer(this.#host, active, { ...probing, pages: missed, hasTwin });
+    for (const trial of late) early.set(keyOf(trial.page), trial);
+    return pages.map((page) => ({ page, before: early.get(keyOf(page))?.before ?? [], after: [] }));
   }
 
   async #keepClientsAway(context: StepContext, node: string, isRepeat = false): Promise<void> {
@@ -212,7 +233,7 @@ export class Leader {
     // The plan has tried the backends of files that were on a disk at that time.
     if (isRollback) await this.#judge(request.isForced, await findDown(host, own, added));
     // A new host's stock ports had no clients. On the leader, another server may have them.
-    const probing = planProbes(plan.sparesLeader ? [] : olds, next, plan.wishes);
+    const probing = planProbes(plan.sparesLeader ? [] : olds, next, plan.wishes, plan.untouched);
     const [fresh, twin] = [ifRuns(plan, node), ifRuns(plan, this.#other(node))];
     const [former] = await Promise.all([this.#listTrials(plan, next, probing), sleep(SETTLE_MS)]);
     const findDownBackend = async () =>

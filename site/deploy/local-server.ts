@@ -3,10 +3,12 @@
 import { X509Certificate } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { readFileSync } from "node:fs";
+import { Agent } from "node:http";
+import { Agent as TlsAgent } from "node:https";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type {
   DeployedServer,
   FileScope,
@@ -43,6 +45,7 @@ import {
 } from "../../resource-agents/host-checks/index.ts";
 import { findServerAgent, ipCommandTable, runCommand } from "../../resource-agents/index.ts";
 import { findReloadLosses, keepRuntime } from "../../resource-agents/reload-losses.ts";
+import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { pathsOf, type SitePath } from "../../resource-agents/server-process/site-path.ts";
 import { Stopped } from "../files/stopped.ts";
 import { describeSite, findTree, listAdoptedRoots, type SiteSource } from "../inventory/index.ts";
@@ -55,6 +58,11 @@ const ANSWER_MAX_MS = 5000;
 /** Pages that are still open after this time count as not probed. */
 const PROBING_MAX_MS = 60_000;
 const AT_ONCE = 8;
+/** With more requests, up to `RUN_MAX` of one site share a connection. */
+const SHARING_MIN = 64;
+const RUN_MAX = 8;
+/** A resumed TLS session would not show the certificate. */
+const SHARED = { keepAlive: true, maxSockets: 1, maxCachedSessions: 0 };
 
 /** The time from which this host's server may get the next probe. */
 let nextProbeAtMs = 0;
@@ -99,6 +107,18 @@ export async function openServer(
     checkTrees([...source.configs.map(findTree), ...source.included], host);
     return source;
   };
+  /**
+   * What would keep it from starting with the files as they are; "": nothing. `isRepeat`: a large
+   * site is spared the server's own test if that has just passed with the same files.
+   */
+  const test = async (isRepeat = false): Promise<string> => {
+    const found = (await agent.checkReadiness?.({ ...contextOf(), isRepeat })) ?? [];
+    const { problem: first = "" } = found.find(({ severity }) => severity === "blocks") ?? {};
+    // A server only repeats OpenSSL's code for a certificate.
+    const cause = first === "" ? "" : explainCertificates((await described.listPaths()) ?? []);
+    const problem = cause === "" || cause === first ? first : `${cause}; ${first}`;
+    return reasonLine(withoutSecrets(problem, secretValues(order.parameters, [])));
+  };
   return {
     ...described,
     readSource,
@@ -113,32 +133,11 @@ export async function openServer(
       checkTrees(scope.trees, host);
       return scope;
     },
-    /** What would keep it from starting with the files as they are; "": nothing. */
-    test: async (): Promise<string> => {
-      const found = (await agent.checkReadiness?.(contextOf())) ?? [];
-      const { problem: first = "" } = found.find(({ severity }) => severity === "blocks") ?? {};
-      // A server only repeats OpenSSL's code for a certificate.
-      const cause = first === "" ? "" : explainCertificates((await described.listPaths()) ?? []);
-      const problem = cause === "" || cause === first ? first : `${cause}; ${first}`;
-      return reasonLine(withoutSecrets(problem, secretValues(order.parameters, [])));
-    },
-    /** Where the files name no sites, as HAProxy's, those of the certificates stand for them. */
-    readServed: async (): Promise<ServedParts> => {
-      const {
-        listeners = [],
-        groups = [],
-        logs = [],
-      } = (await agent.describeServed?.(contextOf())) ?? {};
-      const isBare = ({ pages, speaks }: ServedListener): boolean =>
-        speaks === "https" && pages.every(({ site }) => site === "");
-      const paths = listeners.some(isBare) ? await described.listPaths() : [];
-      const sites = pathsOf(paths ?? [], "certificate").flatMap(readSites);
-      const more = sites.map((site) => ({ site, path: "/" }));
-      const named = listeners.map((one) =>
-        isBare(one) ? { ...one, pages: [...one.pages, ...more] } : one,
-      );
-      return { listeners: named, groups, logs };
-    },
+    test,
+    /** The same while this process does other work, which begins once the test is under way. */
+    testDuring: <Result>(work: () => Promise<Result>) =>
+      Promise.all([test(), nextTurn().then(work)]),
+    readServed: () => readServed(agent, contextOf(), described),
     findReloadLosses: () => findReloadLosses(agent, contextOf()),
     keepRuntime: <Result>(names: readonly string[], reload: () => Promise<Result>) =>
       keepRuntime(agent, contextOf, names, reload),
@@ -152,6 +151,29 @@ export async function openServer(
       return watch?.kind === "process" ? watch.pid : 0;
     },
   };
+}
+
+/** Where the files name no sites, as HAProxy's, those of the certificates stand for them. */
+async function readServed(
+  agent: ResourceAgent,
+  context: ResourceAgentContext,
+  described: ServerFiles,
+): Promise<ServedParts> {
+  const {
+    listeners = [],
+    groups = [],
+    logs = [],
+    applications,
+  } = (await agent.describeServed?.(context)) ?? {};
+  const isBare = ({ pages, speaks }: ServedListener): boolean =>
+    speaks === "https" && pages.every(({ site }) => site === "");
+  const paths = listeners.some(isBare) ? await described.listPaths() : [];
+  const sites = pathsOf(paths ?? [], "certificate").flatMap(readSites);
+  const more = sites.map((site) => ({ site, path: "/" }));
+  const named = listeners.map((one) =>
+    isBare(one) ? { ...one, pages: [...one.pages, ...more] } : one,
+  );
+  return { listeners: named, groups, logs, ...(applications && { applications }) };
 }
 
 /** The verdicts of a server's own checks of backends, except those from an address elsewhere. */
@@ -191,7 +213,7 @@ function checkTrees(trees: readonly string[], { closed }: HostPlaces): void {
  * connection, which it would pass on to a backend: the kernel knows whether its port is open. With
  * `masked`, each answer has the digests of its certificate and of its body without these words.
  */
-export function probePages(
+export async function probePages(
   pages: readonly ProbedPage[],
   gapMs: number,
   masked?: readonly string[],
@@ -200,7 +222,8 @@ export function probePages(
   const isOwn = (ip: string): boolean => own.some(({ address }) => isSameAddress(address, ip));
   const open = pages.some(({ speaks }) => speaks === "tcp") ? readListening() : [];
   const endsAtMs = performance.now() + PROBING_MAX_MS;
-  return inTurns(pages, async ({ host, path, source, ...target }): Promise<PageAnswer> => {
+  const probe = async (page: ProbedPage, agent: Agent | undefined): Promise<PageAnswer> => {
+    const { host, path, source, ...target } = page;
     const ip = { "*": "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1" }[host] ?? host;
     const isHere = (ip.startsWith("127.") || isOwn(ip)) && canProbeFrom(source, isOwn);
     const atMs = Math.max(nextProbeAtMs, performance.now());
@@ -213,8 +236,33 @@ export function probePages(
     if (gapMs > 0) await sleep(atMs - performance.now());
     if (masked !== undefined)
       return digestPage({ ...target, host: ip, path }, masked, ANSWER_MAX_MS);
-    return probePage({ ...target, ip, path }, ANSWER_MAX_MS);
+    return probePage({ ...target, ip, path, ...(agent && { agent }) }, ANSWER_MAX_MS);
+  };
+  const isShared = masked === undefined && gapMs === 0 && pages.length > SHARING_MIN;
+  const runs = isShared ? splitRuns(pages) : pages.map((page) => [page]);
+  const answers = await inTurns(runs, async (run) => {
+    const isTls = run[0]?.speaks === "https";
+    const agent = run.length > 1 ? new (isTls ? TlsAgent : Agent)(SHARED) : undefined;
+    const own: PageAnswer[] = [];
+    for (const page of run) own.push(await probe(page, agent));
+    agent?.destroy();
+    return own;
   });
+  return answers.flat();
+}
+
+/** Neighbours with the same site and listener. A TLS handshake costs far more than a request. */
+function splitRuns(pages: readonly ProbedPage[]): readonly (readonly ProbedPage[])[] {
+  const runs: ProbedPage[][] = [];
+  for (const page of pages) {
+    const run = runs.at(-1) ?? [];
+    const [first] = run;
+    const isSame =
+      first?.host === page.host && first.port === page.port && first.site === page.site;
+    if (isSame && run.length < RUN_MAX) run.push(page);
+    else runs.push([page]);
+  }
+  return runs;
 }
 
 /** Connects to each backend: the outcome of the service watch, "ok" where nothing is known. */

@@ -143,7 +143,7 @@ export async function tryAhead(host: Host, plan: Plan) {
 async function findUnseen(host: Host, plan: Plan): Promise<readonly Unseen[]> {
   const { hosts, wishes, first } = plan;
   const [here, there] = hosts;
-  const { pages: all, spared, named, gapMs } = planProbes([there], here, wishes);
+  const { pages: all, spared, named, gapMs } = planProbes([there], here, wishes, plan.untouched);
   const evidence = gatherEvidence(plan, hosts);
   const pages = all.filter((page) => mayRequest(evidence, page, "none"));
   const hasStandby = hosts.every(({ pid }) => pid !== 0);

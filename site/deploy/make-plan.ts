@@ -24,7 +24,7 @@ import { listLoneCertificates, reviewCertificates } from "../certificates/review
 import { hasChangedSince } from "../files/changed-since.ts";
 import { checkFiles } from "../files/put-files.ts";
 import { isRestartDue, readText } from "../files/read-changes.ts";
-import { openGateLister, realOf } from "../files/real-paths.ts";
+import { openGateLister, openResolver, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { withSharedAcl } from "../plan/choose-acl.ts";
 import { toFileChange } from "../plan/content-changes.ts";
@@ -55,6 +55,7 @@ import {
   withUndated,
 } from "./survey-content.ts";
 import { type Known, type Surveyed, surveyHosts } from "./survey-hosts.ts";
+import { listUntouchedSites } from "./touched-sites.ts";
 import { listUncopied } from "./uncopied-pages.ts";
 
 /** The plan, and its form for people; or the news that both hosts have these files already. */
@@ -102,6 +103,7 @@ export async function makePlan(host: Host, request: DeployRequest) {
     sparesLeader: isCopy && first !== node && !request.isRestart && files === here.files,
     ...{ wish: request, wishes: listRequests(request, cluster) },
     ...(content.planned && { content: content.planned }),
+    ...(isEqual && stale.length === 0 && { untouched: listUntouched(found, request) }),
   };
   const unread = stale.flatMap((one) =>
     (one.unread?.paths ?? []).map((path) => ({ node: one.node, path })),
@@ -127,6 +129,19 @@ export async function makePlan(host: Host, request: DeployRequest) {
 }
 
 type Found = Awaited<ReturnType<typeof readSites>>;
+
+/** The sites that need no comparison, if both servers have loaded this configuration before. */
+function listUntouched({ here, there, content, lists }: Found, request: DeployRequest) {
+  const isLoaded = [here, there].every(({ pid }) => pid !== 0);
+  const isPlain = !request.isRestart && lists.every(({ inForce }) => inForce !== 0);
+  if (!isLoaded || !isPlain || content.patch.length === 0) return [];
+  const follow = openResolver();
+  return listUntouchedSites(here.needs?.siteRoots ?? [], {
+    changed: Object.values(content.changes).flatMap((all) => all.map(({ path }) => path)),
+    entries: content.common,
+    realOf: (path) => follow(path).real,
+  });
+}
 
 /** The revisions, the files and the content of both hosts. */
 async function readSites(host: Host, cluster: DeployedServer, request: DeployRequest) {

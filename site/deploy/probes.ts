@@ -42,6 +42,7 @@ export function planProbes(
   olds: readonly Reading[],
   next: Reading,
   requests: readonly PageRequest[],
+  untouched: readonly string[] = [],
 ) {
   const needs = [...olds, next].flatMap((one) => one.needs ?? []);
   const named = listPages(next.served.listeners, requests);
@@ -54,7 +55,16 @@ export function planProbes(
   const gapMs = Math.ceil(Math.max(0, ...needs.map((one) => one.gapMs)) * 1.5);
   const sizes = next.served.groups.map(({ members }) => members.length);
   const times = gapMs > 0 ? 1 : Math.min(TIMES_MAX, Math.max(1, ...sizes));
-  return { ...sparePages(joinPages(former, named), closed, requests), named, gapMs, times };
+  const skipped = new Set(untouched);
+  // Each listener keeps its start page, which shows that the reload has worked.
+  const firsts = new Set(next.served.listeners.map(({ pages }) => pages[0]?.site));
+  const isDue = ({ site, path }: ProbedPage): boolean =>
+    site === "" ||
+    !skipped.has(site) ||
+    (path === "/" && firsts.has(site)) ||
+    requests.some((one) => one.path === path);
+  const pages = joinPages(former.filter(isDue), named.filter(isDue));
+  return { ...sparePages(pages, closed, requests), named, gapMs, times };
 }
 
 /** The answers of one host to each page; none where it cannot be probed there. */

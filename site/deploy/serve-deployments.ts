@@ -23,7 +23,7 @@ import { withinMs } from "../../agent/shell/clock.ts";
 import { CertificateService } from "../certificates/serve-certificates.ts";
 import { Stopped, toStop } from "../files/stopped.ts";
 import { AgentLink } from "./agent-link.ts";
-import { compareSites } from "./compare-sites.ts";
+import { compareSites, hasStaticSites } from "./compare-sites.ts";
 import { ask, fetchObjects, type Host, type PeerCall, type Plan, serverOf } from "./deploy-host.ts";
 import { noteRefused, serveDraft } from "./drafts.ts";
 import { commit, load, prepare, put, type StepContext, undo, until } from "./host-steps.ts";
@@ -301,7 +301,12 @@ class DeploymentDriver {
     const revision = hasBegun ? plan.revision.number : 0;
     led?.client.tell(
       stop === null
-        ? { kind: "done", revision, unseen: led.leader.unseen }
+        ? {
+            kind: "done",
+            revision,
+            unseen: led.leader.unseen,
+            hasStaticSites: hasStaticSites(plan),
+          }
         : { kind: "stopped", stop, revision, edit },
     );
     led?.client.socket.end();

@@ -38,9 +38,10 @@ export const NO_HINTS: ContentHints = { roots: [], included: [], former: [] };
  */
 export function readScope(source: SiteSource, layout?: ContentLayout): FileScope {
   const own = layout ? withMatches(source, layout.included) : { ...source, contentRoots: [] };
-  const { items, scope } = takeInventory(own);
-  const trees = scope.trees.filter((tree) => !layout?.content.includes(tree));
   const content = layout === undefined ? [] : [...new Set([...layout.content, ...layout.tops])];
+  const { items, scope } = takeInventory(own, undefined, { unentered: content });
+  const ofContent = new Set(layout?.content);
+  const trees = scope.trees.filter((tree) => !ofContent.has(tree));
   const data = items
     .filter(
       ({ notCopied, isNamed }) => notCopied === "writable" || (notCopied === "shared" && !isNamed),

@@ -1,5 +1,6 @@
 /** Reads the content of both hosts, and gets the files that a plan needs into the store. */
 
+import { isDeepStrictEqual } from "node:util";
 import {
   byPath,
   type FileEntry,
@@ -20,7 +21,14 @@ import {
 } from "../plan/content-layout.ts";
 import type { ContentPlan, ScannedHost } from "../plan/plan-content.ts";
 import type { PairSurvey, PublishedPages } from "../plan/plan-site.ts";
-import { ask, fetchObjects, fetchRevision, type Host } from "./deploy-host.ts";
+import {
+  ask,
+  askTogether,
+  fetchObjects,
+  fetchRevision,
+  type Host,
+  isStillStored,
+} from "./deploy-host.ts";
 
 /** Pages that both hosts have changed, and that are looked into. */
 const RIVALS_MAX = 20;
@@ -41,15 +49,18 @@ export async function agreeOnLayout(
 ): Promise<AgreedLayout> {
   const to = from === host.node ? host.peer : host.node;
   const asked = { kind: "layout", resource, roots: [], included: [], adopted: [] } as const;
-  const source = { ...(await ask(host, from, asked)), node: from };
-  const { roots, site, places } = source;
-  const hints = {
-    roots,
-    adopted: site.contentRoots ?? [],
-    included: places.map(({ path }) => path),
-  };
-  const target = { ...(await ask(host, to, { ...asked, ...hints })), node: to };
+  const [ofSource, unhinted] = await askTogether(host, from, asked);
+  const source = { ...ofSource, node: from };
+  const { site } = source;
+  const hints = toHints(source);
+  // Hosts usually have the same configuration, and the hints then tell the target nothing new.
+  const isSame = isDeepStrictEqual(hints, toHints(unhinted));
+  const target = { ...(isSame ? unhinted : await ask(host, to, { ...asked, ...hints })), node: to };
   return { layout: joinLayouts(source, target), source, target, site };
+}
+
+function toHints({ roots, site, places }: HostContent & { readonly site: SiteSource }) {
+  return { roots, adopted: site.contentRoots ?? [], included: places.map(({ path }) => path) };
 }
 
 /** The layout by this host alone. */
@@ -71,17 +82,20 @@ export async function scanHosts(
   paths: readonly string[] = [],
 ) {
   const asked = [...paths, ...source.links.map(([, root]) => root), ...(source.ofReleases ?? [])];
-  const scan = async (one: AgreedLayout["source"]): Promise<ScannedHost> => {
-    const answer = await ask(host, one.node, { kind: "content", resource, layout, paths: asked });
-    await fetchObjects(host, [answer.scan]);
-    return { ...one, scan: host.store.read<ContentScan>(answer.scan), existing: answer.existing };
+  const request = { kind: "content", resource, layout, paths: asked } as const;
+  const answers = await askTogether(host, target.node, request);
+  const open = async (one: AgreedLayout["source"], first: (typeof answers)[number]) => {
+    const isStored = await isStillStored(fetchObjects(host, [first.scan]));
+    const { scan, existing } = isStored ? first : await ask(host, one.node, request);
+    await fetchObjects(host, [scan]);
+    return { ...one, scan: host.store.read<ContentScan>(scan), existing };
   };
   const isWritable = openWriteTest(site.configs);
   const writableRoots = source.served.filter(
     (root) => site.contentRoots?.some((one) => isWithin(root, one)) && isWritable(root),
   );
-  // One after the other: the peer's process ends when idle, and drops what it has stored.
-  return { layout, writableRoots, target: await scan(target), source: await scan(source) };
+  const scans = { target: await open(target, answers[0]), source: await open(source, answers[1]) };
+  return { layout, writableRoots, ...scans };
 }
 
 /** Has both hosts look for their own times of writing in these files. */

@@ -42,12 +42,10 @@ import {
   fetchObjects,
   fetchRevision,
   type Host,
+  isStillStored,
   type Survey,
   serverOf,
 } from "./deploy-host.ts";
-
-/** An older survey is repeated: the peer's process ends when idle, and drops what it has stored. */
-const SURVEY_FRESH_MS = 1500;
 
 /** The revision in force, the one that a rollback wants, and the lists of both hosts. */
 export interface Known {
@@ -201,7 +199,6 @@ async function askBoth(
 ) {
   const { node, peer } = host;
   const asked = { kind: "survey", resource: request.resource, ...(layout && { layout }) } as const;
-  const askedAtMs = performance.now();
   const early = ask(host, peer, { ...asked, names: singles }).catch(() => null);
   const withData = lists[0].inForce === 0;
   const own = await ask(host, node, { ...asked, names: restored ? singles : [], withData });
@@ -213,12 +210,12 @@ async function askBoth(
     ...Object.keys(own.outside),
   ];
   const paths = (own.wanted ?? []).map(({ path }) => path);
-  const isFresh = performance.now() - askedAtMs < SURVEY_FRESH_MS;
   const first = await early;
-  const other =
-    isFresh && first !== null && hasCovered(first, { names, paths })
-      ? first
-      : await ask(host, peer, { ...asked, names, paths });
+  const isOfUse =
+    first !== null &&
+    hasCovered(first, { names, paths }) &&
+    (await isStillStored(fetchRevision(host, first.files)));
+  const other = isOfUse ? first : await ask(host, peer, { ...asked, names, paths });
   await fetchRevision(host, other.files);
   return [
     { ...own, node },
@@ -277,7 +274,10 @@ function chooseFiles(
 }
 
 /** True if a survey has looked for all these names, and has found all these paths. */
-function hasCovered(survey: Survey, asked: Record<"names" | "paths", readonly string[]>): boolean {
+export function hasCovered(
+  survey: Survey,
+  asked: Record<"names" | "paths", readonly string[]>,
+): boolean {
   const names = new Set(survey.names);
   const present = new Set(survey.wanted?.flatMap(({ path, isHere }) => (isHere ? path : [])));
   return asked.names.every((one) => names.has(one)) && asked.paths.every((one) => present.has(one));

@@ -16,9 +16,10 @@ import type { ContentChange } from "../plan/content-changes.ts";
 import { type ContentLayout, type ContentScan, isUnnameable } from "../plan/content-layout.ts";
 import { isSameEntry } from "../plan/three-way.ts";
 import { describeParents, describeWay, withAcls } from "./parent-folders.ts";
-import { kindOf, readLabels, readPlace, withPlainFile } from "./read-entry.ts";
+import { kindOf, readHeld, readLabels, withPlainFile } from "./read-entry.ts";
 import {
   inFolder,
+  inFolders,
   isRealFolder,
   lstatOf,
   openLocator,
@@ -234,15 +235,15 @@ export function locateContent({ tops, followed }: Places): (path: string) => str
 
 function readEntries(layout: Places, paths: readonly string[]): readonly FileEntry[] {
   const [locate, nameOf, tops] = [locateContent(layout), openOwnerNames(), new Set(layout.tops)];
-  const read = (path: string): FileEntry | null => {
-    const entry = readPlace(locate(path), nameOf);
+  const read = (held: string, path: string): FileEntry | null => {
+    const entry = readHeld(held, nameOf);
     if (entry === null) return null;
     if (!tops.has(path)) return { path, ...entry };
     const describe = entry.kind === "link" ? describeParents : describeWay;
     return { path, ...entry, parents: describe(path, nameOf) };
   };
   const entries = withAcls(
-    paths.flatMap((path) => unlessChanged(() => read(path)) ?? []),
+    inFolders(paths, locate, read).filter((one) => one !== null),
     locate,
   );
   const labels = readLabels(entries.map(({ path }) => locate(path)));

@@ -45,10 +45,13 @@ export function readEntry(
 
 /** The entry at a real place; null: there is none. An exception for each new file is slow. */
 export function readPlace(place: string, nameOf: OwnerNames): KeyedEntry | null {
-  return inFolder(place, (held) => {
-    const stat = fs.lstatSync(held, { throwIfNoEntry: false });
-    return stat === undefined ? null : readEntry(held, stat, nameOf);
-  });
+  return inFolder(place, (held) => readHeld(held, nameOf));
+}
+
+/** The same for a path whose folder is held. */
+export function readHeld(held: string, nameOf: OwnerNames): KeyedEntry | null {
+  const stat = fs.lstatSync(held, { throwIfNoEntry: false });
+  return stat === undefined ? null : readEntry(held, stat, nameOf);
 }
 
 /** If a link's target is not UTF-8, each byte above ASCII becomes a lone surrogate. */

@@ -6,7 +6,7 @@
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { getSystemErrorMap } from "node:util";
-import { type ClosedFolder, codeOf, isWithin, listParents } from "../../base/index.ts";
+import { type ClosedFolder, codeOf, groupBy, isWithin, listParents } from "../../base/index.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
 import { readLink } from "../../resource-agents/host-checks/read-files.ts";
 import { Stopped } from "./stopped.ts";
@@ -150,6 +150,27 @@ export function namingFolder<Result>(folder: string, act: () => Result): Result 
 /** Acts on a real place while its folder is held. `act` must not follow the last name. */
 export function inFolder<Result>(place: string, act: (held: string) => Result): Result {
   return holdFolder(dirname(place), (handle) => act(`${handle}/${basename(place)}`));
+}
+
+/** `inFolder` for many places, each folder held once. Null where a place has gone or changed. */
+export function inFolders<Item, Result>(
+  items: readonly Item[],
+  placeOfItem: (item: Item) => string,
+  act: (held: string, item: Item) => Result,
+): readonly (Result | null)[] {
+  const results: (Result | null)[] = items.map(() => null);
+  const placed = items.flatMap((item, at) => {
+    const place = unlessChanged(() => placeOfItem(item));
+    return place === null ? [] : { item, at, place };
+  });
+  for (const [folder, own] of groupBy(placed, ({ place }) => dirname(place))) {
+    const actOnAll = (handle: string): void => {
+      for (const { item, at, place } of own)
+        results[at] = unlessChanged(() => act(`${handle}/${basename(place)}`, item));
+    };
+    unlessChanged(() => holdFolder(folder, actOnAll));
+  }
+  return results;
 }
 
 /** Acts on an open file. A new one is for root alone. */

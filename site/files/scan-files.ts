@@ -20,7 +20,7 @@ import { isUnnameable } from "../plan/content-layout.ts";
 import { describeTop, withAcls } from "./parent-folders.ts";
 import { kindOf, readEntry, readLabels } from "./read-entry.ts";
 import {
-  inFolder,
+  inFolders,
   LINKS_MAX,
   lstatOf,
   openLocator,
@@ -102,22 +102,22 @@ export function scanFiles(scope: FileScope, names: readonly string[], isLimited 
   const { found, outside } = findFiles(scope, names, isLimited);
   const [nameOf, locate] = [openOwnerNames(), locateIn(scope)];
   const labels = readLabels([...found.keys()]);
-  const read = (path: string, stat: fs.Stats) => {
-    const entry = unlessChanged(() =>
-      inFolder(locate(path), (held) => readEntry(held, stat, nameOf)),
-    );
-    if (entry === null) throw new Stopped("changed");
-    return entry;
-  };
-  const files = [...found].map(
-    ([path, stat]): FileEntry => ({
+  const entries = inFolders(
+    [...found],
+    ([path]) => locate(path),
+    (held, [, stat]) => readEntry(held, stat, nameOf),
+  );
+  const files = [...found.keys()].map((path, at): FileEntry => {
+    const entry = entries[at];
+    if (!entry) throw new Stopped("changed");
+    return {
       path,
-      ...read(path, stat),
+      ...entry,
       label: labels.get(path) ?? "",
       ...(isInTree(scope, path) && !isData(scope, path) ? {} : { isSingle: true }),
       ...(findTop(scope, path) === path ? describeTop(path, nameOf) : {}),
-    }),
-  );
+    };
+  });
   return { files: sortEntries(withAcls(files, locate)), outside };
 }
 

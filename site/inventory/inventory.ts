@@ -60,15 +60,23 @@ const KINDS: Partial<Record<ItemRole, SiteKind>> = {
 
 /**
  * Takes the inventory of this host. It does not look into network file systems, which may hang.
- * `isQuick`: bytes are counted only as far as they decide whether an item is copied.
+ * `isQuick`: bytes are counted only as far as they decide whether an item is copied. The
+ * folders of `unentered` are listed without what is in them.
  */
 export function takeInventory(
   source: SiteSource,
   mounts = listSharedMounts(),
-  { isQuick = false, entriesMax = ENTRIES_MAX } = {},
+  options: Partial<InventoryOptions> = {},
 ): Inventory {
   const shared = [...mounts, ...(source.clusterMounts ?? [])];
-  return new InventoryReader(source, shared, isQuick, entriesMax).read();
+  const usual = { isQuick: false, entriesMax: ENTRIES_MAX, unentered: [] };
+  return new InventoryReader(source, shared, { ...usual, ...options }).read();
+}
+
+interface InventoryOptions {
+  readonly isQuick: boolean;
+  readonly entriesMax: typeof ENTRIES_MAX;
+  readonly unentered: readonly string[];
 }
 
 class InventoryReader {
@@ -90,14 +98,15 @@ class InventoryReader {
   /** Links in document roots. Their targets are served too. */
   readonly #servedLinks: string[] = [];
   readonly #entriesMax: typeof ENTRIES_MAX;
+  readonly #unentered: ReadonlyMap<string, boolean>;
   #entriesLeft: number;
 
   constructor(
     source: SiteSource,
     mounts: readonly string[],
-    isQuick: boolean,
-    entriesMax: typeof ENTRIES_MAX,
+    { isQuick, entriesMax, unentered }: InventoryOptions,
   ) {
+    this.#unentered = new Map(unentered.map((path) => [path, true]));
     this.#source = source;
     this.#isQuick = isQuick;
     this.#entriesMax = entriesMax;
@@ -241,7 +250,7 @@ class InventoryReader {
       bytes: stat?.isFile() ? stat.size : 0,
     };
     this.#items.set(path, item);
-    if (stat?.isDirectory() && item.compared !== "no")
+    if (stat?.isDirectory() && item.compared !== "no" && !findInnermost(this.#unentered, path))
       this.#items.set(path, { ...item, ...this.#walk(item) });
   }
 

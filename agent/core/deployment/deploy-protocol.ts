@@ -241,7 +241,13 @@ export type DeployNews =
   | { readonly kind: "note"; readonly note: StepNote }
   | { readonly kind: "doubt"; readonly pages: readonly DeployStop[]; readonly areRemoved: boolean }
   | { readonly kind: "overruled" | "retrying"; readonly stop: DeployStop }
-  | { readonly kind: "done"; readonly revision: number; readonly unseen: readonly Unseen[] }
+  | {
+      readonly kind: "done";
+      readonly revision: number;
+      readonly unseen: readonly Unseen[];
+      /** True for many sites without an application: the same files give the same pages. */
+      readonly hasStaticSites?: boolean;
+    }
   | {
       readonly kind: "stopped";
       readonly stop: DeployStop;

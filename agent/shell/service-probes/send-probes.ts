@@ -5,7 +5,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { canonicalAddress, groupBy, type ServedGroup } from "../../../base/index.ts";
 import { parseArping, readText } from "../../../resource-agents/host-checks/index.ts";
 import { readArpTable, runCommand } from "../../../resource-agents/index.ts";
-import { askSocket, fetchPage, originOf } from "../../../resource-agents/web-checks/index.ts";
+import {
+  askSocket,
+  type FetchOptions,
+  fetchPage,
+  originOf,
+} from "../../../resource-agents/web-checks/index.ts";
 import { ADDRESS_ONLY, BY_NAME } from "../../core/model/index.ts";
 import {
   BODY,
@@ -155,11 +160,12 @@ async function isNearLimit(group: ServedGroup | undefined, limit: number): Promi
 
 /** Requests a page from this host's server. The reply has the status, if one came. */
 export async function probePage(
-  target: Pick<Means<"page">, "ip" | "speaks" | "site" | "path"> & { readonly port: number },
+  target: Pick<Means<"page">, "ip" | "speaks" | "site" | "path"> &
+    Pick<FetchOptions, "agent"> & { readonly port: number },
   timeoutMs: number,
   method: "HEAD" | "GET" = "HEAD",
 ): Promise<PageReply | null> {
-  const { ip, port, speaks, site, path } = target;
+  const { ip, port, speaks, site, path, agent } = target;
   const url = `${originOf(ip, { port, isTls: speaks === "https" })}${path}`;
   if (!URL.canParse(url)) return null;
   // The same on both hosts, whose addresses differ.
@@ -167,7 +173,7 @@ export async function probePage(
   const wants =
     method === "HEAD" ? { wants: "head" as const } : { sampleBytes: BODY.kibibytes * 1024 };
   const how = { host, timeoutMs, connectMs: TIMEOUT.connectMs, headers: HEADERS, ...wants };
-  const page = await fetchPage(new URL(url), how);
+  const page = await fetchPage(new URL(url), { ...how, ...(agent && { agent }) });
   if (page.kind === "failed") return page.cause && { outcome: page.cause };
   const { status, certificate } = page;
   const endsAtMs = Date.parse(certificate?.validTo ?? "");

@@ -347,11 +347,13 @@ function isCovered(plan: ShownPlan, agreed: ShownPlan): boolean {
 }
 
 /** The same files may still give other pages, if an application has code outside of them. */
-async function warnOfPages(call: Call, { kind }: DeployNews): Promise<void> {
+async function warnOfPages(call: Call, news: DeployNews): Promise<void> {
+  const { kind } = news;
   if ((kind !== "done" && kind !== "same") || call.isPlanned() || (await isOfJoin(call))) return;
   showProgress("Comparing the pages of both hosts");
   const { compareOwnPages } = await import("../../doctor/check-sites.ts");
-  const { untried, urls } = await compareOwnPages(call.paths, await call.getStatus());
+  const which = kind === "done" && news.hasStaticSites ? "differingPages" : "ownPages";
+  const { untried, urls } = await compareOwnPages(call.paths, await call.getStatus(), which);
   // On a busy host the status may still have pages that differed before the deployment.
   const warnings = urls.length === 0 ? [] : listPageWarnings(await call.getStatus());
   for (const line of [...untried, ...warnings]) call.terminal.err(line);

@@ -16,7 +16,7 @@ interface Settings extends CostSettings {
 
 type Figures = ReadonlyMap<string, readonly number[]>;
 
-const WITH_CERTIFICATES: readonly string[] = ["sites", "content"];
+const WITH_CERTIFICATES: readonly string[] = ["sites", "content", "tenants"];
 
 async function main(): Promise<void> {
   const parts = Object.keys(COST_PARTS);
@@ -35,6 +35,7 @@ async function main(): Promise<void> {
       wholeNumber,
       1000,
     )
+    .option("--tenants <n>", "sites of the part tenants", wholeNumber, 50)
     .parse()
     .opts();
   const needsOf = (part: string) => [

@@ -13,6 +13,7 @@ import {
   VIRTUAL_IP,
 } from "../../lab/index.ts";
 import { must, run, statusOf } from "../../lab/pair/pair.ts";
+import { installTenants, tenantFile, tenantRoot } from "../../lab/pair/tenant-site.ts";
 import { connectTo } from "../../lab/pair/watch-status.ts";
 import { buildByInit, groupAddresses, mustShow } from "../cluster.ts";
 import { DrillError } from "../drill-error.ts";
@@ -52,6 +53,7 @@ export interface CostSettings {
   readonly warm: number;
   readonly seconds: number;
   readonly moves: number;
+  readonly tenants: number;
 }
 
 interface Bench {
@@ -61,7 +63,17 @@ interface Bench {
   readonly note: (name: string, value: number) => void;
 }
 
-export const COST_PARTS = { setup, idle, connections, addresses, moves, sites, content, files };
+export const COST_PARTS = {
+  setup,
+  idle,
+  connections,
+  addresses,
+  moves,
+  sites,
+  content,
+  files,
+  tenants,
+};
 
 /** With the timing that each release chooses by itself on this machine. */
 async function setup({ lab, note }: Bench): Promise<void> {
@@ -128,6 +140,37 @@ async function files(bench: Bench): Promise<void> {
       note("deploy, s", (monotonicMs() - beganAt) / 1000);
     });
   }
+}
+
+/** The daily commands on a pair with many tenants, and one address for every 50 of them. */
+async function tenants({ lab, settings, note }: Bench): Promise<void> {
+  const [first, second] = lab.hosts;
+  const time = async (name: string, host: Host, line: string, input = ""): Promise<string> => {
+    const beganAt = monotonicMs();
+    const said = await mustShow(host, line, { ...QUIET, input });
+    note(`${name}, s`, (monotonicMs() - beganAt) / 1000);
+    return said;
+  };
+  await installTenants(lab, settings.tenants);
+  await time("nginx -t", first, "nginx -t");
+  await must(first, "nginx");
+  const init = `lbctl init ${VIRTUAL_IP} --peer 192.168.33.19 --server nginx --profile vm --yes`;
+  const secret = /^lbc\w+:\S+$/m.exec(await time("init", first, init))?.[0];
+  await time("join", second, "lbctl join -", `${secret}\n`);
+  for (let at = 2; at <= settings.tenants / 50; at++)
+    await mustShow(first, `lbctl init 192.168.33.${100 + at} --yes`, QUIET);
+  for (let run = 0; run < settings.runs; run++) {
+    for (const [name, file] of [
+      ["deploy of one line", tenantFile(1)],
+      ["deploy of one page", `${tenantRoot(1)}/1.html`],
+    ] as const) {
+      await pause(REST_MS);
+      await must(first, `echo '# ${run}' >>${file}`);
+      await time(name, first, "lbctl resource deploy webserver --yes");
+    }
+  }
+  await pause(REST_MS);
+  await time("doctor", first, "lbctl doctor || [ $? = 4 ]");
 }
 
 async function waitFor(what: string, holds: () => Promise<boolean>): Promise<void> {

@@ -172,6 +172,7 @@ export class DeployingPair extends SitePair {
       findPid: async () => 0,
       needsRestart: () => false,
       test: async () => "",
+      testDuring: async (work: () => Promise<unknown>) => ["", await work()],
     };
     let calls: Promise<unknown> = Promise.resolve();
     // The caller's own work ends within its turn, so the hosts never need the path at once.
