@@ -52,9 +52,17 @@ async function stampStatus(
   const isStarting = parts.unopened.size > 0;
   const findings = alerts.findings();
   const lastInterruption = await parts.settings.events.lastInterruption(status.resources);
-  const { standbySince } = parts.settings.events;
+  const { standbySince, starts } = parts.settings.events;
+  const startOf = new Map(starts().map((one) => [`${one.node} ${one.resource}`, one.atWallMs]));
   return {
     ...status,
+    resources: status.resources.map((resource) => ({
+      ...resource,
+      places: resource.places.map((place) => ({
+        ...place,
+        startedWallMs: startOf.get(`${place.node} ${resource.id}`) ?? 0,
+      })),
+    })),
     nodes: status.nodes.map((node) =>
       node.isOnline && node.isStandby
         ? { ...node, sinceWallMs: standbySince.get(node.name) ?? 0 }

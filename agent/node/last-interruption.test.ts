@@ -6,7 +6,7 @@ import { setup, suite, teardown, test } from "mocha";
 import { ended, exampleEvents } from "../../test/support/agent/example-events.ts";
 import type { OutageFacts } from "../core/journal/index.ts";
 import { Journal } from "../shell/journal.ts";
-import { openInterruptions, type TellInterruption } from "./open-events.ts";
+import { noteStandby, openInterruptions, type TellInterruption } from "./open-events.ts";
 
 const FACTS: OutageFacts = {
   topLevelOf: (id) => ({ id, isClone: false }),
@@ -68,7 +68,14 @@ suite("the last interruption, for a status", () => {
     );
     await journal.keep("ip1", [...crash, ...exampleEvents(...commits)]);
     const since = new Map<string, number>();
-    tell = openInterruptions(journal, ["ip1", "ip2"], () => false, since);
+    tell = openInterruptions(
+      journal,
+      ["ip1", "ip2"],
+      () => false,
+      (events) => {
+        for (const event of events) noteStandby(since, event);
+      },
+    );
     await told();
     assert.deepEqual([...since], [["ip2", START + 2000]]);
   });

@@ -9,10 +9,12 @@ import {
   findDrill,
   findFailover,
   findOutages,
+  findStarts,
   listMissed,
   type OutageFacts,
   orderEvents,
   outageFacts,
+  type ResourceStart,
   wordsOf,
 } from "../core/journal/index.ts";
 import {
@@ -52,6 +54,8 @@ export interface OpenEvents {
   ) => Promise<Interruption | null>;
   /** Time at which each node was put into standby, as of the last search for an interruption. */
   readonly standbySince: ReadonlyMap<NodeName, number>;
+  /** The starts of the active resources, as of the same search. */
+  readonly starts: () => readonly ResourceStart[];
   /** Answers the other node's queries; see `openEventTeller`. */
   readonly tell: (name: string, after: number) => Promise<ShownFile>;
   /** True while there is work that nothing may delay. */
@@ -87,9 +91,14 @@ export function openEvents(
     return state !== undefined && isMoveUnderWay(state);
   };
   const standbySince = new Map<NodeName, number>();
-  const interruptions = openInterruptions(journal, [localNode, peer], isBusy, standbySince);
+  let starts: readonly ResourceStart[] = [];
+  const interruptions = openInterruptions(journal, [localNode, peer], isBusy, (events) => {
+    for (const event of events) noteStandby(standbySince, event);
+    starts = findStarts(starts, events);
+  });
   return {
     standbySince,
+    starts: () => starts,
     // Events are stored during a backoff too: the failure itself is one of them.
     note: (event) =>
       boundary.run("timeline", () => {
@@ -120,7 +129,11 @@ export function openEvents(
   };
 }
 
-function noteStandby(since: Map<NodeName, number>, { code, fields, atWallMs }: ClusterEvent): void {
+/** Follows since when each node has been in standby. */
+export function noteStandby(
+  since: Map<NodeName, number>,
+  { code, fields, atWallMs }: ClusterEvent,
+): void {
   const nodes = code === "cibCommitted" ? fields["standby"]?.split(" ") : undefined;
   if (nodes === undefined) return;
   for (const node of since.keys()) if (!nodes.includes(node)) since.delete(node);
@@ -135,7 +148,7 @@ export function openInterruptions(
   journal: Journal,
   nodes: readonly NodeName[],
   isBusy: () => boolean,
-  standbySince = new Map<NodeName, number>(),
+  onRead: (events: readonly ClusterEvent[]) => void = () => {},
 ): TellInterruption {
   let known: Interruption | null = null;
   let awaitsPeer = false;
@@ -159,7 +172,7 @@ export function openInterruptions(
     const query = { sinceMs: isNewAgent ? 0 : fromMs - AROUND_MS, countMax: EVENTS_MAX };
     const lists = await Promise.all(nodes.map((node) => journal.readNewest(node, query)));
     const all = orderEvents(lists);
-    for (const event of all) noteStandby(standbySince, event);
+    onRead(all);
     // Without the events of one node, a resource that ran there would seem to have been down.
     const cuts = lists.filter(({ length }) => length >= EVENTS_MAX).map(([first]) => first?.id);
     const isWhole = cuts.length === 0;

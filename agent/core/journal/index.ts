@@ -29,6 +29,7 @@ export {
   outageFacts,
   renderLength,
 } from "./find-outages.ts";
+export { findStarts, type ResourceStart } from "./find-starts.ts";
 export { orderEvents } from "./order-events.ts";
 export { describeRestart } from "./planned-restarts.ts";
 export {

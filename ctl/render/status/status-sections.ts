@@ -270,9 +270,9 @@ export function pendingActions({ pending }: ClusterStatus): readonly string[] {
 /** Operations that make a resource active where it is. */
 const STARTS = ["start", "promote", "migrate_from"];
 
-/** Time of the last start of a resource on one of these nodes; 0: the history does not have it. */
+/** Time of the last start of a resource on one of these nodes; 0: it is not known. */
 export function startedAtMs(
-  { operations }: Pick<ClusterStatus, "operations">,
+  { operations, resources }: Pick<ClusterStatus, "operations" | "resources">,
   id: string,
   nodes: readonly string[],
 ): number {
@@ -280,7 +280,11 @@ export function startedAtMs(
     .filter((one) => withoutNumber(one.resource) === withoutNumber(id))
     .filter((one) => nodes.includes(one.node) && one.status === 0)
     .filter((one) => STARTS.includes(one.operation));
-  return Math.max(0, ...starts.map(({ atWallMs }) => atWallMs));
+  if (starts.length > 0) return Math.max(...starts.map(({ atWallMs }) => atWallMs));
+  // The history begins again with each restart of an agent, and with a cleanup.
+  const places = resources.flatMap((one) => (one.id === id ? one.places : []));
+  const kept = places.filter(({ node }) => nodes.includes(node));
+  return Math.max(0, ...kept.map(({ startedWallMs = 0 }) => startedWallMs));
 }
 
 /**

@@ -5,7 +5,7 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { KEPT } from "../../quick/released/stored-state.ts";
 import { VIRTUAL_IP } from "../index.ts";
 import { Etcd } from "./etcd.ts";
-import { must, openPair, type Pair, stopBoth, untilStatus } from "./pair.ts";
+import { agentPid, must, openPair, type Pair, stopBoth, untilStatus, untilTrue } from "./pair.ts";
 import { installStoredSite, startOnFirst, startPhp } from "./stored-site.ts";
 
 const WITNESS = { address: "192.168.33.30", name: "witness.test" };
@@ -50,6 +50,19 @@ suite("pair: what release 0.7.0 stored", function () {
       await must(host, `! getent hosts ${WITNESS.name}`);
       await untilStatus(host, "it answers", ({ quorum }) => quorum.device?.state === "answers");
     }
+  });
+
+  test("the start time of the address outlasts a restart of both agents", async () => {
+    const read = async () => {
+      const metrics = await must(pair.first, "lbctl metrics");
+      return Number(/started_timestamp_seconds\{resource="virtual_ip".* (\S+)/.exec(metrics)?.[1]);
+    };
+    const before = await read();
+    for (const host of [pair.second, pair.first]) {
+      process.kill(agentPid(host), "SIGKILL");
+      await must(host, "while lbctl status >/dev/null; do :; done; lbctl cluster start --wait");
+    }
+    await untilTrue("it is the same", async () => Math.abs((await read()) - before) < 0.5);
   });
 
   test("ip1 is behind for one page, and its deployment leaves each host its sitemap", async () => {

@@ -253,6 +253,8 @@ export interface ResourcePlace {
   readonly isManaged: boolean;
   /** True where it is not managed because the resource or the node is in maintenance. */
   readonly isInMaintenance: boolean;
+  /** Its start there by the journal, which outlasts the agents. Absent or 0: not known. */
+  readonly startedWallMs?: number;
 }
 
 /** One primitive, or one instance of a clone whose instances differ: where it is and why. */
