@@ -29,6 +29,10 @@ export const DOCTOR_CODES = {
   "address-taken": ["service", "clients may reach that machine instead of the load balancer"],
   "address-elsewhere": ["service", "such an address needs network=routed, probe or api"],
   "no-shared-segment": ["nothing", "gratuitous ARP cannot move an address between subnets"],
+  "no-link-on-service-network": [
+    "nothing",
+    "one cable carries all heartbeats, and a copy of a host on that network is not recognized",
+  ],
   "arp-silent": ["service", "other machines cannot find this host's virtual addresses"],
   "two-in-one-network": ["service", "the kernel answers for an address on the wrong interface"],
   "strict-return-path": ["failover", "packets that come in on the other interface are dropped"],

@@ -4,6 +4,7 @@ import type { NameValues } from "../../agent/core/model/index.ts";
 import { PATH_NAMES, PATHS, type PathName } from "../../base/index.ts";
 import type { Call } from "../commands/call.ts";
 import { refused } from "../ctl-error.ts";
+import { checkLinkNetworks } from "../doctor/check-links.ts";
 import { explainRouter } from "../doctor/check-network.ts";
 import { parseChoice, parseWhole } from "../parse/parse-values.ts";
 import type { Note } from "./plan-steps.ts";
@@ -37,6 +38,14 @@ export function parseNetwork(call: Call, addressCount: number): NetworkRequest {
   }
   const named = PATHS[path].isArpEvidence ? [] : [["network", path]];
   return { path, parameters: Object.fromEntries([...named, ...given]) };
+}
+
+/** Advice for a new pair whose heartbeats avoid the network of its addresses. */
+export function noteLinks({ links }: Pair, addresses: readonly string[]): readonly Note[] {
+  return checkLinkNetworks(links, addresses).map(({ text, fix }) => ({
+    text: `${text}; ${fix}`,
+    command: "",
+  }));
 }
 
 /** What is left to the operator for a new address on this path; null: none is added. */

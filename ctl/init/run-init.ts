@@ -69,7 +69,7 @@ import {
   planServers,
   planWitnessCa,
 } from "./plan-steps.ts";
-import { noteNetwork, parseNetwork } from "./read-network.ts";
+import { noteLinks, noteNetwork, parseNetwork } from "./read-network.ts";
 import { listAddresses, listServers, type Pair, readPair } from "./read-pair.ts";
 import {
   describeCluster,
@@ -206,6 +206,7 @@ async function findWork(call: Call, { ips, lengths }: ReturnType<typeof parseAdd
     notes: [
       ...described.flatMap(({ notes }) => notes),
       ...noteAdoption(live),
+      ...(isFirstRun ? noteLinks(pair, ips) : []),
       ...(await noteNetwork(pair, ips.length > 0 ? path : null)),
     ],
   };

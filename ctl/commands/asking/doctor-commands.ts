@@ -99,7 +99,12 @@ async function examine(call: Call): Promise<void> {
   }
   const { addUp, renderExamination } = await import("../../doctor/render-doctor.ts");
   const sites = isAgentHere && beside.hosts.length > 1 ? await examineSites(call) : null;
-  const findings = [...beside.findings, ...(sites?.findings ?? [])];
+  const { checkLinkNetworks } = await import("../../doctor/check-links.ts");
+  const ofLinks = checkLinkNetworks(links, [
+    ...(cluster?.askedAddresses ?? []),
+    ...request.addresses,
+  ]);
+  const findings = [...beside.findings, ...ofLinks, ...(sites?.findings ?? [])];
   const { listNewerDefaults } = await import("../../doctor/newer-defaults.ts");
   const cib = isAgentHere && !request.isAlone ? await orError(call.getCib()) : null;
   const isKnown = cib !== null && !(cib instanceof CtlError);
