@@ -18,6 +18,11 @@ const passed = new Map<string, { readonly digest: string; readonly atMs: number 
 
 type Tested = Pick<ResourceAgentContext, "resource" | "parameters">;
 
+/** True if a configuration with these files takes long to test. */
+export function isCostlyToTest(files: readonly unknown[]): boolean {
+  return files.length >= FILES_MIN;
+}
+
 /** The time that a test gets: a large site needs all that the action has. */
 export function testTimeoutMs({ timeoutMs }: Pick<ResourceAgentContext, "timeoutMs">): number {
   const { max, usual, reserve } = TEST_MS;
@@ -55,7 +60,7 @@ async function testOrRecall<Refusal>(
   paths: readonly SitePath[],
   test: () => Promise<Refusal | null>,
 ): Promise<Refusal | null> {
-  if (paths.length < FILES_MIN) return test();
+  if (!isCostlyToTest(paths)) return test();
   const hash = createHash("sha256").update(JSON.stringify(parameters));
   for (const { path } of paths) hash.update(`${path} ${stampFile(path)}\n`);
   const digest = hash.digest("hex");

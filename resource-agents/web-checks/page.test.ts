@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { createServer, type Server } from "node:http";
+import { Agent, createServer, type Server } from "node:http";
 import { explainPage, fetchPage, isStatusExpected, parseStatuses, tryConnect } from "./page.ts";
 
 const OPTIONS = { timeoutMs: 60_000, signal: new AbortController().signal, isIpv6First: false };
@@ -11,9 +11,12 @@ suite("pages", () => {
   suiteSetup(async () => {
     server = createServer((request, response) => {
       if (request.url === "/silent") return;
+      if (request.url === "/first" && request.socket.bytesWritten > 0)
+        return void request.socket.destroy();
       if (request.url === "/endless") return void response.write("begun");
       if (request.url === "/cut") return void request.socket.destroy();
       if (request.url === "/big") return void response.end("x".repeat(2_000_000));
+      if (request.method === "HEAD") response.setHeader("content-length", 1);
       response.statusCode = request.url === "/moved" ? 301 : 200;
       response.end(`hello ${request.headers.host} ${request.headers.authorization ?? "nobody"}`);
     });
@@ -30,6 +33,22 @@ suite("pages", () => {
   test("localhost is asked at 127.0.0.1 and under its own name", async () => {
     const page = await fetchPage(new URL(`http://${base}/`), OPTIONS);
     assert.deepEqual(page, { kind: "answered", status: 200, body: `hello ${base} nobody` });
+  });
+
+  test("requests share a connection, and one that was closed meanwhile is no failure", async () => {
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    let connections = 0;
+    const count = (): number => ++connections;
+    server.on("connection", count);
+    const seen = [];
+    for (const path of ["/", "/moved", "/first", "/cut"]) {
+      const options = { ...OPTIONS, agent, wants: "head" } as const;
+      const page = await fetchPage(new URL(`http://${base}${path}`), options);
+      seen.push(`${page.kind} ${connections}`);
+    }
+    server.off("connection", count);
+    agent.destroy();
+    assert.deepEqual(seen, ["answered 1", "answered 1", "answered 2", "failed 3"]);
   });
 
   test("::1 first falls back to 127.0.0.1", async () => {

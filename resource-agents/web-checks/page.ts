@@ -196,7 +196,7 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
     ...(url.username === "" ? {} : { auth: credentials(url) }),
   });
   return new Promise((resolve) => {
-    let [isConnected, isOver] = [false, false];
+    let [isConnected, isReused, isOver] = [false, false, false];
     let awaited = "answer";
     const end = (page: Page): void => {
       isOver = true;
@@ -207,8 +207,7 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
     };
     const fail = (error: Error): void => {
       // The server may have closed a kept connection just now, which is no fault of the page.
-      const isStale = request.reusedSocket && !isOver;
-      if (isStale) resolve(fetchFrom(host, url, options));
+      if (isReused && !isOver) resolve(fetchFrom(host, url, options));
       end(failureOf(error, isConnected));
     };
     const late = (time: string): void => end(failureOf(`no ${awaited} ${time}`, isConnected));
@@ -219,8 +218,9 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
     ];
     signal?.addEventListener("abort", abort, { once: true });
     request.on("socket", (socket: Socket) => {
-      isConnected = request.reusedSocket;
-      if (!isConnected) socket.once("connect", () => (isConnected = true));
+      isReused = agent !== false && socket.bytesRead > 0;
+      isConnected = isReused;
+      if (!isReused) socket.once("connect", () => (isConnected = true));
     });
     request.on("error", fail).on("close", () => fail(new Error("closed without an answer")));
     request.on("response", (response) => {

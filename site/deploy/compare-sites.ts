@@ -197,7 +197,8 @@ async function compareSafely(
     );
     failing.push(...[...batch.keys()].filter((page) => batch.get(page) && !working.includes(page)));
     allowed.push(...working);
-    compared.push(...(await comparePages(request, sides, working)));
+    const tried = working.map((page) => batch.get(page) ?? null);
+    compared.push(...(await comparePages(request, sides, working, tried)));
   }
   return { compared, allowed, failing };
 }
@@ -232,11 +233,15 @@ function unlessStopped(error: unknown): null {
   throw error;
 }
 
-/** The pages that both sides have answered, each with its confirmed difference. */
+/**
+ * The pages that both sides have answered, each with its confirmed difference. `ofSecond`: the
+ * answers that the second side has given already.
+ */
 async function comparePages(
   request: Requester,
   [first, second]: Sides,
   pages: readonly ProbedPage[],
+  ofSecond?: readonly PageAnswer[],
 ) {
   const probe = async (some: readonly ProbedPage[]) => {
     // Two addresses of one balancer would share its backends in lockstep.
@@ -244,7 +249,7 @@ async function comparePages(
       return [await request(first, some), await request(second, some)] as const;
     return Promise.all([request(first, some), request(second, some)]);
   };
-  const [before, after] = await probe(pages);
+  const [before, after] = ofSecond ? [await request(first, pages), ofSecond] : await probe(pages);
   const mayBeEjected = (page: ProbedPage, at: number): boolean =>
     canEject([second.served], page) && isServed(before[at]) && looksEjected(after[at]);
   const differs = (at: number) => findPageDifference([before[at] ?? null], [after[at] ?? null]);

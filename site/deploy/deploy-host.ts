@@ -24,6 +24,7 @@ import type { BackendStates } from "../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../resource-agents/contract.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
 import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
+import { isCostlyToTest } from "../../resource-agents/server-process/passed-tests.ts";
 import type { ServerNeeds } from "../../resource-agents/server-process/server-files.ts";
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
@@ -78,6 +79,8 @@ export interface Survey {
   readonly outside: Readonly<Record<string, string>>;
   /** The result of the server's test; "": it has passed. */
   readonly problem: string;
+  /** True for a large site whose server runs the revision in force. Its reload will test it. */
+  readonly isUntested?: boolean;
   readonly served: ServedParts;
   readonly pid: number;
   /** Null: the server refuses its files. Release 0.2.0 has none of the members from here on. */
@@ -403,8 +406,19 @@ async function survey(host: Host, asked: Requests["survey"][0]): Promise<Survey>
   const { found } = findFiles(scope, [], true);
   const readFiles = () => readSurvey(host, asked, { server, scope, source, found });
   if (asked.skipsTest) return { ...(await readFiles()), problem: "" };
-  const [problem, read] = await server.testDuring(readFiles);
-  return { ...read, problem };
+  const loaded = pathsOf(source.paths ?? [], ...LOADED_ROLES);
+  const mayBeSpared =
+    isCostlyToTest(loaded) && (await server.findUnread(loaded)).paths.length === 0;
+  if (!mayBeSpared) {
+    const [problem, read] = await server.testDuring(readFiles);
+    return { ...read, problem };
+  }
+  const read = await readFiles();
+  const { inForce, revisions } = host.store.readList(asked.resource);
+  const isInForce = revisions.some((one) => one.number === inForce && one.files === read.files);
+  return isInForce && read.pid !== 0
+    ? { ...read, problem: "", isUntested: true }
+    : { ...read, problem: await server.test() };
 }
 
 async function readSurvey(

@@ -94,9 +94,13 @@ export async function put(context: StepContext): Promise<readonly LeftPath[]> {
   for (const { path, why } of unmet.slice(0, SKIPPED_MAX))
     note(why === "packaged" ? why : "skipped", path);
   replaceFiles(context, plan.revision.files, plan.gone, isKept);
-  const problem = await (await serverOf(host, plan.resource)).test(true);
-  if (problem !== "") throw new Stopped("testFailed", problem);
-  note("tested");
+  const { isUntested, files } = ownPart(context);
+  // A reload tests the configuration itself, which is enough if that has not changed.
+  if (!isUntested || files !== plan.revision.files || plan.needsRestart) {
+    const problem = await (await serverOf(host, plan.resource)).test(true);
+    if (problem !== "") throw new Stopped("testFailed", problem);
+    note("tested");
+  }
   return left.map(({ path }) => ({ node: host.node, path }));
 }
 
