@@ -42,12 +42,12 @@ suite("pair: deployments for many tenants", function () {
   });
 
   for (const [what, theft, says] of [
-    ["page", "listen 80; server_name t9.test; return 500;", "http://t9.test:80/api"],
+    ["page", "listen 80; server_name t9.test; return 500;", "http://t9.test:80/"],
     [
       "certificate",
       "listen 443 ssl; server_name t9.test; return 200; " +
         "ssl_certificate /etc/ssl/tenants/7.crt; ssl_certificate_key /etc/ssl/tenants/7.key;",
-      "https://t9.test:443/api",
+      "https://t9.test:443/",
     ],
   ] as const) {
     test(`a tenant's file that breaks another's ${what} never reaches the clients`, async () => {
