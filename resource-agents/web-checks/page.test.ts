@@ -16,7 +16,6 @@ suite("pages", () => {
       if (request.url === "/endless") return void response.write("begun");
       if (request.url === "/cut") return void request.socket.destroy();
       if (request.url === "/big") return void response.end("x".repeat(2_000_000));
-      if (request.method === "HEAD") response.setHeader("content-length", 1);
       response.statusCode = request.url === "/moved" ? 301 : 200;
       response.end(`hello ${request.headers.host} ${request.headers.authorization ?? "nobody"}`);
     });

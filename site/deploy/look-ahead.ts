@@ -108,7 +108,10 @@ export async function tryAhead(host: Host, plan: Plan) {
   const [here, there] = hosts;
   const isNew = revision.restores === 0 && revision.files !== plan.inForce;
   const added = isNew ? chooseBackends([there], here, "new") : [];
-  const test = async ({ node, files: from, needs, problem }: PlannedHost) => {
+  const test = async ({ node, files: from, needs, problem, isUntested }: PlannedHost) => {
+    // The leader has tested these files, and the first step repeats that on a host without clients.
+    const isRepeated = isUntested && isNew && node === plan.first && plan.wish.isAgreed;
+    if (isRepeated) return [];
     const staged = {
       kind: "stage",
       resource,
