@@ -58,10 +58,13 @@ suite("pair: what release 0.7.0 stored", function () {
       return Number(/started_timestamp_seconds\{resource="virtual_ip".* (\S+)/.exec(metrics)?.[1]);
     };
     const before = await read();
+    // Otherwise the host of a killed agent would hand the address over.
+    await must(pair.first, "lbctl property set maintenance-mode=true --wait");
     for (const host of [pair.second, pair.first]) {
       process.kill(agentPid(host), "SIGKILL");
       await must(host, "while lbctl status >/dev/null; do :; done; lbctl cluster start --wait");
     }
+    await must(pair.first, "lbctl property set maintenance-mode=false --wait");
     await untilTrue("it is the same", async () => Math.abs((await read()) - before) < 0.5);
   });
 
