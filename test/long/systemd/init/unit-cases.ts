@@ -258,7 +258,7 @@ async function lacks({ hosts, server }: Life): Promise<string> {
   const faults = {
     program: away(program),
     file: away(edited),
-    port: [setPort(80, 8088), setPort(8088, 80), "port 80 "],
+    port: [setPort(80, 8088), setPort(8088, 80), "listens on port 80"],
   };
   const figures: string[] = [];
   const [active, standby] = await findRoles(hosts);
