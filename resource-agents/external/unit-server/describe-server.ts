@@ -60,7 +60,8 @@ export async function findObstacles(
   }
   const refusal = await checkFiles(context, facts, settings);
   if (refusal !== null) {
-    const judge = refusal.isLate && context.isRoutine ? warns : blocks;
+    // A check that is late says nothing about the files.
+    const judge = refusal.isLate ? warns : blocks;
     return [judge(refusal.problem, "lbctl resource check", ONLY_SHOWS)];
   }
   if (facts.isContainer || isRunning(facts)) return [];

@@ -23,6 +23,7 @@ const RESOURCE = {
   reason: "",
   repairs: 0,
   slowOn: [],
+  isServerUnit: false,
   why: "",
   address: "",
   impact: "",
