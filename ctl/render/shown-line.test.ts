@@ -27,6 +27,21 @@ suite("a line of a page", () => {
     ]);
   });
 
+  test("has several commands broken only where a shell reads them as before", () => {
+    const command = "fix: modprobe softdog && echo 'a && b' >/etc/a.conf  # then: one && two";
+    assert.deepEqual(wrapLine({ text: "no watchdog", command }, 30), [
+      "no watchdog",
+      "    fix: modprobe softdog &&",
+      "      echo 'a && b' >/etc/a.conf",
+      "      # then: one && two",
+    ]);
+  });
+
+  test("of a file's difference is wrapped, although it is indented", () => {
+    const shown = pageOf("      +server { listen 80; root /var/www/html; }");
+    assert.equal(shown.flatMap((line) => wrapLine(line, 30)).length, 2);
+  });
+
   test("of the right length is left as it is, spaces too", () => {
     const text = "  * Last change:  Fri";
     assert.deepEqual(wrapLine({ text }, 80), [text]);

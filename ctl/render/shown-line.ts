@@ -1,6 +1,6 @@
 /** Lines of a page for people: whole in a pipe, wrapped and in colour on a screen. */
 import { splitWarning } from "../../agent/core/model/index.ts";
-import { isProse, widthOf, wrapText } from "./wrap-text.ts";
+import { isProse, widthOf, wrapCommands, wrapText } from "./wrap-text.ts";
 
 /** The colour of a line on a screen. The words must say the same without it. */
 export type Tone = "bad" | "warning" | "good";
@@ -10,14 +10,14 @@ export interface ShownLine {
   readonly tone?: Tone;
   /** A command that belongs to the line, with its label: `to fix: lbctl ...`. */
   readonly command?: string;
-  /** The text is never wrapped, as befits a command. */
+  /** The text consists of commands, none of which is ever broken. */
   readonly isWhole?: boolean;
   /** The line sums up its page, and is repeated at the end if it would scroll off the screen. */
   readonly isSummary?: boolean;
 }
 
 /** Indent of commands below the line that they belong to. The doctor's reasons have it too. */
-const OF_COMMAND = /^ {4}(?!why: )/;
+const OF_COMMAND = /^ {4}(?! |why: )/;
 
 /** Least indent of continuation lines. */
 const INDENT = 4;
@@ -39,7 +39,7 @@ export function pageOf(text: string): readonly ShownLine[] {
  */
 export function wrapLine(line: ShownLine, columns: number): readonly string[] {
   const { text, command, isWhole = false } = line;
-  const own = isWhole ? [text] : wrapText(text, columns, indentOf(text));
+  const own = (isWhole ? wrapCommands : wrapText)(text, columns, indentOf(text));
   if (command === undefined) return own;
   return [...own, ...wrapLine(lineOf(`${" ".repeat(INDENT)}${command}`), columns)];
 }

@@ -23,8 +23,25 @@ export function wrapText(text: string, columns: number, indent: number): readonl
   if (columnsOf(text) <= columns) return [text];
   const start = /^\s*(?:\* )?/.exec(text)?.[0] ?? "";
   const [first = "", ...rest] = splitAtBreaks(text.slice(start.length), columns - indent);
+  return fill([`${start}${first}`, ...rest], columns, indent);
+}
+
+/** The same for shell commands. They are broken only where a shell reads them as before. */
+export function wrapCommands(text: string, columns: number, indent: number): readonly string[] {
+  if (columnsOf(text) <= columns) return [text];
+  const words = splitWords(text);
+  const commentAt = words.includes("#") ? words.indexOf("#") : words.length;
+  const starts = [...words.keys()].filter(
+    (at) => at === 0 || at === commentAt || (at < commentAt && words[at - 1] === "&&"),
+  );
+  const parts = starts.map((at, index) => words.slice(at, starts[index + 1]).join(" "));
+  return fill(parts, columns, indent);
+}
+
+/** Joins the parts with blanks, and begins a new line where the next part has no room. */
+function fill([first = "", ...rest]: readonly string[], columns: number, indent: number) {
   const lines: string[] = [];
-  let line = `${start}${first}`;
+  let line = first;
   for (const part of rest) {
     // An empty part is a further blank, which must not begin a line.
     if (part === "" || columnsOf(`${line} ${part}`) <= columns) line += ` ${part}`;
