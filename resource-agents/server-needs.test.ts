@@ -34,6 +34,26 @@ suite("what a configuration needs beyond its server's test", () => {
   });
   suiteTeardown(() => rmSync(folder, { recursive: true }));
 
+  test("each site has its own roots and those that it inherits", () => {
+    const ofApache = apache(`ServerName main
+      Alias /icons /srv/icons
+      <VirtualHost *:80>
+        ServerName https://a:443
+        DocumentRoot /srv/a
+      </VirtualHost>
+      <VirtualHost *:81>
+        VirtualDocumentRoot /srv/many/%0
+      </VirtualHost>`);
+    const ofNginx = nginx(`http { root /srv/icons;
+      server { server_name a www.a; location /x { alias /srv/a/; } }
+      server { server_name main; root /srv/many/$host; } }`);
+    const expected = [
+      { name: "a", roots: ["/srv/icons", "/srv/a"] },
+      { name: "main", roots: ["/srv/icons", "/srv/many"] },
+    ];
+    assert.deepEqual([ofApache.siteRoots?.slice(1), ofNginx.siteRoots], [expected, expected]);
+  });
+
   test("httpd: a balancer has members where it is used", () => {
     const { undefinedNames } = apache(`BalancerMember balancer://Main http://a
       ProxyPass /a balancer://main/a

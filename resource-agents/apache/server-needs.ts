@@ -38,14 +38,15 @@ export function findApacheNeeds(
   };
 }
 
-/** A virtual host inherits the roots of the main server. */
+/** A virtual host inherits the roots of the main server, and its name if it has none. */
 function listSiteRoots(directives: readonly Directive[], serverRoot: string | null) {
   const byHost = groupBy(directives, hostOf);
   const rootsOf = (own: readonly Directive[] = []) =>
     listRootFolders(findApachePaths(own, serverRoot));
   const inherited = rootsOf(byHost.get(""));
   return [...byHost.values()].map((own) => {
-    const [name = ""] = own.findLast((one) => one.name === "servername")?.args ?? [];
+    const all = [...(byHost.get("") ?? []), ...own];
+    const [name = ""] = all.findLast((one) => one.name === "servername")?.args ?? [];
     return { name: name.replace(/^\w+:\/\/|:\d+$/g, ""), roots: [...inherited, ...rootsOf(own)] };
   });
 }

@@ -11,7 +11,9 @@ const RESOURCE = {
   instancesMax: 1,
   role: "Started",
   nodes: ["p1"],
-  places: [{ node: "p1", role: "Started", isManaged: true, isInMaintenance: false }],
+  places: [
+    { node: "p1", role: "Started", isManaged: true, isInMaintenance: false, startedWallMs: 0 },
+  ],
   isManaged: true,
   isInMaintenance: false,
   isDisabled: false,
