@@ -55,6 +55,13 @@ suite("the hazards of a start on ip1", () => {
     assert.deepEqual(find(about("web"), { ...MOVE, what: "restart", from: "ip1" }), []);
   });
 
+  test("advice does not say that a restart would fail", () => {
+    const restart = { ...MOVE, what: "restart", resource: "web", from: "ip1" } as const;
+    assert.deepEqual(find(about("web", "backend-on-peer"), restart), [
+      ["ip1 is not ready for web: port 80", false],
+    ]);
+  });
+
   test("the node's own reason counts, unless it is the standby mode that the change ends", () => {
     const reason = "its own link eth0 is down";
     assert.deepEqual(find({ reason }), [[`ip1 is not ready: ${reason}`, false]]);

@@ -164,9 +164,9 @@ export function findHazards(
         const { resource: id, text } = finding;
         const start = own.find(({ resource }) => baseOf(resource) === id);
         if (start === undefined && (!isMove || staysAway(status, id, node))) return [];
-        const says =
-          start?.what === "restart" ? `could not start ${id} again` : `is not ready for ${id}`;
         const isOfStart = start !== undefined && !isAdvisory(finding);
+        const isAgain = isOfStart && start.what === "restart";
+        const says = isAgain ? `could not start ${id} again` : `is not ready for ${id}`;
         return { text: `${node} ${says}: ${text}`, isOfStart };
       }),
     ];
