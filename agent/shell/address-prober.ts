@@ -32,8 +32,8 @@ const GAP_MS = 20;
 const SLACK_MS = 500;
 const ROUTE_MAX_MS = 2000;
 
-/** Time between two surveys of a link's neighbours: while none is known, and otherwise. */
-const SURVEY_GAP_MS = { searching: 5000, usual: 60_000 } as const;
+/** Bounds of the time between two surveys of the neighbours. It grows while none is found. */
+const SURVEY_GAP_MS = { least: 5000, most: 60_000 } as const;
 
 /** Makes the prober; all targets of one probe are asked at once. */
 export function openProber(ports: ProberPorts): AddressProber {
@@ -53,24 +53,28 @@ async function probe(ports: ProberPorts, order: Order): Promise<Probed> {
 }
 
 function keepSurveying(ports: ProberPorts): void {
-  const surveyedAt = new Map<string, number>();
+  let last = { addresses: "", at: 0, gapMs: 0 };
   const survey = async (): Promise<void> => {
-    for (const nic of await listLinks(ports, ports.listSurveyed())) {
-      const agoMs = performance.now() - (surveyedAt.get(nic) ?? Number.NEGATIVE_INFINITY);
-      if (ports.neighbours.knowsAny(nic) && agoMs < SURVEY_GAP_MS.usual) continue;
-      surveyedAt.set(nic, performance.now());
-      await ports.neighbours.survey(nic);
-    }
+    const targets = ports.listSurveyed();
+    const [addresses, at] = [targets.map(({ ip }) => ip).join(" "), performance.now()];
+    const gapMs = addresses === last.addresses ? last.gapMs : 0;
+    if (targets.length === 0 || at - last.at < gapMs) return;
+    last = { addresses, at, gapMs: Math.min(SURVEY_GAP_MS.most, gapMs + SURVEY_GAP_MS.least / 2) };
+    const nics = await listLinks(ports, targets);
+    await Promise.all(nics.map((nic) => ports.neighbours.survey(nic)));
+    const areKnown = nics.every((nic) => ports.neighbours.knowsAny(nic));
+    if (areKnown) last = { ...last, gapMs: SURVEY_GAP_MS.most };
   };
   // A failure of `ip` is reported where it happens, and the known neighbours stay as they are.
-  setInterval(() => void survey().catch(() => {}), SURVEY_GAP_MS.searching).unref();
+  setInterval(() => void survey().catch(() => {}), SURVEY_GAP_MS.least).unref();
 }
 
-/** The interfaces on which the neighbours of these addresses are; none if they cannot be read. */
+/** The interfaces on which the neighbours of these addresses are. */
 async function listLinks(ports: ProberPorts, targets: readonly ProbeTarget[]) {
-  const found = targets.map(({ ip, nic }) => (nic === "" ? findNic(ports, ip) : nic));
-  const nics = new Set(await Promise.all(found).catch(() => []));
-  return [...new Set([...nics].flatMap((nic) => (nic ? (findFixedMac(nic)?.parent ?? nic) : [])))];
+  const needsTable = targets.some(({ nic }) => nic === "");
+  const own = needsTable ? await ports.addresses.list().catch(() => []) : [];
+  const nics = new Set(targets.flatMap(({ ip, nic }) => nic || (findNic(own, ip) ?? [])));
+  return [...new Set([...nics].map((nic) => findFixedMac(nic)?.parent ?? nic))];
 }
 
 /** The same answers, with whether their host is silent over IP. */
@@ -94,7 +98,7 @@ export async function areSilent(ips: readonly string[], waitMs: number): Promise
 async function ask(ports: ProberPorts, target: ProbeTarget, how: Asking): Promise<ProbeAnswer> {
   const { ip } = target;
   try {
-    const near = target.nic === "" ? await findNic(ports, ip) : target.nic;
+    const near = target.nic === "" ? findNic(await ports.addresses.list(), ip) : target.nic;
     const nic = near ?? (target.isHost === true ? await findRoutedNic(ip) : null);
     const isUp = (await ports.addresses.nics()).some((each) => each.name === nic && each.isUp);
     if (nic === null || !isUp) return { ip, answeredBy: null, couldAsk: false };
@@ -108,8 +112,7 @@ async function ask(ports: ProberPorts, target: ProbeTarget, how: Asking): Promis
   }
 }
 
-async function findNic(ports: ProberPorts, ip: string): Promise<string | null> {
-  const addresses = await ports.addresses.list();
+function findNic(addresses: Awaited<ReturnType<AddressTable["list"]>>, ip: string): string | null {
   return addresses.find((own) => isInSubnet(ip, `${own.ip}/${own.prefixLength}`))?.nic ?? null;
 }
 

@@ -11,7 +11,8 @@ import type { NeighboursFound } from "../../core/model/index.ts";
 const NEIGHBOURS_MAX = 4;
 /** A neighbour is forgotten when it has missed this many surveys in a row. */
 const MISSES_MAX = 3;
-const SURVEY_WAIT_MS = 500;
+/** A survey repeats its probe while a known neighbour is missing, because packets get lost. */
+const SURVEY = { waitMs: 300, probesMax: 8 } as const;
 /** The table is read this long before the wait ends, so that the result comes in time. */
 const READING_MS = 3;
 /** An answer that missed its own probe counts for a next one that begins within this time. */
@@ -66,10 +67,14 @@ export class KnownNeighbours {
 
   /** Learns who answers on a link. Call it only while the peer is heard. Rejects if `ip` fails. */
   async survey(nic: string): Promise<void> {
-    const answered = await this.#probe(nic, SURVEY_WAIT_MS);
     const { known } = this.#linkOf(nic);
+    const answered = new Set<string>();
+    for (let probes = 0; probes < SURVEY.probesMax; probes++) {
+      for (const ip of await this.#probe(nic, SURVEY.waitMs)) answered.add(ip);
+      if ([...known.keys()].every((ip) => answered.has(ip))) break;
+    }
     for (const [ip, misses] of known) {
-      if (answered.includes(ip)) known.set(ip, 0);
+      if (answered.has(ip)) known.set(ip, 0);
       else if (misses + 1 < MISSES_MAX) known.set(ip, misses + 1);
       else known.delete(ip);
     }

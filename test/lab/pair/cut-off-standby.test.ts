@@ -2,7 +2,7 @@
 // neighbour, and it knows that one in a single address family.
 
 import assert from "node:assert/strict";
-import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { setup, suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { type Host, VIRTUAL_IP } from "../index.ts";
 import {
   formPair,
@@ -16,16 +16,16 @@ import {
 } from "./pair.ts";
 
 const FAMILIES = [
-  { name: "IPv4", ip: VIRTUAL_IP, client: "192.168.33.1" },
-  { name: "IPv6", ip: "fd33::20", client: "fd33::1" },
+  { name: "IPv4", ip: VIRTUAL_IP, client: "192.168.33.1", unknown: "192.168.33.2", bits: 24 },
+  { name: "IPv6", ip: "fd33::20", client: "fd33::1", unknown: "fd33::2", bits: 64 },
 ];
 
 function countInLog(host: Host, text: string): number {
   return (host.readFile("/var/log/lb-cluster/agent.log") ?? "").split(text).length - 1;
 }
 
-for (const { name, ip, client } of FAMILIES) {
-  suite(`pair: a standby that is cut off, with ${name}`, function () {
+for (const { name, ip, client, unknown, bits } of FAMILIES) {
+  suite(`pair: a standby that hears nobody, with ${name}`, function () {
     this.timeout(300_000);
     let pair: Pair;
     let active: Host;
@@ -33,15 +33,20 @@ for (const { name, ip, client } of FAMILIES) {
 
     suiteSetup(async () => {
       pair = await openPair();
-      await formPair(pair, "ip1 ip2 --profile vm");
+      await formPair(pair, "ip1 ip2 --profile guest");
       await must(pair.first, `lbctl resource create vip ocf:heartbeat:IPaddr2 ip=${ip}`);
+      // Only the agent's survey turns a stale entry into a confirmed one.
+      const meet = `ping -c 1 ${client} && ip neigh change ${client} dev eth0 nud stale`;
+      for (const host of pair.lab.hosts) await must(host, meet);
+      for (const host of pair.lab.hosts) {
+        await untilTrue(`${host.name} has found its neighbour`, async () =>
+          (await must(host, `ip neigh show ${client}`)).includes("REACHABLE"),
+        );
+      }
+    });
+    setup(async () => {
       active = await untilServing(pair);
       standby = pair.lab.peerOf(active);
-      // Only the agent's survey turns a stale entry into a confirmed one.
-      await must(standby, `ping -c 1 ${client} && ip neigh change ${client} dev eth0 nud stale`);
-      await untilTrue("the standby has found its neighbour", async () =>
-        (await must(standby, `ip neigh show ${client}`)).includes("REACHABLE"),
-      );
     });
     suiteTeardown(async () => {
       await pair?.lab.close();
@@ -66,6 +71,19 @@ for (const { name, ip, client } of FAMILIES) {
       await untilTrue("the other host has given way", async () => !(await holds(active, ip)));
       await untilQuiet(pair);
       assert.equal(await holds(standby, ip), true);
+    });
+
+    test("serves an unknown client when the active host fails with all neighbours", async () => {
+      const onClient = (line: string) => pair.lab.client.run("sh", ["-c", line]);
+      const isServed = async () => (await onClient(`ping -c 1 -W 0.2 ${ip}`)).status === 0;
+      // The standby may also know the client by its link-local address.
+      await onClient(`ip address flush dev eth0
+        ip address add ${unknown}/${bits} dev eth0 ${bits === 64 ? "nodad" : ""}`);
+      await untilTrue("the new client is served", isServed);
+      const waits = countInLog(standby, "this node may be cut off");
+      await active.crash();
+      await untilTrue("it is served again", isServed);
+      assert.equal(countInLog(standby, "this node may be cut off"), waits + 1);
     });
   });
 }
