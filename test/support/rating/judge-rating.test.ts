@@ -69,4 +69,17 @@ suite("the judge of the rating", () => {
       if (problem !== null) assert.match(problems[0] ?? "", problem);
     });
   }
+
+  test("after a night, the time counts from the first client that fails", () => {
+    const look = (at: number) => ({ at, node: "a", claim: "served", line: "" }) as const;
+    const morning = (seconds: number) => {
+      const failed = Array.from({ length: 5 * seconds }, (_, n) => ({
+        at: 90_000 + 200 * n,
+        ok: false,
+      }));
+      const looks = Array.from({ length: 90 + seconds }, (_, second) => look(1000 * second));
+      return judgeRatings({ requests: [{ at: 0, ok: true }, ...failed], looks });
+    };
+    assert.deepEqual([morning(25).length, morning(35).length], [0, 1]);
+  });
 });

@@ -106,13 +106,14 @@ function findDue(look: Look, observed: Observed): "outage" | "warning" | null {
   const hasWorked = before.some(({ ok }) => ok);
   const withinMs = hasWorked ? TOLD_WITHIN.ms : TOLD_WITHIN.neverServedMs;
   const fromAt = Math.min(look.at - withinMs, enough.at);
-  if ((before[0]?.at ?? look.at) > fromAt || !hasWatched(look, fromAt, observed)) return null;
+  const oldest = before.findLast(({ at }) => at <= fromAt);
+  if (oldest === undefined || !hasWatched(look, fromAt, observed)) return null;
   const whole = before.filter(({ at }) => at >= fromAt);
   if (hasRecovered(whole)) return null;
   const third = Math.ceil(whole.length / 3);
   const parts = [
-    // The failures have to be as old as the time limit.
-    between(observed, fromAt, fromAt + AROUND_MS, whole.slice(0, 1)),
+    // The failures have to be as old as the time limit, also after a night without clients.
+    between(observed, fromAt, fromAt + AROUND_MS, [oldest]),
     ...[0, 1, 2].map((index) => whole.slice(index * third, (index + 1) * third)),
     between(observed, look.at - AROUND_MS, look.at, [last]),
     between(observed, look.at, look.at + AROUND_MS, [next]),
