@@ -18,6 +18,7 @@ import { Handovers } from "./judge/handovers.ts";
 import { Headline } from "./judge/headline.ts";
 import { Meetings } from "./judge/meetings.ts";
 import { Owners } from "./judge/owners.ts";
+import { RatingJudge } from "./judge/rating.ts";
 import { ServiceJudge } from "./judge/service.ts";
 import { SparedOwner } from "./judge/spared-owner.ts";
 import { Tally } from "./judge/tally.ts";
@@ -85,6 +86,7 @@ export class Simulation {
   readonly unattended = new Unattended(this);
   readonly availability = new Availability(this);
   readonly headline = new Headline(this);
+  readonly rating: RatingJudge;
   readonly meetings = new Meetings(this);
   readonly owners: Owners;
   readonly sparedOwner = new SparedOwner(this);
@@ -126,6 +128,7 @@ export class Simulation {
         ? null
         : new SimulatedWitness(this.timeline, this.dice.split("witness"), witness);
     this.hosts = [this.#makeHost(0), this.#makeHost(1)];
+    this.rating = new RatingJudge(this, options.seed);
     this.checks = new Checks(this);
     this.owners = new Owners(this);
     this.fenceDevice = new FenceDevice(this, this.dice.split("fence device"));
@@ -148,6 +151,7 @@ export class Simulation {
       this.sparedOwner.afterEvent();
       this.availability.afterEvent();
       this.headline.afterEvent();
+      this.rating.afterEvent();
       return isOver();
     });
   }

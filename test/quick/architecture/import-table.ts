@@ -259,6 +259,7 @@ const IMPORT_TABLE: readonly Row[] = [
   // It judges what operators read.
   { files: "test/sim/judge/headline.ts", mayImport: [CORE, "ctl/render/", "test/sim/"] },
   { files: "test/sim/headline.test.ts", mayImport: [CORE, "ctl/render/"] },
+  { files: "test/sim/judge/", mayImport: [CORE, "test/support/rating/", "test/sim/"] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];
 

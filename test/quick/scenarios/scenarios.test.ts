@@ -17,7 +17,7 @@ suite("scenarios", () => {
       const path = join(FOLDER, name);
       const before = readFileSync(path, "utf8");
       assert.match(before, /^> expect /m, "a scenario says what it expects");
-      const after = playScenario(before);
+      const after = playScenario(before, (sim) => sim.rating.begin());
       if (process.env["UPDATE"] === "1" && after !== before) writeFileSync(path, after);
       else assert.equal(after, before);
     });

@@ -58,7 +58,7 @@ export class Headline {
   }
 }
 
-function isWorking({ isUp, isPaused, agent, freezes }: Host): boolean {
+export function isWorking({ isUp, isPaused, agent, freezes }: Host): boolean {
   return isUp && !isPaused && freezes === 0 && agent?.life.isRunning === true;
 }
 
