@@ -28,9 +28,11 @@ import { networkOf, PROVIDER_FAULT } from "./faults/provider-faults.ts";
 import { hasServiceFaults, SERVES_BADLY, WATCH_ON } from "./faults/service-faults.ts";
 import {
   breakActiveHost,
-  crashActiveHost,
   disturbStandby,
+  LAST_FAULTS,
   loseActiveAgent,
+  outwaitRetries,
+  strikeActiveHost,
 } from "./faults/single-faults.ts";
 import { beginWitnessFault } from "./faults/witness-faults.ts";
 import {
@@ -220,7 +222,7 @@ class RandomRun {
     this.#awaitStable("after the repair", true);
     if (this.#focusKind === null) {
       disturbStandby(sim, new Dice(this.#settings.seed, "standby"));
-      this.#failOverAndBack();
+      this.#strikeRepairedPair();
     }
     for (const { agent } of sim.hosts) agent?.end();
     return this.#result();
@@ -400,11 +402,18 @@ class RandomRun {
     }
   }
 
-  /** Whatever the faults have left behind on either host must not keep it from taking over. */
-  #failOverAndBack(): void {
-    for (const which of ["first", "second"]) {
-      crashActiveHost(this.sim);
-      this.#awaitStable(`after the ${which} crash of the repaired pair`, true);
+  /**
+   * Whatever the faults have left behind on either host must not keep it from taking over. So each
+   * comes twice: after a failover the second one hits the other host.
+   */
+  #strikeRepairedPair(): void {
+    for (const [name, strike] of Object.entries(LAST_FAULTS)) {
+      for (const which of ["first", "second"]) {
+        outwaitRetries(this.sim);
+        strikeActiveHost(this.sim, strike);
+        // Only a crash is sure to leave no failure that counts towards a threshold.
+        this.#awaitStable(`after the ${which} ${name} of the repaired pair`, name === "crash");
+      }
     }
   }
 

@@ -2,10 +2,15 @@
 // is rare among random faults. So a run begins and ends with these.
 
 import type { Dice } from "../dice.ts";
-import { outageMaxMs, TWO_OWNERS_MAX_MS } from "../judge/limits.ts";
+import {
+  FENCING_RETRY_MS,
+  outageMaxMs,
+  PROVIDER_WAIT_MS,
+  TWO_OWNERS_MAX_MS,
+} from "../judge/limits.ts";
 import { SPARED_OWNER } from "../judge/spared-owner.ts";
 import type { Simulation } from "../simulation.ts";
-import { isCloned } from "../world/host.ts";
+import { type Host, isCloned } from "../world/host.ts";
 import { otherSide, type Side } from "../world/network.ts";
 import { HOST_FAULTS } from "../world/service-probes.ts";
 import { ask } from "./workload.ts";
@@ -65,13 +70,40 @@ function findReasonToSkip(sim: Simulation, standby: Side): string | null {
   return isServing ? "both hosts serve" : null;
 }
 
-/** The active host crashes, and boots once clients are served again or the bound has passed. */
-export function crashActiveHost(sim: Simulation): void {
-  const { side } = findHolder(sim);
-  sim.crash(side);
+/** Begins a fault of a host, and returns the function that ends it. */
+type Strike = (sim: Simulation, host: Host) => () => void;
+
+/** The faults of the active host with which a run ends, in this order. */
+export const LAST_FAULTS: Readonly<Record<string, Strike>> = {
+  crash: (sim, { side }) => {
+    sim.crash(side);
+    return () => sim.boot(side);
+  },
+  pause: (sim, { side }) => {
+    sim.pause(side);
+    return () => sim.resume(side);
+  },
+  "pulled cable": (sim, { side }) => {
+    sim.unplug(side, 1);
+    return () => sim.unplug(side, -1);
+  },
+};
+
+/** Waits until no past fault of a provider or a fence device can excuse an outage. */
+export function outwaitRetries(sim: Simulation): void {
+  const endsMs = sim.availability.records.flatMap(({ providerFaultAtMs, fenceFaultAtMs }) => [
+    providerFaultAtMs + PROVIDER_WAIT_MS,
+    fenceFaultAtMs + FENCING_RETRY_MS,
+  ]);
+  sim.runMs(Math.max(0, Math.max(...endsMs) - sim.timeline.nowMs));
+}
+
+/** The fault lasts until clients are served again, or the bound has passed. */
+export function strikeActiveHost(sim: Simulation, strike: Strike): void {
+  const end = strike(sim, findHolder(sim));
   sim.runMs(1000);
   sim.runUntil(sim.timeline.nowMs + outageMaxMs(sim), () => sim.availability.isServed);
-  sim.boot(side);
+  end();
 }
 
 /** The active host serves badly, in each way in turn. An operator resets the watch after each. */
