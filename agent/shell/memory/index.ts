@@ -43,13 +43,13 @@ export function keepInMemory({ programFolder, runFolder, unit, daemons }: Memory
     let lastLine = "";
     const onLine = (line: string): void => {
       lastLine = line;
-      if (line === LOCKED) note(swapProblem);
+      note(line === LOCKED ? swapProblem : `lb-memlock failed: ${line}`);
     };
     const onEnd = (reason: string): void => {
       locker = null;
-      const wasWorking = lastLine === LOCKED;
-      note(`lb-memlock failed: ${wasWorking || lastLine === "" ? reason : lastLine}`);
-      if (wasWorking) lockAfter(ROUND_EVERY_MS.first);
+      // Its own reason is better, and may also arrive after its end.
+      if (lastLine === LOCKED || lastLine === "") note(`lb-memlock ended: ${reason}`);
+      if (lastLine === LOCKED) lockAfter(ROUND_EVERY_MS.first);
     };
     // Isolated mode: no variable and no module of the site changes what runs here as root.
     const command = [python, "-I", "-S", join(programFolder, "lb-memlock")];
