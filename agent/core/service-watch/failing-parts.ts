@@ -332,9 +332,14 @@ function followFailure(known: FollowedPart, traffic: Traffic, factsOf: FindFacts
   const { meter } = one;
   if (state !== "erratic") return (meter.goodAt ?? 0) >= sinceAt ? null : known;
   const recent = meter.intervals.filter(({ at }) => at >= sinceAt && now - at < ERRORS.forMs);
-  if (recent.length === 0) return known;
-  // The longer time evens out chance. It must not hide a change that is too large for chance.
   const [long, short] = [countOf(recent), countOf(recent, now - WINDOW.sparseMs)];
+  // The first answers after a move or a pause are too few for a share of errors.
+  if (long.all === 0 || (long.bad > 0 && long.bad < MIXED.errors && long.all < WINDOW.answers)) {
+    return long.bad < long.all
+      ? { ...known, percent: Math.min(known.percent, long.percent) }
+      : known;
+  }
+  // The longer time evens out chance. It must not hide a change that is too large for chance.
   const hasChanged =
     short.all >= WINDOW.answers && Math.abs(short.percent - long.percent) >= SHARE.unsteady;
   const percent = hasOnlyErrors(one) ? 100 : (hasChanged ? short : long).percent;

@@ -723,6 +723,13 @@ suite("what clients get, whatever the cause", () => {
     assert.deepEqual(told(host.run(2000, each(GOOD, BAD, GOOD), sick)), ["/t2/"]);
   });
 
+  test("one error right after a move is no outage, whatever failed on the other host", () => {
+    const { clients } = served().run(10_000, each(BAD, BAD, BAD)).prober.report;
+    const host = Object.assign(new Host(contextWith()), { peer: clients });
+    assert.deepEqual(told(host.run(1000, each([0, 1], [0, 1], [0, 1]))), []);
+    assert.equal(told(host.run(2000, each(BAD, BAD, BAD)))[0], "all failing");
+  });
+
   for (const [name, more, reply, expected] of [
     ["clients give up", { server: { abandoned: 12 } }, "ok", ["all noAnswer"]],
     ["probes hang, and clients keep coming", { waiting: 12 }, "stalled", ["all noAnswer"]],
