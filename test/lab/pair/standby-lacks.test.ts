@@ -42,6 +42,7 @@ function standbyOf({ readiness }: ClusterStatus): string {
 suite("pair: a standby that lacks a port or a backend", function () {
   this.timeout(600_000);
   let pair: Pair;
+  let secret = "";
   suiteSetup(async () => {
     pair = await openPair();
   });
@@ -59,7 +60,7 @@ suite("pair: a standby that lacks a port or a backend", function () {
     await startProgram(first, 3000);
     const options = "--peer 192.168.33.19 --server haproxy --profile vm --yes";
     const init = `lbctl init ${VIRTUAL_IP} ${options}`;
-    const secret = `${/^lbc2:\S+$/m.exec(await must(first, init))?.[0]}\n`;
+    secret = `${/^lbc2:\S+$/m.exec(await must(first, init))?.[0]}\n`;
     assert.match(await must(second, "lbctl join - --plan 2>&1", secret), /on\s+127.0.0.1:3000/);
     await startProgram(second, 3000);
     assert.match(await must(second, "lbctl join -", secret, 300_000), /ip2 is ready/);
@@ -111,6 +112,7 @@ suite("pair: a standby that lacks a port or a backend", function () {
     const edit = `sed -i s/127.0.0.1:3000/ip1:3000/ ${CONF}`;
     await must(pair.first, `${edit} && lbctl resource deploy webserver --yes`);
     await untilStandby("notReady backend-on-peer");
+    assert.match(await must(pair.second, "lbctl join -", secret, 300_000), /ip1:3000 is lost/);
     await must(pair.first, "lbctl property set drift-ignore=application:ip1:3000");
     await untilStandby("ready");
   });
