@@ -32,5 +32,10 @@ suite("who has run a command", () => {
       ["root via lbctl on ip1", "root via lbctl init on ip1"].map((by) => deedOf({ by, command })),
       [`root typed "${command}"`, `root's lbctl init ran "${command}"`],
     );
+    const by = 'by="root via lbctl init on ip1"';
+    for (const code of ["commandGiven", "cibCommitted"]) {
+      const [step] = exampleEvents(`1000 ip1 ${code} ${by} command="${command}"`);
+      assert.equal(step && wordsOf(step), `root's lbctl init: ${command}`);
+    }
   });
 });

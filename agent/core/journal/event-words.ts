@@ -227,8 +227,14 @@ export function deedOf(fields: Fields): string {
   const { command = "a change of the configuration" } = fields;
   const who = personOf(fields);
   if (who === CLUSTER) return `${who} ${command}`;
+  const outer = outerCommandOf(fields);
+  return outer === null ? `${who} typed "${command}"` : `${outer} ran "${command}"`;
+}
+
+/** `root's lbctl init`, for a step that such a command has run by itself; null: it was typed. */
+function outerCommandOf(fields: Fields): string | null {
   const outer = / via (lbctl .+) on \S+$/.exec(fields["by"] ?? "")?.[1];
-  return outer === undefined ? `${who} typed "${command}"` : `${who}'s ${outer} ran "${command}"`;
+  return outer === undefined ? null : `${personOf(fields)}'s ${outer}`;
 }
 
 /** The node on which a command was typed; the event belongs to the node that carried it out. */
@@ -270,7 +276,7 @@ function tellPerson(fields: Fields): string {
   // A stop of the unit, by hand or with the host, comes as a signal and names no user.
   if (fields["by"] === "signal") return "lb-agent was stopped, by systemctl or with the host";
   const { command, what = "change of the configuration" } = fields;
-  return `${personOf(fields)}: ${command ?? what}`;
+  return `${outerCommandOf(fields) ?? personOf(fields)}: ${command ?? what}`;
 }
 
 function tellRefusal(fields: Fields): string {
