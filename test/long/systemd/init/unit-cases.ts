@@ -144,7 +144,8 @@ async function pair({ hosts, server }: Life): Promise<string> {
   assert.equal(await mainPid(ip1, server.unit), pid);
   assert.equal((await askPage(SECOND)).problem, "");
   const look = "lbctl resource config webserver; lbctl resource files; lbctl drift; lbctl status";
-  assert.ok((await must(hosts, ip1, look)).said.includes(READY));
+  await must(hosts, ip1, look);
+  await untilReady(hosts);
   return figures;
 }
 
