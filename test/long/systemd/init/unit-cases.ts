@@ -235,10 +235,14 @@ async function kill({ hosts, server }: Life): Promise<string> {
   for (const [name, line] of Object.entries(blows)) {
     await untilReady(hosts);
     const [active, standby] = await findRoles(hosts);
+    const pid = await mainPid(active, server.unit);
     const end = pollSite(VIRTUAL_IP, RETRY_MS);
     try {
       await must(hosts, active, line);
-      await until("the address has moved", LIMIT_MS, () => holds(standby));
+      // A server that is back at once after a kill keeps the address.
+      const isBack = async () => ![pid, "0"].includes(await mainPid(active, server.unit));
+      await until("the server is back", LIMIT_MS, isBack);
+      if (name === "stopped") assert.ok(await holds(standby), "the address has moved");
       await must(hosts, standby, "lbctl resource cleanup --wait");
       await untilReady(hosts);
     } finally {
