@@ -80,6 +80,9 @@ suite("seeds", () => {
       keepsRules({ seed, tokenTimeoutMs: null, focus: null })).timeout(BUSY_MAX_MS);
   }
 
+  test("seed 10049 keeps every rule: both hosts lose their route while clients fail", () =>
+    keepsRules({ seed: 10049, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);
+
   // A change of the core can move a scenario past its moment, and then it passes whatever happens.
   for (const defect of DEFECTS.filter(({ scenario }) => scenario !== undefined)) {
     test(`scenario ${defect.scenario} fails if ${defect.name}`, async () => {

@@ -175,11 +175,11 @@ function isUntouched({ subject, sinceAt }: ProbeState, own: View, other: View): 
     const gateways = listOf(other, "gateway", "").filter(
       (one) => one.wasBetter || gradeOf(one) === 0,
     );
+    // If this host has lost its gateway, the other one may have lost it at the same moment.
+    const lost = listOf(own, "gateway", "").filter((one) => gradeOf(one) === 2);
+    const neededAt = Math.max(sinceAt - HEARD_MS, ...lost.map((one) => one.sinceAt));
     const isRouted = gateways.every(
-      (one) =>
-        gradeOf(one) === 0 &&
-        one.certainty !== "doubted" &&
-        (one.heardAt ?? -1) >= sinceAt - HEARD_MS,
+      (one) => gradeOf(one) === 0 && one.certainty !== "doubted" && (one.heardAt ?? -1) >= neededAt,
     );
     return back !== undefined && isOpenSince(back, sinceAt) && isRouted;
   }
