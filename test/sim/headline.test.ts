@@ -87,15 +87,16 @@ suite("the headline with constraints that are missing or wrong", () => {
     });
   }
 
+  const ON_BOTH = /^Serving on a \(192\.0\.2\.10\) and b \(192\.0\.2\.11\)\./;
   const separate = [create("ip2"), dummy("mail"), colocate("mail", "ip2", "INFINITY")];
   const quiet: readonly (readonly [string, readonly Change[], RegExp])[] = [
     ["an address alone", [create("ip")], /^Serving on a\b/],
-    ["two sites on two nodes", TWO.changes, /^Serving on a and b\b/],
-    ["a site and another service", [...PAIR.changes, ...separate], /^Serving on a and b\b/],
+    ["two sites on two nodes", TWO.changes, ON_BOTH],
+    ["a site and another service", [...PAIR.changes, ...separate], ON_BOTH],
     [
       "a second address with a place of its own",
       [...PAIR.changes, create("ip2"), on("ip", "a"), on("ip2", "b")],
-      /^Serving on a and b\b/,
+      ON_BOTH,
     ],
     [
       "a helper on the standby",
