@@ -215,9 +215,24 @@ suite("the records of clients", () => {
 
     test("errors of backends count; probes and empty connections do not", async () => {
       rows = { ...rows, web: "OPEN,http,,1,9,11,3,7,2", app: "UP,http,0,1,9,11,1,4," };
-      records.noteProbe({ site: "", path: "/", group: "app" }, 200);
+      records.beginProbe({ site: "", path: "/", group: "app" })(200);
       assert.deepEqual(await totals(), [11, 4]);
     });
+
+    for (const isCountedFirst of [true, false]) {
+      test(`a probe around a reading is no client; counted first: ${isCountedFirst}`, async () => {
+        records = new ClientRecords(server, () => 0);
+        await read();
+        const end = records.beginProbe({ site: "", path: "/", group: "app" });
+        const count = () => (rows = { ...rows, web: "OPEN,http,,1,9,1,0,0,0" });
+        const seen = [];
+        for (const step of isCountedFirst ? [count, () => end(200)] : [() => end(200), count]) {
+          step();
+          seen.push(await totals());
+        }
+        assert.deepEqual(seen.flat(), [0, 0, 0, 0]);
+      });
+    }
 
     test("the requests of a deployment are not counted, neither at once nor later", async () => {
       rows = { ...rows, web: "OPEN,http,,1,9,0,0,20,0", app: "UP,http,0,1,9,0,0,20," };

@@ -117,6 +117,8 @@ export class ClientRecords {
   readonly #spread = new ErrorSpread();
   /** Counters include this host's probes, which are taken out here. */
   #tally = new Tally();
+  /** The starts of the probes under way, and the number of those noted in this interval. */
+  readonly #probes = { open: new Set<{ readonly at: number }>(), noted: 0 };
   #counts: ReadonlyMap<string, number> | null = null;
   #segments = Number.NEGATIVE_INFINITY;
 
@@ -131,11 +133,16 @@ export class ClientRecords {
     });
   }
 
-  /** Notes the answer to a probe of this host. */
-  noteProbe(page: ServedPage, status: number): void {
-    if (this.#logs.length === 0 && this.#counts !== null) {
+  /** Notes a probe of this host. The function returned takes its status; 0: it got none. */
+  beginProbe(page: ServedPage): (status: number) => void {
+    const probe = { at: this.#clock() };
+    this.#probes.open.add(probe);
+    return (status) => {
+      this.#probes.open.delete(probe);
+      if (status === 0 || this.#logs.length > 0 || this.#counts === null) return;
       this.#tally.add(partOf(this.#server, page), status, -1);
-    }
+      this.#probes.noted += 1;
+    };
   }
 
   /**
@@ -164,13 +171,28 @@ export class ClientRecords {
     // A server whose workers are all busy cannot tell that it works.
     if (isBlind && !(await this.#readPage(counters))) return null;
     const isMixed = this.#logs.length === 0 && hadOwn();
-    const sample = this.#toSample(isMixed ? new Tally() : this.#tally, isBlind);
-    this.#tally = new Tally();
-    return sample;
+    const tally = this.#closeInterval();
+    return this.#toSample(isMixed ? new Tally() : tally, isBlind);
   }
 
   close(): void {
     for (const { log } of this.#logs) log.close();
+  }
+
+  /**
+   * A reading may fall between the server's count of a probe and its answer here, in either order.
+   * The difference goes into the next interval, or else the probe would pass for a served client.
+   */
+  #closeInterval(): Tally {
+    const [tally, { open, noted }] = [this.#tally, this.#probes];
+    const young = [...open].filter(({ at }) => this.#clock() - at < ANSWER_MS).length;
+    const isCounter = this.#logs.length === 0;
+    const carried = isCounter ? Math.max(-noted, Math.min(tally.total.good, young)) : 0;
+    this.#tally = new Tally();
+    this.#probes.noted = 0;
+    tally.total.good -= carried;
+    this.#tally.total.good += carried;
+    return tally;
   }
 
   #toSample(tally: Tally, isBlind: boolean): Sample {

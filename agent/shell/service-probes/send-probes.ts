@@ -119,10 +119,15 @@ function sendToPage(
   const { speaks, ip, port, resource, group = "", connectionsMax } = page;
   let shedAtMs = Number.NEGATIVE_INFINITY;
   const request = async (method: "HEAD" | "GET"): Promise<PageReply | null> => {
-    const reply = await probePage(page, TIMEOUT.pageMs, method);
+    const endProbe = around.findRecords(resource)?.beginProbe(page);
+    let reply: PageReply | null = null;
+    try {
+      reply = await probePage(page, TIMEOUT.pageMs, method);
+    } finally {
+      endProbe?.(reply?.status ?? 0);
+    }
     if (reply && reply.outcome !== "refused" && reply.outcome !== "noAnswer")
       around.noteConnection();
-    if (reply?.status) around.findRecords(resource)?.noteProbe(page, reply.status);
     return reply;
   };
   const probe = new BodyProbe(request, page.spacingMs ?? 0);
