@@ -121,6 +121,11 @@ export function isWay({ subject }: Pick<ProbeState, "subject">): boolean {
   return subject.kind === "wayIn" || subject.kind === "wayBack";
 }
 
+/** True for what the records of a server say about its clients, which is no probe. */
+export function isCountOfClients({ subject }: Pick<ProbeState, "subject">): boolean {
+  return subject.kind === "answers";
+}
+
 /** The pages that a host is taken to serve. */
 export function listWorkingPages(view: View): readonly ProbeState[] {
   return listAll(view).filter((one) => one.subject.kind === "page" && gradeOf(one) < 2);

@@ -9,7 +9,8 @@
  */
 import type { Instant } from "../../../base/index.ts";
 import { type Departure, type NodeName, type ServiceCause, subjectKey } from "../model/index.ts";
-import { listFaults, type View } from "./compare-hosts.ts";
+import { isCountOfClients, listAll, listFaults, type View } from "./compare-hosts.ts";
+import { isOfMost } from "./failing-parts.ts";
 import { levelOf, listReasonsToLeave } from "./table-inputs.ts";
 import { listTelling } from "./traffic.ts";
 
@@ -113,7 +114,10 @@ function checkMove(
   const isInDoubt =
     again.length > 0 || other.view.probeStates.get(keyOf(cause))?.certainty === "failing";
   const faults = listFaults(left.view, other.view);
-  const isGood = after !== null && (after >= 50 || after > (before ?? 100) + BETTER_PERCENT);
+  // The share of the last seconds may be luck, too. An outage is measured over a longer time.
+  const isOutage = listAll(other.view).some((one) => isCountOfClients(one) && isOfMost(one));
+  const isGood =
+    !isOutage && after !== null && (after >= 50 || after > (before ?? 100) + BETTER_PERCENT);
   const lost = before === null || after === null ? 0 : before - after;
   const isWorse = lost >= WORSE_PERCENT || (after === 0 && lost > BETTER_PERCENT);
   const isSure = !isInDoubt || now - at >= TRIAL.mostMs;

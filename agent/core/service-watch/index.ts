@@ -6,6 +6,7 @@ export { FAULT_GRADES, gradeFaults } from "./client-condition.ts";
 export type { Count, PortCount } from "./client-meters.ts";
 export {
   type Fault,
+  isCountOfClients,
   isWay,
   listAll,
   listBlindSpots,

@@ -803,6 +803,16 @@ suite("a server that no client has ever reached", () => {
 
 test("both hosts test for packet loss while either has found some", () => {
   const isTested = (more: Partial<ProbeContext>): boolean =>
-    new Host(contextOf([{}], more)).run(1000).answers.some(({ detail }) => detail === LOSS_TESTED);
+    new Host(contextOf([{}], more))
+      .run(120_000)
+      .answers.some(({ detail }) => detail === LOSS_TESTED);
   assert.deepEqual([isTested({}), isTested({ hasPeerLoss: true })], [false, true]);
+});
+
+test("one test for packet loss may be passed by luck, and clears no host", () => {
+  const { answers } = new Host(contextOf([{}], { hasPeerLoss: true })).run(1000);
+  const details = answers.flatMap(({ subject, detail }) =>
+    subject.kind === "gateway" ? detail : [],
+  );
+  assert.deepEqual(details, [""]);
 });

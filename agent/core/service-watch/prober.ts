@@ -132,12 +132,14 @@ interface Turn extends ProbeResults {
   readonly isHeld: boolean;
   /** True once its outcome was `ok`. */
   readonly wasFound: boolean;
+  /** Tests for packet loss that it has passed in a row. */
+  readonly lossTests: number;
 }
 
 const FIRST_TURN = {
   ...{ askedAt: NEVER, usualMs: null, bad: null, streak: 0, told: null },
   ...{ failures: 0, failedAt: NEVER, isUsed: false, isHeld: false, wasFound: false },
-  ...{ wasUsed: false, hadBody: false },
+  ...{ wasUsed: false, hadBody: false, lossTests: 0 },
 };
 
 interface OpenProbe {
@@ -628,8 +630,10 @@ function noteReply(
   const tookMs = now - one.askedAt;
   const isSlow = outcome === "ok" && isTimed(probe) && tookMs > lateMs(turn, one);
   const streak = Math.max(0, isGood ? turn.streak : -turn.streak) + 1;
+  const isTested = outcome === "ok" && probe.means.kind === "gateway" && one.isLossSeen;
   const noted: Turn = {
     ...(isGood ? { ...turn, failures: 0 } : failed),
+    lossTests: isTested ? turn.lossTests + 1 : 0,
     wasFound: turn.wasFound || outcome === "ok",
     usualMs: isGood ? Math.round((3 * (usualMs ?? tookMs) + tookMs) / 4) : usualMs,
     goodAt: isGood ? one.askedAt : goodAt,
@@ -643,8 +647,9 @@ function noteReply(
   });
   const isAlone = outcome === "noAnswer" && !isLoss && now - step.prober.lossAt >= LOSS_MS;
   const isUnsure = isSlow || (isAlone && -noted.streak <= PING_RUN.ignored);
-  const isTested = outcome === "ok" && probe.means.kind === "gateway" && one.isLossSeen;
-  const result = { ...one, ...reply, ...(isTested && { detail: LOSS_TESTED }) };
+  // With a quarter of its packets lost, a host passes one test in forty by luck.
+  const isClear = noted.lossTests >= PING_RUN.probes;
+  const result = { ...one, ...reply, ...(isClear && { detail: LOSS_TESTED }) };
   return tell(next, noted, { ...result, outcome: isUnsure ? "slow" : outcome }, now);
 }
 

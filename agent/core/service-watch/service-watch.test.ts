@@ -5,6 +5,7 @@ import {
   type ClientReport,
   type Departure,
   type Impact,
+  LOSS_TESTED,
   type ServiceAnswer,
   subjectKey,
   type WatchTarget,
@@ -61,6 +62,10 @@ class TwoHosts {
   isBanned = false;
   /** Detail of the standby's answers about the way in. */
   wayDetail = "";
+  /** Detail of the standby's answers about the gateway; null: it is of release 0.7.0. */
+  gatewayDetail: string | null = null;
+  /** True while the counts of the host with the address show an outage. */
+  isOutage = false;
   /** Who meets a bad answer of the host with the address. */
   impact: Impact = "most";
   /** By host. */
@@ -93,15 +98,25 @@ class TwoHosts {
     const answers = names.map((name): ServiceAnswer => {
       const told = name === "clients" && !isServing ? "gone" : (given[name] ?? "ok");
       const outcome = [told].flat().at((this.now / TICK_MS) % [told].flat().length) ?? "ok";
-      const detail = name === "way" && !isServing ? this.wayDetail : "";
+      const details: Partial<Record<Name, string | null>> = isServing
+        ? {}
+        : { way: this.wayDetail, gateway: this.gatewayDetail };
+      const detail = details[name] ?? "";
       const impact = isServing ? this.impact : "none";
       return { ...ANSWER, subject: subjectOf(name, isServing), outcome, detail, impact };
     });
     const former = { ...ANSWER, subject: subjectOf("way", !isServing), outcome: "gone" } as const;
-    const clients = reportOf(isServing ? this.clients[at] : undefined);
+    const counted: ServiceAnswer = {
+      ...{ ...ANSWER, subject: { kind: "answers", resource: "web", name: "", port: 0 } },
+      ...{ outcome: isServing && this.isOutage ? "failing" : "gone", impact: "most" },
+    };
+    const clients = {
+      ...reportOf(isServing ? this.clients[at] : undefined),
+      ...(this.gatewayDetail !== null && { hasLoss: false }),
+    };
     const noted = noteAnswers(
       this.watches[at],
-      { answers: [former, ...answers], clients },
+      { answers: [former, counted, ...answers], clients },
       this.now,
     );
     const { watch, news } = reviewEvidence(noted, [], this.now);
@@ -405,6 +420,22 @@ suite("service watch: a move is an experiment", () => {
     Object.assign(hosts, { impact: "none", clients: [0, 100] }).run(5000, {}, ERROR);
     assert.equal(hosts.departure?.result, "same");
   });
+
+  test("a lucky share ends no trial while the new host has an outage", () => {
+    const hosts = Object.assign(settled(), { clients: [40, 50] }).run(3000, ERROR);
+    hosts.isOutage = true;
+    assert.deepEqual([hosts.movesAt.length, hosts.run(6000).departure?.result], [1, null]);
+  });
+
+  for (const [gatewayDetail, moves] of [
+    ["", 0],
+    [LOSS_TESTED, 1],
+  ] as const) {
+    test(`loss towards backends; the standby's gateway: "${gatewayDetail}"; moves: ${moves}`, () => {
+      const hosts = Object.assign(settled(), { gatewayDetail });
+      assert.equal(hosts.run(5000, { members: "lossy" }).movesAt.length, moves);
+    });
+  }
 
   test("a cause that has followed the address is futile an hour later; others are not", () => {
     const hosts = follow(Object.assign(settled(), { clients: [0, 0] }), 4_000_000, ERROR);

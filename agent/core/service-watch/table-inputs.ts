@@ -23,7 +23,7 @@ import {
   type View,
 } from "./compare-hosts.ts";
 import { type CauseInput, type ClientInput, type Decision, decide } from "./decision-table.ts";
-import { isMet } from "./tracks.ts";
+import { gradeOf, isMet } from "./tracks.ts";
 
 /**
  * The verdict on a deep check that failed here. `onlyHere`: the peer would serve clients better.
@@ -104,13 +104,19 @@ export function mayBeOfLoss({ outcome }: ProbeState): boolean {
 
 /** True if lost packets can explain a fault, and the standby has not shown that it loses none. */
 function mayLosePackets(fault: ProbeState, other: View): boolean {
-  const { subject, outcome } = fault;
   if (!mayBeOfLoss(fault)) return false;
   const { hasLoss } = other.clients ?? {};
   if (hasLoss === true || listAll(other).some((one) => one.outcome === "lossy")) return true;
   // An older release does not say which test it has passed.
-  if (subject.kind !== "gateway" || outcome !== "lossy" || hasLoss === undefined) return false;
-  return other.probeStates.get(subjectKey(subject))?.detail !== LOSS_TESTED;
+  if (fault.outcome !== "lossy" || hasLoss === undefined) return false;
+  if (fault.subject.kind === "gateway") {
+    return other.probeStates.get(subjectKey(fault.subject))?.detail !== LOSS_TESTED;
+  }
+  // A gateway that has never answered the standby can tell nothing.
+  const gateways = listAll(other).filter(
+    (one) => one.subject.kind === "gateway" && (one.wasBetter || gradeOf(one) === 0),
+  );
+  return gateways.length > 0 && gateways.every(({ detail }) => detail !== LOSS_TESTED);
 }
 
 /** True if the standby has passed probes since a fault began, and has not begun to fail any. */
