@@ -80,8 +80,13 @@ suite("seeds", () => {
       keepsRules({ seed, tokenTimeoutMs: null, focus: null })).timeout(BUSY_MAX_MS);
   }
 
-  test("seed 10049 keeps every rule: both hosts lose their route while clients fail", () =>
-    keepsRules({ seed: 10049, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);
+  for (const [seed, what] of [
+    [10049, "both hosts lose their route while clients fail"],
+    [10036, "an outage lasts into the night, and the address moves for another fault"],
+  ] as const) {
+    test(`seed ${seed} keeps every rule: ${what}`, () =>
+      keepsRules({ seed, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);
+  }
 
   // A change of the core can move a scenario past its moment, and then it passes whatever happens.
   for (const defect of DEFECTS.filter(({ scenario }) => scenario !== undefined)) {

@@ -61,6 +61,30 @@ suite("the end of an outage", () => {
   }
 });
 
+suite("a probe that failed in an outage which has ended", () => {
+  for (const [certainty, isLogged] of [
+    ["assumed", false],
+    ["proven", true],
+  ] as const) {
+    test(`${certainty}: it is worth a message: ${isLogged}`, () => {
+      const { serviceWatch: watch, ...rest } = [
+        set({ isWatchShared: true }),
+        watched({ kind: "page" }, BOTH, "502", "none"),
+        SERVED,
+      ].reduce((one, edit) => edit(one), healthyPair());
+      const probeStates = new Map(
+        [...watch.here.probeStates].map(([key, one]) => [key, { ...one, certainty }]),
+      );
+      const serviceWatch = {
+        ...watch,
+        here: { ...watch.here, probeStates },
+        condition: { kind: "fine", at: NOW - 30_000 },
+      } as const;
+      assert.equal(apply({ ...rest, serviceWatch }).doubtsLogged.length > 0, isLogged);
+    });
+  }
+});
+
 suite("a part of the site fails", () => {
   const refused = { here: "refused", there: "refused" } as const;
   const backends = watched({ kind: "members", name: "t2", port: 0 }, refused, "2", "some");
@@ -74,6 +98,12 @@ suite("a part of the site fails", () => {
     assert.equal(state, "Serving on ip1, but /t2/api fails on both hosts. ip2 is ready.");
     assert.deepEqual([tone, rating, status.clients?.condition], ["warning", "at-risk", "partial"]);
     assert.equal(status.clients?.backends?.[0]?.state, "failing");
+  });
+
+  test("a page that only the standby may try still shows that both hosts have the fault", () => {
+    const tried = watched({ kind: "page", name: "/t2/api" }, { there: "stalled" }, "", "none");
+    const { state } = judgeStatus(statusOf(tried, answers("failing"), SERVED));
+    assert.match(state, /\/t2\/api fails on both hosts/);
   });
 
   for (const outcome of ["failing", "serverError"] as const) {

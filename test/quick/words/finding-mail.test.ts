@@ -17,6 +17,7 @@ import {
   set,
   WATCHDOGS,
   WEB,
+  watched,
   within,
 } from "./pair-states.ts";
 import { SITUATIONS } from "./situations.ts";
@@ -257,4 +258,14 @@ suite("a takeover that is withheld", () => {
       assert.equal(node.told().filter((code) => code === "takeoverWithheld").length, count);
     });
   }
+});
+
+test("lesser news does not hold back the message that many clients fail", () => {
+  const node = openMailbox();
+  for (let ring = 3; ring < 12; ring++) {
+    node.happen(`ip1 ringChanged ring=1.${ring} members=ip1 reason=tokenLost peer=ip2`);
+  }
+  const part = { kind: "answers", name: "/t2/api", port: 0 } as const;
+  node.stay(30, watched(part, { here: "failing" }, "100", "some"));
+  assert.ok(node.told().includes("+clients-partly-served"), node.told().join());
 });

@@ -35,13 +35,14 @@ const WAITING_MAX = 50;
 /**
  * Most calls to one recipient in a period; later news waits. A mail a minute would go unread. Each
  * kind has its own allowance, so that lesser news cannot delay that of an outage. `start`: an
- * outage has begun. `report`: a short one is already over.
+ * outage has begun. `report`: a short one is already over. `part`: many clients fail, or no longer.
  */
 const PACES = {
   facts: { most: 100, withinMs: 60_000 },
   news: { most: 6, withinMs: 600_000 },
   start: { most: 6, withinMs: 600_000 },
   end: { most: 6, withinMs: 600_000 },
+  part: { most: 12, withinMs: 600_000 },
   report: { most: 3, withinMs: 600_000 },
 } as const;
 /** News that did not arrive is sent again, after a delay that doubles with each failure. */
@@ -237,6 +238,10 @@ function isOfOutage({ code }: News): boolean {
   return code === "clientsUnserved" || code === "outage";
 }
 
+function isOfPart({ code, finding }: News): boolean {
+  return code === "clientsInDoubt" && finding !== undefined;
+}
+
 function endCall(
   alerts: AlertsState,
   { line: id, problem }: { readonly line: string; readonly problem: string },
@@ -314,7 +319,7 @@ function chooseAllowance(line: Line, message: AlertMessage, now: Instant) {
   if (message.kind === "facts") return use("facts");
   const codes = message.news.map(({ code }) => code);
   if (codes.includes("clientsUnserved")) return use("start");
-  if (!codes.includes("outage")) return use("news");
+  if (!codes.includes("outage")) return use(message.news.some(isOfPart) ? "part" : "news");
   // Each start pays for its end. That waits only until a new start could follow it, so that the
   // last message about a flapping site never says that all is well.
   if (line.awaitsEnd) return { ...use("end"), freeAt: freeAt("start") };

@@ -1,7 +1,12 @@
 /** Records what clients get. Both nodes follow it, so either can log an end. Only the DC logs. */
 import type { Instant } from "../../../../base/index.ts";
 import { type AgentEffect, serviceCauseFields, subjectKey } from "../../model/index.ts";
-import { boundOutageStart, gradeOf, isAnswering } from "../../service-watch/index.ts";
+import {
+  boundOutageStart,
+  gradeOf,
+  isAnswering,
+  isCountOfClients,
+} from "../../service-watch/index.ts";
 import {
   type ClientVerdict,
   conditionOf,
@@ -42,8 +47,15 @@ function followOutage(state: AgentState, verdict: ClientVerdict, now: Instant): 
   const failed = serious.flatMap(({ probeState: { subject }, isShared }) =>
     subject.kind === "answers" ? [] : { subject, isShared },
   );
-  // The fault that is left last tells when the outage ends.
-  const probes = failed.length > 0 || before?.node !== node ? failed : before.probes;
+  // The fault that is left last tells when the outage ends. While the counts of clients still show
+  // it, a later fault of something else does not replace the probes that explain them.
+  const isOpen = failed.length === 0 || faults.some((one) => isCountOfClients(one.probeState));
+  const earlier = before?.node === node && isOpen ? before.probes : [];
+  const keys = failed.map(({ subject }) => subjectKey(subject));
+  const probes = [
+    ...earlier.filter(({ subject }) => !keys.includes(subjectKey(subject))),
+    ...failed,
+  ];
   const next = { ...state, unserved: { node, cause, probes, at: before?.at ?? now } };
   if (before !== null) return withoutEffects(next);
   const { here, there, turnedAt } = serviceWatch;
@@ -125,6 +137,10 @@ function logDoubt(state: AgentState, worst: ClientVerdict | undefined, now: Inst
   // The probes need a moment to confirm what the clients have shown.
   const sinceAt = Math.max(fault.probeState.sinceAt, turnedAt, condition.at);
   if (now - sinceAt < DOUBT.afterMs) return withoutEffects(state);
+  // What is left of an outage that has ended may only wait for its next probe.
+  const { probeState } = fault;
+  const isLeftOver = probeState.sinceAt < condition.at && !isCountOfClients(probeState);
+  if (isLeftOver && probeState.certainty !== "proven") return withoutEffects(state);
   const level = worst.grade === "doubt" ? "unknown" : "degraded";
   const key = `${level} ${subjectKey(fault.probeState.subject)}`;
   const recent = state.doubtsLogged.filter(({ at }) => now - at < DOUBT.againMs);

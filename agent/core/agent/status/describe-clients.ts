@@ -224,11 +224,17 @@ function nameMembers({ members, count }: WatchedGroup): string {
   return members.join(", ") + (count > members.length ? ` and ${count - members.length} more` : "");
 }
 
-/** Only the host with the address has clients. For their failures, its probes are compared. */
+/**
+ * Only the host with the address has clients. For their failures, the probes are compared. That host
+ * sends none that has failed on the standby and could eject backends.
+ */
 function isOfBoth(seen: Seen, { probeState: { subject }, isShared }: Fault): boolean {
   if (subject.kind !== "answers") return isShared;
-  return listProbesOf(seen, subject).some((key) =>
-    [seen.own, seen.other].every((view) => isFailing(view, key)),
+  const { own, other } = seen;
+  const isUntried = (key: string): boolean =>
+    !own.probeStates.has(key) && own.clients?.pages?.[key] !== "works";
+  return listProbesOf(seen, subject).some(
+    (key) => isFailing(other, key) && (isFailing(own, key) || isUntried(key)),
   );
 }
 
