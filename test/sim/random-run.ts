@@ -25,7 +25,12 @@ import {
   protectionOf,
 } from "./faults/protection.ts";
 import { networkOf, PROVIDER_FAULT } from "./faults/provider-faults.ts";
-import { hasServiceFaults, SERVES_BADLY, WATCH_ON } from "./faults/service-faults.ts";
+import {
+  hasServiceFaults,
+  hasSilentFaults,
+  SERVES_BADLY,
+  WATCH_ON,
+} from "./faults/service-faults.ts";
 import {
   breakActiveHost,
   disturbStandby,
@@ -231,6 +236,7 @@ class RandomRun {
   /** Hosts serve badly, and nothing else happens. */
   #planJudged(faultyMs: number): void {
     this.sim.service.begin();
+    if (hasSilentFaults(this.sim.seed)) this.sim.rating.beginWithChanceFaults();
     breakActiveHost(this.sim, new Dice(this.#settings.seed, "single faults"));
     this.#planOwn(SERVES_BADLY, faultyMs);
     this.sim.timeline.after(faultyMs, () => this.sim.service.end());

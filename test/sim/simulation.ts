@@ -71,6 +71,7 @@ export class Simulation {
   readonly timeline = new Timeline();
   readonly tally = new Tally();
   readonly trace: Trace;
+  readonly seed: number;
   readonly dice: Dice;
   readonly config: ClusterConfig;
   readonly tokenTimeoutMs: number;
@@ -103,6 +104,7 @@ export class Simulation {
   readonly #isStopped: [boolean, boolean] = [true, true];
 
   constructor(options: SimulationOptions) {
+    this.seed = options.seed;
     this.dice = new Dice(options.seed, "simulation");
     this.trace = new Trace(options.onLine);
     this.isSupervised = options.isSupervised;

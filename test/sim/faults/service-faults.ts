@@ -35,10 +35,20 @@ const SITES: readonly [Site, ...Site[]] = [
   ],
 ];
 
+/** True for the seeds whose sites also have faults that are in no log. */
+export function hasSilentFaults(seed: number): boolean {
+  return seed > 20_000 && seed < 30_000;
+}
+
+const SILENT_SITES: readonly Site[] = [
+  [["hang"], ["hang"]],
+  [["loss"], ["loss"]],
+];
+
 type Site = readonly [readonly ServiceFault[], readonly ServiceFault[]];
 
 function beginSiteState({ sim, dice }: FaultContext): Lasting | null {
-  const site = dice.pick(SITES);
+  const site = dice.pick(hasSilentFaults(sim.seed) ? [...SITES, ...SILENT_SITES] : SITES);
   const states = sim.hosts.flatMap((host) =>
     site[host.active.has("ip") ? 0 : 1].map((state) => ({ host, state })),
   );

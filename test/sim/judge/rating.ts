@@ -41,6 +41,9 @@ export class RatingJudge {
   #judgedUntilMs = 0;
   #isJudging = false;
   #turn: Side = 0;
+  #hasChanceFaults = false;
+  /** The host that the last client reached, and its faults. */
+  #causes: readonly string[] = [];
 
   constructor(sim: Simulation, seed: number) {
     this.#sim = sim;
@@ -52,22 +55,31 @@ export class RatingJudge {
     this.#isJudging = true;
   }
 
+  /**
+   * For faults of the site that begin and end at any moment. The client alone cannot tell a fault
+   * that goes on from the next one a second later, so it is told when one has ended.
+   */
+  beginWithChanceFaults(): void {
+    this.#hasChanceFaults = true;
+    this.begin();
+  }
+
   afterEvent(): void {
     const { nowMs } = this.#sim.timeline;
     if (!this.#isJudging || nowMs < this.#nextRequestMs) return;
-    const holder = this.#findHolder();
-    if (holder === null) {
+    if (!this.#isWhole()) {
       if (this.#requests.length > 0) [this.#requests, this.#looks] = [[], [[], []]];
       this.#nextRequestMs = nowMs + REQUEST_MS;
       return;
     }
-    const { serviceFaults: faults } = holder;
-    const permille = 10 * percentServed(holder) * (faults.has("peak") ? PEAK_SERVED : 1);
+    const holder = this.#findHolder();
+    const permille = holder === undefined ? 0 : permilleServed(holder);
+    this.#noteChange(holder);
     for (; this.#nextRequestMs <= nowMs; this.#nextRequestMs += REQUEST_MS) {
-      if (faults.has("night")) continue;
+      if (permille === null) continue;
       this.#requests.push({ at: this.#nextRequestMs, ok: this.#dice.happens(permille) });
     }
-    if (nowMs < this.#nextLookMs) return;
+    if (holder === undefined || nowMs < this.#nextLookMs) return;
     this.#requests = this.#requests.filter(({ at }) => at > nowMs - MEMORY_MS);
     const isFailing = this.#requests.some(({ at, ok }) => !ok && at > nowMs - LATE_MS.outage);
     this.#nextLookMs = nowMs + (isFailing ? LOOK_MS.failing : LOOK_MS.calm);
@@ -75,6 +87,20 @@ export class RatingJudge {
     this.#look(this.#sim.hosts[this.#turn]);
     for (const looks of this.#looks) this.#judge(looks);
     this.#judgedUntilMs = nowMs - AROUND_MS;
+  }
+
+  /** The time of both nodes begins again when a fault has ended, or the address has moved. */
+  #noteChange(holder: Host | undefined): void {
+    const [before, { nowMs }] = [this.#causes, this.#sim.timeline];
+    const causes = holder === undefined ? [] : [holder.name, ...holder.serviceFaults];
+    this.#causes = causes;
+    if (!this.#hasChanceFaults || before.every((one) => causes.includes(one))) return;
+    for (const host of this.#sim.hosts) {
+      this.#looks[host.side].push({ at: nowMs, node: host.name, claim: "excused", line: "" });
+    }
+    if (!before.includes("night")) return;
+    // An outage outlasts a night, and its end may take as long to tell as any other.
+    [this.#judgedUntilMs, this.#nextLookMs] = [nowMs, nowMs + LATE_MS.outage];
   }
 
   #look(host: Host): void {
@@ -101,18 +127,30 @@ export class RatingJudge {
     }
   }
 
-  /** The host that clients reach; null: more is wrong than the site, or the watch is off. */
-  #findHolder(): Host | null {
+  /** False if more is wrong than the site, or the watch is off. */
+  #isWhole(): boolean {
     const { hosts, hasOlderRelease } = this.#sim;
     const isWhole = (host: Host): boolean => {
       const state = isWorking(host) ? host.agent?.state() : undefined;
       return state !== undefined && isWatched(state) && state.ring?.hasPeer === true;
     };
-    if (!hosts.every(isWhole) || hasOlderRelease) return null;
-    const serves = (host: Host): boolean =>
-      host.active.has("ip") &&
-      this.#sim.network.cuts.serviceLink[host.side] === 0 &&
-      SERVERS.some((id) => host.active.has(id) && !standsStill(host, id));
-    return hosts.find(serves) ?? null;
+    return hosts.every(isWhole) && !hasOlderRelease;
   }
+
+  /** The host that clients reach. Without one they fail, and other judges read the status. */
+  #findHolder(): Host | undefined {
+    return this.#sim.hosts.find(
+      (host) =>
+        host.active.has("ip") &&
+        this.#sim.network.cuts.serviceLink[host.side] === 0 &&
+        SERVERS.some((id) => host.active.has(id) && !standsStill(host, id)),
+    );
+  }
+}
+
+/** Null: no client comes. */
+function permilleServed(host: Host): number | null {
+  const { serviceFaults: faults } = host;
+  if (faults.has("night")) return null;
+  return 10 * percentServed(host) * (faults.has("peak") ? PEAK_SERVED : 1);
 }

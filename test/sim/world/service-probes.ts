@@ -259,7 +259,7 @@ export class SimulatedProbes implements ServiceProbes {
     const { host, peerHost } = this.#ports;
     const crossed = kind === "wayIn" || kind === "wayBack" ? [host, peerHost()] : [host];
     const lossy = crossed.filter(({ serviceFaults }) => serviceFaults.has("loss"));
-    if (lossy.length === 0 || this.#isShut() || !this.#isLinked()) return null;
+    if (lossy.length === 0 || host.serviceFaults.has("way out") || !this.#isLinked()) return null;
     const passes = (): boolean => this.#dice.happens(LOSSY.passPermille);
     const countAnswers = (sent: number): number =>
       Array.from({ length: sent }).filter(() => lossy.every(() => passes() && passes())).length;
