@@ -27,7 +27,7 @@ export function judgeRow(record: RowRecord): readonly string[] {
     [`the first line says it from ${row.withinMs / 1000} s on`, toldMs <= row.withinMs],
     [`a mail comes within ${row.withinMs / 1000} s`, mailedMs >= 0 && mailedMs <= row.withinMs],
     ["one mail tells the start", during === 1],
-    ["one mail tells the end", isOld ? after <= 1 : after === 1],
+    ["one mail tells the end", after === 1],
     ["the status is back to normal", record.looks.at(-1)?.claim === "served"],
     ["the address stays", moves === 0],
     ["the doctor names the cure", !isOld || /\b80\b.{0,400}(?:firewall-cmd|nft )/s.test(doctor)],
@@ -66,6 +66,7 @@ function checkShown({ expects }: Row, shown: Shown): readonly Check[] {
   return [
     ...checks,
     ["the first line keeps both hosts", line.includes("ip1") && line.includes("ip2")],
+    ["the fault is not put on one host", !/ on ip\d\. ip\d is/.test(line)],
     ["one warning", warnings.length === 1],
     ["the warning has the backends' addresses", expects !== "tenant" || isNamed],
   ];

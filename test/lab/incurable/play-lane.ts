@@ -111,7 +111,7 @@ async function playRow(
   ]);
   const untilAt = monotonicMs();
   await end();
-  await untilOver(stage, { row, untilAt, mailsBefore });
+  await untilOver(stage, { untilAt, mailsBefore });
   return {
     ...{ row, shown, doctor, fault: { fromAt, untilAt } },
     requests: [...site.requests],
@@ -132,9 +132,9 @@ async function readShown(host: Host, { latest }: Ratings): Promise<Shown> {
 /** Waits until clients are served, both hosts say so, and the end was mailed if the start was. */
 async function untilOver(
   { site, ratings, mails }: Stage,
-  { row, untilAt, mailsBefore }: { row: Row; untilAt: number; mailsBefore: number },
+  { untilAt, mailsBefore }: { untilAt: number; mailsBefore: number },
 ): Promise<void> {
-  const awaitsMail = mails.length > mailsBefore && row.expects !== "never-served";
+  const awaitsMail = mails.length > mailsBefore;
   const isOver = (): boolean =>
     site.requests.slice(-3).every(({ at, ok }) => ok && at > untilAt) &&
     ratings.looks.slice(-4).every(({ at, claim }) => at > untilAt && claim === "served") &&
