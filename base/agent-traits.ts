@@ -144,6 +144,8 @@ export interface ServerTraits {
   readonly debianRecordLine?: string;
   /** Its backends take orders while it runs. */
   readonly hasBackendOrders: boolean;
+  /** Its agent ends a reload only when no old worker takes connections any more. */
+  readonly isReloadWhole?: boolean;
 }
 
 /** The servers that the cluster knows how to watch, deploy and restart in turn. */
@@ -187,6 +189,7 @@ export const SERVERS: readonly ServerTraits[] = [
     policyModule: "httpd",
     recordLine: "access_log /var/log/nginx/access.log;",
     hasBackendOrders: false,
+    isReloadWhole: true,
   },
   {
     name: "haproxy",

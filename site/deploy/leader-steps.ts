@@ -19,6 +19,7 @@ import {
   withOwnAnswers,
 } from "../../agent/core/deployment/index.ts";
 import { type ApiReply, isAsideSettled } from "../../agent/core/model/index.ts";
+import { findServer } from "../../base/index.ts";
 import { type HeldAside, holdAside } from "../../proto/hold-aside.ts";
 import { Stopped } from "../files/stopped.ts";
 import { ask, type Host, type Plan } from "./deploy-host.ts";
@@ -235,7 +236,7 @@ export class Leader {
     // A new host's stock ports had no clients. On the leader, another server may have them.
     const probing = planProbes(plan.sparesLeader ? [] : olds, next, plan.wishes, plan.untouched);
     const [fresh, twin] = [ifRuns(plan, node), ifRuns(plan, this.#other(node))];
-    const [former] = await Promise.all([this.#listTrials(plan, next, probing), sleep(SETTLE_MS)]);
+    const [former] = await Promise.all([this.#listTrials(plan, next, probing), this.#settle(plan)]);
     const findDownBackend = async () =>
       (await findDown(host, own, chooseBackends(olds, next, "old"))).length > 0;
     const sides = { node, fresh, twin, isTwinFresh: node !== plan.first, findDownBackend };
@@ -272,6 +273,12 @@ export class Leader {
     ];
     if (former.length > unseen.length) note("compared", former.length - unseen.length, node);
     if (unseen.length > 0 && fresh !== null) note("unasked", unseen.length, node);
+  }
+
+  async #settle({ resource }: Plan): Promise<void> {
+    const { order } = await this.#host.link.describe(resource);
+    const isBuiltIn = order.agent.standard === "ocf";
+    if (!isBuiltIn || findServer(order.agent.type)?.isReloadWhole !== true) await sleep(SETTLE_MS);
   }
 
   #withOwnFormer(former: readonly Trial[]): readonly Trial[] {
