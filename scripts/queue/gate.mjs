@@ -15,7 +15,8 @@ export const GATE = [
   ...pair("access", "certificates", "deploy-content", "deploy-edits"),
   // Daily work.
   ...["guide", "corpus", "host/conformance", "lab/reference/short"],
-  ...pair("start", "status", "draining", "rolling", "service-watch"),
+  ...pair("start", "status", "service-watch"),
+  ...["any-server", "lab/incurable/short"],
   // Recovery when a fault has passed.
   "lab/long-faults/short",
   // What is released. `quick` opens the stored state of every release.
