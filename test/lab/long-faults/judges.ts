@@ -4,6 +4,8 @@ import { nameOf, type Period, type RowJudge, type RowRecord } from "./run-row.ts
 
 /** Longest time for which the pair may fail while the single server works. */
 const WORSE_MAX_MS = 10_000;
+/** The same under a leak, which must not reach the manager at all. */
+const LEAK_WORSE_MAX_MS = 1000;
 /** docs/reference/failures.md, "Two owners". */
 const TWO_OWNERS_MAX_MS = 3000;
 /** A reported length may be off by this time, or by this share of the true one. */
@@ -17,10 +19,11 @@ export const JUDGES: readonly RowJudge[] = [
 ];
 
 function judgeRecovery(record: RowRecord): readonly string[] {
-  const { readyAt, twoOwnersMs } = record;
+  const { row, readyAt, twoOwnersMs } = record;
   const worseMs = findWorseMs(record);
+  const mostMs = row.fault === "little-memory" ? LEAK_WORSE_MAX_MS : WORSE_MAX_MS;
   return [
-    ...(worseMs > WORSE_MAX_MS ? [`failed for ${show(worseMs)} while the single one served`] : []),
+    ...(worseMs > mostMs ? [`failed for ${show(worseMs)} while the single one served`] : []),
     ...(readyAt === null ? ["not ready 2 minutes after the fault"] : []),
     ...(twoOwnersMs > TWO_OWNERS_MAX_MS ? [`two owners for ${show(twoOwnersMs)}`] : []),
   ];
