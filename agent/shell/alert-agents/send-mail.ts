@@ -1,5 +1,6 @@
 /** Hands a mail to a relay. */
 import { createTransport } from "nodemailer";
+import { codeOf } from "../../../base/index.ts";
 import type { NewsLetter } from "../../core/model/index.ts";
 import { composeText } from "./compose-text.ts";
 import { findMailName } from "./mail-name.ts";
@@ -7,7 +8,7 @@ import { findMailName } from "./mail-name.ts";
 /** The port on which the connection is encrypted from its beginning. */
 const SMTPS_PORT = 465;
 /** nodemailer's codes for a failed TLS handshake. A lost connection has the second too. */
-const TLS_FAILURES: readonly unknown[] = ["ETLS", "ESOCKET"];
+const TLS_FAILURES: readonly string[] = ["ETLS", "ESOCKET"];
 /** nodemailer's code for a refused sender or recipient. The relay has not got the text then. */
 const ENVELOPE_REFUSED = "EENVELOPE";
 
@@ -69,8 +70,4 @@ async function sendFrom(from: string, letter: NewsLetter, relay: Relay): Promise
     if (secure || !TLS_FAILURES.includes(codeOf(error))) throw error;
     return send({ ignoreTLS: true });
   }
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && "code" in error ? error.code : undefined;
 }
