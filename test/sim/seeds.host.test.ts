@@ -83,6 +83,7 @@ suite("seeds", () => {
   for (const [seed, what] of [
     [10049, "both hosts lose their route while clients fail"],
     [10036, "an outage lasts into the night, and the address moves for another fault"],
+    [10064, "a move helps some clients in a peak that turns most away"],
   ] as const) {
     test(`seed ${seed} keeps every rule: ${what}`, () =>
       keepsRules({ seed, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);

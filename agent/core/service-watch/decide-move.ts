@@ -114,10 +114,10 @@ function checkMove(
   const isInDoubt =
     again.length > 0 || other.view.probeStates.get(keyOf(cause))?.certainty === "failing";
   const faults = listFaults(left.view, other.view);
-  // The share of the last seconds may be luck, too. An outage is measured over a longer time.
+  // Where most clients still fail, the shares of a few seconds differ widely by luck.
   const isOutage = listAll(other.view).some((one) => isCountOfClients(one) && isOfMost(one));
-  const isGood =
-    !isOutage && after !== null && (after >= 50 || after > (before ?? 100) + BETTER_PERCENT);
+  const gained = after === null ? 0 : after - (before ?? 100);
+  const isGood = isOutage ? gained >= WORSE_PERCENT : (after ?? 0) >= 50 || gained > BETTER_PERCENT;
   const lost = before === null || after === null ? 0 : before - after;
   const isWorse = lost >= WORSE_PERCENT || (after === 0 && lost > BETTER_PERCENT);
   const isSure = !isInDoubt || now - at >= TRIAL.mostMs;
