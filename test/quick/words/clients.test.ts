@@ -106,6 +106,22 @@ suite("a part of the site fails", () => {
     assert.match(state, /\/t2\/api fails on both hosts/);
   });
 
+  test("so does a last result of the standby that is not confirmed yet", () => {
+    const tried = watched(
+      { kind: "page", name: "/t2/api" },
+      { here: "stalled", there: "ok" },
+      "",
+      "none",
+    );
+    const reported: Edit = ({ serviceWatch: watch, ...state }) => {
+      const pages = { [GROUP.pages[0] ?? ""]: "fails" } as const;
+      const clients = { counts: [], silentMs: 0, drops: 0, otherPorts: [], unrecorded: [], pages };
+      return { ...state, serviceWatch: { ...watch, there: { ...watch.there, clients } } };
+    };
+    const { warnings } = statusOf(tried, answers("failing"), SERVED, reported);
+    assert.match(warnings.join(), /look at: the backends/);
+  });
+
   for (const outcome of ["failing", "serverError"] as const) {
     test(`${outcome}: one warning names the backends, and no firewall`, () => {
       const { warnings } = statusOf(backends, page, answers(outcome), SERVED);

@@ -286,8 +286,8 @@ function describeGroup({ own, serious }: Seen, group: WatchedGroup): BackendGrou
 
 function isFailing({ probeStates, clients }: View, key: string): boolean {
   const known = probeStates.get(key);
-  // A page that may eject backends is tried only once, which confirms nothing.
-  return known === undefined ? clients?.pages?.[key] === "fails" : gradeOf(known) === 2;
+  // Requests that hang, or may eject backends, are too few for a confirmed result.
+  return clients?.pages?.[key] === "fails" || (known !== undefined && gradeOf(known) === 2);
 }
 
 function keyOfGroup({ resource, name }: WatchedGroup): string {
