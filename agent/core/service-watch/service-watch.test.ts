@@ -431,7 +431,7 @@ suite("service watch: a move is an experiment", () => {
     ["", 0],
     [LOSS_TESTED, 1],
   ] as const) {
-    test(`loss towards backends; the standby's gateway: "${gatewayDetail}"; moves: ${moves}`, () => {
+    test(`loss towards backends; standby's gateway: "${gatewayDetail}"; moves: ${moves}`, () => {
       const hosts = Object.assign(settled(), { gatewayDetail });
       assert.equal(hosts.run(5000, { members: "lossy" }).movesAt.length, moves);
     });

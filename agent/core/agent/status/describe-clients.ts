@@ -225,8 +225,8 @@ function nameMembers({ members, count }: WatchedGroup): string {
 }
 
 /**
- * Only the host with the address has clients. For their failures, the probes are compared. That host
- * sends none that has failed on the standby and could eject backends.
+ * Only the host with the address has clients. For their failures, the probes are compared. That
+ * host sends none that has failed on the standby and could eject backends.
  */
 function isOfBoth(seen: Seen, { probeState: { subject }, isShared }: Fault): boolean {
   if (subject.kind !== "answers") return isShared;
