@@ -7,6 +7,8 @@ import { untilPeerKnows } from "./neighbours.ts";
 const AGENT = "ocf:heartbeat:IPaddr2";
 const IP = "10.99.0.50";
 const IP6 = "fd99::50";
+/** An earlier test's start may still repeat its announcements of `IP6`, without the router flag. */
+const ROUTER_IP6 = "fd99::51";
 const FORGED_MAC = "02:00:00:00:00:01";
 const V4 = { parameters: { ip: IP, nic: "eth0", cidr_netmask: "32" } };
 const V6 = { parameters: { ip: "FD99:0::50", nic: "eth0" } };
@@ -63,11 +65,12 @@ suite("IPaddr2 on a real link", function () {
     const forwarding = "/proc/sys/net/ipv6/conf/eth0/forwarding";
     host.command("sh", "-c", `echo 1 >${forwarding}`);
     try {
+      const ip = ROUTER_IP6;
       const wrong = ["lladdr", FORGED_MAC, "dev", "eth0", "router", "nud", "stale"];
-      host.peerCommand("ip", "neigh", "replace", IP6, ...wrong);
-      await host.act(AGENT, "start", V6);
-      await untilPeerKnows(host, { ip: IP6, mac: macOf("host") });
-      assert.match(host.peerCommand("ip", "neigh", "show", IP6), / router /);
+      host.peerCommand("ip", "neigh", "replace", ip, ...wrong);
+      await host.act(AGENT, "start", { parameters: { ip, nic: "eth0" } });
+      await untilPeerKnows(host, { ip, mac: macOf("host") });
+      assert.match(host.peerCommand("ip", "neigh", "show", ip), / router /);
     } finally {
       host.command("sh", "-c", `echo 0 >${forwarding}`);
     }
@@ -298,7 +301,8 @@ suite("IPaddr2 on a real link", function () {
   function flush(): void {
     for (const side of ["host", "peer"] as const) {
       const command = side === "host" ? host.command.bind(host) : host.peerCommand.bind(host);
-      const script = `for a in ${IP}/32 ${IP}/24 ${IP}/25 ${IP6}/64 ${IP6}/128; do
+      const script = `for a in ${IP}/32 ${IP}/24 ${IP}/25 ${IP6}/64 ${IP6}/128 \\
+        ${ROUTER_IP6}/64; do
         for nic in lo eth0; do ip addr del $a dev $nic; done; done 2>/dev/null
         ip neigh flush all; ip -6 neigh flush all; true`;
       command("sh", "-c", script);
