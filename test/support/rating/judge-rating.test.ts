@@ -82,4 +82,15 @@ suite("the judge of the rating", () => {
     };
     assert.deepEqual([morning(25).length, morning(35).length], [0, 1]);
   });
+
+  test("an outage that outlasts a night has to end 3 s after the first served client", () => {
+    const served = Array.from({ length: 100 }, (_, n) => ({ at: 90_000 + 200 * n, ok: true }));
+    const morning = (seconds: number) => {
+      const looks = Array.from({ length: 91 + seconds }, (_, second) => {
+        return { at: 1000 * second, node: "a", claim: "outage", line: "" } as const;
+      });
+      return judgeRatings({ requests: [{ at: 0, ok: false }, ...served], looks });
+    };
+    assert.deepEqual([morning(2).length, morning(3).length], [0, 1]);
+  });
 });

@@ -148,8 +148,9 @@ function judgeAlarm(look: Look, observed: Observed): Ruling | null {
   const { claim } = look;
   if (claim !== "outage" && claim !== "warning") return null;
   const near = between(observed, look.at - LATE_MS[claim], look.at + AROUND_MS, []);
-  // Where no client comes, probes stand in.
-  if (!near.some(({ at }) => at <= look.at) || !near.some(({ at }) => at > look.at)) return null;
+  // Where no client comes, probes stand in. An outage outlasts that time until clients are counted.
+  const hasClients = near.some(({ at }) => at <= look.at - AROUND_MS);
+  if (!hasClients || !near.some(({ at }) => at > look.at)) return null;
   const ruling = (problem: string | null) => ({ rule: RATING_RULES.alarm, problem });
   if (near.every(({ ok }) => ok)) return ruling("no client fails, and the status has an alarm");
   const earlier = observed.looks.findLast(({ at }) => at <= look.at - AROUND_MS);
