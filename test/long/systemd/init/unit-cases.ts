@@ -198,6 +198,8 @@ async function broken({ hosts, server }: Life): Promise<string> {
       await untilReady(hosts);
       const [active, standby] = await findRoles(hosts);
       const pid = await mainPid(active, server.unit);
+      // An undone edit counts as unread unless the file was inspected after the last restart.
+      await must(hosts, active, "lbctl drift --now");
       await must(hosts, active, `echo '}{ nonsense: [' >>${path}`);
       const { status, said } = await type(hosts, active, "lbctl resource deploy webserver --yes");
       assert.equal(status, 1);
