@@ -71,9 +71,14 @@ suite("pair: the service watch believes real clients", function () {
     return isFirst ? [pair.first, pair.second] : [pair.second, pair.first];
   };
   const forgetMoves = async (): Promise<void> => {
-    for (const mode of ["off", "move"]) {
-      await must(pair.first, `lbctl property set service-watch=${mode}`);
-    }
+    await must(pair.first, "lbctl property set service-watch=off");
+    // The probes notice that only at their next beat. They search for ports when they begin again.
+    await untilStatus(pair.first, "no probe", ({ watched = [] }) => watched.length === 0);
+    await must(pair.first, "lbctl property set service-watch=move");
+    await untilStatus(pair.first, "both hosts have reached their gateway", ({ watched = [] }) => {
+      const gateways = watched.filter(({ subject }) => subject.kind === "gateway");
+      return gateways.filter(({ outcome }) => outcome === "ok").length === 2;
+    });
     await untilQuiet(pair);
   };
   /** Forgets earlier moves, and waits until the watch knows that clients come. */
