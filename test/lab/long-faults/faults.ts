@@ -10,8 +10,8 @@ import { labEnvironment, mustRun } from "../run-command.ts";
 /** The mount point of a host's own file system. Parts of its /var are bound from there. */
 const DISK = "/tmp/disk";
 
-/** Room for the manager and the server, and for about 20 s of the leak. */
-const LEAKING_HOST_BYTES = 100 * 1024 * 1024;
+/** The manager with its locked code takes up to 100 MiB. The leak uses up the rest in seconds. */
+const LEAKING_HOST_BYTES = 112 * 1024 * 1024;
 /** Takes 4 MiB a second. */
 const LEAK = "push @all, chr(rand 99) x 262144 and select undef, undef, undef, 1 / 16 while 1";
 
