@@ -37,6 +37,8 @@ class Seen {
   unguardedAt = 0;
   /** The same by a fault, and not because the guard has ended by itself. */
   guardFailedAt = Number.NEGATIVE_INFINITY;
+  /** Its guard stood still after the previous event, and so it did until this one. */
+  wasStuck = false;
   notInStandbyAt = 0;
   /** It would have failed clients, or could not have fenced its peer or attracted them. */
   notReadyAt = Number.NEGATIVE_INFINITY;
@@ -101,7 +103,8 @@ export class Unattended {
     if (isWorking(host)) seen.workingAt = this.#now;
     else seen.notWorkingAt = this.#now;
     const isStuck = host.isPaused || host.freezes > 0 || host.troubles.has("ip of heartbeat");
-    if (isStuck || !host.isUp) seen.guardFailedAt = this.#now;
+    if (isStuck || seen.wasStuck || !host.isUp) seen.guardFailedAt = this.#now;
+    seen.wasStuck = isStuck;
     if (isStuck || host.heartbeat === null) seen.unguardedAt = this.#now;
     const { isInForce, mood } = this.#sim.fenceDevice;
     const { path, provider } = this.#sim.network;
