@@ -127,6 +127,13 @@ async function pair({ hosts, server }: Life): Promise<string> {
     assert.match(said, /run nginx on both hosts/);
     assert.doesNotMatch(said, new RegExp(`run ${server.unit} on both hosts`));
     assert.match(said, new RegExp(`--server ${server.unit}`));
+    // On a terminal the unit is offered. The answers accept it, and then decline the plan.
+    const answers = `for answer in y n; do until grep -qs y/N typed; do sleep 0.1; done
+      : >typed; echo $answer; done`;
+    const terminal = `script -qec '${usual}' /dev/null | tee -a typed`;
+    const asked = await type(hosts, ip1, `cd /tmp; ${answers} | timeout 120 ${terminal}`);
+    assert.match(asked.said, new RegExp(`${server.unit} listens on 80\\. Run it on both hosts`));
+    assert.match(asked.said, new RegExp(`run ${server.unit} on both hosts`));
   }
   const figures = await unnoticed(FIRST, async () => {
     const include = server.include === undefined ? "" : ` --include ${server.include}`;
