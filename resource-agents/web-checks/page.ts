@@ -107,10 +107,13 @@ export function fetchOptions(
  * reached by another name than its clients use. `localhost` means 127.0.0.1, then ::1.
  */
 export async function fetchPage(url: URL, options: FetchOptions): Promise<Page> {
-  const endsAt = performance.now() + options.timeoutMs;
+  const beganAt = performance.now();
+  let tried = 0;
   const failures: Failure[] = [];
   for (const host of hostsOf(url, options.isIpv6First === true)) {
-    const timeoutMs = Math.ceil(endsAt - performance.now());
+    const spentMs = performance.now() - beganAt;
+    // The first address gets the whole time, so that its message names the configured limit.
+    const timeoutMs = options.timeoutMs - (tried++ === 0 ? 0 : Math.floor(spentMs));
     if (timeoutMs <= 0) break;
     const page = await fetchFrom(host, url, { ...options, timeoutMs });
     if (page.kind === "answered") return page;
