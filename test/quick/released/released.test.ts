@@ -1,6 +1,6 @@
 /** What people did with a release keeps working in this one: test/quick/released/README.md. */
 import assert from "node:assert/strict";
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
@@ -31,9 +31,22 @@ interface Surface {
 }
 
 const RELEASES = readdirSync(KEPT);
+/** The folders of the stored pairs. A release may have a second one, whose server is a unit. */
+const PAIRS = RELEASES.flatMap((release) => [release, `${release}/unit`]).filter((pair) =>
+  existsSync(join(KEPT, pair)),
+);
 const NODES = ["ip1", "ip2"];
 
 const readJson = (path: string): unknown => JSON.parse(readFileSync(join(KEPT, path), "utf8"));
+
+/** The configuration as the release itself put it out: its export in JSON, or else its backup. */
+function readConfiguration(pair: string): unknown {
+  const exported = `${pair}/configuration.json`;
+  if (existsSync(join(KEPT, exported))) return readJson(exported);
+  const { content } = asObject(readJson(`${pair}/backup.json`));
+  const { cib } = asObject(content);
+  return cib;
+}
 
 function isSurface(value: unknown): value is Surface {
   if (typeof value !== "object" || value === null) return false;
@@ -53,7 +66,7 @@ function lost(older: unknown, newer: unknown, path = ""): readonly string[] {
   );
 }
 
-for (const release of RELEASES) {
+for (const release of PAIRS) {
   suite(`what release ${release} left behind`, () => {
     let folder = "";
 
@@ -86,8 +99,10 @@ for (const release of RELEASES) {
         assert.deepEqual([cib.kind, ringSeq.kind, said], ["found", "found", []]);
         const parsed = parseCib(cib.kind === "found" ? cib.cib : null);
         assert.equal(parsed.kind, "cib", JSON.stringify(parsed));
-        const exported = readJson(`${release}/configuration.json`);
-        assert.deepEqual(lost(exported, parsed.kind === "cib" ? parsed.cib : null), []);
+        assert.deepEqual(
+          lost(readConfiguration(release), parsed.kind === "cib" ? parsed.cib : null),
+          [],
+        );
       });
     }
 
@@ -108,7 +123,7 @@ for (const release of RELEASES) {
       const imported = readCibDocument(
         readFileSync(join(KEPT, release, "configuration.xml"), "utf8"),
       );
-      const parsed = parseCib(readJson(`${release}/configuration.json`));
+      const parsed = parseCib(readConfiguration(release));
       assert.ok(imported.kind === "cib" && parsed.kind === "cib");
       const written = writeCib(parsed.cib);
       assert.ok(written.kind === "text");
@@ -116,7 +131,11 @@ for (const release of RELEASES) {
       assert.ok(expected.kind === "cib");
       assert.deepEqual(imported.input.cib, expected.input.cib);
     });
+  });
+}
 
+for (const release of RELEASES) {
+  suite(`what release ${release} offered`, () => {
     const surface = readJson(`${release}/surface.json`);
     if (!isSurface(surface)) throw new Error(`${release}: no commands and agents in surface.json`);
 
