@@ -26,4 +26,14 @@ suite("the sites that a change of content leaves alone", () => {
       assert.equal(listUntouchedSites(SITES, update).join(" "), expected);
     });
   }
+
+  test("a file in no root may be used by any site, also if a page changes with it", () => {
+    const [page, shared] = ["/srv/a/1.html", "/srv/common/header.php"];
+    for (const changed of [
+      [page, shared],
+      [shared, page],
+    ]) {
+      assert.deepEqual(listUntouchedSites(SITES, { changed, entries: LINKS, realOf }), []);
+    }
+  });
 });
