@@ -15,7 +15,7 @@ export const GATE = [
   ...pair("access", "certificates", "deploy-content", "deploy-edits"),
   // Daily work.
   ...["guide", "corpus", "host/conformance", "lab/reference/short"],
-  ...pair("start", "status", "service-watch"),
+  ...pair("start", "status", "service-watch", "draining"),
   ...["any-server", "lab/incurable/short"],
   // Recovery when a fault has passed.
   "lab/long-faults/short",

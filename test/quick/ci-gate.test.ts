@@ -15,6 +15,8 @@ const EVERY_TIME = [
   // The guards of files and keys.
   "host/others",
   ...["access", "certificates", "deploy-content", "deploy-edits"].map(labPair),
+  // A planned move keeps open connections, as the README promises.
+  labPair("draining"),
 ];
 const PRINT_GATE = `import { GATE } from "./scripts/queue/gate.mjs"; console.log(GATE.join("\\n"))`;
 
