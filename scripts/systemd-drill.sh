@@ -307,7 +307,7 @@ if [ "$installed" = yes ]; then
   cp -a "$built" "$work/packages"
   if ! has_node; then bash scripts/package-node.sh "$work/packages" deb; fi
   for server in caddy traefik varnish; do
-    has_init_case "unit-$server" || continue
+    has_init_case "unit-$server" || has_init_case "released-$server" || continue
     make_once "$tree-$server" fetch_server
     mkdir -p "$work/packages/servers"
     cp -a "$tree-$server" "$work/packages/servers/$server"

@@ -12,6 +12,7 @@ import { CERTBOT_CASES } from "./certbot-cases.ts";
 import { HOST_CASES } from "./host-cases.ts";
 import { INIT_CASES, type InitCase } from "./init-cases.ts";
 import { LIFE_CASES } from "./life-cases.ts";
+import { RELEASED_CASES } from "./released-cases.ts";
 import { RESTORE_CASES } from "./restore-cases.ts";
 import { type Hosts, install, OF_THE_LAB, reset, type } from "./two-hosts.ts";
 import { listUnitCases, UNIT_STEPS } from "./unit-cases.ts";
@@ -39,7 +40,7 @@ const CASES = [
   ...LIFE_CASES,
   ...RESTORE_CASES,
   ...HOST_CASES,
-  ...(values.el ? [] : [...CERTBOT_CASES, ...listUnitCases(steps)]),
+  ...(values.el ? [] : [...CERTBOT_CASES, ...listUnitCases(steps), ...RELEASED_CASES]),
 ];
 const names = CASES.map(({ name }) => name);
 const unknown = positionals.find((name) => !names.includes(name));

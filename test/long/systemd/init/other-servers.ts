@@ -199,12 +199,12 @@ export function startDownload(host: string): Promise<() => Promise<string>> {
 }
 
 /** Polls the site. The returned function ends that; `gapMs` is the longest time without a page. */
-export function pollSite(host: string, patienceMs = PATIENCE_MS) {
+export function pollSite(host: string, patienceMs = PATIENCE_MS, askFor = askPage) {
   const answers: Promise<string>[] = [];
   let [open, servedAtMs, gapMs] = [0, monotonicMs(), 0];
   const ask = async (): Promise<string> => {
     open += 1;
-    const { problem } = await askPage(host, patienceMs);
+    const { problem } = await askFor(host, patienceMs);
     open -= 1;
     if (problem !== "") return problem;
     gapMs = Math.max(gapMs, monotonicMs() - servedAtMs);
