@@ -16,7 +16,7 @@ import { preventSwapping } from "./prevent-swapping.ts";
  * after their start. The first round waits until a restarted agent has renewed its addresses.
  */
 const ROUND_EVERY_MS = { first: 1000, most: 256_000 } as const;
-/** The answer of lb-memlock after a round. Any other line is the reason why it ends. */
+/** The answer of lb-memlock after a round. Any other line says why something is not locked. */
 const LOCKED = "locked";
 
 /** The daemons of this host, and the places that locking them needs. */

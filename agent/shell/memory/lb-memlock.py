@@ -1,7 +1,8 @@
 """lb-memlock: keeps the program code of other processes in memory (docs/decisions/0087).
 
 Each line of input has process ids. The answer is "locked" once the pages that those processes have
-used so far are locked. They stay locked until the input ends. A failure is the last line of output.
+used so far are locked, or else the reason why some are not. They stay locked until the input ends.
+After a failure that allows no lock at all, the reason is the last line of output.
 
 It is written in Python because Node.js cannot call mlock(2). Enterprise Linux 8 has Python 3.6.
 """
@@ -15,8 +16,10 @@ PROT_READ, PROT_EXEC, MAP_PRIVATE, MLOCK_ONFAULT = 1, 4, 2, 1
 # In the top byte of an entry of /proc/PID/pagemap: the page is present, and belongs to a file.
 PRESENT_FILE_PAGE = 0xA0
 TOP_BYTE = 7 if sys.byteorder == "little" else 0
-# The process has ended, or the host is short of something. Exiting would drop all locks.
-PASSING_ERRORS = (errno.ENOENT, errno.ESRCH, errno.EMFILE, errno.ENFILE, errno.ENOMEM)
+PROCESS_ENDED = (errno.ENOENT, errno.ESRCH)
+# The host is short of something. Exiting would drop all locks.
+SHORTAGES = (errno.EMFILE, errno.ENFILE, errno.ENOMEM)
+REPLACED = b" (deleted)"
 
 # The address of our own copy of each mapping, by file, offset and size.
 copies = {}
@@ -26,16 +29,21 @@ def main():
     with open("/proc/self/comm", "w") as name:
         name.write("lb-memlock")
     for line in sys.stdin:
+        problems = []
         for pid in line.split():
             try:
-                lock_process(pid)
+                problems += lock_process(pid)
             except OSError as error:
-                if error.errno not in PASSING_ERRORS:
+                if error.errno in SHORTAGES:
+                    problems.append(error.strerror)
+                elif error.errno not in PROCESS_ENDED:
                     raise
-        print("locked", flush=True)
+        print(problems[0] if problems else "locked", flush=True)
 
 
 def lock_process(pid):
+    """Returns a problem for each mapping that could not be locked."""
+    problems = []
     with open("/proc/%s/maps" % pid, "rb") as maps:
         rows = [line.rstrip(b"\n").split(None, 5) for line in maps if b" /" in line]
     # Programs and libraries only. A mapped data file may be of any size.
@@ -46,12 +54,21 @@ def lock_process(pid):
                 continue
             start, end = (int(address, 16) for address in span.split(b"-"))
             key = (device, inode, offset, end - start)
-            # A file that an update has replaced can no longer be opened.
-            if key not in copies and not path.endswith(b" (deleted)"):
-                copies[key] = map_locked(path, int(offset, 16), end - start, rights)
-            if key in copies:
-                pagemap.seek(start // PAGE_BYTES * 8)
-                touch_used(copies[key], pagemap.read((end - start) // PAGE_BYTES * 8))
+            if key not in copies:
+                # Only this link still leads to a replaced file. A container may refuse to open it.
+                is_replaced = path.endswith(REPLACED)
+                source = "/proc/%s/map_files/%x-%x" % (pid, start, end) if is_replaced else path
+                try:
+                    copies[key] = map_locked(source, int(offset, 16), end - start, rights)
+                except PermissionError:
+                    if not is_replaced:
+                        raise
+                    name = path[: -len(REPLACED)].decode("ascii", "backslashreplace")
+                    problems.append("an update has replaced " + name)
+                    continue
+            pagemap.seek(start // PAGE_BYTES * 8)
+            touch_used(copies[key], pagemap.read((end - start) // PAGE_BYTES * 8))
+    return problems
 
 
 def map_locked(path, offset, size, rights):

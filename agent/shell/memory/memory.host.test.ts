@@ -55,6 +55,36 @@ suite("lb-memlock", () => {
     assert.deepEqual(await once(locker, "exit"), [0, null]);
   });
 
+  test("locks code that an update had replaced before it started", async () => {
+    rmSync(join(folder, "bash"));
+    copyFileSync("/bin/sh", join(folder, "bash"));
+    const locker = spawn("env", LOCKER);
+    try {
+      locker.stdin.write(`${program.pid}\n`);
+      assert.deepEqual(await once(createInterface(locker.stdout), "line"), ["locked"]);
+      const used = kibOf(program.pid, "Rss", " r-xp ");
+      assert.ok(used > 0 && kibOf(locker.pid, "Rss", " lo ") >= used);
+    } finally {
+      locker.stdin.end();
+    }
+  });
+
+  test("says so if it may not open replaced code, and keeps the rest locked", async () => {
+    rmSync(join(folder, "bash"));
+    const asInContainer = "--bounding-set=-sys_admin,-checkpoint_restore";
+    const locker = spawn("setpriv", [asInContainer, ...LOCKER]);
+    const lines = createInterface(locker.stdout)[Symbol.asyncIterator]();
+    try {
+      for (const _round of [1, 2]) {
+        locker.stdin.write(`${program.pid}\n`);
+        assert.equal((await lines.next()).value, `an update has replaced ${folder}/bash`);
+        assert.match(readText(`/proc/${locker.pid}/status`), /^VmLck:\s+[1-9]/m);
+      }
+    } finally {
+      locker.stdin.end();
+    }
+  });
+
   test("says in one line why it may not lock", () => {
     const limits = ["--memlock=0", "setpriv", "--bounding-set=-ipc_lock"];
     const { status, stdout } = spawnSync("prlimit", [...limits, ...LOCKER], {

@@ -9,7 +9,11 @@ const UNIT = "lb-agent.service";
 const OWN = `/lbcluster.slice/${UNIT}`;
 
 /** Runs it on files that stand in for the kernel's, and returns the setting afterwards too. */
-function play(version: 1 | 2, group: string, { value = "60", swapKib = 1024, unit = UNIT } = {}) {
+function play(
+  version: 1 | 2,
+  group: string,
+  { value = "60", swapKib = 1024, unit = UNIT, sysctls = {} } = {},
+) {
   const root = mkdtempSync(join(tmpdir(), "lb-swap-"));
   const setting =
     version === 1
@@ -19,6 +23,9 @@ function play(version: 1 | 2, group: string, { value = "60", swapKib = 1024, uni
     "proc/self/cgroup": version === 1 ? `4:memory:${group}\n0::/\n` : `0::${group}\n`,
     "proc/meminfo": `MemTotal: 512 kB\nSwapTotal:       ${swapKib} kB\n`,
     [setting]: value,
+    ...Object.fromEntries(
+      Object.entries(sysctls).map(([name, set]) => [`proc/sys/vm/${name}`, `${set}\n`]),
+    ),
   };
   try {
     for (const [path, text] of Object.entries(files)) {
@@ -46,6 +53,17 @@ suite("keeping the agent out of swap space", () => {
   test("with version 2 the unit's setting decides", () => {
     assert.equal(play(2, OWN, { value: "0\n" }).isSwappable, false);
     assert.deepEqual(play(2, OWN, { value: "max" }), { isSwappable: true, value: "max" });
+  });
+
+  test("with version 1, Enterprise Linux 8 may apply the host's swappiness to every group", () => {
+    const isSwappable = (version: 1 | 2, force: number, swappiness: number) => {
+      const sysctls = { force_cgroup_v2_swappiness: force, swappiness };
+      return play(version, OWN, { value: "0", sysctls }).isSwappable;
+    };
+    assert.equal(isSwappable(1, 1, 30), true);
+    assert.equal(isSwappable(1, 1, 0), false);
+    assert.equal(isSwappable(1, 0, 30), false);
+    assert.equal(isSwappable(2, 1, 30), false);
   });
 
   test("a host without swap space has no problem", () => {

@@ -25,7 +25,13 @@ export function preventSwapping(unit: string, root = "/"): string | null {
     }
   }
   const hasSwap = /^SwapTotal:\s+[1-9]/m.test(read("/proc/meminfo"));
-  if (!hasSwap || read(setting) === "0") return null;
+  if (!hasSwap) return null;
+  // With this switch of Enterprise Linux 8, the kernel ignores the swappiness of each group.
+  if (oldGroup !== undefined && read("/proc/sys/vm/force_cgroup_v2_swappiness") === "1") {
+    if (read("/proc/sys/vm/swappiness") === "0") return null;
+    return "it can be swapped out, because vm.force_cgroup_v2_swappiness is 1";
+  }
+  if (read(setting) === "0") return null;
   return unit === ""
     ? "it can be swapped out, because it does not run in its systemd unit"
     : `it can be swapped out, because ${setting} is not 0`;
