@@ -67,10 +67,4 @@
       | map(attribute='stdout_lines') | flatten }}
 
 - name: Wait until the other host could take over
-  ansible.builtin.command: lbctl status
-  register: lb_cluster_ready
-  changed_when: false
-  check_mode: false
-  until: lb_cluster_ready.stdout is search('Failover readiness. \S+ ready')
-  retries: 60
-  delay: 1
+  ansible.builtin.import_tasks: ready.yml

@@ -1,0 +1,25 @@
+# A port that only one host has, or a backend on the other host, makes the standby NOT READY. That
+# blocks no failover, so it fails no run. The next task shows it.
+- name: Wait until the other host could take over
+  ansible.builtin.command: lbctl status --format json
+  register: lb_cluster_ready
+  changed_when: false
+  check_mode: false
+  until: lb_cluster_ready.rc == 0 and lb_cluster_able | length > 0
+  retries: "{{ lb_cluster_ready_retries | default(60) }}"
+  delay: 1
+  vars:
+    lb_cluster_able: >-
+      {%- for host in (lb_cluster_ready.stdout | from_json).readiness
+        if host.state == 'ready' or (host.state == 'notReady' and host.reason == ''
+          and host.findings | selectattr('severity', 'eq', 'blocks')
+            | rejectattr('code', 'in', ['port-missing', 'backend-on-peer']) | list == []) -%}
+      {{ host.node }}
+      {%- endfor -%}
+
+- name: Show why the other host is NOT READY
+  ansible.builtin.debug:
+    msg: "{{ lb_cluster_status.verdict }}"
+  when: lb_cluster_status.readiness | selectattr('state', 'eq', 'notReady') | list != []
+  vars:
+    lb_cluster_status: "{{ lb_cluster_ready.stdout | from_json }}"
