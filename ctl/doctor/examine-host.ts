@@ -15,7 +15,7 @@ import { checkFirewall } from "./check-firewall.ts";
 import { checkHost, checkLeases, inCluster, listLinkNics, listSettings } from "./check-host.ts";
 import { checkMechanisms } from "./check-mechanisms.ts";
 import { CLUSTER_FILE } from "./check-meeting.ts";
-import { checkMemoryLock } from "./check-memory.ts";
+import { checkMemoryLock, checkMemorySlice } from "./check-memory.ts";
 import { askArp, askRoute, checkNetwork, explainCloud } from "./check-network.ts";
 import { checkTunnel } from "./check-tunnel.ts";
 import { findServersOutsideUnits } from "./check-units.ts";
@@ -71,7 +71,8 @@ export async function examineHost(plan: HostPlan): Promise<ExaminedHost> {
   );
   const findings = [...owners, ...ofHost, ...tested, ...closed, ...checkLeases(facts.name, nics)];
   findings.push(...findServersOutsideUnits(facts.name));
-  findings.push(...checkMemoryLock(facts, readPaths(process.env).run));
+  const { run, pidFile } = readPaths(process.env);
+  findings.push(...checkMemoryLock(facts, run), ...checkMemorySlice(facts.name, pidFile));
   const file = digest === undefined ? {} : { [CLUSTER_FILE]: digest };
   const report = {
     name: facts.name,

@@ -28,6 +28,7 @@ import {
   type Installer,
   install,
   moveByStandby,
+  moveIntoSlice,
   type PackageFile,
   replace,
   tryForeign,
@@ -183,6 +184,10 @@ function fromReleased(prefix: string, file: PackageFile, next: PackageFile): rea
   // Later releases put the servers of a new pair into their units from the start.
   const intoUnits =
     file.release === "0.1.0" ? [{ name: `${prefix}use-units`, promise, run: moveIntoUnits }] : [];
+  // The last release whose agent ran in system.slice.
+  const cure = "the command of doctor moves the agent into its slice, no request fails";
+  const intoSlice =
+    file.release === "0.7.0" ? [{ name: `${prefix}slice`, promise: cure, run: moveIntoSlice }] : [];
   const steps: readonly Step[] = [
     {
       name: `${prefix}pair`,
@@ -192,7 +197,7 @@ function fromReleased(prefix: string, file: PackageFile, next: PackageFile): rea
         return found(pair);
       },
     },
-    ...upgrade(prefix, file, next, intoUnits),
+    ...upgrade(prefix, file, next, [...intoUnits, ...intoSlice]),
     { name: `${prefix}purge`, promise: "nothing is left of the package", run: purge },
   ];
   return steps.map((step) => ({ ...step, run: (pair) => step.run({ ...pair, form: "warm" }) }));

@@ -13,6 +13,7 @@ import {
   statusOn,
   until,
   untilAtRest,
+  untilReady,
   WAIT,
 } from "./pair.ts";
 
@@ -146,6 +147,35 @@ export async function tryForeign(
       ),
     ],
   };
+}
+
+/** After an upgrade from 0.7.0 each agent is in its slice, or the doctor's command moves it. */
+export async function moveIntoSlice(pair: Pair): Promise<Outcome> {
+  const { active, passive } = await untilAtRest(pair);
+  const at = monotonicMs();
+  const [notes, complaints]: [string[], string[]] = [[], []];
+  for (const machine of [passive, active]) {
+    const look = async () => {
+      const group = await machine.unitProperty("ControlGroup");
+      const { stdout } = await machine.run(["lbctl", "doctor", "--here"]);
+      const fix = /runs in\s+system\.slice[\s\S]*?fix: (.*)/.exec(stdout)?.[1];
+      return { group, isInSlice: group.startsWith("/lbcluster.slice/"), fix };
+    };
+    const before = await look();
+    notes.push(`${machine.name} was in ${before.group}`);
+    const isWrong = before.isInSlice !== (before.fix === undefined);
+    complaints.push(...complain(isWrong, `${machine.name}: doctor is wrong about ${before.group}`));
+    if (before.fix === undefined) continue;
+    await show(pair, machine, before.fix);
+    await untilReady(pair);
+    const { group, isInSlice, fix } = await look();
+    complaints.push(
+      ...complain(!isInSlice, `${machine.name} is still in ${group}`),
+      ...complain(fix !== undefined, `${machine.name}: doctor still names the command`),
+    );
+  }
+  const figures = pair.recorder.figures(at);
+  return { figures, notes, complaints: [...complaints, ...complainOfFailures(figures)] };
 }
 
 async function releaseOf(machine: Machine): Promise<string> {
