@@ -22,6 +22,9 @@ export function openAddressProber(
   const listAddresses = (): readonly ProbeTarget[] =>
     (state()?.ownership.local ?? []).flatMap(({ ip, nic }) => (ip ? { ip, nic: nic ?? "" } : []));
   const peerMacs = () => state()?.inspections.peerMacs ?? [];
+  const isCalm = () => state()?.ring?.hasPeer === true && state()?.arbitration.isProbing === false;
+  const isServing = () =>
+    (state()?.ownership.local ?? []).some((one) => one.ip !== null && one.state !== "released");
   const neighbours = new KnownNeighbours({
     ...link.table,
     gateways: (nic) =>
@@ -35,6 +38,8 @@ export function openAddressProber(
       ];
       return [...peerMacs(), ...ips.map(canonicalIp)];
     },
+    isServing,
+    isCalm,
     wait: waitMs,
     now: () => performance.now(),
   });
@@ -43,10 +48,8 @@ export function openAddressProber(
     ask: link.askAgain,
     neighbours,
     // Without its hardware addresses, the peer itself could be taken for a neighbour.
-    listSurveyed: () => {
-      const isHeard = state()?.ring?.hasPeer === true && state()?.arbitration.isProbing === false;
-      return isHeard && peerMacs().length > 0 ? listAddresses() : [];
-    },
+    listSurveyed: () => (isCalm() && peerMacs().length > 0 ? listAddresses() : []),
+    isServing,
     onProbed: (event) => post(parts, event),
   });
 }

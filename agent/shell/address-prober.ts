@@ -20,6 +20,8 @@ export interface ProberPorts {
   readonly neighbours: Pick<KnownNeighbours, "ask" | "survey" | "knowsAny">;
   /** The addresses on whose links neighbours are learned; none while the peer is not heard. */
   readonly listSurveyed: () => readonly ProbeTarget[];
+  /** True while this host may have an address of the service. */
+  readonly isServing: () => boolean;
   readonly onProbed: (event: Probed) => void;
 }
 
@@ -53,20 +55,25 @@ async function probe(ports: ProberPorts, order: Order): Promise<Probed> {
 }
 
 function keepSurveying(ports: ProberPorts): void {
-  let last = { addresses: "", at: 0, gapMs: 0 };
+  let last = { subject: "", at: 0, gapMs: 0 };
   const survey = async (): Promise<void> => {
     const targets = ports.listSurveyed();
-    const [addresses, at] = [targets.map(({ ip }) => ip).join(" "), performance.now()];
-    const gapMs = addresses === last.addresses ? last.gapMs : 0;
+    // A host that has just stopped serving may probe neighbours that it could only watch before.
+    const subject = [ports.isServing(), ...targets.map(({ ip }) => ip)].join(" ");
+    const [at, gapMs] = [performance.now(), subject === last.subject ? last.gapMs : 0];
     if (targets.length === 0 || at - last.at < gapMs) return;
-    last = { addresses, at, gapMs: Math.min(SURVEY_GAP_MS.most, gapMs + SURVEY_GAP_MS.least / 2) };
+    last = { subject, at, gapMs: Math.min(SURVEY_GAP_MS.most, gapMs + SURVEY_GAP_MS.least / 2) };
     const nics = await listLinks(ports, targets);
-    await Promise.all(nics.map((nic) => ports.neighbours.survey(nic)));
+    // One link after the other, because VLANs share the switch port and its limit on ARP.
+    for (const nic of nics) await ports.neighbours.survey(nic);
     const areKnown = nics.every((nic) => ports.neighbours.knowsAny(nic));
     if (areKnown) last = { ...last, gapMs: SURVEY_GAP_MS.most };
   };
-  // A failure of `ip` is reported where it happens, and the known neighbours stay as they are.
-  setInterval(() => void survey().catch(() => {}), SURVEY_GAP_MS.least).unref();
+  const surveyLater = (): void => {
+    // A failure of `ip` is reported where it happens, and the known neighbours stay as they are.
+    setTimeout(() => void survey().then(surveyLater, surveyLater), SURVEY_GAP_MS.least).unref();
+  };
+  surveyLater();
 }
 
 /** The interfaces on which the neighbours of these addresses are. */

@@ -70,7 +70,7 @@ export interface LinkQueries extends Pick<AddressTable, "whoHas" | "announce"> {
   /** The hardware address to which the kernel sends for an address now; null: it knows none. */
   readonly recall: (ip: string, nic: string) => Promise<string | null>;
   /** The operations on the kernel's table that `KnownNeighbours` needs. */
-  readonly table: Pick<NeighbourPorts, "show" | "confirm" | "resolve">;
+  readonly table: Pick<NeighbourPorts, "show" | "confirm" | "resolve" | "restore">;
   /** Ends the children. */
   readonly close: () => void;
 }
@@ -80,6 +80,8 @@ const POLL_MS = 3;
 interface AskableNeighbours extends NeighbourTable {
   /** Has the kernel ask the machine with this hardware address, and no other. */
   readonly ask: (place: Place, mac: string) => Promise<void>;
+  /** Ends the kernel's requests, and leaves a usable entry with this hardware address. */
+  readonly restore: (place: Place, mac: string) => Promise<void>;
   /** All entries of an interface, as `ip` prints them. */
   readonly show: (nic: string) => Promise<string>;
 }
@@ -143,6 +145,7 @@ export function openLinkQueries(log: WriteLog, peer: PeerPorts): LinkQueries {
       show: neighbours.show,
       confirm: (nic, ip, mac) => neighbours.ask({ ip, nic }, mac),
       resolve: (nic, ip, waitMs) => whoHas({ ip, nic, waitMs }, neighbours),
+      restore: (nic, ip, mac) => neighbours.restore({ ip, nic }, mac),
     },
     expect: (place) => expected.note(place),
     noteOwners: (place, macs) => thirdMachines.note(place, macs),
@@ -197,6 +200,11 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
     return neighbours;
   };
   const change = together((lines) => ask(lines.join("\n"), SHOW_LOOPBACK));
+  const setStates = async ({ ip, nic }: Place, mac: string, states: readonly string[]) => {
+    if (isIP(ip) === 0 || !NIC_NAME.test(nic) || !MAC.test(mac) || !hasNeighbours(nic)) return;
+    const entry = `${ip} lladdr ${mac} dev ${nic}`;
+    await change(states.map((state) => `neigh replace ${entry} nud ${state}`).join("\n"));
+  };
   return {
     forget: async (ip, nic) => {
       if (isIP(ip) === 0 || !NIC_NAME.test(nic) || !hasNeighbours(nic)) return;
@@ -204,11 +212,9 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
       // and fail all pending requests; `flush` reads the whole table each time.
       await change(`neigh replace ${ip} dev ${nic} nud failed`);
     },
-    ask: async ({ ip, nic }, mac) => {
-      if (isIP(ip) === 0 || !NIC_NAME.test(nic) || !MAC.test(mac)) return;
-      if (!hasNeighbours(nic)) return;
-      await change(`neigh replace ${ip} lladdr ${mac} dev ${nic} nud probe`);
-    },
+    // The kernel sends a request only when the state changes to `probe`.
+    ask: (place, mac) => setStates(place, mac, ["stale", "probe"]),
+    restore: (place, mac) => setStates(place, mac, ["stale"]),
     list: (nic, since) => list(`${nic} ${ANSWERED}`, since),
     show: async (nic) =>
       NIC_NAME.test(nic) && hasNeighbours(nic) ? ask(null, `neigh show dev ${nic} nud all`) : "[]",

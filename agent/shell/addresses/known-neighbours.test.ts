@@ -5,29 +5,50 @@ import { KnownNeighbours } from "./known-neighbours.ts";
 const [GATEWAY, CLIENT, PEER] = ["fe80::1", "192.0.2.7", "192.0.2.2"];
 const PEER_MAC = "02:00:00:00:00:02";
 
+const OTHER_MAC = "02:00:00:00:00:09";
+
 /** A stand-in for the kernel's table; test/lab/pair/cut-off-standby.test.ts has the real one. */
 function openLink(first: Readonly<Record<string, string>>, gateways: readonly string[] = []) {
-  const states = new Map(Object.entries(first));
-  const asked: string[] = [];
-  const link = { states, asked, alive: new Set<string>(), isBroken: false };
-  const request = async (_nic: string, ip: string): Promise<void> => {
-    link.asked.push(ip);
-    states.set(ip, link.alive.has(ip) ? "REACHABLE" : "PROBE");
+  const asked: { readonly ip: string; readonly by: string; readonly at: number }[] = [];
+  const link = {
+    states: new Map(Object.entries(first)),
+    macs: new Map([[PEER, PEER_MAC]]),
+    asked,
+    alive: new Set<string>(),
+    ignoresUnicast: false,
+    isBroken: false,
+    isServing: false,
+    nowMs: 0,
+    duringWait: () => {},
+  };
+  const request = async (ip: string, by: "unicast" | "broadcast"): Promise<void> => {
+    link.asked.push({ ip, by, at: link.nowMs });
+    const isAnswered = link.alive.has(ip) && !(link.ignoresUnicast && by === "unicast");
+    link.states.set(ip, isAnswered ? "REACHABLE" : by === "unicast" ? "PROBE" : "INCOMPLETE");
   };
   const neighbours = new KnownNeighbours({
     show: async () => {
       if (link.isBroken) throw new Error("ip has ended");
-      const rows = [...states].map(([dst, state]) => {
-        return { dst, state: [state], lladdr: dst === PEER ? PEER_MAC : "02:00:00:00:00:09" };
+      const rows = [...link.states].map(([dst, state]) => {
+        return { dst, state: [state], lladdr: link.macs.get(dst) ?? OTHER_MAC };
       });
       return JSON.stringify(rows);
     },
-    confirm: request,
-    resolve: request,
+    confirm: (_nic, ip) => request(ip, "unicast"),
+    resolve: (_nic, ip) => request(ip, "broadcast"),
+    restore: async (_nic, ip, mac) => {
+      link.states.set(ip, "STALE");
+      link.macs.set(ip, mac);
+    },
     gateways: () => gateways,
     ofCluster: () => [PEER_MAC],
-    wait: async () => {},
-    now: () => 0,
+    isServing: () => link.isServing,
+    isCalm: () => true,
+    wait: async (ms) => {
+      link.nowMs += ms;
+      link.duringWait();
+    },
+    now: () => link.nowMs,
   });
   return { link, survey: () => neighbours.survey("eth0"), ask: () => neighbours.ask(["eth0"], 20) };
 }
@@ -53,6 +74,7 @@ suite("known neighbours", () => {
     link.alive.add(CLIENT);
     await survey();
     link.alive.clear();
+    link.states.set(CLIENT, "STALE");
     for (const expected of ["silent", "silent", undefined]) {
       await survey();
       assert.equal(await ask(), expected);
@@ -76,6 +98,70 @@ suite("known neighbours", () => {
     link.states.set(CLIENT, "STALE");
     link.alive.add(CLIENT);
     assert.equal(await ask(), "answered");
+  });
+
+  test("a host that serves learns its neighbours without sending a request", async () => {
+    const { link, survey, ask } = openLink({ [GATEWAY]: "REACHABLE", [CLIENT]: "STALE" }, [
+      GATEWAY,
+    ]);
+    link.isServing = true;
+    await survey();
+    assert.deepEqual(link.asked, []);
+    assert.equal(await ask(), "silent");
+  });
+
+  test("a survey leaves entries alone that traffic keeps valid", async () => {
+    const { link, survey } = openLink({ [GATEWAY]: "REACHABLE", [CLIENT]: "DELAY" }, [GATEWAY]);
+    await survey();
+    assert.deepEqual(link.asked, []);
+  });
+
+  for (const isServing of [false, true]) {
+    const host = isServing ? "the host that serves" : "the standby";
+    test(`a gateway that answers no request keeps its entry on ${host}`, async () => {
+      const { link, survey, ask } = openLink({ [GATEWAY]: "REACHABLE" }, [GATEWAY]);
+      link.isServing = isServing;
+      await survey();
+      for (const probe of [ask, ask, survey, ask]) {
+        await probe();
+        assert.equal(link.states.get(GATEWAY), "STALE");
+      }
+      // A broadcast needs an entry that holds packets back.
+      assert.equal(
+        link.asked.some(({ by }) => by === "broadcast"),
+        !isServing,
+      );
+    });
+  }
+
+  test("a gateway that announces a new hardware address during a probe keeps it", async () => {
+    const { link, survey } = openLink({ [GATEWAY]: "STALE" }, [GATEWAY]);
+    link.duringWait = () => {
+      link.states.set(GATEWAY, "STALE");
+      link.macs.set(GATEWAY, "02:00:00:00:00:0a");
+      link.duringWait = () => {};
+    };
+    await survey();
+    assert.equal(link.macs.get(GATEWAY), "02:00:00:00:00:0a");
+  });
+
+  test("a gateway that ignores unicast answers the first probe of a takeover", async () => {
+    const { link, survey, ask } = openLink({ [GATEWAY]: "STALE" }, [GATEWAY]);
+    link.alive.add(GATEWAY);
+    link.ignoresUnicast = true;
+    await survey();
+    assert.equal(await ask(), "answered");
+  });
+
+  test("a survey sends one request a second, also when neighbours have gone", async () => {
+    const ips = Array.from({ length: 12 }, (_, at) => `192.0.2.${100 + at}`);
+    const { link, survey } = openLink(Object.fromEntries(ips.map((ip) => [ip, "STALE"])));
+    for (let surveys = 0; surveys < 3; surveys++) await survey();
+    assert.deepEqual(new Set(link.asked.map(({ ip }) => ip)), new Set(ips));
+    assert.deepEqual(
+      link.asked.map(({ at }) => at),
+      link.asked.map((_, index) => 1000 * index),
+    );
   });
 
   test("a failure of ip delays no takeover", async () => {

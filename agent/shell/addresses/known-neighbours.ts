@@ -1,6 +1,10 @@
 /**
  * Finds out whether this host hears anybody on the link of an address (docs/decisions/0085). The
  * kernel sends the ARP or NDP requests, so no process is started during a takeover.
+ *
+ * A router may forward packets while it answers no request. The kernel then keeps its entry for as
+ * long as TCP confirms it, and a probe must not end that. So a host that serves never invalidates
+ * an entry, and every probe puts back the entries of the neighbours that have not answered.
  */
 
 import { isIP } from "node:net";
@@ -11,8 +15,11 @@ import type { NeighboursFound } from "../../core/model/index.ts";
 const NEIGHBOURS_MAX = 4;
 /** A neighbour is forgotten when it has missed this many surveys in a row. */
 const MISSES_MAX = 3;
-/** A survey repeats its probe while a known neighbour is missing, because packets get lost. */
-const SURVEY = { waitMs: 300, probesMax: 8 } as const;
+/**
+ * A survey sends one request a second, because switches with ARP inspection shut a port that sends
+ * 15. A silent neighbour gets two: one by unicast and one by broadcast.
+ */
+const SURVEY = { waitMs: 300, gapMs: 700, requestsMax: 2 } as const;
 /** The table is read this long before the wait ends, so that the result comes in time. */
 const READING_MS = 3;
 /** An answer that missed its own probe counts for a next one that begins within this time. */
@@ -21,6 +28,8 @@ const LATE_ANSWER_MS = 1500;
 const MAC = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/;
 /** States of the entries that the kernel maintains, and is not probing at the moment. */
 const RESOLVED = ["REACHABLE", "STALE", "DELAY"];
+/** States in which the kernel sends packets to the neighbour without waiting for an answer. */
+const USABLE = [...RESOLVED, "PROBE"];
 /** States of entries that were set by hand. A probe would overwrite them. */
 const FIXED = ["PERMANENT", "NOARP"];
 
@@ -29,11 +38,17 @@ export interface NeighbourPorts {
   readonly show: (nic: string) => Promise<string>;
   /** Has the kernel confirm an entry by unicast. Packets keep flowing meanwhile. */
   readonly confirm: (nic: string, ip: string, mac: string) => Promise<void>;
-  /** Has the kernel resolve an address from scratch. */
+  /** Has the kernel resolve an address by broadcast. Packets wait for the answer. */
   readonly resolve: (nic: string, ip: string, waitMs: number) => Promise<unknown>;
+  /** Ends the kernel's requests, and leaves a usable entry with this hardware address. */
+  readonly restore: (nic: string, ip: string, mac: string) => Promise<void>;
   readonly gateways: (nic: string) => readonly string[];
   /** The peer's hardware addresses, and the addresses of both the peer and the service. */
   readonly ofCluster: () => readonly string[];
+  /** True while this host may have an address of the service. */
+  readonly isServing: () => boolean;
+  /** True while the peer is heard, so that no takeover is probing the neighbours. */
+  readonly isCalm: () => boolean;
   readonly wait: (ms: number) => Promise<void>;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
@@ -46,10 +61,15 @@ interface Entry {
 }
 
 interface Link {
+  readonly nic: string;
   /** The neighbours that have answered a survey, each with the number of surveys missed since. */
   readonly known: Map<string, number>;
-  /** The neighbours that did not answer the last probe in time, and when that ended. */
+  /** Neighbours whose next request is a broadcast: some ignore unicast, or have been replaced. */
+  readonly byBroadcast: Set<string>;
+  /** The neighbours that did not answer the last probe of a takeover in time, and when it ended. */
   unanswered: { readonly ips: readonly string[]; readonly at: number };
+  /** Counts the surveys, so that each tries other entries of a long table. */
+  surveys: number;
 }
 
 /** The third machines that answer on each link. */
@@ -65,20 +85,24 @@ export class KnownNeighbours {
     return (this.#links.get(nic)?.known.size ?? 0) > 0;
   }
 
-  /** Learns who answers on a link. Call it only while the peer is heard. Rejects if `ip` fails. */
+  /**
+   * Learns who answers on a link. A host that serves only reads what the kernel has confirmed by
+   * itself. Rejects if `ip` fails.
+   */
   async survey(nic: string): Promise<void> {
-    const { known } = this.#linkOf(nic);
-    const answered = new Set<string>();
-    for (let probes = 0; probes < SURVEY.probesMax; probes++) {
-      for (const ip of await this.#probe(nic, SURVEY.waitMs)) answered.add(ip);
-      if ([...known.keys()].every((ip) => answered.has(ip))) break;
+    const link = this.#linkOf(nic);
+    link.surveys += 1;
+    const entries = await this.#read(nic);
+    const first = this.#listFirst(link, entries);
+    const chosen = [...first, ...this.#listOthers(link, entries, first)];
+    const confirmed = this.#listReachable(entries, chosen);
+    for (const ip of confirmed) noteAnswer(link, ip);
+    for (const ip of chosen.filter((one) => !confirmed.includes(one))) {
+      if (!link.known.has(ip) && link.known.size >= NEIGHBOURS_MAX) continue;
+      const hasAnswered = await this.#surveyOne(link, ip);
+      if (hasAnswered === true) noteAnswer(link, ip);
+      if (hasAnswered === false) noteMiss(link, ip);
     }
-    for (const [ip, misses] of known) {
-      if (answered.has(ip)) known.set(ip, 0);
-      else if (misses + 1 < MISSES_MAX) known.set(ip, misses + 1);
-      else known.delete(ip);
-    }
-    for (const ip of answered) if (known.size < NEIGHBOURS_MAX) known.set(ip, 0);
   }
 
   /**
@@ -87,49 +111,86 @@ export class KnownNeighbours {
    */
   async ask(nics: readonly string[], waitMs: number): Promise<NeighboursFound | undefined> {
     if (!nics.some((nic) => this.knowsAny(nic))) return undefined;
-    const probes = nics.map((nic) => this.#probe(nic, waitMs - READING_MS));
+    const probes = nics.map((nic) => this.#askLink(this.#linkOf(nic), waitMs - READING_MS));
     const answered = await Promise.all(probes).catch(() => null);
     if (answered === null) return undefined;
     return answered.flat().length > 0 ? "answered" : "silent";
   }
 
-  /** Sends one request to each neighbour, and returns those that answer. */
-  async #probe(nic: string, waitMs: number): Promise<readonly string[]> {
-    const { confirm, resolve, wait, now } = this.#ports;
-    const [link, beganAt] = [this.#linkOf(nic), now()];
-    const before = await this.#read(nic);
+  /** Says whether a neighbour answers; null: it could not be probed without disturbing traffic. */
+  async #surveyOne(link: Link, ip: string): Promise<boolean | null> {
+    const { isCalm, isServing, wait, now } = this.#ports;
+    for (let requests = 0; requests < SURVEY.requestsMax; requests++) {
+      if (isServing() || !isCalm()) return null;
+      const before = await this.#read(link.nic);
+      if (this.#listReachable(before, [ip]).length > 0) return true;
+      // Packets have just gone there, and the kernel is about to find out by itself.
+      if (before.some((one) => one.ip === ip && one.state === "DELAY")) return null;
+      const answered = await this.#probe(link, [ip], before, now() + SURVEY.waitMs);
+      await wait(SURVEY.gapMs);
+      if (answered.length > 0) return true;
+    }
+    return false;
+  }
+
+  /** Returns the neighbours that have answered this probe, or the one before it too late. */
+  async #askLink(link: Link, waitMs: number): Promise<readonly string[]> {
+    const beganAt = this.#ports.now();
+    const before = await this.#read(link.nic);
     // A router may take longer to answer than one probe waits.
     const awaited = beganAt - link.unanswered.at < LATE_ANSWER_MS ? link.unanswered.ips : [];
     const late = this.#listReachable(before, awaited);
-    const asked = this.#choose(nic, before);
-    const confirmations = asked.flatMap((ip) => {
-      const entry = before.find((one) => one.ip === ip);
-      if (entry !== undefined && RESOLVED.includes(entry.state)) return confirm(nic, ip, entry.mac);
-      // If no request can be sent to one neighbour, that one counts as silent.
-      resolve(nic, ip, waitMs).catch(() => {});
-      return [];
-    });
-    await Promise.all(confirmations);
-    await wait(Math.max(0, beganAt + waitMs - now()));
-    const answered = this.#listReachable(await this.#read(nic), asked);
-    link.unanswered = { ips: asked.filter((ip) => !answered.includes(ip)), at: now() };
+    const first = this.#listFirst(link, before);
+    const asked = [...first, ...this.#listOthers(link, before, first)];
+    const answered = await this.#probe(link, asked, before, beganAt + waitMs);
+    link.unanswered = { ips: asked.filter((ip) => !answered.includes(ip)), at: this.#ports.now() };
     return [...new Set([...answered, ...late])];
   }
 
-  /** The gateways, the known neighbours, and a few more from the kernel's table. */
-  #choose(nic: string, entries: readonly Entry[]): readonly string[] {
-    const first = [...this.#ports.gateways(nic), ...this.#linkOf(nic).known.keys()];
-    const ofCluster = new Set(this.#ports.ofCluster());
-    const isUsable = ({ ip, mac, state }: Entry): boolean =>
-      !FIXED.includes(state) && !ofCluster.has(ip) && !ofCluster.has(mac);
-    const others = entries
-      .filter((one) => RESOLVED.includes(one.state) && isUsable(one) && !first.includes(one.ip))
-      .toSorted((a, b) => RESOLVED.indexOf(a.state) - RESOLVED.indexOf(b.state))
-      .slice(0, NEIGHBOURS_MAX);
-    const usable = first.filter(
-      (ip) => !ofCluster.has(ip) && entries.every((one) => one.ip !== ip || isUsable(one)),
+  /** Sends one request to each of these neighbours, and returns those that answer in time. */
+  async #probe(link: Link, ips: readonly string[], before: readonly Entry[], untilAt: number) {
+    const { confirm, resolve, restore, isServing, wait, now } = this.#ports;
+    const { nic, byBroadcast } = link;
+    const usable = before.filter(({ ip, state }) => ips.includes(ip) && USABLE.includes(state));
+    for (const ip of byBroadcast) if (before.every((one) => one.ip !== ip)) byBroadcast.delete(ip);
+    const byUnicast = usable.filter(({ ip }) => isServing() || !byBroadcast.has(ip));
+    for (const ip of ips.filter((one) => byUnicast.every((entry) => entry.ip !== one))) {
+      // If no request can be sent to one neighbour, that one counts as silent.
+      resolve(nic, ip, untilAt - now()).catch(() => {});
+    }
+    await Promise.all(byUnicast.map(({ ip, mac }) => confirm(nic, ip, mac)));
+    await wait(Math.max(0, untilAt - now()));
+    const after = await this.#read(nic);
+    const restorations = usable.flatMap(({ ip, mac }) => {
+      const entry = after.find((one) => one.ip === ip);
+      // An announcement may have changed the hardware address meanwhile.
+      if (entry !== undefined && RESOLVED.includes(entry.state)) return [];
+      if (!byBroadcast.delete(ip)) byBroadcast.add(ip);
+      return restore(nic, ip, entry?.state === "PROBE" ? entry.mac : mac);
+    });
+    await Promise.all(restorations);
+    return this.#listReachable(after, ips);
+  }
+
+  /** The gateways and the known neighbours, as far as they may be probed. */
+  #listFirst({ nic, known }: Link, entries: readonly Entry[]): readonly string[] {
+    const ofCluster = this.#ports.ofCluster();
+    const barred = entries.filter((one) => !mayProbe(one, ofCluster)).map(({ ip }) => ip);
+    const ips = new Set([...this.#ports.gateways(nic), ...known.keys()]);
+    return [...ips].filter((ip) => !ofCluster.includes(ip) && !barred.includes(ip));
+  }
+
+  /** A few more from the kernel's table: those that it has confirmed, then the rest in turn. */
+  #listOthers(link: Link, entries: readonly Entry[], first: readonly string[]): readonly string[] {
+    const ofCluster = this.#ports.ofCluster();
+    const others = entries.filter(
+      (one) => RESOLVED.includes(one.state) && mayProbe(one, ofCluster) && !first.includes(one.ip),
     );
-    return [...new Set([...usable, ...others.map(({ ip }) => ip)])];
+    const from = (link.surveys * NEIGHBOURS_MAX) % Math.max(1, others.length);
+    return [...others.slice(from), ...others.slice(0, from)]
+      .toSorted((a, b) => RESOLVED.indexOf(a.state) - RESOLVED.indexOf(b.state))
+      .slice(0, NEIGHBOURS_MAX)
+      .map(({ ip }) => ip);
   }
 
   #listReachable(entries: readonly Entry[], ips: readonly string[]): readonly string[] {
@@ -153,8 +214,28 @@ export class KnownNeighbours {
   }
 
   #linkOf(nic: string): Link {
-    const link = this.#links.get(nic) ?? { known: new Map(), unanswered: { ips: [], at: 0 } };
+    const link = this.#links.get(nic) ?? {
+      nic,
+      known: new Map(),
+      byBroadcast: new Set(),
+      unanswered: { ips: [], at: 0 },
+      surveys: 0,
+    };
     this.#links.set(nic, link);
     return link;
   }
+}
+
+function mayProbe({ ip, mac, state }: Entry, ofCluster: readonly string[]): boolean {
+  return !FIXED.includes(state) && !ofCluster.includes(ip) && !ofCluster.includes(mac);
+}
+
+function noteAnswer({ known }: Link, ip: string): void {
+  if (known.has(ip) || known.size < NEIGHBOURS_MAX) known.set(ip, 0);
+}
+
+function noteMiss({ known }: Link, ip: string): void {
+  const misses = (known.get(ip) ?? MISSES_MAX) + 1;
+  if (misses < MISSES_MAX) known.set(ip, misses);
+  else known.delete(ip);
 }

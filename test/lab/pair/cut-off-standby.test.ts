@@ -35,18 +35,16 @@ for (const { name, ip, client, unknown, bits } of FAMILIES) {
       pair = await openPair();
       await formPair(pair, "ip1 ip2 --profile guest");
       await must(pair.first, `lbctl resource create vip ocf:heartbeat:IPaddr2 ip=${ip}`);
-      // Only the agent's survey turns a stale entry into a confirmed one.
-      const meet = `ping -c 1 ${client} && ip neigh change ${client} dev eth0 nud stale`;
-      for (const host of pair.lab.hosts) await must(host, meet);
-      for (const host of pair.lab.hosts) {
-        await untilTrue(`${host.name} has found its neighbour`, async () =>
-          (await must(host, `ip neigh show ${client}`)).includes("REACHABLE"),
-        );
-      }
     });
     setup(async () => {
       active = await untilServing(pair);
+      if (standby === pair.lab.peerOf(active)) return;
       standby = pair.lab.peerOf(active);
+      // Only the standby's survey turns a stale entry into a confirmed one.
+      await must(standby, `ping -c 1 ${client} && ip neigh change ${client} dev eth0 nud stale`);
+      await untilTrue(`${standby.name} has found its neighbour`, async () =>
+        (await must(standby, `ip neigh show ${client}`)).includes("REACHABLE"),
+      );
     });
     suiteTeardown(async () => {
       await pair?.lab.close();
