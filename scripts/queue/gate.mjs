@@ -22,5 +22,6 @@ export const GATE = [
   // What is released. `quick` opens the stored state of every release.
   `upgrades/${RELEASES.at(-1).commit}`,
   `commands-${RELEASES.length}`,
-  ...pair("released-backup", "released-site", "released-pages", "released-history"),
+  ...pair("released-backup", "released-site", "released-pages"),
+  ...pair("released-history", "released-gaps"),
 ];
