@@ -241,9 +241,9 @@ export interface AddressTable {
   }): Promise<string | null>;
   /**
    * Asks the link who has the address, waiting at most `waitMs`. Resolves to the answering MAC, or
-   * null.
+   * null. `isRoutine`: no start depends on the answer, so a single request will do.
    */
-  whoHas(ip: string, nic: string, waitMs: number): Promise<string | null>;
+  whoHas(ip: string, nic: string, waitMs: number, isRoutine?: boolean): Promise<string | null>;
   /**
    * Announces that this host may have to hold the address. It may then be probed together with
    * other addresses, so that many that move together do not wait for each other.

@@ -37,6 +37,7 @@ export {
   parseKernelPlace,
   readConnectionTable,
 } from "./ipaddr2/connections.ts";
+export { takeRoutineRequest } from "./ipaddr2/routine-requests.ts";
 export {
   isResourceAgentStandard,
   type KnownResourceAgents,

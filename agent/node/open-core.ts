@@ -94,8 +94,8 @@ export function openAddresses(parts: NodeParts, link: LinkQueries): OpenAddressT
           /^default$|\/0$/.test(destination) &&
           table === "",
       ),
-    whoHas: async (ip, nic, waitMs) => {
-      const mac = await link.whoHas(ip, nic, waitMs);
+    whoHas: async (ip, nic, waitMs, isRoutine) => {
+      const mac = await link.whoHas(ip, nic, waitMs, isRoutine);
       const state = parts.driver?.state();
       // A network may go on answering for a peer that was fenced, or that the witness has given up.
       const isOfLost =

@@ -500,7 +500,7 @@ async function validate(
     ? await context.addresses.whoHas(ip, nic, OWNER_WAIT_MS)
     : null;
   if (owner === null) return SUCCEEDED;
-  const cloud = await explainCloud(context, request);
+  const cloud = await explainCloud(context, request, owner);
   return failed(OCF_STATUS.error, cloud ?? explainOwner(request, owner));
 }
 

@@ -16,6 +16,7 @@ import {
 } from "../host-checks/index.ts";
 import { listOwnMacs } from "../host-checks/local-addresses.ts";
 import { oncePerTurn } from "../in-rounds.ts";
+import { awaitRequest, checkInTurn } from "./routine-requests.ts";
 
 /** IPv6: longest wait for the first answer. */
 const ANSWER_WAIT_MS = 300;
@@ -53,6 +54,12 @@ interface Batch {
 
 /** Batches that have not begun: they take more addresses until this turn of the loop is over. */
 const gathering = new Set<Batch>();
+/** True if the last call found no arping. The next one is then expected to send nothing. */
+let isArpingMissing = false;
+
+/** For each interface and the machine that answered there: whether it answers for all addresses. */
+const clouds = new Map<string, string | null>();
+const CLOUDS_MAX = 100;
 
 const listMacsOnce = oncePerTurn<void, readonly string[]>(listOwnMacs);
 
@@ -107,6 +114,17 @@ export interface OwnPart {
 export async function findOtherOwners(
   context: ResourceAgentContext,
   request: AddressRequest,
+  own: OwnPart,
+): Promise<readonly Obstacle[]> {
+  const { ip, nic } = request;
+  // The kernel does not ask for an address that it has itself, so this one needs no turn.
+  if (nic === "lo" || (own.isHeld && isIPv6(ip))) return [];
+  return checkInTurn(context, `${nic} ${ip}`, () => askForOwners(context, request, own));
+}
+
+async function askForOwners(
+  context: ResourceAgentContext,
+  request: AddressRequest,
   { isHeld, isHeldAfterMove }: OwnPart,
 ): Promise<Obstacle[]> {
   const { ip, nic } = request;
@@ -115,7 +133,8 @@ export async function findOtherOwners(
   const strangers = macs.filter((mac) => isStranger(context, mac) && mac !== fixed?.mac);
   const remedy = `remove it there, then verify: arping -c 2 -I ${fixed?.parent ?? nic} ${ip}`;
   const isOwnerHeard = isHeld || macs.length > strangers.length;
-  const cloud = strangers.length > 0 && !isOwnerHeard ? await explainCloud(context, request) : null;
+  const [hiding] = isOwnerHeard ? [] : strangers;
+  const cloud = hiding === undefined ? null : await explainCloud(context, request, hiding);
   if (cloud !== null) return [blocks(cloud, "", { code: "owner-hidden" })];
   if (strangers.length > 0) {
     const who = strangers.length === 1 ? "another machine has it" : "other machines have it";
@@ -132,23 +151,42 @@ export async function findOtherOwners(
   if (!isTwice) return [];
   // In a planned move both nodes hold the address for a moment, on purpose.
   if (isHeldAfterMove !== undefined) {
-    return findOtherOwners(context, request, { isHeld: await isHeldAfterMove() });
+    return askForOwners(context, request, { isHeld: await isHeldAfterMove() });
   }
   const others = isHeld ? `this node and ${macs.join(" and ")}` : macs.join(" and ");
   const problem = `ip "${ip}": ${others} answer for it on the link of ${nic}, expected one`;
   return [blocks(problem, remedy)];
 }
 
-/** The words for an answer that the network gives for all, with what to set; else null. */
+/**
+ * The words for an answer that the network gives for all, with what to set; else null. `mac` has
+ * answered for the address. A routine check asks only if that machine is new.
+ */
 export async function explainCloud(
-  { addresses }: ResourceAgentContext,
+  context: ResourceAgentContext,
   { ip, nic }: AddressRequest,
+  mac: string,
 ): Promise<string | null> {
-  const own = (await addresses.list()).filter((one) => one.nic === nic);
-  const subnets = own.map((one) => `${one.ip}/${one.prefixLength}`);
-  const whoHas = (other: string) => addresses.whoHas(other, nic, CLOUD_WAIT_MS);
-  const cloud = await explainAnsweringAll({ ip, nic }, subnets, whoHas);
+  const key = `${nic} ${mac}`;
+  if (context.isRoutine !== true || !clouds.has(key)) {
+    const own = (await context.addresses.list()).filter((one) => one.nic === nic);
+    const subnets = own.map((one) => `${one.ip}/${one.prefixLength}`);
+    const whoHas = (other: string) => askKernel(context, { ip: other, nic }, CLOUD_WAIT_MS);
+    const found = await explainAnsweringAll({ ip, nic }, subnets, whoHas);
+    if (clouds.size >= CLOUDS_MAX) clouds.clear();
+    clouds.set(key, found);
+  }
+  const cloud = clouds.get(key) ?? null;
   return cloud && `ip "${ip}": ${cloud}; ${adviseCloudPath("network=")}`;
+}
+
+async function askKernel(
+  context: ResourceAgentContext,
+  { ip, nic }: Pick<Asked, "ip" | "nic">,
+  waitMs: number,
+): Promise<string | null> {
+  await awaitRequest(context);
+  return context.addresses.whoHas(ip, nic, waitMs, context.isRoutine);
 }
 
 /** Hardware addresses of others that answer, in lower case. `isHeld`: this host has it, too. */
@@ -167,7 +205,7 @@ export async function listAnswering(
     return others;
   }
   // The kernel keeps one answer, and does not ask for an address that it has itself.
-  const mac = isHeld ? null : await context.addresses.whoHas(ip, nic, ANSWER_WAIT_MS);
+  const mac = isHeld ? null : await askKernel(context, { ip, nic }, ANSWER_WAIT_MS);
   return mac === null ? [] : [mac];
 }
 
@@ -180,12 +218,14 @@ export async function askTogether(
   place: Asked,
   requestsLeft = REQUESTS_MAX,
 ): Promise<readonly string[] | null> {
+  if (!isArpingMissing) await awaitRequest(context);
   const open = [...gathering].find(({ places }) => {
     const [{ nic, isHeld }] = places;
     return nic === place.nic && isHeld === place.isHeld && places.length < SHELL_ADDRESSES_MAX;
   });
   open?.places.push(place);
   const written = await (open ?? beginBatch(context, place)).written;
+  isArpingMissing = written === null;
   if (written === null) return null;
   const heard = parseArping(written).filter(({ ip }) => ip === place.ip);
   // A request proves no owner: the silent source of a drain sends them too.

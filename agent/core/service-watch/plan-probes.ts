@@ -328,7 +328,10 @@ function listWays(server: Server, addresses: readonly Address[]): readonly Probe
     if (listener === undefined || address === undefined) return [];
     const isAtAddress = address.holder === "there" && address.via === undefined;
     const mustListen = isAtAddress || (runsThere && isWildcard(listener.host));
-    return toWays(address, { ...listener, resource }, mustListen);
+    const ways = toWays(address, { ...listener, resource }, mustListen);
+    // Each address costs an ARP request, so a batch of knocks has only one.
+    const isFurther = isAtAddress && address !== addresses.find((one) => one.holder === "there");
+    return isFurther ? ways.map((one) => ({ ...one, lane: "way" as const })) : ways;
   });
 }
 

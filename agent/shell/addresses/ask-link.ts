@@ -128,7 +128,8 @@ export function openLinkQueries(log: WriteLog, peer: PeerPorts): LinkQueries {
     return mac;
   };
   return {
-    whoHas: async (ip, nic, waitMs) => {
+    whoHas: async (ip, nic, waitMs, isRoutine) => {
+      if (isRoutine) return ask({ ip, nic }, { waitMs, requests: 1 });
       if (silences.take({ ip, nic }, waitMs)) return null;
       // Other addresses of the group will start next, so they are probed at the same time.
       for (const place of expected.takeOthers({ ip, nic })) {

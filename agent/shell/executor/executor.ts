@@ -568,7 +568,7 @@ class Announcements {
       list: () => table.list(),
       nics: () => table.nics(),
       hold: (request, options) => table.hold(request, options),
-      whoHas: (ip, nic, waitMs) => table.whoHas(ip, nic, waitMs),
+      whoHas: (...query) => table.whoHas(...query),
       isLeased: (place) => table.isLeased?.(place) === true,
       countRings: () => table.countRings?.() ?? 0,
       expect: (place) => table.expect?.(place),

@@ -78,6 +78,8 @@ export interface Look {
   readonly pair?: { readonly nodes: readonly string[]; readonly peerAddresses: readonly string[] };
   /** Number of inspections before this one. */
   readonly pass: number;
+  /** True for the first inspection of an agent, unless somebody has asked for it. */
+  readonly isAtStart?: boolean;
   /**
    * True when the cluster has not started it here: if it runs anyway, it is a stray. Asked again
    * after the inspection, because the cluster may have started it meanwhile.
@@ -192,10 +194,10 @@ async function checkShares(agent: ResourceAgent, { context }: Look): Promise<rea
 
 async function findProblems(
   agent: ResourceAgent,
-  { context, before, pass }: Look,
+  { context, before, pass, isAtStart = false }: Look,
 ): Promise<readonly Obstacle[]> {
   if (agent.checkReadiness !== undefined)
-    return agent.checkReadiness({ ...context, isRoutine: pass > 0 });
+    return agent.checkReadiness({ ...context, isRoutine: pass > 0 || isAtStart });
   if (before !== undefined && pass % VALIDATED_EACH !== 0) return before.findings;
   const { status, reason } = await agent.validate(context);
   if (status === OCF_STATUS.ok || status === OCF_STATUS.unimplemented) return [];

@@ -382,6 +382,7 @@ export class Inspector {
         digests: this.#digests,
         unread: this.#unread,
         pass: this.#pass,
+        isAtStart: this.#pass === 0 && this.#askedId === 0,
         needsSockets: this.#ports.needsSockets?.() ?? false,
         ...(this.#ports.describePair && { pair: this.#ports.describePair() }),
         isStoppedHere,

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type Server, type Socket } from "node:net";
 import { suite, teardown, test } from "mocha";
-import { BackendSample, probePage } from "./send-probes.ts";
+import type { Probe } from "../../core/service-watch/index.ts";
+import { BackendSample, makeSender, probePage } from "./send-probes.ts";
 import { findProbeContext } from "./service-probes.ts";
 
 type Target = Parameters<typeof probePage>[0];
@@ -124,4 +125,27 @@ test("the peer is probed only at its own address in the network of the service",
   const found = { ...addresses[0], nic: "eth0", peerIp: "192.0.2.19" };
   assert.deepEqual(find(["10.0.0.2", "192.0.2.20", "192.0.2.19"]), found);
   assert.equal(find(["10.0.0.2"])?.peerIp, "");
+});
+
+test("routine probes of eight virtual IPs make the kernel ask for two", async () => {
+  const forgotten: string[] = [];
+  const unused = () => assert.fail("no probe has failed");
+  const around = {
+    ...{ countsSince: unused, isPeerFound: unused, isStrangerAsked: unused },
+    ...{ findRecords: unused, noteConnection: unused, findServer: () => undefined },
+    withTable: async () => null,
+    forgetNeighbour: async (ip: string) => void forgotten.push(ip),
+  };
+  const send = (ip: string, isClose: boolean) => {
+    const probe: Probe = {
+      ...{ key: ip, lane: "knock", isMain: false, parts: null },
+      subject: { kind: "wayIn", resource: "web", name: ip, port: 3306 },
+      means: { kind: "way", ip, peerIp: "192.0.2.19", nic: "", speaks: "tcp", mustListen: true },
+    };
+    const order = { id: 1, probe, isClose, isLossSeen: false, wantsBody: false };
+    return makeSender(probe, around)(order);
+  };
+  const ips = Array.from({ length: 8 }, (_, at) => `192.0.2.${at + 1}`);
+  await Promise.all([...ips.map((ip) => send(ip, false)), send("192.0.2.99", true)]);
+  assert.deepEqual(forgotten, ["192.0.2.1", "192.0.2.2", "192.0.2.99"]);
 });

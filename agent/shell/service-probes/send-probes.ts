@@ -4,7 +4,8 @@ import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { canonicalAddress, groupBy, type ServedGroup } from "../../../base/index.ts";
 import { parseArping, readText } from "../../../resource-agents/host-checks/index.ts";
-import { readArpTable, runCommand } from "../../../resource-agents/index.ts";
+import { oncePerTurn } from "../../../resource-agents/in-rounds.ts";
+import { readArpTable, runCommand, takeRoutineRequest } from "../../../resource-agents/index.ts";
 import {
   askSocket,
   type FetchOptions,
@@ -68,6 +69,8 @@ export interface SenderPorts {
 export type Sender = (order: ProbeOrder) => Promise<Reply | null>;
 
 let knocks = 0;
+/** The probes of one address that are sent together cause one ARP request. */
+const mayAskFor = oncePerTurn<string, boolean>(takeRoutineRequest);
 
 /** Makes the sender of a probe. That opens nothing. */
 export function makeSender({ subject, means }: Probe, around: SenderPorts): Sender {
@@ -234,7 +237,7 @@ function sendToPeer(
     const send: Connect = async (host) =>
       (isClose && (await knock(host, port))) || plain(host, port);
     // A router that has just lost its entry has to ask, and so does this host.
-    if (isIn) await around.forgetNeighbour(name, nic);
+    if (isIn && (mayAskFor(name) || isClose)) await around.forgetNeighbour(name, nic);
     const sentAtMs = performance.now();
     const reply = await send(ip, port);
     if (reply?.outcome === "noAnswer") {

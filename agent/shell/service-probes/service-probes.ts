@@ -375,6 +375,8 @@ export class RunningProbes implements ServiceProbes {
       forgetNeighbour: async (ip, nic) => (isPeerSteady() ? neighbours.forget(ip, nic) : undefined),
       isPeerFound: async (ip, nic) => {
         if (!isPeerSteady()) return null;
+        // The connection has just made the kernel ask, so an answer needs no further request.
+        if (peerMacs().includes((await neighbours.recall(ip, nic)) ?? "")) return true;
         const mac = await neighbours.find(ip, nic);
         return mac === null ? false : peerMacs().includes(mac) || null;
       },
