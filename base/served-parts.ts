@@ -16,6 +16,8 @@ export interface ServedPage {
   readonly log?: string;
   /** True if a failed request can make the balancer eject backends. */
   readonly canEject?: boolean;
+  /** True if a cache may give clients the response to a probe, whatever host that has named. */
+  readonly isCached?: boolean;
   /** Connections to one backend above which the balancer sheds requests. Absent: no limit. */
   readonly connectionsMax?: number;
   /** See `ServedSource.address`. Absent: the kernel chooses it. */

@@ -24,8 +24,8 @@ const HTML_END_OR_AUTO = /<\/ *html *>|BusyWorkers/i;
 
 /**
  * Null when the server's status page is as expected; otherwise what came instead. If neither a page
- * nor `testregex` was given, any answer passes, because another rule may take precedence over the
- * page.
+ * nor `testregex` was given, any answer to `OPTIONS *` passes: `ProxyPass /` may hide the page, and
+ * with `failonstatus` a backend's error would eject that backend.
  */
 export async function explainStatus(server: Server): Promise<string | null> {
   const { settings } = server;
@@ -37,7 +37,7 @@ export async function explainStatus(server: Server): Promise<string | null> {
   if (!isReachedHere(url.hostname)) return null;
   const options = { ...optionsOf(server), host };
   if (settings.testRegex !== null) return checkPage(url, settings.testRegex, options);
-  const page = await fetchPage(url, options);
+  const page = await fetchPage(url, { ...options, wants: "server" });
   if (page.kind === "answered") return null;
   // The kernel accepts connections for a server that hangs.
   if (page.isLate) return explainPort(url, page.reason);

@@ -83,7 +83,11 @@ const APACHE: ServerKind<ApacheSettings, Server> = {
     const { served, backendGroups, accessLogs, statusPages } = server.config.facts;
     const { url, host } = findStatusPlace(server);
     const page = { kind: "page", url: new URL("?auto", url).href, host } as const;
-    const counters = statusPages.length > 0 && url.protocol === "http:" ? { counters: page } : {};
+    // A page that nobody has given may be proxied, and an error there would eject a backend.
+    const isRisky =
+      settings.statusUrl === null && served.some(({ pages }) => pages.some((one) => one.canEject));
+    const hasPage = statusPages.length > 0 && url.protocol === "http:" && !isRisky;
+    const counters = hasPage ? { counters: page } : {};
     const parts = {
       listeners: served,
       groups: backendGroups,

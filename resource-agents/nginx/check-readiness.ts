@@ -32,7 +32,7 @@ import { findOpenFilesAtStart, readOpenFiles } from "../server-process/server-un
 import { withRole } from "../server-process/site-path.ts";
 import { parseBackend } from "../web-checks/index.ts";
 import { readBuild } from "./build.ts";
-import { boundListens, type Directive } from "./read-config.ts";
+import { boundListens, type Directive, udpListens } from "./read-config.ts";
 import {
   describeNginx,
   findFittingUnit,
@@ -45,7 +45,7 @@ import {
 import { NGINX_UNIT, type NginxSettings, neededFiles } from "./settings.ts";
 import { findNginxPaths, listLoadedPaths, type NginxTree } from "./site-paths.ts";
 
-/** Finds what would make a start on this node fail. Runs `nginx -t`, which changes nothing. */
+/** Finds what would make a start on this node fail. */
 export async function checkNginxReadiness(
   context: ResourceAgentContext,
   settings: NginxSettings,
@@ -58,7 +58,7 @@ export async function checkNginxReadiness(
   const processes = processesOf(server);
   const pidFolder = dirname(config.pidFile);
   const logFolders = config.errorLog === null ? [] : [dirname(config.errorLog)];
-  const refusals = await checkConfig(server);
+  const refusals = await checkConfig(server, processes.parent !== null);
   return [
     ...refusals,
     ...(await checkLoadedPairs(config.certificates, refusals)),
@@ -97,17 +97,29 @@ async function checkOpenFiles(server: NginxServer, master: ServerProcess | null)
   return [warns(`${problem}; set worker_rlimit_nofile ${2 * wanted}`)];
 }
 
-async function checkConfig(server: NginxServer): Promise<Obstacle[]> {
+async function checkConfig(server: NginxServer, isRunning: boolean): Promise<Obstacle[]> {
   const { context, settings, config } = server;
   const words = ["nginx", "-t", "-c", settings.configFile, ...settings.options];
   const remedy = verifyWith(words.map(shellWord));
-  const refusal = await testUnlessPassed(context, listLoadedPaths(config, settings), async () => {
+  const test = async () => {
     const found = await testNginxConfig(server);
     // A missing address may come with the service; `checkPlaces` reports it.
     return found?.isAddressMissing ? null : found;
-  });
+  };
+  // The test of nginx 1.18 binds UDP ports beside the running server, and takes its datagrams.
+  const disturbs = isRunning && udpListens(config).length > 0 && (await holdsAddress(context));
+  const refusal = await testUnlessPassed(
+    context,
+    listLoadedPaths(config, settings),
+    test,
+    disturbs,
+  );
   if (refusal === null) return [];
   return [(refusal.isLate ? warns : blocks)(refusal.reason, remedy)];
+}
+
+async function holdsAddress({ addresses }: ResourceAgentContext): Promise<boolean> {
+  return (await addresses.list()).some((one) => addresses.isLeased?.(one));
 }
 
 /** Lists what should be the same on both nodes for this server. */

@@ -88,9 +88,11 @@ function readChecks(server: NginxServer): readonly WebChecksResult[] {
 
 async function checkPages(server: NginxServer, endsAt: number): Promise<ResourceAgentResult> {
   let joined = SUCCEEDED;
+  const isCached = server.config.served.some(({ pages }) => pages[0]?.isCached);
+  const options = { ...fetchOptions(server.context), isCached };
   for (const read of readChecks(server)) {
     if (read.kind === "refused") return failed(read.status, read.reason);
-    const result = await runChecksUntil(read, fetchOptions(server.context), { endsAt });
+    const result = await runChecksUntil(read, options, { endsAt });
     joined = joinResults(joined, result);
     if (joined.status === OCF_STATUS.error) return joined;
   }

@@ -404,6 +404,7 @@ export function findServed(
     const hasPool = [...backendsOf.values()].some(
       (own) => own.length > 1 || /^[a-z]/i.test(own[0]?.args[0] ?? ""),
     );
+    const isCached = outer.some(({ name }) => name.endsWith("_cache_path"));
     const toPage = (path: string, scopes: readonly Block[]): readonly ServedPage[] => {
       const site = named(scopes[1] ?? [], "server_name")[0]?.args[0] ?? "";
       const pass = scopes.at(-1)?.find(({ name }) => PASSES.test(name));
@@ -431,7 +432,8 @@ export function findServed(
       const passed = listPassed([outer, server]).flatMap(({ path, scopes }) =>
         toPage(path, scopes),
       );
-      const pages = passed.length > 0 ? passed : toPage("/", [outer, server]);
+      const found = passed.length > 0 ? passed : toPage("/", [outer, server]);
+      const pages = isCached ? found.map((page) => ({ ...page, isCached })) : found;
       const given = named(server, "listen").map(({ args }) => args);
       return (given.length === 0 && isHttp ? [["80"]] : given).flatMap((args) => {
         const listen = around.parseListen(args, isHttp);

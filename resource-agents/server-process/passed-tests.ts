@@ -29,7 +29,10 @@ export function testTimeoutMs({ timeoutMs }: Pick<ResourceAgentContext, "timeout
   return Math.min(max, timeoutMs > usual ? timeoutMs - reserve : timeoutMs);
 }
 
-/** Runs the test, unless it is routine or a repeat, and has recently passed with the same files. */
+/**
+ * Runs the test, unless it is routine or a repeat, and has recently passed with the same files.
+ * `disturbsClients`: a pass then counts until a file changes, also on a small site.
+ */
 export function testUnlessPassed<Refusal>(
   {
     resource,
@@ -39,8 +42,11 @@ export function testUnlessPassed<Refusal>(
   }: Tested & Pick<ResourceAgentContext, "isRoutine" | "isRepeat">,
   paths: readonly SitePath[],
   test: () => Promise<Refusal | null>,
+  disturbsClients = false,
 ): Promise<Refusal | null> {
-  const keptMs = isRoutine || isRepeat ? PASS_KEPT_MS : 0;
+  if (!disturbsClients && !isCostlyToTest(paths)) return test();
+  const usualMs = isRoutine || isRepeat ? PASS_KEPT_MS : 0;
+  const keptMs = isRoutine && disturbsClients ? Number.POSITIVE_INFINITY : usualMs;
   return testOrRecall({ key: `check ${resource}`, parameters, keptMs }, paths, test);
 }
 
@@ -50,6 +56,7 @@ export function testUnlessJustPassed<Refusal>(
   paths: readonly SitePath[],
   test: () => Promise<Refusal | null>,
 ): Promise<Refusal | null> {
+  if (!isCostlyToTest(paths)) return test();
   const keptMs = isRepeat ? JUST_PASSED_MS : 0;
   return testOrRecall({ key: `action ${resource}`, parameters, keptMs }, paths, test);
 }
@@ -60,7 +67,6 @@ async function testOrRecall<Refusal>(
   paths: readonly SitePath[],
   test: () => Promise<Refusal | null>,
 ): Promise<Refusal | null> {
-  if (!isCostlyToTest(paths)) return test();
   const hash = createHash("sha256").update(JSON.stringify(parameters));
   for (const { path } of paths) hash.update(`${path} ${stampFile(path)}\n`);
   const digest = hash.digest("hex");

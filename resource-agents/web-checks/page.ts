@@ -21,6 +21,9 @@ const STREAM_TYPE = /event-stream|x-mixed-replace|ndjson|stream\+json|json-seq|g
 /** A body that is still growing after this long is a stream or a slow download, and no hang. */
 const FLOWING_MS = 300;
 
+/** Gives a request an entry of its own in a cache: its response may have links to 127.0.0.1. */
+const OWN_QUERY = "?lb-cluster";
+
 /** Longest time for one request of a monitor. */
 export const REQUEST_TIMEOUT_MAX_MS = 10_000;
 
@@ -49,8 +52,13 @@ export interface FetchOptions {
   readonly connectMs?: number;
   readonly signal?: AbortSignal;
   readonly isIpv6First?: boolean;
-  /** `head`: a request of that method. `status`: GET, without waiting for the body. */
-  readonly wants?: "head" | "status";
+  /**
+   * `head`: a request of that method. `status`: GET, without waiting for the body. `server`:
+   * `OPTIONS *`, which is about the server and no page.
+   */
+  readonly wants?: "head" | "status" | "server";
+  /** See `ServedPage`. An address without a query then gets one. */
+  readonly isCached?: boolean | undefined;
   /** Only checks that the body flows, up to this size, and keeps none of it. */
   readonly sampleBytes?: number;
   readonly headers?: Readonly<Record<string, string>>;
@@ -183,6 +191,12 @@ export async function tryConnect(
   return answer.kind === "failed" ? answer.reason : null;
 }
 
+function requestLine({ pathname, search }: URL, { wants, isCached }: FetchOptions) {
+  if (wants === "server") return { method: "OPTIONS", path: "*" };
+  const query = search === "" && isCached ? OWN_QUERY : search;
+  return { method: wants === "head" ? "HEAD" : "GET", path: `${pathname}${query}` };
+}
+
 function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page> {
   const { timeoutMs, connectMs = timeoutMs, signal, wants, sampleBytes, agent = false } = options;
   const connection = agent ? "keep-alive" : "close";
@@ -190,8 +204,7 @@ function fetchFrom(host: string, url: URL, options: FetchOptions): Promise<Page>
   const request = (url.protocol === "https:" ? requestHttps : requestHttp)({
     host,
     port: portOf(url),
-    method: wants === "head" ? "HEAD" : "GET",
-    path: `${url.pathname}${url.search}`,
+    ...requestLine(url, options),
     agent,
     ...(url.protocol === "https:" && unverifiedTls()),
     ...serverName(url, options),

@@ -13,14 +13,15 @@ const COMPARED_CHARACTERS = 100_000;
 
 /** Requests a page at the address `host`. */
 export async function digestPage(
-  { host, port, speaks, site, path }: ProbedPage,
+  { host, port, speaks, site, path, isCached }: ProbedPage,
   masked: readonly string[],
   timeoutMs: number,
 ): Promise<PageAnswer> {
   const url = `${speaks}://${showHostPort(host, port)}${path}`;
   if (!URL.canParse(url)) return null;
   const headers = { "user-agent": "lb-cluster-watch" };
-  const page = await fetchPage(new URL(url), { host: site || "127.0.0.1", timeoutMs, headers });
+  const how = { host: site || "127.0.0.1", timeoutMs, headers, isCached };
+  const page = await fetchPage(new URL(url), how);
   if (page.kind === "failed") return page.cause && { outcome: page.cause };
   const { status, certificate, body } = page;
   return {

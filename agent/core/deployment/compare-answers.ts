@@ -26,6 +26,7 @@ export interface ProbedPage {
   readonly path: string;
   /** See `ServedPage`. */
   readonly source?: string;
+  readonly isCached?: boolean;
 }
 
 /** A page that the operator adds. Without a port it is asked at each listener. */
@@ -37,7 +38,7 @@ export interface PageRequest {
 
 /** A place where a server waits for clients, with its proxied paths. */
 export interface Listener extends Pick<ProbedPage, "host" | "port" | "speaks"> {
-  readonly pages: readonly Pick<ProbedPage, "site" | "path" | "source">[];
+  readonly pages: readonly Pick<ProbedPage, "site" | "path" | "source" | "isCached">[];
 }
 
 /** An outcome of the service watch with its HTTP status, if any; null: it could not be asked. */
@@ -70,6 +71,7 @@ export function listPages(listeners: readonly Listener[], requests: readonly Pag
       ...place,
       ...page,
       ...(hasSource && sourceOf(page)),
+      ...(pages[0]?.isCached && { isCached: true }),
     }));
   });
 }

@@ -168,12 +168,12 @@ async function isNearLimit(group: ServedGroup | undefined, limit: number): Promi
 
 /** Requests a page from this host's server. The reply has the status, if one came. */
 export async function probePage(
-  target: Pick<Means<"page">, "ip" | "speaks" | "site" | "path"> &
+  target: Pick<Means<"page">, "ip" | "speaks" | "site" | "path" | "isCached"> &
     Pick<FetchOptions, "agent"> & { readonly port: number },
   timeoutMs: number,
   method: "HEAD" | "GET" = "HEAD",
 ): Promise<PageReply | null> {
-  const { ip, port, speaks, site, path, agent } = target;
+  const { ip, port, speaks, site, path, agent, isCached } = target;
   const url = `${originOf(ip, { port, isTls: speaks === "https" })}${path}`;
   if (!URL.canParse(url)) return null;
   // The same on both hosts, whose addresses differ.
@@ -181,7 +181,7 @@ export async function probePage(
   const wants =
     method === "HEAD" ? { wants: "head" as const } : { sampleBytes: BODY.kibibytes * 1024 };
   const how = { host, timeoutMs, connectMs: TIMEOUT.connectMs, headers: HEADERS, ...wants };
-  const page = await fetchPage(new URL(url), { ...how, ...(agent && { agent }) });
+  const page = await fetchPage(new URL(url), { ...how, isCached, ...(agent && { agent }) });
   if (page.kind === "failed") return page.cause && { outcome: page.cause };
   const { status, certificate } = page;
   const endsAtMs = Date.parse(certificate?.validTo ?? "");

@@ -31,6 +31,9 @@ export interface ActorRequest {
   readonly toolsFolder?: string;
   readonly comingAddresses?: readonly string[];
   readonly followsHang?: boolean;
+  readonly isRoutine?: boolean;
+  /** True: the host's addresses count as the cluster's, so it is the one that serves. */
+  readonly isServing?: boolean;
   /** True: the agent of this host's packages, also where there is a built-in one of its name. */
   readonly isExternal: boolean;
 }
@@ -62,7 +65,11 @@ async function act(request: ActorRequest): Promise<ActorReply> {
     timeoutMs: request.timeoutMs,
     isSupervised: false,
     signal,
-    addresses: ipCommandTable({ log: (line) => log.push(line), signal }),
+    addresses: {
+      ...ipCommandTable({ log: (line) => log.push(line), signal }),
+      ...(request.isServing && { isLeased: () => true }),
+    },
+    ...(request.isRoutine && { isRoutine: true }),
     run: (command, args, options) => {
       commands += 1;
       const answer = answerOfOldHaproxy(command, args);

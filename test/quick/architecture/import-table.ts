@@ -255,6 +255,10 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "test/host/conformance/reconcile-once.ts",
     mayImport: ["agent/shell/drains/", AGENTS],
   },
+  {
+    files: "test/host/conformance/probe-once.ts",
+    mayImport: [CORE, "agent/shell/service-probes/", "site/deploy/", AGENTS, ...OUTSIDE],
+  },
   { files: "test/host/conformance/", mayImport: [AGENTS, "test/lab/", ...OUTSIDE] },
   // It judges what operators read.
   { files: "test/sim/judge/headline.ts", mayImport: [CORE, "ctl/render/", "test/sim/"] },
