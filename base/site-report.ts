@@ -62,6 +62,8 @@ export interface SiteDifference {
   readonly sinceWallMs: number;
   /** True: a deployment from the changed host copies it. */
   readonly isCopied: boolean;
+  /** It is included data of the server. */
+  readonly isData?: true;
   /** Only owner, mode or SELinux type differ. */
   readonly isAccess?: true;
   readonly hasOtherLabel?: true;

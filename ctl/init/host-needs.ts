@@ -29,7 +29,13 @@ import {
   listTooLarge,
   withoutPackaged,
 } from "../../site/inventory/choose-files.ts";
-import { type InventoryItem, SEED_MAX, takeInventory } from "../../site/inventory/index.ts";
+import {
+  COPIED_MAX,
+  type InventoryItem,
+  SEED_MAX,
+  takeInventory,
+} from "../../site/inventory/index.ts";
+import { databaseOf } from "../../site/plan/by-products.ts";
 import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
 import { describeApplications, listNeeded, noteUncovered } from "./application-needs.ts";
@@ -195,8 +201,9 @@ function listCopied({ source }: FoundServer): readonly string[] {
   return found;
 }
 
-function isSeeded({ files, bytes, isPastLimit }: InventoryItem): boolean {
-  return !isPastLimit && files <= SEED_MAX.files && bytes <= SEED_MAX.bytes;
+function isSeeded({ files, bytes, isPastLimit, data }: InventoryItem): boolean {
+  const limit = data === undefined ? SEED_MAX : COPIED_MAX;
+  return !isPastLimit && files <= limit.files && bytes <= limit.bytes;
 }
 
 function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
@@ -247,8 +254,18 @@ function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
       "on shared storage; mount it on both hosts",
     ),
     ...note(
-      having(isData),
+      having((one) => isData(one) && one.data === undefined),
       "the server can write there, so deployments leave it alone; keep it in sync",
+    ),
+    ...note(
+      having(({ data, path }) => data !== undefined && databaseOf(path) === path),
+      "data of the server. The other host gets it when it joins, but a pair does not replicate " +
+        "data: after a move, clients miss what was written since",
+    ),
+    ...note(
+      source.writer === undefined ? [] : (scope.mixed ?? []),
+      "the server may write anywhere in it, so only SQLite files, logs and open files are known " +
+        "to be data there. A rollback removes nothing in it",
     ),
   ];
 }

@@ -293,7 +293,7 @@ export function renderDeployPlan(plan: ShownPlan, isFull = false): string {
       ? []
       : [`Revision ${restores} was withdrawn by revision ${plan.withdrawnBy}. This restores it.`]),
     ...brief(listStayingOutside(plan).map(renderOutside)),
-    ...renderLeft(plan.left, resource, isFull),
+    ...renderLeft(plan.left, resource, isFull, restores !== 0),
     ...renderUnseen("Cannot be compared", plan.unseen),
     ...renderDrafts(plan.drafts, resource),
     renderMethod(plan),

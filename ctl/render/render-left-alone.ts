@@ -51,13 +51,14 @@ export function renderLeft(
   left: LeftAlone | undefined,
   id: string,
   isFull = false,
+  isRollback = false,
 ): readonly string[] {
   if (left === undefined) return [];
   const { kept, keptCount, renewals, edits = [], pages = [], unfollowed = [] } = left;
   const shared = (left.ofReleases ?? []).filter(isLiteralWord);
   const renderPaths = (paths: readonly string[]) => (isFull ? paths.join(", ") : namePaths(paths));
   const skipped = left.skipped.filter(
-    (one) => isFull || isWorthALine(one) || left.unmet?.includes(one.path),
+    (one) => (!one.isData && (isFull || isWorthALine(one))) || left.unmet?.includes(one.path),
   );
   const groups = [...groupBy(kept, ({ node, why }) => `${node} ${why}`).values()];
   const keptLines = groups.flatMap((group) => {
@@ -88,6 +89,7 @@ export function renderLeft(
           ],
     ),
     ...keptLines,
+    ...renderData(left, isRollback, renderPaths),
     ...(unfollowed.length === 0
       ? []
       : [`Another user's link is copied without its target: ${renderPaths(unfollowed)}`]),
@@ -120,6 +122,27 @@ export function renderDropped(id: string, former: string, value: string): string
   if (dropped.length === 0) return "";
   const whole = renderInclude(id, [...dropped, ...after].join(" "));
   return visibleLine(`deployments no longer copy ${dropped.join(", ")}; to keep that: ${whole}`);
+}
+
+function renderData(
+  { skipped, mixed = [], written = [] }: LeftAlone,
+  isRollback: boolean,
+  renderPaths: (paths: readonly string[]) => string,
+): readonly string[] {
+  const data = skipped.filter(({ isData }) => isData);
+  const differing = data.filter((one) => one.differing?.length !== 0 && !isOfOneHost(one.path));
+  const line = (text: string, paths: readonly string[]) =>
+    paths.length === 0 ? [] : [`${text}: ${renderPaths(paths)}`];
+  return [
+    ...line(
+      isRollback
+        ? "Data is not rolled back"
+        : "A pair does not replicate data, and each host keeps its own",
+      (isRollback ? data : differing).map(({ path }) => path),
+    ),
+    ...line("Removes nothing, and saves what it replaces, where the server may keep data", mixed),
+    ...line("Left as each host has it, because the server may have written it", written),
+  ];
 }
 
 function renderUncopied(

@@ -14,12 +14,26 @@ export interface ServerFiles {
    * has this: a start or a reload is its test.
    */
   readonly readErrors?: (sinceWallMs: number) => Promise<string>;
+  /** Only a server that is known as a unit has this. */
+  readonly readWriter?: () => Promise<ServerWriter>;
   /** Lines that must differ between the hosts. */
   readonly hostOnly?: RegExp;
   /** The paths that its configuration names. Null: the server refuses its files. */
   readonly listPaths: () => Promise<readonly SitePath[] | null>;
   /** Null: the server refuses its files. */
   readonly readNeeds: () => Promise<ServerNeeds | null>;
+}
+
+/** The facts that tell a server's data from its other files. */
+export interface ServerWriter {
+  /** The users of its processes, by name or else by number. Empty: it runs as root alone. */
+  readonly users: readonly string[];
+  /** The files that its processes have open for writing. */
+  readonly open: readonly string[];
+  /** Its program, its main files and its working folder. */
+  readonly code: readonly string[];
+  /** True if it does not run, so that only the user of its unit is known. */
+  readonly isStopped?: true;
 }
 
 /** Facts of a configuration that the server's own test does not check. */

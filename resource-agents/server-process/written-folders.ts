@@ -19,16 +19,24 @@ export type WriteTest = (folder: string, stat?: Stats | null) => boolean;
 export function openWriteTest(configs: readonly string[]): WriteTest {
   const texts = configs.flatMap((path) => [path, join(dirname(path), "envvars")]).map(readText);
   const named = [...texts.join("\n").matchAll(USER_LINE)].map(([, name]) => name);
-  const names = new Set([...USUAL_USERS, ...named].filter((name) => name !== "root"));
-  const users = readTable("/etc/passwd").filter(([name]) => names.has(name));
+  const mayWrite = openUserTest([...USUAL_USERS, ...named].filter((name) => name !== "root"));
+  return (folder, stat = statOf(folder)) => stat?.isDirectory() === true && mayWrite(folder, stat);
+}
+
+/** A test for the files and folders that one of these users, by name or number, can write to. */
+export function openUserTest(given: readonly (string | undefined)[]): WriteTest {
+  const users = readTable("/etc/passwd").filter(
+    ([name, , uid]) => name !== "" && (given.includes(name) || given.includes(uid)),
+  );
+  const names = new Set(users.map(([name]) => name));
   const groups = readTable("/etc/group").filter(([, , , members = ""]) =>
     members.split(",").some((name) => names.has(name)),
   );
-  const uids = users.map(([, , uid]) => Number(uid));
+  const uids = [...users.map(([, , uid]) => uid), ...given].map(Number);
   const gids = [...users.map(([, , , gid]) => gid), ...groups.map(([, , gid]) => gid)].map(Number);
   const isOwn = (stat: Stats | null): boolean => stat !== null && uids.includes(stat.uid);
   return (folder, stat = statOf(folder)) => {
-    if (!stat?.isDirectory()) return false;
+    if (stat === null || !(stat.isDirectory() || stat.isFile())) return false;
     if (stat.mode & 0o002 || (stat.mode & 0o200 && isOwn(stat))) return true;
     if ((stat.mode & 0o020) === 0) return false;
     // An ACL shows only as the group's right, and in the files that the server has created.

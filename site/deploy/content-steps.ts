@@ -6,6 +6,7 @@ import {
   type FileEntry,
   hasReached,
   isData,
+  isMixed,
   type LeftPath,
   listChanges,
   type Revision,
@@ -44,8 +45,10 @@ export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putCont
   if (plan.content === undefined || changes.length === 0) return { isKept: false, left: [] };
   const { common } = readShared(host, plan.resource);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
+  const { layout } = plan.content;
+  const mayBeData = (path: string) => plan.revision.restores !== 0 && isMixed(layout, path);
   const keeping = {
-    known: [...common.values()],
+    known: [...common.values()].filter(({ path }) => !mayBeData(path)),
     common: plan.revision.restores === 0 ? common : undefined,
     keptFolder,
     folders,
@@ -108,9 +111,11 @@ export function commitContent(host: Host, plan: Plan, left: readonly LeftPath[])
   const { store } = host;
   const { hosts, inForce, gone } = plan;
   const { entries, removed } = listAgreed(readContentPlan(host, plan), left);
-  const files = withSharedAcls(host, plan);
-  const dropped = listChanges(store.readFiles(inForce), files, gone).filter(
-    ({ how }) => how === "removed",
+  const written = new Set(plan.written);
+  const all = withSharedAcls(host, plan);
+  const files = all.filter(({ path }) => !written.has(path));
+  const dropped = listChanges(store.readFiles(inForce), all, gone).filter(
+    ({ path, how }) => how === "removed" && !written.has(path),
   );
   recordCommonState(
     host.stateFolder,

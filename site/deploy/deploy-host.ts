@@ -9,6 +9,7 @@ import {
   type FileScope,
   isContent,
   isExcluded,
+  isMixed,
   type PageAnswer,
   type PageRequest,
   type ProbedPage,
@@ -29,9 +30,9 @@ import type { ServerNeeds } from "../../resource-agents/server-process/server-fi
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
 import { readMarks } from "../drift/reverted-host.ts";
-import { checkContent, scanContent, storeContent } from "../files/content-files.ts";
-import { digestFile } from "../files/read-entry.ts";
-import { inFolder, placeOf, withOpen } from "../files/real-paths.ts";
+import { checkContent, readContent, scanContent, storeContent } from "../files/content-files.ts";
+import { digestFile, readBytes } from "../files/read-entry.ts";
+import { inFolder, placeOf, unlessChanged, withOpen } from "../files/real-paths.ts";
 import { listContents, type RevisionStore } from "../files/revision-store.ts";
 import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
 import { Stopped } from "../files/stopped.ts";
@@ -119,6 +120,8 @@ export interface Plan {
   /** The files of the revision in force; "": there is none. */
   readonly inForce: string;
   readonly gone: readonly string[];
+  /** See `listWritten`. */
+  readonly written?: readonly string[];
   /** The leader and the follower. */
   readonly hosts: readonly [PlannedHost, PlannedHost];
   readonly first: string;
@@ -169,6 +172,8 @@ interface Requests {
       readonly resource: string;
       readonly layout: ContentLayout;
       readonly paths: readonly string[];
+      /** True: a new host is to get the data, so it is stored while it is listed. */
+      readonly withData?: boolean;
     },
     { readonly scan: string; readonly existing: readonly string[] },
   ];
@@ -262,9 +267,12 @@ const ANSWERS: {
       site: { ...source, paths: paths ?? null },
     };
   },
-  content: async (host, { resource, layout, paths }) => {
+  content: async (host, { resource, layout, paths, withData }) => {
     const { excluded } = await (await serverOf(host, resource)).readScope(layout);
-    const scan = host.store.write(scanContent(layout, { excluded, closed: host.closed }));
+    const found = scanContent(layout, { excluded, closed: host.closed });
+    const pack = (bytes: Buffer): string => host.store.addBytes(bytes);
+    const data = withData ? readContent(layout, found.data, pack, found.databases) : found.data;
+    const scan = host.store.write({ ...found, data });
     return { scan, existing: paths.filter((path) => fs.existsSync(path)) };
   },
   keep: async ({ store, closed }, { layout, entries }) => {
@@ -352,9 +360,15 @@ export async function serverOf(host: Host, resource: string) {
 /** Lists the files of this host and stores them. Gives the digest of the list. */
 export function storeFiles(host: Host, scope: FileScope, names: readonly string[]) {
   const { files, outside } = scanFiles(scope, names, true);
-  for (const { kind, path, content } of files)
-    if (kind === "file") host.store.addFile(path, content);
-  return { files: host.store.write(files), outside };
+  const stored = files.flatMap((entry): FileEntry | [] => {
+    const add = () => host.store.addFile(entry.path, entry.content);
+    if (entry.kind !== "file") return entry;
+    if ((isMixed(scope, entry.path) ? unlessChanged(add) : add()) !== null) return entry;
+    // The server is writing it.
+    const bytes = unlessChanged(() => readBytes(entry.path));
+    return bytes === null ? [] : { ...entry, content: host.store.addBytes(bytes) };
+  });
+  return { files: host.store.write(stored), outside };
 }
 
 /** Gets what this host lacks of a revision from the other one. */

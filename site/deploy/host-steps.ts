@@ -7,7 +7,9 @@ import {
   type DeployedServer,
   type Deployment,
   decideUndo,
+  type FileScope,
   hasReached,
+  isMixed,
   type LeftPath,
   listChanges,
   type StepNote,
@@ -20,6 +22,7 @@ import { checkNumbers } from "../files/check-readers.ts";
 import { checkFiles, checkPutting, checkSpace, putFiles } from "../files/put-files.ts";
 import { Stopped, toStop, unlessFull } from "../files/stopped.ts";
 import { isGenerated } from "../plan/by-products.ts";
+import { openDataFinder } from "../plan/written-files.ts";
 import {
   commitContent,
   describeMade,
@@ -57,9 +60,15 @@ export async function prepare(context: StepContext): Promise<void> {
   const scope = await (await serverOf(host, plan.resource)).readScope(plan.content?.layout);
   const list = store.readList(plan.resource);
   const isLatest = list.revisions.every(({ number }) => number < plan.revision.number);
-  const isSame = isDeepStrictEqual(scope, own.scope) && isLatest;
-  if (!isSame || storeFiles(host, scope, own.names).files !== own.files)
+  // What the server writes meanwhile is no reason to stop.
+  const isFixed = (path: string): boolean => !isMixed(scope, path);
+  const fixedOf = (one: FileScope) => ({ ...one, data: one.data?.filter(isFixed) });
+  if (!isLatest || !isDeepStrictEqual(fixedOf(scope), fixedOf(own.scope)))
     throw new Stopped("changed");
+  const [before, now] = [own.files, storeFiles(host, scope, own.names).files].map((digest) =>
+    store.readFiles(store.has(digest) ? digest : "").filter(({ path }) => isFixed(path)),
+  );
+  if (!isDeepStrictEqual(before, now)) throw new Stopped("changed");
   for (const digest of [plan.revision.files, own.fallback, plan.inForce]) {
     await fetchRevision(host, digest);
   }
@@ -85,10 +94,12 @@ export async function put(context: StepContext): Promise<readonly LeftPath[]> {
   const { host, plan, note } = context;
   const { isKept, left } = putOwnContent(host, plan);
   const { reportsSkipped, reportsPackaged } = plan.content ?? {};
+  const placeOf = openDataFinder(plan.content?.layout ?? { left: [] });
   // A folder stays for the files in it, which are this host's own or are reported themselves.
   const unmet = left.filter(
     ({ path, why }) =>
       !isGenerated(path) &&
+      placeOf(path) === undefined &&
       { changed: reportsSkipped, packaged: reportsPackaged, filled: false }[why],
   );
   for (const { path, why } of unmet.slice(0, SKIPPED_MAX))
@@ -242,6 +253,9 @@ function replaceFiles(
     known,
     mayExpose: isUndo || plan.wish.isForced,
     isUndo,
+    written: plan.written,
+    // An undo on the other host removes only copies that this deployment has brought.
+    goesBack: isUndo ? host.node === deployment.leader : plan.revision.restores !== 0,
     common: isUndo || plan.revision.restores !== 0 ? undefined : readSharedAcls(host, plan),
     surveyed: { files: judged, onEdit: isUndo ? "leave" : "stop" } as const,
   };

@@ -48,7 +48,13 @@ import { findReloadLosses, keepRuntime } from "../../resource-agents/reload-loss
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { pathsOf, type SitePath } from "../../resource-agents/server-process/site-path.ts";
 import { Stopped } from "../files/stopped.ts";
-import { describeSite, findTree, listAdoptedRoots, type SiteSource } from "../inventory/index.ts";
+import {
+  describeSite,
+  findTree,
+  listAdoptedRoots,
+  type SiteSource,
+  withFormerWriter,
+} from "../inventory/index.ts";
 import type { ContentLayout } from "../plan/content-layout.ts";
 import { digestPage } from "./page-content.ts";
 import { readScope } from "./site-scope.ts";
@@ -105,7 +111,7 @@ export async function openServer(
     const source = await reading;
     if (source === null) throw new Stopped("notServer", order.resource);
     checkTrees([...source.configs.map(findTree), ...source.included], host);
-    return source;
+    return withFormerWriter(source, host.stateFolder, order.resource);
   };
   /**
    * What would keep it from starting with the files as they are; "": nothing. `isRepeat`: a large

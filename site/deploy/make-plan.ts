@@ -28,7 +28,7 @@ import { openGateLister, openResolver, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { withSharedAcl } from "../plan/choose-acl.ts";
 import { toFileChange } from "../plan/content-changes.ts";
-import { targetOfLink } from "../plan/content-layout.ts";
+import { listOutermost, targetOfLink } from "../plan/content-layout.ts";
 import { listRevisions, NAMED_MAX } from "../plan/list-revisions.ts";
 import { type PairSurvey, planSite, type SitePlan } from "../plan/plan-site.ts";
 import { isSameEntry } from "../plan/three-way.ts";
@@ -103,6 +103,7 @@ export async function makePlan(host: Host, request: DeployRequest) {
     sparesLeader: isCopy && first !== node && !request.isRestart && files === here.files,
     ...{ wish: request, wishes: listRequests(request, cluster) },
     ...(content.planned && { content: content.planned }),
+    ...(found.written.length > 0 && { written: found.written }),
     ...(isEqual && stale.length === 0 && { untouched: listUntouched(found, request) }),
   };
   const unread = stale.flatMap((one) =>
@@ -156,7 +157,7 @@ async function readSites(host: Host, cluster: DeployedServer, request: DeployReq
     (one) => here.outside[one] !== there.outside[one],
   );
   const asked = { ...request, protectsEdits: cluster.protectsEdits === true };
-  let pair = agreed ? await surveyContent(host, request, found, agreed) : found.pair;
+  let pair = agreed ? await surveyContent(host, cluster, found, agreed) : found.pair;
   let site = planSite(pair, common, asked);
   const contested = [...site.conflicts, ...site.content.rivals].map(({ path }) => path);
   if (contested.length > 0 && other.marks !== undefined && other.inForce !== 0) {
@@ -179,7 +180,7 @@ async function readSites(host: Host, cluster: DeployedServer, request: DeployReq
 
 async function surveyContent(
   host: Host,
-  { resource }: DeployRequest,
+  { order: { resource }, holders }: DeployedServer,
   { pair, lists, here }: Known & Surveyed,
   agreed: AgreedLayout,
 ): Promise<PairSurvey> {
@@ -195,11 +196,12 @@ async function surveyContent(
   const links = published
     .flatMap(({ changes }) => changes)
     .flatMap(({ from }) => (from?.kind === "link" ? targetOfLink(from) : []));
-  const scans = await scanHosts(host, { ...agreed, resource }, links);
+  const scans = await scanHosts(host, { ...agreed, resource }, links, list.inForce === 0);
   const isUndeployed = pair.current === undefined;
   const isRecent = (path: string): boolean => hasChangedSince(path, pair.current?.atWallMs ?? 0);
   const content = { ...scans, list, isUndeployed, moving: new Set<string>(), isRecent };
-  return { ...pair, published, content };
+  const isTargetServing = holders.includes(agreed.target.node);
+  return { ...pair, published, content: { ...content, isTargetServing } };
 }
 
 /** The content's part of the plan, in the form that both hosts store. */
@@ -278,7 +280,7 @@ function isDueAnyway(
 
 async function describeLeft(
   { peer }: Host,
-  { here, there, content, renewals, site, pair, server, restored }: Found,
+  { here, there, content, renewals, site, pair, server, restored, written }: Found,
 ): Promise<Pick<ShownPlan, "data" | "left">> {
   const hasChanges = site.changes.length + content.patch.length > 0;
   const uncopied = restored ? [] : listUncopied(await server.readSource(), hasChanges);
@@ -289,6 +291,7 @@ async function describeLeft(
     ...content.skipped.map((one) => ({ ...one, gates: listGates(one.path) })),
   ];
   const kept = { kept: content.kept.slice(0, NAMED_MAX), keptCount: content.kept.length };
+  const mixed = listOutermost([here, there].flatMap(({ scope }) => scope.mixed ?? []));
   return {
     data: skipped.flatMap(({ path, why }) => (why === "writable" ? path : [])).slice(0, NAMED_MAX),
     left: {
@@ -299,6 +302,8 @@ async function describeLeft(
         pair.content?.target.existing.includes(path),
       ),
       unfollowed: pair.content?.source.unfollowed ?? [],
+      ...(restored && mixed.length > 0 && { mixed }),
+      ...(written.length > 0 && { written: listOutermost(written).slice(0, NAMED_MAX) }),
       ...(uncopied.length > 0 && { uncopied: uncopied.slice(0, NAMED_MAX) }),
     },
   };

@@ -9,6 +9,7 @@ import {
   byPath,
   type FileEntry,
   type FileScope,
+  isMixed,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
 import { type BackupGap, isWithin } from "../../base/index.ts";
@@ -24,6 +25,7 @@ import { scanFiles } from "../files/scan-files.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import { mergeContent } from "../plan/content-changes.ts";
 import { type ContentLayout, joinLayouts } from "../plan/content-layout.ts";
+import { lacksWhole } from "../plan/written-files.ts";
 import { type Holdings, listAcls, listGaps } from "./backup-gaps.ts";
 import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
 
@@ -88,8 +90,10 @@ export function saveRevisions(
       site,
       layout,
       files: readContent(layout, scan.files, pack),
-      data: readContent(layout, scan.data, pack),
+      data: readContent(layout, scan.data, pack, scan.databases),
     };
+    const packed = byPath(content.data);
+    leftOut.push(...(scan.databases ?? []).filter((path) => !packed.has(path)));
     holdings.set(resource, {
       revision: { files, scope },
       content: [...content.files, ...content.data],
@@ -140,8 +144,9 @@ export function restoreRevisions(
         putContent(store, restoring.layout, restoring.changes, { ...keeping, folders }).isKept,
       putFiles(store, {
         ...keeping,
-        scope: withPresentData(scope),
+        scope: withPresentData(scope, files, content?.site),
         files,
+        goesBack: true,
         gone: [],
         isFirst: true,
       }),
@@ -171,27 +176,38 @@ function planRestore(saved: SavedContent, limits: Parameters<typeof scanContent>
   const { included, content: former } = saved.layout;
   const own = describeContent(saved.site, { ...NO_HINTS, included, former });
   const layout = { ...saved.layout, left: [...own.left, ...saved.layout.left] };
-  const { files, unlisted, unsafe } = scanContent(layout, limits);
+  const { files, data, unlisted, unsafe } = scanContent(layout, limits);
+  const present = byPath(data);
+  const seeds = saved.data.filter(({ path }) => lacksWhole(present, path));
   const isFree = ({ path }: FileEntry) =>
     ![...unlisted, ...unsafe].some((one) => isWithin(path, one));
+  const wanted = byPath([...saved.files.filter(isFree), ...seeds]);
   const { changes } = mergeContent({
-    ...{ source: byPath([...saved.files.filter(isFree), ...saved.data]), target: byPath(files) },
+    ...{ source: wanted, target: byPath(files) },
     ...{
       common: new Map(),
       unlisted,
       links: [],
       served: { source: layout.tops.filter((top) => !unlisted.includes(top)), target: [] },
     },
-    isOverwritten: () => true,
+    isOverwritten: (path) => wanted.has(path) || !isMixed(own, path),
   });
   checkContent(layout, changes, limits.closed);
   return { layout, changes };
 }
 
 /** The saved scope has the data folders of another time, or of another host. */
-function withPresentData(scope: FileScope): FileScope {
+function withPresentData(scope: FileScope, files: readonly FileEntry[], site?: SiteSource) {
   const { trees } = scope;
   const roots = scope.data ?? trees.slice(1).filter((one) => !one.startsWith("/etc/"));
   const source = { configs: [], paths: withRole("root", roots), excluded: [], ignored: [] };
-  return { ...scope, data: readScope({ ...source, included: trees }).data ?? [] };
+  const { data = [] } = readScope({ ...source, included: trees });
+  if (site === undefined) return { ...scope, data };
+  const owners = files.flatMap(({ kind, owner }) => (kind === "folder" ? owner.split(":", 1) : []));
+  const users = [...new Set(owners)].filter((name) => name !== "root");
+  const { writer = { users, open: [], code: [] }, included } = site;
+  const { data: own = [], mixed = [] } = readScope({ ...source, paths: [], included, writer });
+  if (site.writer !== undefined) return { ...scope, data: [...data, ...own], mixed };
+  // Without the server's user, as in a backup of release 0.8.0, any owner of a folder may be it.
+  return { ...scope, data, mixed: users.length === 0 ? [] : [...own, ...mixed] };
 }

@@ -12,6 +12,7 @@ import {
   type SiteSource,
   takeInventory,
 } from "../inventory/index.ts";
+import { databaseOf, listJournals } from "../plan/by-products.ts";
 import type {
   ContentLayout,
   HostContent,
@@ -46,13 +47,25 @@ export function readScope(source: SiteSource, layout?: ContentLayout): FileScope
     .filter(
       ({ notCopied, isNamed }) => notCopied === "writable" || (notCopied === "shared" && !isNamed),
     )
-    .flatMap(({ path, names }) => [path, ...names])
+    .flatMap((item) => [...listDataPaths(item), item.path, ...item.names])
     .filter((path) => trees.some((tree) => isWithin(path, tree)))
     .filter((path) => !content.some((top) => isWithin(path, top)));
   const whole = { ...scope, trees, data: [...new Set(data)].sort() };
   if (layout === undefined) return whole;
   const open = scope.trees.filter((tree) => !trees.includes(tree) && !isInRelease(layout, tree));
-  return { ...whole, shared: [...scope.shared, ...open], content };
+  // The layout has what both hosts have found, by real paths.
+  const follow = openResolver();
+  const mixed = [...(scope.mixed ?? []), ...(layout.mixed ?? [])].flatMap((folder) => [
+    folder,
+    ...trees.flatMap((tree) => {
+      const { real } = follow(tree);
+      return isWithin(folder, real) ? tree + folder.slice(real.length) : [];
+    }),
+  ]);
+  return {
+    ...{ ...whole, shared: [...scope.shared, ...open], content },
+    ...(mixed.length > 0 && { mixed: [...new Set(mixed)].sort() }),
+  };
 }
 
 /** True for a path that leads into another folder with each release. */
@@ -86,12 +99,24 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
     const folder = [...listParents(path), path].findLast(isFolder) ?? "";
     return { path, real, links, folder, isContent: mayBeContent && (isKnown || isServed(item)) };
   });
+  const data = [...new Set(items.flatMap((item) => listNamedData(item, included)))];
+  const places = [
+    ...included.filter(({ path }) => !data.includes(path)),
+    ...listInnerRoots(inventory, included),
+    ...data.map((path): IncludedPlace => {
+      const own = included.find((one) => one.path === path);
+      return { path, real: path, links: [], folder: "", ...own, isContent: true, isData: true };
+    }),
+  ];
+  const written = [...items.flatMap(listDataPaths), ...data].map(
+    (path): LeftContent => ({ path, why: "writable", isData: true }),
+  );
   const unsafe = included
     .filter(({ real }) => NOT_OF_A_SERVER.test(real))
     .map(({ real }): LeftContent => ({ path: real, why: "unsafe" }));
   return {
-    places: [...included, ...listInnerRoots(inventory, included)],
-    ...{ roots, links, switches },
+    ...{ places, roots, links, switches },
+    ...(inventory.scope.mixed && { mixed: inventory.scope.mixed }),
     served: roots.map((root) => follow(root).real),
     unfollowed: inventory.scope.trees
       .map(follow)
@@ -99,8 +124,24 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
     ofReleases: inventory.ofReleases.filter((path) =>
       itemOf(path)?.names.some((link) => itemOf(link)?.notCopied === null),
     ),
-    left: [...unsafe, ...items.flatMap(toLeft)],
+    left: [...unsafe, ...written, ...items.flatMap((item) => (item.data ? [] : toLeft(item)))],
   };
+}
+
+/** The real paths of data. A database has journals that come and go. */
+function listDataPaths({ path, data }: InventoryItem): readonly string[] {
+  if (data !== "database") return data === undefined ? [] : [path];
+  return [databaseOf(path), ...listJournals(databaseOf(path))];
+}
+
+/** The same by the names under which a revision would have them. Content has them already. */
+function listNamedData(item: InventoryItem, included: readonly IncludedPlace[]) {
+  if (item.data === undefined) return [];
+  const around = included.filter(({ real }) => isWithin(item.path, real));
+  if (around.some(({ real, isContent }) => isContent && real !== item.path)) return [];
+  return around.flatMap(({ path: name, real }) =>
+    listDataPaths(item).map((path) => name + path.slice(real.length)),
+  );
 }
 
 /** The inventory can only guess the kind of an included path that does not exist. */

@@ -80,13 +80,18 @@ export async function scanHosts(
   host: Host,
   { resource, layout, source, target, site }: AgreedLayout & { readonly resource: string },
   paths: readonly string[] = [],
+  withData = false,
 ) {
   const asked = [...paths, ...source.links.map(([, root]) => root), ...(source.ofReleases ?? [])];
   const request = { kind: "content", resource, layout, paths: asked } as const;
-  const answers = await askTogether(host, target.node, request);
+  const ofSource = { ...request, ...(withData && { withData }) };
+  // The peer is asked first, so that both work at once.
+  const askOf = (node: string) => ask(host, node, node === source.node ? ofSource : request);
+  const [other, own] = await Promise.all([askOf(host.peer), askOf(host.node)]);
+  const answers = target.node === host.node ? ([own, other] as const) : ([other, own] as const);
   const open = async (one: AgreedLayout["source"], first: (typeof answers)[number]) => {
     const isStored = await isStillStored(fetchObjects(host, [first.scan]));
-    const { scan, existing } = isStored ? first : await ask(host, one.node, request);
+    const { scan, existing } = isStored ? first : await askOf(one.node);
     await fetchObjects(host, [scan]);
     return { ...one, scan: host.store.read<ContentScan>(scan), existing };
   };

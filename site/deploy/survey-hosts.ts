@@ -6,6 +6,7 @@ import {
   type DeployRequest,
   type FileChange,
   type FileEntry,
+  type FileScope,
   findTop,
   isContent,
   isData,
@@ -16,6 +17,7 @@ import {
   type Revision,
   type RevisionList,
 } from "../../agent/core/deployment/index.ts";
+import { coversPath } from "../../base/index.ts";
 import {
   isRenewal,
   keepRenewals,
@@ -37,6 +39,7 @@ import type { ContentLayout } from "../plan/content-layout.ts";
 import type { PairSurvey } from "../plan/plan-site.ts";
 import { COMMENTED_BYTES_MAX } from "../plan/same-meaning.ts";
 import { isSameEntry } from "../plan/three-way.ts";
+import { listWritten, type WrittenFacts } from "../plan/written-files.ts";
 import {
   ask,
   fetchObjects,
@@ -70,18 +73,7 @@ export async function surveyHosts(
   const { store } = host;
   const server = await serverOf(host, request.resource);
   const scope = await server.readScope(layout);
-  // A revision may have files that were excluded later. They are neither removed nor written.
-  const readAll = (digest = "") =>
-    store.readFiles(digest).filter(({ path }) => !isExcluded(scope, path));
-  // A single file inside a tree is data that a new host got once.
-  const isSingleOf = (revision: Revision | undefined, { path, isSingle }: FileEntry): boolean =>
-    isSingle === true &&
-    !isInTree(scope, path) &&
-    (!isContent(scope, path) || (revision?.content !== undefined && !!findTop(scope, path)));
-  const singlesOf = (revision: Revision | undefined) =>
-    readAll(revision?.files).flatMap((one) =>
-      one.kind !== "folder" && isSingleOf(revision, one) ? one.path : [],
-    );
+  const { readAll, isSingleOf, singlesOf } = openRevisionReader(store, scope);
   const singles = [...singlesOf(current), ...singlesOf(restored)];
   const [here, there] = await askBoth(host, request, known, { singles, layout });
   const sides = { here: readAll(here.files), there: readAll(there.files) };
@@ -112,7 +104,15 @@ export async function surveyHosts(
   const owned = await findOwned(host, [here, there], (one) =>
     listChanges(readAll(one.files), chosen.files, gone),
   );
-  const staying = new Set(owned.map(({ path }) => path));
+  const texts = listTexts(await server.readSource());
+  const [other, own] = known.lists.map(({ inForce }) => inForce === (current?.number ?? 0));
+  const hosts = {
+    here: describeHost(here, sides.here, own === true),
+    there: describeHost(there, sides.there, other === true),
+  };
+  const states = { revision: byPath(deployed), common, removed, wanted: chosen.files };
+  const written = findWritten(hosts, { ...known, request, texts }, states);
+  const staying = new Set([...owned.map(({ path }) => path), ...written]);
   // A data folder itself is created where it is missing.
   const isLeft = (path: string): boolean =>
     isData(there.scope, path) || (isData(here.scope, path) && !here.scope.data?.includes(path));
@@ -124,12 +124,10 @@ export async function surveyHosts(
   const inForce = current === undefined ? "" : store.write(renewed.files);
   const before = restored ? byPath(withoutContent(restored)) : wanted;
   const pair: PairSurvey = {
-    here: describeHost(here, sides.here, known.lists[1].inForce === (current?.number ?? 0)),
-    there: describeHost(there, sides.there, known.lists[0].inForce === (current?.number ?? 0)),
+    ...{ ...hosts, texts },
     ...{ revisions: joinRevisions(known.lists), current, restored, gone, removed, isDeployed },
     ...{ deployed: renewed.files, wanted: chosen.files, included: here.included ?? [] },
     renewed: new Set([...diffContent(before, wanted).map(({ path }) => path), ...chosen.outdated]),
-    texts: listTexts(await server.readSource()),
     readText: (entry) =>
       store.has(entry.content) ? readText(store, entry, COMMENTED_BYTES_MAX) : "",
     published: [],
@@ -137,7 +135,24 @@ export async function surveyHosts(
   const { renewals } = chosen;
   // Both hosts have got the renewals, also if no comparison has seen that yet.
   const shared = applyChanges(common, diffContent(byPath(deployed), byPath(renewed.files)));
-  return { pair, renewals, server, scope, here, there, read, owned, inForce, common: shared };
+  const found = { pair, renewals, server, scope, here, there };
+  return { ...found, read, owned, written, inForce, common: shared };
+}
+
+function openRevisionReader(store: RevisionStore, scope: FileScope) {
+  // A revision may have files that were excluded later. They are neither removed nor written.
+  const readAll = (digest = "") =>
+    store.readFiles(digest).filter(({ path }) => !isExcluded(scope, path));
+  // A single file inside a tree is data that a new host got once.
+  const isSingleOf = (revision: Revision | undefined, { path, isSingle }: FileEntry): boolean =>
+    isSingle === true &&
+    !isInTree(scope, path) &&
+    (!isContent(scope, path) || (revision?.content !== undefined && !!findTop(scope, path)));
+  const singlesOf = (revision: Revision | undefined) =>
+    readAll(revision?.files).flatMap((one) =>
+      one.kind !== "folder" && isSingleOf(revision, one) ? one.path : [],
+    );
+  return { readAll, isSingleOf, singlesOf };
 }
 
 type NamedSurvey = Survey & { readonly node: string };
@@ -145,7 +160,30 @@ type NamedSurvey = Survey & { readonly node: string };
 function describeHost(survey: NamedSurvey, files: readonly FileEntry[], isCurrent: boolean) {
   const { node, identity = [node], problem, isRefused = false, unread } = survey;
   const isUnread = (unread?.paths.length ?? 0) > 0;
-  return { node, files, identity, isCurrent, isBroken: problem !== "", isRefused, isUnread };
+  const { scope, included = [] } = survey;
+  return {
+    ...{ node, files, identity, isCurrent, isBroken: problem !== "", isRefused, isUnread },
+    ...{ included, ...(scope.mixed && { mixed: scope.mixed }) },
+  };
+}
+
+/** The paths that a server may have written, and that stay as each host has them. */
+function findWritten(
+  { here, there }: Record<"here" | "there", ReturnType<typeof describeHost>>,
+  given: Known & { readonly request: DeployRequest; readonly texts: ReadonlySet<string> },
+  states: Omit<WrittenFacts, "isRollback" | "isEdit" | "isNamed">,
+): readonly string[] {
+  const { current, restored, request, texts } = given;
+  const named = here.included.flatMap((word) => (word.endsWith("/") ? word.slice(0, -1) : []));
+  // Whoever asks for the revision in force, or has files that cannot serve, wants no edit kept.
+  const isRepair = restored && (restored === current || here.isBroken || here.isRefused);
+  const discardsEdits = request.overwrites === true || isRepair === true;
+  const toHost = (one: typeof here) => ({ ...one, isCurrent: one.isCurrent && !!current });
+  return listWritten(toHost(here), toHost(there), {
+    ...{ ...states, isRollback: restored !== undefined },
+    isEdit: (path) => discardsEdits || texts.has(path),
+    isNamed: (path) => named.some((one) => coversPath(one, path)),
+  });
 }
 
 /** The files that the server reads as text, by their names and their real paths. */

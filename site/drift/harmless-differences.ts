@@ -2,7 +2,7 @@
 
 import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import { fitsPattern, type ListedReason } from "../../base/index.ts";
-import { isByProduct, isChallenge, isGenerated } from "../plan/by-products.ts";
+import { databaseOf, isByProduct, isChallenge, isGenerated } from "../plan/by-products.ts";
 import { type Changer, isSameEntry } from "../plan/three-way.ts";
 import type { Found } from "./host-view.ts";
 import { PLACEHOLDER } from "./manifest.ts";
@@ -37,6 +37,10 @@ export function excuseDifference(mismatch: Mismatch): ListedReason | null {
   if (listed !== undefined) return listed.item.notCopied === "excluded" ? "excluded" : "packaged";
   if (sides.every((side) => isUnused(side, common))) return "unused";
   const writable = sides.find(({ item }) => item.kind === "writable");
+  if (writable?.item.data !== undefined) {
+    const isOwn = databaseOf(writable.path) !== writable.path || writable.item.compared !== "yes";
+    return isOwn || isOfAccess(mismatch) ? "writable" : null;
+  }
   if (writable !== undefined) {
     // Uploads fail on a host that lacks their folder, or may not write to it.
     const isTop = writable.path === writable.item.path && writable.entry?.kind === "folder";

@@ -109,6 +109,7 @@ function describe(hosts: Hosts, difference: PathDifference): Undated {
     here: renderEntry(here.entry, isAccess),
     there: renderEntry(there.entry, isAccess),
     isCopied: isDeployable(difference) && (!targets || targets[from].every(isTargetCopied)),
+    ...((here.item.data || there.item.data) && { isData: true }),
     ...(isAccess && { isAccess }),
     ...(here.entry?.kind !== there.entry?.kind && { isOtherKind: true }),
     ...(isAccess && hasOtherLabel(difference) && { hasOtherLabel: true }),

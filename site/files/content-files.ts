@@ -12,9 +12,11 @@ import { findInnermost, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { findPackages } from "../../resource-agents/find-packages.ts";
 import { openOwnerNames } from "../../resource-agents/host-checks/index.ts";
 import { COPIED_MAX, ENTRIES_MAX, SEED_MAX } from "../inventory/index.ts";
+import { databaseOf, listJournals } from "../plan/by-products.ts";
 import type { ContentChange } from "../plan/content-changes.ts";
 import { type ContentLayout, type ContentScan, isUnnameable } from "../plan/content-layout.ts";
 import { isSameEntry } from "../plan/three-way.ts";
+import { isDatabase, readAtRest } from "./databases.ts";
 import { describeParents, describeWay, withAcls } from "./parent-folders.ts";
 import { kindOf, readHeld, readLabels, withPlainFile } from "./read-entry.ts";
 import {
@@ -99,13 +101,18 @@ export function scanContent(
     unsafe.push(top);
     return [];
   });
-  const room = { ...SEED_MAX };
+  const rooms = { uploads: { ...SEED_MAX }, data: { ...COPIED_MAX } };
+  const included = new Set(layout.left.flatMap(({ path, isData }) => (isData ? path : [])));
   const data = unlisted
     .filter((path) => left.get(path) === "writable")
-    .flatMap((path) => list(path, room, true));
+    .flatMap((path) => list(path, included.has(path) ? rooms.data : rooms.uploads, true));
+  const databases = data.filter((path) =>
+    unlessChanged(() => isDatabase(locate(path), lstatOf(locate(path)))),
+  );
   return {
     files: readEntries(layout, files),
     data: readEntries(layout, data),
+    ...(databases.length > 0 && { databases }),
     unlisted,
     large,
     unsafe,
@@ -139,19 +146,33 @@ export function storeContent(store: RevisionStore, layout: Places, entries: read
   return changed.map(({ path }) => path);
 }
 
-/** Passes each file as it is now to `pack`, which gives its digest. Drops those that have gone. */
+/**
+ * Passes each file as it is now to `pack`, which gives its digest. Drops those that have gone. Each
+ * of `databases` is read together with its journals, and dropped if they are never still.
+ */
 export function readContent(
   layout: Places,
   entries: readonly FileEntry[],
   pack: (bytes: Buffer) => string,
+  databases: readonly string[] = [],
 ) {
   const locate = locateContent(layout);
-  const read = (held: string) => withPlainFile(held, (file) => fs.readFileSync(file));
-  return entries.flatMap((one): readonly FileEntry[] => {
+  const readHeld = (held: string) => withPlainFile(held, (file) => fs.readFileSync(file));
+  const read = (path: string) => unlessChanged(() => inFolder(locate(path), readHeld));
+  const all = entries.flatMap((one): readonly FileEntry[] => {
     if (one.kind !== "file") return [one];
-    const bytes = unlessChanged(() => inFolder(locate(one.path), read));
-    return bytes === null ? [] : [{ ...one, content: pack(bytes) }];
+    const isOfDatabase = databases.includes(databaseOf(one.path));
+    if (isOfDatabase && !databases.includes(one.path)) return [];
+    // SQLite rebuilds its shared memory from the other files.
+    const journals = isOfDatabase ? listJournals(one.path) : [];
+    const paths = [one.path, ...journals.filter((path) => !path.endsWith("-shm"))];
+    const contents = isOfDatabase ? readAtRest(paths, read) : paths.map(read);
+    return paths.flatMap((path, at) => {
+      const bytes = contents?.[at];
+      return bytes ? { ...one, path, content: pack(bytes) } : [];
+    });
   });
+  return sortEntries(all);
 }
 
 /**

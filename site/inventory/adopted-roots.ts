@@ -1,15 +1,13 @@
-/**
- * Up to release 0.3.0 an included folder was deployed whoever owned it. The document roots in such
- * a folder stay content. Only the stored revisions tell when a folder was included.
- */
+/** The facts of a site that only its stored revisions tell. */
 import { dirname, join } from "node:path";
 import { parseJson } from "../../base/index.ts";
 import { readText } from "../../resource-agents/host-checks/index.ts";
+import type { SiteSource } from "./site-source.ts";
 
 /** The members of the revision store's records that matter here. */
 interface StoredList {
   readonly revisions?: readonly { readonly files: string; readonly state: string }[];
-  readonly site?: { readonly contentRoots?: readonly string[] };
+  readonly site?: Pick<SiteSource, "contentRoots" | "writer">;
 }
 
 interface StoredEntry {
@@ -19,7 +17,21 @@ interface StoredEntry {
   readonly parents?: unknown;
 }
 
-/** The value for `contentRoots`. Each deployment records it, because old revisions are dropped. */
+/** A server that does not run has the users and the open files of its last deployment. */
+export function withFormerWriter(source: SiteSource, stateFolder: string, resource: string) {
+  if (!source.writer?.isStopped) return source;
+  const text = readText(join(stateFolder, "revisions", "lists", resource));
+  const { site }: StoredList = Object(parseJson(text));
+  const { users = [], open = [] } = site?.writer ?? {};
+  const all = [...new Set([...source.writer.users, ...users])].sort();
+  return { ...source, writer: { ...source.writer, users: all, open } };
+}
+
+/**
+ * The value for `contentRoots`. Up to release 0.3.0 an included folder was deployed whoever owned
+ * it, and the document roots in such a folder stay content. Each deployment records the value,
+ * because old revisions are dropped.
+ */
 export function listAdoptedRoots(stateFolder: string, resource: string): readonly string[] {
   const read = (...names: readonly string[]) =>
     parseJson(readText(join(stateFolder, "revisions", ...names)));

@@ -8,6 +8,7 @@ import { groupBy, isLiteralWord, isWithin, NOT_OF_A_SERVER } from "../../base/in
 import { findEdited, findPackages } from "../../resource-agents/find-packages.ts";
 import { listFolder, readLink, readText, statOf } from "../../resource-agents/host-checks/index.ts";
 import { expandGlob } from "../../resource-agents/server-process/expand-glob.ts";
+import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { openWriteTest, STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
 import { WELCOME_PAGES } from "../drift/digest-file.ts";
 import { COPIED_MAX, type SiteSource, takeInventory } from "./index.ts";
@@ -25,7 +26,11 @@ export function chooseIncluded(
   if (given === null) return [];
   // The slash tells a deployment that the operator has chosen this folder of data.
   const isWritable = openWriteTest(source.configs);
-  const typed = given.map((path) => (isWritable(path) ? `${path}/` : path));
+  // What a unit can write to outside of its roots is data, and needs no slash to be copied.
+  const roots = pathsOf(source.paths ?? [], "root");
+  const hasPages = (path: string): boolean =>
+    source.writer === undefined || roots.some((one) => isWithin(path, one) || isWithin(one, path));
+  const typed = given.map((path) => (isWritable(path) && hasPages(path) ? `${path}/` : path));
   const own = listOwnFiles(source).filter(isIncludable);
   const large = listTooLarge({ ...source, included: typed }, own);
   const fitting = own.filter((path) => !large.includes(path));

@@ -1,4 +1,4 @@
-export { listAdoptedRoots } from "./adopted-roots.ts";
+export { listAdoptedRoots, withFormerWriter } from "./adopted-roots.ts";
 export { ACME_STATE, COPIED_MAX, ENTRIES_MAX, SEED_MAX, takeInventory } from "./inventory.ts";
 export {
   type Inventory,

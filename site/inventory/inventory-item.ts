@@ -38,6 +38,8 @@ export interface InventoryItem {
   readonly compared: "yes" | "listed" | "presence" | "no";
   /** True: the operator has included it with a final slash. */
   readonly isNamed: boolean;
+  /** For included data of the server, which no revision has. A journal counts as its database. */
+  readonly data?: "database" | "files";
   /** For a root of which only parts are served: patterns of their paths below it. */
   readonly served?: readonly string[];
   /** Its size without the items inside it. */
@@ -64,6 +66,7 @@ export interface Inventory {
     readonly shared: readonly string[];
     readonly excluded: readonly string[];
     readonly data: readonly string[];
+    readonly mixed?: readonly string[];
   };
   /** Links of other users that lead elsewhere. They are copied, and their targets are not read. */
   readonly unfollowed: readonly string[];

@@ -5,6 +5,7 @@
 
 import type { Stats } from "node:fs";
 import { dirname } from "node:path";
+import { isOfOneHost } from "../../agent/core/deployment/index.ts";
 import {
   compareText,
   coversPath,
@@ -18,10 +19,13 @@ import {
   STOCK_ROOT,
   type WriteTest,
 } from "../../resource-agents/server-process/written-folders.ts";
+import { DATABASE_NAME } from "../files/databases.ts";
 import { isBeside, lstatOf, openResolver, type RealPath } from "../files/real-paths.ts";
 import { walk } from "../files/walk.ts";
+import { databaseOf, isGenerated } from "../plan/by-products.ts";
 import { findPlaces, type Place, plainPath } from "./find-places.ts";
 import type { Inventory, InventoryItem, ItemRole, SiteKind } from "./inventory-item.ts";
+import { openDataTest } from "./server-writes.ts";
 import { listSharedMounts } from "./shared-mounts.ts";
 import type { SiteSource } from "./site-source.ts";
 
@@ -49,7 +53,6 @@ const SYSTEM_TREE =
 const OF_PACKAGES = /^\/usr\/(?:share|lib|lib64)\/(?!nginx\/html(?:\/|$))/;
 /** The folders of ACME clients. */
 export const ACME_STATE = /\/(?:letsencrypt|\.?acme\.sh|dehydrated|\.?lego)(?:\/|$)/;
-const DATABASE = /\.(?:sqlite3?|db)(?:-wal|-shm|-journal)?$/;
 const ROOT_ROLES: readonly ItemRole[] = ["root", "variable-root", "linked"];
 const KINDS: Partial<Record<ItemRole, SiteKind>> = {
   certificate: "certificates",
@@ -85,6 +88,9 @@ class InventoryReader {
   readonly #follow: (path: string) => RealPath;
   readonly #found: ReturnType<typeof findPlaces>;
   readonly #isWritable: WriteTest;
+  readonly #data: ReturnType<typeof openDataTest>;
+  /** The outermost folders in which data cannot be told from other files. */
+  readonly #mixed = new Map<string, true>();
   readonly #isQuick: boolean;
   readonly #isIncluded: (path: string) => boolean;
   readonly #isNamed: (path: string) => boolean;
@@ -133,6 +139,14 @@ class InventoryReader {
     this.#isAdopted = this.#within(
       chosen.filter((path) => !this.#isShared(this.#follow(path).real) && this.#isWritable(path)),
     );
+    const local = (paths: readonly string[]) =>
+      paths.map((path) => this.#follow(path).real).filter((path) => !this.#isShared(path));
+    this.#data = openDataTest({
+      ...{ writer: source.writer, isWritable: this.#isWritable, isNamed: this.#isNamed },
+      tops: local(trees.filter((path) => path[0] === "/")),
+      roots: source.writer ? local(having(ROOT_ROLES)) : [],
+      code: local(source.writer?.code ?? []),
+    });
   }
 
   read(): Inventory {
@@ -172,7 +186,8 @@ class InventoryReader {
       notCopied === "writable" && this.#isIncluded(path) ? path : [],
     );
     const excluded = [...NEVER_COPIED, ...this.#excluded];
-    const scope = { trees, shared: CERTIFICATE_FOLDERS, excluded, data };
+    const mixed = this.#mixed.size === 0 ? {} : { mixed: [...this.#mixed.keys()].sort() };
+    const scope = { trees, shared: CERTIFICATE_FOLDERS, excluded, data, ...mixed };
     const links = new Map(unfollowed.map((one) => [one.real, one.end]));
     const ends = [...links].flatMap(([link, path]) =>
       path === undefined || this.#isShared(path) ? [] : { link, path, isMissing: !lstatOf(path) },
@@ -222,6 +237,7 @@ class InventoryReader {
     const around = findInnermost(this.#items, dirname(real));
     if (this.#isShared(real) || this.#above.files.has(real) || this.#above.roots.has(real))
       return false;
+    if (around?.data !== undefined) return false;
     if (role === "state") return around !== undefined && around.compared !== "no";
     if (role === "folder") return around === undefined && real !== "/";
     return lstatOf(real)?.isFile() !== false && (around ?? { kind: "" }).kind !== "content";
@@ -233,8 +249,12 @@ class InventoryReader {
     const stat = isShared ? null : lstatOf(path);
     const mayBeTree = [...ROOT_ROLES, "included", "server-folder", "folder"].includes(role);
     const isTree = stat?.isDirectory() ?? mayBeTree;
-    const kind = isShared ? "shared" : (given ?? this.#kindOf(place, isTree));
+    const usual = isShared ? "shared" : (given ?? this.#kindOf(place, isTree));
+    const data = this.#findData(place, usual, stat);
+    const kind = data === undefined ? usual : "writable";
     const notCopied = this.#whyNotCopied(place, kind);
+    // Data warns where the hosts differ, unless it is of use to one host alone.
+    const warns = data && usual !== "writable" && !isOfOneHost(path) && !isByName(path);
     const item: InventoryItem = {
       path,
       kind,
@@ -243,15 +263,30 @@ class InventoryReader {
       notCopied,
       form: isTree ? "tree" : stat?.isSymbolicLink() ? "link" : "file",
       isMissing: stat === null && !isShared,
-      compared: this.#howCompared(place, notCopied),
+      compared: this.#howCompared(place, warns ? null : notCopied),
+      ...(data && { data }),
       isNamed: this.#isNamed(path),
       ...(served.length > 0 && !served.includes("*") && { served }),
       files: stat === null || isTree ? 0 : 1,
       bytes: stat?.isFile() ? stat.size : 0,
     };
     this.#items.set(path, item);
+    this.#noteMixed(item, path, stat);
     if (stat?.isDirectory() && item.compared !== "no" && !findInnermost(this.#unentered, path))
       this.#items.set(path, { ...item, ...this.#walk(item) });
+  }
+
+  /** Uploads in a document root are no such data: they stay on their host, without a warning. */
+  #findData(place: Place, kind: SiteKind, stat: Stats | null): InventoryItem["data"] {
+    const isUpload = kind === "writable" && (!this.#source.writer || this.#isInRoot(place.real));
+    if (isUpload || kind === "shared" || place.role === "state") return undefined;
+    const isCopied = this.#whyNotCopied(place, "content") === null;
+    return isCopied ? this.#data.findData(place.real, stat) : undefined;
+  }
+
+  #noteMixed({ notCopied }: InventoryItem, path: string, stat: Stats | null): void {
+    if (notCopied !== null || !stat?.isDirectory() || findInnermost(this.#mixed, path)) return;
+    if (this.#data.isMixed(path, stat)) this.#mixed.set(path, true);
   }
 
   #kindOf({ real, role }: Place, isTree: boolean): SiteKind {
@@ -343,17 +378,19 @@ class InventoryReader {
     const stat = isShared || isUnmeasured ? null : lstatOf(path);
     const isData = stat?.isDirectory()
       ? this.#holdsData(tree, path, stat)
-      : tree.kind === "content" && DATABASE.test(path) && !tree.isNamed;
+      : tree.kind === "content" && DATABASE_NAME.test(path) && !tree.isNamed;
     const patterns = tree.notCopied === "excluded" ? this.#source.ignored : this.#excluded;
     if (
       isShared ||
       isData ||
+      (tree.notCopied === null && stat !== null && this.#data.findData(path, stat)) ||
       (patterns.length > 0 && matchesAny(patterns, [path, ...listNames()]))
     ) {
       const inner = { real: path, links: [], role: tree.role, names: listNames(), served: [] };
       this.#add(inner, isData ? "writable" : tree.kind);
       return null;
     }
+    this.#noteMixed(tree, path, stat);
     // Whoever can write to a folder must not choose what else is read, so only content counts.
     const isServed = tree.kind === "content" && tree.compared === "yes";
     if (isServed && stat?.isSymbolicLink() && !this.#isAdopted(path)) this.#servedLinks.push(path);
@@ -383,6 +420,11 @@ class InventoryReader {
       else this.#items.set(path, { ...known, names: [...new Set([...known.names, ...names])] });
     }
   }
+}
+
+/** True for a log, a compiled file or the journal of a database. */
+function isByName(path: string): boolean {
+  return isGenerated(path) || databaseOf(path) !== path;
 }
 
 function isOfSystem(path: string): boolean {

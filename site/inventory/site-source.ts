@@ -1,10 +1,13 @@
 /** The input of an inventory: what the configuration and the operator say about a site's files. */
 import { dirname, resolve } from "node:path";
-import { NOT_OF_A_SERVER } from "../../base/index.ts";
+import { isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { CERTBOT_FOLDER, isAdopting, RENEWAL_FOLDER } from "../../resource-agents/certbot/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../resource-agents/contract.ts";
 import { statOf } from "../../resource-agents/host-checks/index.ts";
+import type { ServerWriter } from "../../resource-agents/server-process/server-files.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
+import { openResolver } from "../files/real-paths.ts";
+import { listSharedMounts } from "./shared-mounts.ts";
 
 /** The facts that come from the cluster, and not from the resource. */
 export interface SiteOptions {
@@ -25,6 +28,8 @@ export interface SiteSource extends SiteOptions {
   /** The words of `deploy_include` and `deploy_exclude`, as typed. */
   readonly included: readonly string[];
   readonly excluded: readonly string[];
+  /** Absent for a built-in server, and up to release 0.8.0. */
+  readonly writer?: ServerWriter;
 }
 
 /** Null for a resource that is not a server, or whose parameters are refused. */
@@ -39,14 +44,26 @@ export async function describeSite(
   // An adopted certbot is paused on the standby, so its renewal files differ on purpose.
   const hasPauses =
     words("deploy_include").some((word) => word.startsWith(CERTBOT_FOLDER)) && isAdopting();
+  const writer = await files.readWriter?.();
+  const tops = [...files.configs.map(findTree), ...words("deploy_include")];
   return {
     ...options,
+    ...(writer && { writer: { ...writer, open: listInside(writer.open, tops) } }),
     ignored: [...options.ignored, ...(hasPauses ? [`${RENEWAL_FOLDER}/*`] : [])],
     configs: files.configs,
     paths: await files.listPaths(),
     included: words("deploy_include"),
     excluded: words("deploy_exclude"),
   };
+}
+
+/** The open files that a deployment could touch. The others change all the time, as in a cache. */
+function listInside(open: readonly string[], tops: readonly string[]): readonly string[] {
+  if (open.length === 0) return [];
+  const mounts = listSharedMounts();
+  const follow = openResolver((path) => mounts.some((mount) => isWithin(path, mount)));
+  const folders = tops.map((top) => follow(resolve("/", top.replace(/[^/]*\*.*/s, ""))).real);
+  return open.filter((path) => folders.some((folder) => isWithin(path, folder)));
 }
 
 /** The server's own folder, such as /etc/httpd; the file alone where it lies among others. */

@@ -20,3 +20,13 @@ export function isGenerated(path: string): boolean {
 export function isChallenge(path: string): boolean {
   return CHALLENGES.test(path);
 }
+
+/** The files that SQLite keeps beside a database. They are of use only with that very file. */
+export function listJournals(database: string): readonly string[] {
+  return ["-journal", "-wal", "-shm"].map((ending) => database + ending);
+}
+
+/** The database that a journal of this name would belong to; any other path stays as it is. */
+export function databaseOf(path: string): string {
+  return path.replace(/-(?:journal|wal|shm)$/, "");
+}

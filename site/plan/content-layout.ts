@@ -9,6 +9,8 @@ export interface LeftContent {
   readonly why: "too-large" | "writable" | "unsafe" | "other";
   /** In a layout: only the host that is copied to has this reason. */
   readonly isOfTarget?: true;
+  /** It is included data, which goes from the host that serves to the standby. */
+  readonly isData?: true;
 }
 
 /** An included path on one host. */
@@ -20,6 +22,8 @@ export interface IncludedPlace {
   /** The longest start of the path that is a real folder. */
   readonly folder: string;
   readonly isContent: boolean;
+  /** It is data, and stays out of the revision even if only this host says so. */
+  readonly isData?: true;
 }
 
 /** The facts about content in one host's inventory. */
@@ -37,6 +41,8 @@ export interface HostContent {
   readonly unfollowed?: readonly string[];
   /** What its included releases share, and what is not included itself. */
   readonly ofReleases?: readonly string[];
+  /** See `FileScope`. */
+  readonly mixed?: readonly string[];
 }
 
 /** The content of one host, as it is read. */
@@ -44,6 +50,8 @@ export interface ContentScan {
   readonly files: readonly FileEntry[];
   /** The writable places themselves, and the files of those that are small enough. */
   readonly data: readonly FileEntry[];
+  /** The SQLite files among `data`. Release 0.8.0 does not say. */
+  readonly databases?: readonly string[];
   /** Paths that exist, and are not in `files`. */
   readonly unlisted: readonly string[];
   /** Tops and writable places that were not read, because they have too much. */
@@ -63,6 +71,8 @@ export interface ContentLayout {
   readonly followed: readonly string[];
   readonly switches: readonly string[];
   readonly left: readonly LeftContent[];
+  /** See `FileScope`. */
+  readonly mixed?: readonly string[];
 }
 
 /**
@@ -74,7 +84,13 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
   // The target's configuration may be a stock one, so only its roots count.
   const isServed = (other: IncludedPlace | undefined): boolean =>
     other?.isContent === true && target.served.some((root) => isWithin(root, other.real));
-  const places = source.places.filter((one) => one.isContent || isServed(others.get(one.path)));
+  const own = source.places.filter((one) => one.isContent || isServed(others.get(one.path)));
+  const known = new Set(own.map(({ path }) => path));
+  const places = [
+    ...own,
+    ...target.places.filter(({ path, isData }) => isData && !known.has(path)),
+  ];
+  const mixed = listOutermost([...(source.mixed ?? []), ...(target.mixed ?? [])]);
   const left: readonly LeftContent[] = [
     ...source.left,
     ...target.left.map((one) => ({ ...one, isOfTarget: true }) as const),
@@ -107,6 +123,7 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
     included: [...new Set([...source.places.map(({ path }) => path), ...others.keys()])],
     content: places.map(({ path }) => path),
     tops,
+    ...(mixed.length > 0 && { mixed }),
     followed: byName.map(({ path }) => path),
     switches: [...new Set([...source.switches, ...target.switches])],
     left: [...new Map(reasons.map((one) => [one.path, one])).values()].sort((a, b) =>

@@ -5,12 +5,13 @@ import {
   type FileEntry,
   isData,
   isInTree,
+  isMixed,
   isOfOneHost,
   type KeptContent,
   type RevisionList,
   type SkippedContent,
 } from "../../agent/core/deployment/index.ts";
-import { findInnermost, isWithin, listParents } from "../../base/index.ts";
+import { compareText, findInnermost, isWithin, listParents } from "../../base/index.ts";
 import { isChallenge, isGenerated } from "./by-products.ts";
 import { withSharedAcl } from "./choose-acl.ts";
 import type { UncopiedChange } from "./choose-unmet.ts";
@@ -32,6 +33,7 @@ import {
 } from "./content-layout.ts";
 import { isOpenToAll } from "./new-readers.ts";
 import { isSameEntry, whoChangedPath } from "./three-way.ts";
+import { lacksWhole, listCarried, openDataFinder } from "./written-files.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
 
@@ -51,6 +53,8 @@ export interface ContentSurvey {
   readonly list: RevisionList;
   /** True if neither host has had one. They may have served the site together all the same. */
   readonly isUndeployed: boolean;
+  /** True if clients use the target. It then gets none of the source's data. */
+  readonly isTargetServing?: boolean;
   /** Roots that count as content although the server can write to them. */
   readonly writableRoots: readonly string[];
   /** Files that have changed again since they were listed. */
@@ -119,6 +123,8 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
   const tops = new Map(layout.tops.map((top) => [top, true]));
   const unlisted = new Map([...source.unlisted, ...target.unlisted].map((path) => [path, true]));
   const isListed = (path: string) => findInnermost(tops, path) && !findInnermost(unlisted, path);
+  const placeOf = openDataFinder(layout);
+  const data = applyChanges(target.data, changes[target.node] ?? []);
   const plan: ContentPlan = {
     changes,
     folders: [...source.files.values(), ...source.data.values()].filter(
@@ -132,18 +138,25 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
       ...listSkipped(survey, scans, changes[target.node] ?? []),
       ...[...moving].map((path) => ({ path, why: "changing", differing: [] }) as const),
     ],
-    common: [...new Set([...ours.keys(), ...theirs.keys()])].flatMap((path) => {
+    common: [...new Set([...ours.keys(), ...theirs.keys(), ...data.keys()])].flatMap((path) => {
       const [entry, base] = [ours.get(path), common.get(path)];
+      const written = placeOf(path) && source.data.get(path);
+      if (written && isSameEntry(written, data.get(path))) return written;
+      if (entry === undefined && !theirs.has(path)) return [];
       if (entry === undefined || !isSameEntry(entry, theirs.get(path))) return base ?? [];
       // A copy does not have the ACL of its original, so the scans count.
       const [here, there] = [source.files.get(path), target.files.get(path)];
       return withSharedAcl(entry, { here, there, base });
     }),
-    removed: [...common.keys()].filter(
-      (path) => isListed(path) && !ours.has(path) && !theirs.has(path),
+    removed: [...common.keys()].filter((path) =>
+      placeOf(path)
+        ? target.data.has(path) && !data.has(path)
+        : isListed(path) && !ours.has(path) && !theirs.has(path),
     ),
   };
-  const rewritten = [...moving].filter((path) => !isGenerated(path));
+  const rewritten = [...moving].filter(
+    (path) => !isGenerated(path) && !placeOf(path) && !isMixed(layout, path),
+  );
   const unmet = [
     ...parts.flatMap((one) => one.unmet),
     ...(undone === undefined ? [] : [...rewritten, ...listUnreverted(survey, undone)]),
@@ -246,7 +259,11 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
   const known = layout.tops.filter((top) => shared.some(({ path }) => isWithin(path, top)));
   const isNew = (path: string): boolean =>
     list.inForce === 0 && !known.some((top) => isWithin(path, top));
+  // A host that joins again may have files that its server has written.
+  const mayBeData = (path: string): boolean =>
+    list.inForce === 0 && isMixed(layout, path) && !source.files.has(path);
   const seeded = byPath(listSeeds(survey, scans, added));
+  const carried = survey.isTargetServing ? [] : listCarried(layout, scans, common);
   const isOfHost = ({ path, from, to }: ContentChange): boolean => {
     if (isGenerated(path) || isChallenge(path)) return true;
     if (from === null || to === null) return false;
@@ -262,7 +279,8 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
       target: survey.target.served,
     },
     isOverwritten: (path) =>
-      isNew(path) || request.overwrites === "all" || seeded.has(path) || isAdded(path),
+      seeded.has(path) ||
+      (!mayBeData(path) && (isNew(path) || request.overwrites === "all" || isAdded(path))),
     winsConflict: (change) => request.overwrites === "conflicts" && !isOfHost(change),
   });
   const toChange = ({ path }: Pick<FileEntry, "path">): ContentChange => ({
@@ -288,7 +306,10 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
     ...listWithheld(layout, scans, { common, seeded }),
   ];
   const unmet = staying.flatMap(({ path, why }) => (why === "both" ? path : []));
-  return { ...merged, node: target.node, unmet, uncopied, rivals };
+  const changes = [...merged.changes, ...carried.filter(({ path }) => !seeded.has(path))].sort(
+    (a, b) => compareText(a.path, b.path),
+  );
+  return { ...merged, changes, node: target.node, unmet, uncopied, rivals };
 }
 
 /** Folders whose changes are left alone only because the target's server can write there. */
@@ -332,7 +353,7 @@ function listSeeds(survey: ContentSurvey, { source, target }: Scans, added: read
       survey.source.served.includes(path) && (!isFirst || source.large.includes(path));
     const isInNew =
       kind === "folder" && isPlace && !target.files.has(listParents(path).at(-1) ?? "");
-    return (isFirst || isInNew) && !isUnknown && !isEmptyRoot && !target.data.has(path);
+    return (isFirst || isInNew) && !isUnknown && !isEmptyRoot && lacksWhole(target.data, path);
   });
 }
 
@@ -351,6 +372,7 @@ function planRevert(
   const permanent = [
     ...[...layout.tops, ...source.served].filter((path) => created.has(path)),
     ...writableRoots,
+    ...(layout.mixed ?? []),
   ];
   const reverted = revertContent(patches, {
     ...scan,
@@ -381,10 +403,20 @@ function listSkipped(
   ]);
   return listOutermost([...reasons.keys()]).flatMap((path): readonly SkippedContent[] => {
     const why = reasons.get(path) ?? "other";
-    if (why === "other") return [];
+    const isData = layout.left.some((one) => one.path === path && one.isData);
+    const isAbsent = isData && [source, target].every(({ unlisted }) => !unlisted.includes(path));
+    if (why === "other" || isAbsent) return [];
     const inside = differing.filter((one) => isWithin(one, path));
     const isUnread = why === "writable" && large.includes(path);
     const isRoot = served.some((root) => isWithin(root, path));
-    return [{ path, why, differing: isUnread ? null : inside, ...(isRoot && { isRoot }) }];
+    return [
+      {
+        path,
+        why,
+        differing: isUnread ? null : inside,
+        ...(isRoot && { isRoot }),
+        ...(isData && { isData }),
+      },
+    ];
   });
 }

@@ -95,6 +95,8 @@ export interface SkippedContent {
   readonly why: "too-large" | "writable" | "unsafe" | "changing";
   /** The paths in a writable folder that differ between the hosts; null: it was not read. */
   readonly differing: readonly string[] | null;
+  /** It is included data of the server. */
+  readonly isData?: true;
   /** It is a whole document root, and not a folder in one. */
   readonly isRoot?: boolean;
   /** The folders above it that keep other users out. */
@@ -129,6 +131,9 @@ export interface LeftAlone {
   /** Folders that releases share, which both hosts have and which are not included. */
   readonly ofReleases?: readonly string[];
   readonly uncopied?: readonly UncopiedPages[];
+  /** Folders in which data cannot be told from other files, and the paths there that stay. */
+  readonly mixed?: readonly string[];
+  readonly written?: readonly string[];
 }
 
 /** A document root, or a part of one, that is not in `deploy_include`. */

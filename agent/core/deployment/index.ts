@@ -80,6 +80,7 @@ export {
   isData,
   isExcluded,
   isInTree,
+  isMixed,
   isOfOneHost,
   joinRevisions,
   type KeyedEntry,

@@ -35,6 +35,25 @@ export function findChanged({ files = [] }: Difference): SiteDifference["changed
 
 /** One remedy for each host that is behind, and one for the paths that both have changed. */
 export function adviseCopies(
+  found: readonly Difference[],
+  facts: AdviceFacts,
+): readonly DriftRemedy[] {
+  const data = found.filter(({ files = [] }) => files.some(({ isData }) => isData));
+  const others = found.filter((one) => !data.includes(one));
+  return [...adviseFiles(others, facts), ...(data.length === 0 ? [] : [adviseData(data, facts)])];
+}
+
+/** No command is advised, because only the operator knows which host has the data that counts. */
+function adviseData(own: readonly Difference[], { report }: AdviceFacts): DriftRemedy {
+  const { resource } = report;
+  const text =
+    `the hosts have different data, which a pair does not replicate: ${namePaths(own, false)} ` +
+    `("lbctl resource deploy ${resource}" on the active host copies new files, but no database; ` +
+    "to accept the difference, add it to drift-ignore)";
+  return { resource, count: own.length, node: "", text, fix: "", choices: [] };
+}
+
+function adviseFiles(
   differences: readonly Difference[],
   facts: AdviceFacts,
 ): readonly DriftRemedy[] {

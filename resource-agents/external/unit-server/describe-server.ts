@@ -36,6 +36,7 @@ import {
   listSitePaths,
   listUnitFiles,
 } from "./unit-paths.ts";
+import { readWriter } from "./unit-writes.ts";
 
 /** The files of units, also those that this host does not have yet. */
 const OF_SYSTEMD = /^\/etc\/(?:containers\/)?systemd\//;
@@ -125,6 +126,7 @@ export async function describeFiles(server: UnitServer): Promise<ServerFiles> {
     isReadAtStart: (path) => unitFiles.includes(path) || OF_SYSTEMD.test(path),
     readErrors: async (sinceWallMs) => pickErrors(await readJournal(context, unit, sinceWallMs)),
     listPaths,
+    readWriter: () => readWriter(facts, settings),
     readNeeds: async () => ({
       ...{ undefinedNames: [], plainBackends: [], gapMs: 0, closedPaths: [] },
       ...toNeededPaths(await listPaths()),

@@ -54,6 +54,9 @@ export class DeployingPair extends SitePair {
   /** The document roots, and the words of `deploy_include`. */
   roots: readonly string[] = ["www"];
   included: readonly string[] = ["www"];
+  /** What is known of a server that is a unit, and the host with the address. */
+  writer: SiteSource["writer"];
+  holder: Node = "ip1";
   readonly #deployers = { ip1: this.#openHost("ip1"), ip2: this.#openHost("ip2") };
 
   constructor(parent?: string) {
@@ -154,14 +157,15 @@ export class DeployingPair extends SitePair {
 
   source(): SiteSource {
     const roles = Object.fromEntries(this.roots.map((root) => [root, "root"] as const));
-    return this.site.source(roles, { included: this.included.map(this.site.at) });
+    const included = this.included.map(this.site.at);
+    return this.site.source(roles, { included, ...(this.writer && { writer: this.writer }) });
   }
 
   #openHost(node: Node): Host {
     const peer = otherOf(node);
     const described = {
       ...{ order: { resource: RESOURCE }, peerIs: "member", isSettled: true, isBusy: false },
-      ...{ isCloned: true, addresses: [], holders: ["ip1"], paths: [], protectsEdits: true },
+      ...{ isCloned: true, addresses: [], paths: [], protectsEdits: true },
     };
     const server = {
       readSource: async () => this.source(),
@@ -192,7 +196,7 @@ export class DeployingPair extends SitePair {
       openServer: async () => Object(server),
       link: {
         call,
-        describe: async () => Object(described),
+        describe: async () => Object({ ...described, holders: [this.holder] }),
         request: async () => Object({ kind: "done" }),
         tell: () => {},
         whileProbing: (probe) => probe(),

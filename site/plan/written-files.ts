@@ -1,0 +1,99 @@
+/** Decides what a deployment does with the data of a server, and with files that may be data. */
+import {
+  byPath,
+  type FileEntry,
+  type FileScope,
+  isMixed,
+  isOfOneHost,
+  listChanges,
+} from "../../agent/core/deployment/index.ts";
+import { findInnermost, isWithin } from "../../base/index.ts";
+import { databaseOf, isGenerated } from "./by-products.ts";
+import { type ContentChange, diffContent } from "./content-changes.ts";
+import type { ContentLayout, ContentScan } from "./content-layout.ts";
+import { isSameEntry, type Shared, whoChangedPath } from "./three-way.ts";
+
+type Files = ReadonlyMap<string, FileEntry>;
+
+/** The data of one host. */
+export interface HostData extends Pick<ContentScan, "databases" | "large"> {
+  readonly data: Files;
+}
+
+/** Returns a function that gives the place of included data that has a path. */
+export function openDataFinder({ left }: Pick<ContentLayout, "left">) {
+  const places = new Map(left.flatMap((one) => (one.isData ? [[one.path, one] as const] : [])));
+  return (path: string) => findInnermost(places, path);
+}
+
+/**
+ * The changes of the source's data that the target gets: those of files which the target has not
+ * changed since both had the same. A database, a log or a cache is never among them.
+ */
+export function listCarried(
+  layout: ContentLayout,
+  { source, target }: Readonly<Record<"source" | "target", HostData>>,
+  common: Files,
+): readonly ContentChange[] {
+  const placeOf = openDataFinder(layout);
+  const databases = new Set([source, target].flatMap((one) => one.databases ?? []));
+  const unread = [...source.large, ...target.large];
+  const filled = new Set(
+    [...source.data.values()].map(({ path, kind }) => kind === "file" && placeOf(path)),
+  );
+  return diffContent(target.data, source.data).filter(({ path, from, to }) => {
+    const place = placeOf(path);
+    if (place === undefined || place.isOfTarget || isOfOneHost(place.path)) return false;
+    if (databases.has(databaseOf(path)) || isGenerated(path)) return false;
+    if (unread.some((top) => isWithin(path, top))) return false;
+    // A place that is gone or empty is a fault, such as a missing mount.
+    if (to === null ? !filled.has(place) : from !== null && from.kind !== to.kind) return false;
+    return whoChangedPath(path, { here: to, there: from }, { common }) === "here";
+  });
+}
+
+/** True if a host lacks a file, and has no part of the database that it may belong to. */
+export function lacksWhole(present: { has(path: string): boolean }, path: string): boolean {
+  const main = databaseOf(path);
+  return ![path, main, `${main}-wal`, `${main}-journal`].some((one) => present.has(one));
+}
+
+/** The configuration of one host. `isCurrent`: it has had the revision in force. */
+export interface WritingHost extends Pick<FileScope, "mixed"> {
+  readonly files: readonly FileEntry[];
+  readonly isCurrent: boolean;
+}
+
+export interface WrittenFacts extends Shared<FileEntry> {
+  readonly revision: Files;
+  readonly wanted: readonly FileEntry[];
+  readonly isRollback: boolean;
+  /** True for a file whose change on a host counts as an edit, and not as data. */
+  readonly isEdit: (path: string) => boolean;
+  /** True in a folder that deployments are to make identical. */
+  readonly isNamed: (path: string) => boolean;
+}
+
+/**
+ * The paths in mixed folders that stay as each host has them. A deployment leaves what only the
+ * other host has written. A rollback removes nothing, and leaves what was written since.
+ */
+export function listWritten(here: WritingHost, there: WritingHost, facts: WrittenFacts) {
+  const { wanted, revision, isRollback } = facts;
+  const next = byPath(wanted);
+  const paths = (isRollback ? [here, there] : [there]).flatMap((host) => {
+    if (host.mixed === undefined) return [];
+    const own = byPath(host.files);
+    return listChanges(host.files, wanted).filter(({ path, how }) => {
+      if (!isMixed(host, path) || (!isRollback && facts.isNamed(path))) return false;
+      const states = { here: next.get(path), there: own.get(path) };
+      if (how === "removed")
+        return isRollback || !host.isCurrent || whoChangedPath(path, states, facts) !== "here";
+      if (!host.isCurrent || facts.isEdit(path) || states.here?.kind === "folder") return false;
+      return isRollback
+        ? !isSameEntry(states.there, revision.get(path))
+        : whoChangedPath(path, states, facts) === "there";
+    });
+  });
+  return [...new Set(paths.map(({ path }) => path))];
+}
