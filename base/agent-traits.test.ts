@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { findServer, findServerVariant, isAddressName } from "./agent-traits.ts";
+import { findBuiltInServer, identifyServer, isAddressName } from "./agent-traits.ts";
 
 suite("what a resource agent is", () => {
   // Name, its server, its server with variants, is an address.
@@ -16,8 +16,18 @@ suite("what a resource agent is", () => {
   ] as const;
   for (const [name, ...expected] of rows) {
     test(`${name}: ${expected.map(String).join(", ")}`, () => {
-      const servers = [findServer(name), findServerVariant(name)].map((one) => one?.type ?? null);
+      const server = identifyServer({ agent: name });
+      const variant = server?.kind === "builtIn" ? server.traits : null;
+      const servers = [findBuiltInServer(name), variant].map((one) => one?.type ?? null);
       assert.deepEqual([...servers, isAddressName(name)], expected);
     });
   }
+
+  test("a service with ports is a unit, in the configuration and in a status", () => {
+    const agent = { standard: "systemd", type: "haproxy@front.service" };
+    const unit = { kind: "unit", name: "haproxy@front" };
+    assert.deepEqual(identifyServer({ agent, parameters: { ports: "80" } }), unit);
+    assert.deepEqual(identifyServer({ agent: `systemd:${agent.type}`, isServerUnit: true }), unit);
+    assert.equal(identifyServer({ agent, parameters: {} })?.kind, "builtIn");
+  });
 });

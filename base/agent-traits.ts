@@ -216,44 +216,58 @@ export function isAddressName(agent: string): boolean {
   return type === ADDRESS_AGENT.type || type === API_ADDRESS_AGENT.type;
 }
 
-/** The server of an agent (its type or full name), of a unit or of a program; null: none. */
-export function findServer(name: string): ServerTraits | null {
+/**
+ * The row of the table for an agent (its type or full name), a unit or a program; null: none.
+ * This is for what only the built-in servers can do. Other callers use `identifyServer`.
+ */
+export function findBuiltInServer(name: string): ServerTraits | null {
   const type = typeOf(name).replace(/\.service$/, "");
   return SERVERS.find((one) => one.type === type || Object.hasOwn(one.units, type)) ?? null;
 }
 
 /** A server that has to be in the table, with its agent's full name and the units that start it. */
 export function serverNamed(name: string) {
-  const server = findServer(name);
+  const server = findBuiltInServer(name);
   assert(server !== null, `server ${name}: not in the table`);
   const services = Object.keys(server.units).map((unit) => `${unit}.service`);
   const agent = `ocf:${server.provider}:${server.type}`;
   return { ...server, agent, startingUnits: [...services, ...server.sockets] };
 }
 
-/** `findServer`, also for instances and other builds: `haproxy@front`, `rh-nginx118-nginx`. */
-export function findServerVariant(name: string): ServerTraits | null {
-  const type = typeOf(name).toLowerCase();
-  return findServer(type.replace(/@.*/, "").replace(/.*[-_]/, ""));
-}
-
 /** True for a `systemd:` agent that may be a server: a service without a built-in agent. */
 export function mayBeServerUnit({ standard, type }: NamedAgent): boolean {
   const isService = !/\.(?:socket|timer|mount|target|path)$/.test(type);
-  return standard === "systemd" && isService && findServer(type) === null;
+  return standard === "systemd" && isService && findBuiltInServer(type) === null;
 }
 
-/** True for a resource of such an agent that its parameter `ports` makes a server. */
-export function isServerUnit(
-  agent: NamedAgent,
-  parameters: Readonly<Record<string, string>>,
-): boolean {
-  return mayBeServerUnit(agent) && (parameters["ports"] ?? "") !== "";
-}
+/** A server that the table knows, or a service that its parameter `ports` makes one. */
+export type Server =
+  | { readonly kind: "builtIn"; readonly name: string; readonly traits: ServerTraits }
+  | { readonly kind: "unit"; readonly name: string };
 
-/** True for any server among the resources of a status. */
-export function isAnyServer(one: { readonly agent: string; readonly isServerUnit?: boolean }) {
-  return one.isServerUnit === true || findServerVariant(one.agent) !== null;
+/** A resource of the configuration, or one of a status, which has a flag for the parameter. */
+type Resource =
+  | { readonly agent: NamedAgent; readonly parameters: Readonly<Record<string, string>> }
+  | { readonly agent: string; readonly isServerUnit?: boolean };
+
+/**
+ * The one answer to "is this a server?"; null: it is none. Instances and other builds of a built-in
+ * server count as that server: `haproxy@front`, `rh-nginx118-nginx`.
+ */
+export function identifyServer(resource: Resource): Server | null {
+  const type = "parameters" in resource ? resource.agent.type : typeOf(resource.agent);
+  const isUnit =
+    "parameters" in resource
+      ? mayBeServerUnit(resource.agent) && (resource.parameters["ports"] ?? "") !== ""
+      : resource.isServerUnit === true;
+  if (isUnit) return { kind: "unit", name: type.replace(/\.service$/, "") };
+  const traits = findBuiltInServer(
+    type
+      .toLowerCase()
+      .replace(/@.*/, "")
+      .replace(/.*[-_]/, ""),
+  );
+  return traits && { kind: "builtIn", name: traits.name, traits };
 }
 
 type NamedAgent = Readonly<Record<"standard" | "type", string>>;

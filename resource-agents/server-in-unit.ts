@@ -1,5 +1,5 @@
 /** Gives `systemd:httpd` and its relatives the checks of the built-in agent of that server. */
-import { findServer, OCF_STATUS } from "../base/index.ts";
+import { findBuiltInServer, OCF_STATUS } from "../base/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "./contract.ts";
 import { writeDropIn } from "./server-process/server-unit.ts";
 
@@ -14,7 +14,7 @@ export function withServerChecks(
   const { standard, type } = own.metadata;
   const name = type.replace(/\.service$/, "");
   const unit = `${name}.service`;
-  const traits = findServer(name);
+  const traits = findBuiltInServer(name);
   const parameters = traits?.units[name];
   const server = builtIn.find(({ metadata }) => metadata.type === traits?.type);
   const isUnit = standard === "systemd" || (standard === "service" && own.watches !== undefined);

@@ -1,5 +1,5 @@
 /** Answers `lbctl` and the peer with the runtime state of this node's servers. */
-import { findServer, messageOf } from "../../base/index.ts";
+import { findBuiltInServer, messageOf } from "../../base/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import { listAllRuntime } from "../../resource-agents/reload-losses.ts";
 import { type AgentState, listRuntimeChanges, restingResources } from "../core/agent/index.ts";
@@ -40,7 +40,7 @@ async function read(ports: QueryPorts, wanted: ReturnType<typeof parseRuntimeEnt
   const orders = (state && restingResources(state, Date.now(), "others")) ?? [];
   const signal = AbortSignal.timeout(QUERY_MAX_MS);
   const servers = [];
-  for (const order of orders.filter(({ agent }) => findServer(agent.type) !== null)) {
+  for (const order of orders.filter(({ agent }) => findBuiltInServer(agent.type) !== null)) {
     const resource = withoutNumber(order.resource);
     const agent = await ports.findResourceAgent(renderResourceAgentName(order.agent));
     if (agent === null) continue;

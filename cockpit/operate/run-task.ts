@@ -7,7 +7,7 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
-import { findServer } from "../../base/index.ts";
+import { identifyServer } from "../../base/index.ts";
 import type { Lbctl, RunningCommand } from "../bridge/lbctl.ts";
 
 // Runs a task through its phases: planning, asking, running, and then done or refused.
@@ -158,9 +158,7 @@ export function listMoveTasks(
 
 /** Reload, restart and rollback of each server that runs. */
 export function listServerTasks({ resources }: ClusterStatus): readonly Task[] {
-  const servers = resources.filter(
-    ({ agent, nodes, isServerUnit }) => (isServerUnit || findServer(agent)) && nodes.length > 0,
-  );
+  const servers = resources.filter((one) => identifyServer(one) !== null && one.nodes.length > 0);
   return [...new Set(servers.map(({ id }) => withoutNumber(id)))].flatMap((id) => [
     {
       name: `Reload ${id}`,

@@ -1,6 +1,6 @@
 /** Translates the addresses, routes, announcements and mail of keepalived. */
 import type { Alert, NameValues, Primitive } from "../../agent/core/model/index.ts";
-import { addressFamily, findServer, shellWord } from "../../base/index.ts";
+import { addressFamily, findBuiltInServer, shellWord } from "../../base/index.ts";
 import {
   dropOthers,
   globalOf,
@@ -406,7 +406,7 @@ function serverOf(check: Statement): string | null {
 
 function serversIn(text: string): string[] {
   const names = text.toLowerCase().match(/[a-z]+/g) ?? [];
-  return names.flatMap((name) => findServer(name)?.type ?? []);
+  return names.flatMap((name) => findBuiltInServer(name)?.type ?? []);
 }
 
 /** A command line, and the text of its script. */

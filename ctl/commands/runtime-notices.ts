@@ -2,7 +2,7 @@
 import type { ShownPlan } from "../../agent/core/deployment/index.ts";
 import { compareRuntime } from "../../agent/core/inspection/index.ts";
 import { type ClusterStatus, RUNTIME_FILE, withoutNumber } from "../../agent/core/model/index.ts";
-import { findServer, groupBy, type RuntimeItem, visibleLine } from "../../base/index.ts";
+import { findBuiltInServer, groupBy, type RuntimeItem, visibleLine } from "../../base/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError, orError } from "../ctl-error.ts";
 
@@ -33,7 +33,7 @@ export async function readRuntime(
 export async function warnOfStop(agent: AgentClient, nodes: readonly string[]) {
   const status = await agent.getStatus();
   const hasRuntime = status.resources.some(
-    (one) => findServer(one.agent.split(":").at(-1) ?? "")?.hasBackendOrders,
+    (one) => findBuiltInServer(one.agent.split(":").at(-1) ?? "")?.hasBackendOrders,
   );
   return hasRuntime ? describeStopLosses(await readRuntime(agent, status), nodes) : [];
 }

@@ -2,7 +2,7 @@
 
 import { BlockList, isIPv4 } from "node:net";
 import type { Finding, FixStep, NameValues } from "../../agent/core/model/index.ts";
-import { canonicalAddress, findServer, SERVER_UNITS } from "../../base/index.ts";
+import { canonicalAddress, findBuiltInServer, SERVER_UNITS } from "../../base/index.ts";
 import type { DoctorFacts, NicLook } from "./doctor-facts.ts";
 import { doctorFinding, renderStep } from "./doctor-finding.ts";
 
@@ -46,7 +46,7 @@ export function inCluster(
 ): DoctorFacts {
   const isApart = (unit: string): boolean =>
     agentTypes.length > 0 &&
-    !agentTypes.map(findServer).includes(findServer(unit)) &&
+    !agentTypes.map(findBuiltInServer).includes(findBuiltInServer(unit)) &&
     isActive(unit);
   const enabledServers = facts.enabledServers.filter((unit) => !isApart(unit));
   return { ...facts, enabledServers, hostsLines: [] };
@@ -142,7 +142,7 @@ export function setSwitch(nic: string, name: string, value: number): FixStep[] {
 function checkSelinux({ name: node, selinux, versions }: DoctorFacts): readonly Finding[] {
   if (selinux === null) return [];
   const hasProxy = SERVER_UNITS.some(
-    (name) => findServer(name)?.policyModule === "httpd" && versions[name],
+    (name) => findBuiltInServer(name)?.policyModule === "httpd" && versions[name],
   );
   const refused = selinux.refused.filter(
     (name) =>

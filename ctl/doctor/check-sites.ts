@@ -11,7 +11,7 @@ import {
   type SiteComparison,
 } from "../../agent/core/deployment/index.ts";
 import type { ClusterStatus, DriftStatus, Finding } from "../../agent/core/model/index.ts";
-import { codeOf, findServer, groupBy, isWithin, visibleLine } from "../../base/index.ts";
+import { codeOf, findBuiltInServer, groupBy, isWithin, visibleLine } from "../../base/index.ts";
 import type { Paths } from "../paths.ts";
 import { renderAnswer, renderCause } from "../render/render-deployment.ts";
 import { doctorFinding } from "./doctor-finding.ts";
@@ -88,7 +88,9 @@ export async function compareOwnPages(
   // HAProxy produces no pages.
   const servers = resources.filter(
     ({ agent, nodes }) =>
-      nodes.length > 1 && agent.startsWith("ocf:") && findServer(agent)?.hasBackendOrders === false,
+      nodes.length > 1 &&
+      agent.startsWith("ocf:") &&
+      findBuiltInServer(agent)?.hasBackendOrders === false,
   );
   const untried: string[] = [];
   const urls: string[] = [];

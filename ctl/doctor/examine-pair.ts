@@ -8,7 +8,7 @@ import {
   isReleasedWord,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
-import { findServerVariant } from "../../base/index.ts";
+import { identifyServer } from "../../base/index.ts";
 import { isDebian, readInterfaces } from "../../resource-agents/host-checks/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError } from "../ctl-error.ts";
@@ -103,11 +103,12 @@ export function checkRecords(
   isOnDebian = isDebian(),
 ) {
   return (clients?.unrecorded ?? []).flatMap((resource) => {
-    const { agent = "", isServerUnit } =
-      resources.find(({ id }) => withoutNumber(id) === resource) ?? {};
+    const found = identifyServer(
+      resources.find(({ id }) => withoutNumber(id) === resource) ?? { agent: "" },
+    );
     // No line would make the log of such a server readable.
-    if (isServerUnit) return [];
-    const server = findServerVariant(agent);
+    if (found?.kind === "unit") return [];
+    const server = found?.traits;
     const line = (isOnDebian && server?.debianRecordLine) || server?.recordLine;
     return doctorFinding("no-client-record", {
       resource,

@@ -14,8 +14,8 @@ import {
   canonicalAddress,
   digestText,
   findAgentPath,
+  findBuiltInServer,
   findNamedPath,
-  findServer,
   isAddressName,
   isMulticast,
   PATHS,
@@ -82,7 +82,7 @@ export function readResources(lib: string): Omit<KnownCluster, "config" | "diges
       return path === "api" || path === "routed" ? (parameters["ip"] ?? []) : [];
     }),
     askedAddresses: hasPath ? [] : addresses,
-    statusUrls: valuesOf(findServer, "statusurl")
+    statusUrls: valuesOf(findBuiltInServer, "statusurl")
       .filter((each) => /^https?:/i.test(each) && URL.canParse(each))
       .map((each) => new URL(each)),
     agentTypes: primitives.map(({ agent }) => agent.type),

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import type { NameValues } from "../../agent/core/model/index.ts";
-import { findServer, isLiteralWord, NOT_OF_A_SERVER } from "../../base/index.ts";
+import { findBuiltInServer, isLiteralWord, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { fullUnitName } from "../../resource-agents/external/systemd-unit.ts";
 import { locateProgram } from "../../resource-agents/external/unit-server/describe-server.ts";
 import {
@@ -58,7 +58,7 @@ export function findUnitAt(inode: string): string | undefined {
   const pid = findSocketOwners(inode).find((owner) => owner.pid !== 1)?.pid ?? 0;
   const name = unitOfProcess(pid)?.replace(/\.service$/, "");
   const program = basename(readLink(`/proc/${pid}/exe`) ?? "");
-  const isOther = name === undefined || findServer(name) || findServer(program);
+  const isOther = name === undefined || findBuiltInServer(name) || findBuiltInServer(program);
   return isOther || ENGINES.includes(name) ? undefined : name;
 }
 

@@ -6,7 +6,7 @@ import {
   asList,
   asObject,
   CONNECT_BOOLEANS,
-  findServer,
+  findBuiltInServer,
   isObject,
   parseJson,
 } from "../../base/index.ts";
@@ -132,7 +132,7 @@ function toStep({ text, steps = [] }: Finding): readonly InitStep[] {
 
 async function listBooleansOff(servers: readonly ServerRecipe[]): Promise<readonly string[]> {
   if (!existsSync("/sys/fs/selinux/enforce")) return [];
-  const builtIn = servers.flatMap(({ name }) => findServer(name) ?? []);
+  const builtIn = servers.flatMap(({ name }) => findBuiltInServer(name) ?? []);
   const names = [...new Set(builtIn.flatMap(({ policyModule }) => CONNECT_BOOLEANS[policyModule]))];
   const answers = await Promise.all(names.map((name) => askTool("getsebool", [name])));
   return names.filter((_name, at) => answers[at]?.endsWith("off"));

@@ -6,7 +6,7 @@ import {
   primitivesOf,
   renderResourceAgentName,
 } from "../../agent/core/model/index.ts";
-import { assert, isAddressName, isServerUnit, serverNamed } from "../../base/index.ts";
+import { assert, identifyServer, isAddressName, serverNamed } from "../../base/index.ts";
 import type { PeerLink } from "../doctor/find-ways.ts";
 import { readClusterConfig, requireLocalNode } from "../host/cluster-texts.ts";
 import type { Paths } from "../paths.ts";
@@ -36,9 +36,11 @@ export function listServers(cib: Cib | null): readonly (NamedServer & { clone: s
   return (cib?.resources ?? []).flatMap((resource) =>
     primitivesOf(resource).flatMap(({ id, agent, parameters }) => {
       const type = renderResourceAgentName(agent);
-      const name = isServerUnit(agent, parameters)
-        ? agent.type.replace(/\.service$/, "")
-        : SERVER_NAMES.find((one) => serverNamed(one).agent === type);
+      const server = identifyServer({ agent, parameters });
+      const name =
+        server?.kind === "unit"
+          ? server.name
+          : SERVER_NAMES.find((one) => serverNamed(one).agent === type);
       const clone = resource.kind === "clone" ? resource.id : "";
       return name === undefined ? [] : [{ id, name, parameters, clone }];
     }),

@@ -8,7 +8,7 @@ import type { FixStep } from "../../agent/core/model/index.ts";
 import { checkDevice, isClusterName } from "../../agent/wire/index.ts";
 import {
   addressFamily,
-  findServer,
+  findBuiltInServer,
   isHostAddress,
   isMulticast,
   isSameAddress,
@@ -118,7 +118,7 @@ export function parseServers(call: Call): readonly string[] | undefined {
   const given = call.text("server");
   if (given?.toLowerCase() === "none") return [];
   const names = given?.split(",").map((word) => {
-    const name = findServer(word.toLowerCase())?.name ?? word.replace(/\.service$/, "");
+    const name = findBuiltInServer(word.toLowerCase())?.name ?? word.replace(/\.service$/, "");
     const isService = isUnitName(word) && mayBeServerUnit({ standard: "systemd", type: name });
     if (!isUnit(name) || (isService && !/^-|:/.test(word))) return name;
     throw refused(`--server '${word}': ${EXPECTED_SERVER}`);

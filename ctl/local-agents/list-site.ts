@@ -8,7 +8,7 @@ import {
   renderResourceAgentName,
   splitDriftEntries,
 } from "../../agent/core/model/index.ts";
-import { isServerUnit } from "../../base/index.ts";
+import { identifyServer } from "../../base/index.ts";
 import {
   describeSite,
   type InventoryItem,
@@ -72,7 +72,7 @@ export async function listSite(
   if (opened === null) return null;
   const { resource, agent, context, source } = opened;
   const isDeployed =
-    primitive.agent.standard === "ocf" || isServerUnit(primitive.agent, primitive.parameters);
+    primitive.agent.standard === "ocf" || identifyServer(primitive)?.kind === "unit";
   const files = takeInventory(source)
     .items.filter(({ role, isMissing }) => !isMissing || (role !== "guessed" && role !== "state"))
     .map(

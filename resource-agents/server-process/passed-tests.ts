@@ -40,7 +40,7 @@ export function testUnlessPassed<Refusal>(
     isRoutine,
     isRepeat,
   }: Tested & Pick<ResourceAgentContext, "isRoutine" | "isRepeat">,
-  paths: readonly SitePath[],
+  paths: readonly Pick<SitePath, "path">[],
   test: () => Promise<Refusal | null>,
   disturbsClients = false,
 ): Promise<Refusal | null> {
@@ -50,7 +50,17 @@ export function testUnlessPassed<Refusal>(
   return testOrRecall({ key: `check ${resource}`, parameters, keptMs }, paths, test);
 }
 
-/** The same for actions, of a server that keeps its configuration if it cannot load a new one. */
+/** For a test that may take long however few the files are. Only a routine one is spared. */
+export function testUnlessRoutine<Refusal>(
+  { resource, parameters, isRoutine }: Tested & Pick<ResourceAgentContext, "isRoutine">,
+  paths: readonly Pick<SitePath, "path">[],
+  test: () => Promise<Refusal | null>,
+): Promise<Refusal | null> {
+  const keptMs = isRoutine ? PASS_KEPT_MS : 0;
+  return testOrRecall({ key: `check ${resource}`, parameters, keptMs }, paths, test);
+}
+
+/** Like `testUnlessPassed` for actions, of a server that survives a reload with bad files. */
 export function testUnlessJustPassed<Refusal>(
   { resource, parameters, isRepeat }: Tested & { readonly isRepeat: boolean },
   paths: readonly SitePath[],
@@ -64,7 +74,7 @@ export function testUnlessJustPassed<Refusal>(
 /** Null: it passes. */
 async function testOrRecall<Refusal>(
   { key, parameters, keptMs }: Pick<Tested, "parameters"> & { key: string; keptMs: number },
-  paths: readonly SitePath[],
+  paths: readonly Pick<SitePath, "path">[],
   test: () => Promise<Refusal | null>,
 ): Promise<Refusal | null> {
   const hash = createHash("sha256").update(JSON.stringify(parameters));

@@ -1,6 +1,6 @@
 /** Reads the certificates of this host's servers, and certbot's settings for them. */
 import { isExcluded } from "../../agent/core/deployment/index.ts";
-import { findServer } from "../../base/index.ts";
+import { findBuiltInServer } from "../../base/index.ts";
 import {
   explainNotAdopted,
   isAdopting,
@@ -45,7 +45,9 @@ export async function readSite(host: Host, asked: Asked) {
   const { adopted } = readDuties(host.store);
   const isOn = isAdopting() || adopted.length > 0;
   const adoption = {
-    servers: servers.flatMap(({ cluster }) => findServer(cluster.order.agent.type)?.name ?? []),
+    servers: servers.flatMap(
+      ({ cluster }) => findBuiltInServer(cluster.order.agent.type)?.name ?? [],
+    ),
     starters: isOn ? listStarters() : [],
   };
   // Both hosts have the settings of an adopted lineage, so they must go on taking turns.

@@ -19,7 +19,7 @@ import {
   withOwnAnswers,
 } from "../../agent/core/deployment/index.ts";
 import { type ApiReply, isAsideSettled } from "../../agent/core/model/index.ts";
-import { findServer } from "../../base/index.ts";
+import { findBuiltInServer } from "../../base/index.ts";
 import { type HeldAside, holdAside } from "../../proto/hold-aside.ts";
 import { Stopped } from "../files/stopped.ts";
 import { ask, type Host, type Plan } from "./deploy-host.ts";
@@ -278,7 +278,8 @@ export class Leader {
   async #settle({ resource }: Plan): Promise<void> {
     const { order } = await this.#host.link.describe(resource);
     const isBuiltIn = order.agent.standard === "ocf";
-    if (!isBuiltIn || findServer(order.agent.type)?.isReloadWhole !== true) await sleep(SETTLE_MS);
+    if (!isBuiltIn || findBuiltInServer(order.agent.type)?.isReloadWhole !== true)
+      await sleep(SETTLE_MS);
   }
 
   #withOwnFormer(former: readonly Trial[]): readonly Trial[] {

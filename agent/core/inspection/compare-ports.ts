@@ -1,5 +1,5 @@
 /** Finds the ports at which one host serves clients, and the other host would refuse them. */
-import { findServer, isSameAddress, isSupportAgent } from "../../../base/index.ts";
+import { findBuiltInServer, isSameAddress, isSupportAgent } from "../../../base/index.ts";
 import type { HostPort, PortOwner, Primitive } from "../model/index.ts";
 
 /** Programs that hold a port for a unit or a container, which any resource may have started. */
@@ -38,8 +38,8 @@ export function isPortNeeded(
 
 /** An agent may start anything, except for a program that the host starts by a unit of its own. */
 function mayStart({ standard, type }: Primitive["agent"], owner: PortOwner): boolean {
-  const server = findServer(type);
-  if (server !== null) return findServer(owner.program) === server || owner.program === "";
+  const server = findBuiltInServer(type);
+  if (server !== null) return findBuiltInServer(owner.program) === server || owner.program === "";
   const runsScripts = type === "notify";
   if (standard === "stonith" || type === "Dummy" || (isSupportAgent(type) && !runsScripts))
     return false;

@@ -56,6 +56,21 @@ suite("resource agents of this node", () => {
     assert.ok(!ocf.includes("ocf:own:Thing"));
   });
 
+  test("only the check of a server gets a minute, also that of a unit", async () => {
+    const timeoutOf = async (standard: "ocf" | "systemd", type: string, parameters = {}) => {
+      const agent = {
+        ...HEARTBEAT_DUMMY_AGENT,
+        metadata: { ...HEARTBEAT_DUMMY_AGENT.metadata, standard, type },
+        validate: async ({ timeoutMs = 0 }) => ({ status: 0 as const, reason: String(timeoutMs) }),
+      };
+      return Number((await open().validate(agent, { resource: "x", parameters })).reason);
+    };
+    const plain = [await timeoutOf("ocf", "Thing"), await timeoutOf("systemd", "front")];
+    const unit = await timeoutOf("systemd", "front", { ports: "80" });
+    assert.deepEqual(plain, [10_000, 10_000]);
+    assert.deepEqual([await timeoutOf("ocf", "nginx"), unit], [60_000, 60_000]);
+  });
+
   test("obstacles are what blocks a start, without secrets; none if the agent breaks", async () => {
     const ask = (checkReadiness: () => Promise<readonly Obstacle[]>) => {
       const agent = { ...HEARTBEAT_DUMMY_AGENT, checkReadiness };

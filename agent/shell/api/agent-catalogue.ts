@@ -1,5 +1,5 @@
 import {
-  findServer,
+  identifyServer,
   messageOf,
   OCF_STATUS,
   secretValues,
@@ -106,8 +106,8 @@ async function validate(
   parts: CatalogueParts,
 ): Promise<ResourceAgentResult> {
   try {
-    const isServer = findServer(agent.metadata.type) !== undefined;
-    const timeoutMs = isServer ? SERVER_TIMEOUT_MS : VALIDATE_TIMEOUT_MS;
+    const server = identifyServer({ agent: agent.metadata, parameters: call.parameters });
+    const timeoutMs = server === null ? VALIDATE_TIMEOUT_MS : SERVER_TIMEOUT_MS;
     return await agent.validate(contextOf(call, parts, timeoutMs));
   } catch (error) {
     // One agent's mistake is a refusal of its resource, not the end of the daemon.

@@ -1,6 +1,6 @@
 /** `lbctl resource files`: the inventory of the site. */
-import { primitivesOf, renderResourceAgentName } from "../../../agent/core/model/index.ts";
-import { findServerVariant, isServerUnit } from "../../../base/index.ts";
+import { primitivesOf } from "../../../agent/core/model/index.ts";
+import { identifyServer } from "../../../base/index.ts";
 import { refuseAll, refused, unreachable } from "../../ctl-error.ts";
 import { renderInventory } from "../../render/render-inventory.ts";
 import { expectResources } from "../../unknown-name.ts";
@@ -25,11 +25,7 @@ async function showFiles(call: Call, ids: readonly string[]): Promise<void> {
   const serversOf = (id: string) =>
     cib.resources
       .flatMap((top) => primitivesOf(top).filter((one) => [top.id, one.id].includes(id)))
-      .filter(
-        ({ agent, parameters }) =>
-          isServerUnit(agent, parameters) ||
-          findServerVariant(renderResourceAgentName(agent)) !== null,
-      );
+      .filter(identifyServer);
   const others = ids.filter((id) => serversOf(id).length === 0);
   refuseAll(others.map((id) => `resource ${id}: is not a server; ${EXPECTED}`));
   const wanted = new Set(

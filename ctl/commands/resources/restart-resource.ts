@@ -5,7 +5,7 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
-import { findServer, visibleLine } from "../../../base/index.ts";
+import { findBuiltInServer, visibleLine } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed, orError, refused } from "../../ctl-error.ts";
 import { expectWords } from "../../parse/parse-values.ts";
@@ -47,7 +47,7 @@ export async function useUnits(call: Call, words: readonly string[]): Promise<vo
   expectWords(words, [0, 0], "resource use-units");
   const { resources } = await call.getStatus();
   const servers = resources.filter(
-    ({ agent, nodes }) => BUILT_IN.test(agent) && findServer(agent) && nodes.length > 0,
+    ({ agent, nodes }) => BUILT_IN.test(agent) && findBuiltInServer(agent) && nodes.length > 0,
   );
   const ids = new Set(servers.map(({ id }) => withoutNumber(id)));
   // A plan ends with its first change, and the restart is the one that has effects.

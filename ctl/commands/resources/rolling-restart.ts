@@ -1,7 +1,7 @@
 /** The restart of a server on both nodes: the passive copy, a handover, the other copy. */
 
 import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
-import { isAddressName, isAnyServer } from "../../../base/index.ts";
+import { identifyServer, isAddressName } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";
 import { resourcesOf } from "../../unknown-name.ts";
@@ -24,7 +24,7 @@ export function listTurns(status: ClusterStatus, { resource, node }: Restart): r
   const isOnBoth = ({ nodes, isManaged, isPromotable }: ResourceStatus): boolean =>
     nodes.length === 2 && isManaged && !isPromotable;
   // Other clones, such as ping, need no handover.
-  const isServer = own.some(isAnyServer);
+  const isServer = own.some(identifyServer);
   if (!isServer || !own.every(isOnBoth) || listAddresses(status).length === 0) return [];
   return listPassiveFirst(status).filter((name) => name === (node ?? name));
 }

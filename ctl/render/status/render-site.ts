@@ -1,6 +1,6 @@
 /** The virtual IPs and the kinds of server, which the resource list of pcs does not show. */
 import type { ResourceStatus } from "../../../agent/core/model/index.ts";
-import { findServer } from "../../../base/index.ts";
+import { identifyServer } from "../../../base/index.ts";
 
 const ADDRESSES_SHOWN = 3;
 
@@ -11,11 +11,7 @@ export function siteSection(
 ): readonly string[] {
   const addresses = [...new Set(resources.flatMap(({ address }) => address || []))];
   if (addresses.length === 0) return [];
-  const servers = new Set(
-    resources.flatMap(({ agent, isServerUnit }) =>
-      isServerUnit ? agent.replace(/^systemd:/, "") : (findServer(agent)?.name ?? []),
-    ),
-  );
+  const servers = new Set(resources.flatMap((one) => identifyServer(one)?.name ?? []));
   const shown = isFull ? addresses : addresses.slice(0, ADDRESSES_SHOWN);
   const more = addresses.length - shown.length;
   return [

@@ -1,53 +1,44 @@
 /** Runs the operator's command that checks a server's files. */
 import { basename, join } from "node:path";
 import { isDone, type ResourceAgentContext } from "../../contract.ts";
-import {
-  areUnchanged,
-  type FileStamps,
-  listFolder,
-  readText,
-  stampFiles,
-  statOf,
-} from "../../host-checks/index.ts";
+import { listFolder, readText, statOf } from "../../host-checks/index.ts";
+import { testUnlessRoutine } from "../../server-process/passed-tests.ts";
 import { readEnvironmentFile } from "../../server-process/unit-environment.ts";
 import { pickComplaint } from "./server-words.ts";
 import type { UnitSettings } from "./settings.ts";
 import type { UnitFacts } from "./unit-facts.ts";
 import { listSitePaths } from "./unit-paths.ts";
 
-/** Not every file that a server reads is known, so a routine check is repeated after this time. */
-const PASS_KEPT_MS = 600_000;
 const STAMPED_MAX = 1000;
 
-interface Pass {
-  readonly command: string;
-  readonly stamps: FileStamps;
-  readonly atMs: number;
+interface Refusal {
+  readonly problem: string;
+  readonly isLate: boolean;
 }
-
-const passes = new Map<string, Pass>();
 
 /** The command's complaint; null: it has passed, or there is none. */
 export async function checkFiles(
   context: ResourceAgentContext,
   facts: UnitFacts,
   settings: UnitSettings,
-): Promise<{ readonly problem: string; readonly isLate: boolean } | null> {
-  const [program] = settings.checkCommand;
-  if (program === undefined) return null;
-  const command = JSON.stringify(settings.checkCommand);
-  const last = passes.get(facts.id);
-  const isRecent = last?.command === command && performance.now() - last.atMs < PASS_KEPT_MS;
-  if (context.isRoutine && isRecent && areUnchanged(last.stamps)) return null;
-  passes.delete(facts.id);
+): Promise<Refusal | null> {
+  if (settings.checkCommand.length === 0) return null;
   const named = listSitePaths(facts, settings).filter(({ role }) => role !== "folder");
-  const stamps = stampFiles([...listAround(settings.config), ...named.map(({ path }) => path)]);
-  const { words, environment } = asTheUnit(facts, settings.checkCommand);
+  const paths = [...listAround(settings.config).map((path) => ({ path })), ...named];
+  // Not every file that the server reads is known, so only a routine check may be spared.
+  const check = () => runCheck(context, facts, settings.checkCommand);
+  return testUnlessRoutine(context, paths, check);
+}
+
+async function runCheck(
+  context: ResourceAgentContext,
+  facts: UnitFacts,
+  command: readonly string[],
+): Promise<Refusal | null> {
+  const [program = ""] = command;
+  const { words, environment } = asTheUnit(facts, command);
   const result = await context.run("env", words, { environment });
-  if (isDone(result)) {
-    passes.set(facts.id, { command, stamps, atMs: performance.now() });
-    return null;
-  }
+  if (isDone(result)) return null;
   const name = `check_command ${basename(program)}`;
   if (result.kind === "notSpawned") return { problem: `${name}: ${result.reason}`, isLate: false };
   if (result.kind === "timedOut") return { problem: `${name}: no result in time`, isLate: true };

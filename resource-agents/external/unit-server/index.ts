@@ -2,7 +2,7 @@
  * Makes a `systemd:` resource with the parameter `ports` a server: a unit, the ports that its
  * processes listen on, and its files (docs/decisions/0092). Without it, the unit is a plain one.
  */
-import { isServerUnit, OCF_STATUS } from "../../../base/index.ts";
+import { identifyServer, OCF_STATUS } from "../../../base/index.ts";
 import {
   failed,
   type ResourceAgent,
@@ -43,7 +43,7 @@ export function unitServerAgent(name: string): ResourceAgent {
       ofPlain: (context: ResourceAgentContext) => Promise<Result>,
     ) =>
     (context: ResourceAgentContext): Promise<Result> =>
-      isServerUnit(plain.metadata, context.parameters)
+      identifyServer({ agent: plain.metadata, parameters: context.parameters })?.kind === "unit"
         ? ofServer({ context, unit, settings: readSettings(context) })
         : ofPlain(context);
   const unknown = async () => null;

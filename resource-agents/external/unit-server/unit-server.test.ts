@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isServerUnit, OCF_STATUS } from "../../../base/index.ts";
+import { identifyServer, OCF_STATUS } from "../../../base/index.ts";
 import { exampleQueryContext } from "../../../test/support/query-context.ts";
 import type { CommandResult, ResourceAgentContext } from "../../contract.ts";
 import { asTheUnit } from "./check-files.ts";
@@ -51,7 +51,7 @@ suite("a unit that is a server", () => {
 
   test("only the parameter ports makes one, and only of a service without a built-in agent", () => {
     const is = (type: string, ports = "80", standard = "systemd") =>
-      isServerUnit({ standard, type }, { ports });
+      identifyServer({ agent: { standard, type }, parameters: { ports } })?.kind === "unit";
     assert.deepEqual([is("front"), is("front@a.service"), is("haproxy@edge")], [true, true, true]);
     assert.ok(
       ![is("front", ""), is("nginx"), is("front.socket"), is("a", "80", "lsb")].includes(true),

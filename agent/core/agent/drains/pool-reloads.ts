@@ -1,5 +1,5 @@
 /** When the servers of a host that drains are asked to close their pooled connections. */
-import { findServer, type Instant, type PoolState } from "../../../../base/index.ts";
+import { findBuiltInServer, type Instant, type PoolState } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import type { DrainOrder } from "../../model/index.ts";
 import { asideOf } from "../queries/asides.ts";
@@ -29,7 +29,7 @@ export function planPoolReloads(
     (pool.kind === "kept" && endsAnyway && !pool.endsAnyway);
   const servers = listHeldIds(state, "local").filter(
     (id) =>
-      findServer(findPrimitive(state.cib, id)?.agent.type ?? "") !== null &&
+      findBuiltInServer(findPrimitive(state.cib, id)?.agent.type ?? "") !== null &&
       isForEveryNode(state.cib, id) &&
       isDue(state.drains.pools.find(({ server }) => server === id)) &&
       planUnitStop(state, id, now) === "aside",

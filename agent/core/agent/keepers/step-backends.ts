@@ -2,7 +2,7 @@
  * Carries the maintenance of backends over moves, reloads and crashes. Each running server is read
  * once a second and around its operations. The orders are stored, and shared with the peer.
  */
-import { findServer, isSameContent, type Step } from "../../../../base/index.ts";
+import { findBuiltInServer, isSameContent, type Step } from "../../../../base/index.ts";
 import {
   type BackendOrder,
   followBackends,
@@ -187,5 +187,5 @@ function differs(one: object, other: object): boolean {
 }
 
 function takesOrders({ agent }: Pick<OperationRequest, "agent">): boolean {
-  return findServer(agent.type)?.hasBackendOrders === true;
+  return findBuiltInServer(agent.type)?.hasBackendOrders === true;
 }

@@ -1,6 +1,6 @@
 /** What is to be inspected, and what the inspections of both nodes show. */
 
-import { findServer, isSupportAgent, rememberRecent } from "../../../../base/index.ts";
+import { findBuiltInServer, isSupportAgent, rememberRecent } from "../../../../base/index.ts";
 import { listDevices } from "../../fencing/index.ts";
 import {
   type ComparedHosts,
@@ -88,12 +88,13 @@ export function listResourceProbes(state: AgentState, wallMs: number): readonly 
 
 /**
  * True when the cluster itself runs a service on one node only, which may be the application behind
- * a server. Its socket is then missing on the other node on purpose.
+ * a server. Its socket is then missing on the other node on purpose. A unit may be that application
+ * even if it is a server itself, so only the built-in servers are left out.
  */
 export function mayRunApplication({ cib }: AgentState): boolean {
   return listPrimitives({ ...cib, resources: cib.resources.filter(({ kind }) => kind !== "clone") })
     .filter(({ agent }) => agent.standard !== "stonith" && !isAddressAgent(agent))
-    .some(({ agent }) => findServer(agent.type) === null && !isSupportAgent(agent.type));
+    .some(({ agent }) => findBuiltInServer(agent.type) === null && !isSupportAgent(agent.type));
 }
 
 /** The servers whose files the peer can compare with this node's. */

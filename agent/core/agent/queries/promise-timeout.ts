@@ -1,5 +1,5 @@
 /** Whether a promise, or the record `sole`, may end by itself (decision 0028). */
-import { findServer, type Instant } from "../../../../base/index.ts";
+import { findBuiltInServer, type Instant } from "../../../../base/index.ts";
 import { isAddressAgent, type Primitive, readProperty } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -18,8 +18,9 @@ export function promiseTimeoutMs(state: AgentState, now: Instant): number | null
   const traitsOf = traitsIn(state, now);
   const moving = listMoving(state, now);
   const isOnSegment = (one: Primitive) => isAddressAgent(one.agent) && traitsOf(one).isArpEvidence;
+  // Only the built-in servers are known to keep no state. A unit may have data.
   const isServer = ({ id, agent }: Primitive) =>
-    findServer(agent.type) !== null && cloneOf(cib, id)?.isPromotable !== true;
+    findBuiltInServer(agent.type) !== null && cloneOf(cib, id)?.isPromotable !== true;
   const isStateless = moving.every((one) => isOnSegment(one) || isServer(one));
   return isStateless && moving.some(isOnSegment) ? timeoutMs : null;
 }

@@ -1,6 +1,6 @@
 /** The servers among the resources, for deployments and for systemd. */
 
-import { findServer, type Instant, isServerUnit, parseBoolean } from "../../../../base/index.ts";
+import { type Instant, identifyServer, parseBoolean } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
 import type { DeployedServer } from "../../deployment/index.ts";
 import {
@@ -107,8 +107,7 @@ export function withServerDefaults(
     ([property]) => isKnown(property) && readPropertyText(cib.properties, property) === null,
   ).map(([, name]) => [name, "true"] as const);
   return changes.map((change) =>
-    change.kind === "createResource" &&
-    (findServer(change.agent.type) !== null || isServerUnit(change.agent, change.parameters))
+    change.kind === "createResource" && identifyServer(change) !== null
       ? { ...change, meta: { ...Object.fromEntries(defaults), ...change.meta } }
       : change,
   );

@@ -1,5 +1,5 @@
 /** The differences between the nodes as the status shows them, with the commands that end them. */
-import { isServerUnit, type Remark, type SiteReport } from "../../../../base/index.ts";
+import { identifyServer, type Remark, type SiteReport } from "../../../../base/index.ts";
 import { adviseCopies, findChanged } from "../../inspection/index.ts";
 import {
   type Difference,
@@ -77,7 +77,7 @@ function listRemedies(
     nodes,
     canDeploy:
       primitive !== undefined &&
-      (primitive.agent.standard === "ocf" || isServerUnit(primitive.agent, primitive.parameters)),
+      (primitive.agent.standard === "ocf" || identifyServer(primitive)?.kind === "unit"),
     broken: (["here", "there"] as const).filter(isBroken),
   });
 }

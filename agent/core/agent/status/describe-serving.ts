@@ -3,7 +3,7 @@
  * for there. Source: docs/decisions/0065.
  */
 
-import { groupBy, isAnyServer, isSameAddress, isSupportAgent } from "../../../../base/index.ts";
+import { groupBy, identifyServer, isSameAddress, isSupportAgent } from "../../../../base/index.ts";
 import { resourcesNamedIn } from "../../configuration/index.ts";
 import {
   type Cib,
@@ -53,7 +53,7 @@ export interface Service {
 export function listServices(state: AgentState, all: readonly ResourceStatus[]): Service[] {
   const resources = all.filter(({ isOrphan, agent }) => !isOrphan && !agent.startsWith("stonith:"));
   const addresses = resources.filter(({ address, clone }) => address && clone === "");
-  const servers = resources.filter(isAnyServer);
+  const servers = resources.filter(identifyServer);
   const isProgram = (one: ResourceStatus): boolean => !one.address && !isSupportAgent(one.agent);
   if (addresses.length === 0) {
     const programs = servers.length > 0 ? servers : resources.filter(isProgram);
@@ -81,7 +81,7 @@ export function explainUnserved(
 ): readonly Finding[] {
   const resources = all.filter(({ isOrphan }) => !isOrphan);
   const addresses = resources.filter(({ address, clone }) => address && clone === "");
-  const servers = resources.filter(isAnyServer);
+  const servers = resources.filter(identifyServer);
   if (addresses.length === 0 || servers.length === 0) return [];
   const disabled = explainDisabled(addresses, servers);
   if (disabled.length > 0) return disabled;

@@ -4,8 +4,8 @@ import {
   compareText,
   groupBy,
   type Instant,
+  identifyServer,
   isAddressName,
-  isServerUnit,
   messageOf,
   sortedText,
 } from "../../../../base/index.ts";
@@ -233,7 +233,7 @@ function withKinds(state: AgentState, all: readonly ResourceStatus[], now: Insta
   const primitives = new Map(listPrimitivesFor(viewOf(state, now)).map((one) => [one.id, one]));
   return all.map((one): ResourceStatus => {
     const primitive = primitives.get(one.id) ?? primitives.get(withoutNumber(one.id));
-    if (primitive && isServerUnit(primitive.agent, primitive.parameters))
+    if (primitive && identifyServer(primitive)?.kind === "unit")
       return { ...one, isServerUnit: true };
     const address = primitives.get(one.id)?.parameters["ip"];
     return address !== undefined && isAddressName(one.agent) ? { ...one, address } : one;

@@ -7,7 +7,7 @@
  * The last part of the file computes these steps in advance, for the profile `instant`.
  */
 
-import { findServer, type Instant } from "../../../../base/index.ts";
+import { type Instant, identifyServer } from "../../../../base/index.ts";
 import {
   decidePresence,
   isClaiming,
@@ -392,7 +392,7 @@ function hasStrandedService(state: AgentState, now: Instant): boolean {
   if (hasPeer(state) || !awaitsFencing(state, now) || isServing(state, "peer")) return false;
   const own = [...state.ownAtLoss.started, ...listUnreleasedIds(state, "local")];
   const servers = listPrimitives(state.cib)
-    .filter(({ id, agent }) => findServer(agent.type) !== null && cloneOf(state.cib, id) === null)
+    .filter((one) => identifyServer(one) !== null && cloneOf(state.cib, one.id) === null)
     .map(({ id }) => id);
   const missing = [...listAddressIds(state.cib), ...servers].filter((id) => !own.includes(id));
   if (missing.length === 0) return false;
