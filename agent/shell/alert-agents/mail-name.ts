@@ -1,9 +1,10 @@
 /** The name by which this host introduces itself to a mail relay. */
 import { createSocket } from "node:dgram";
-import { lookup, Resolver } from "node:dns/promises";
+import { lookup, lookupService, Resolver } from "node:dns/promises";
 import { once } from "node:events";
 import { isIP, isIPv6 } from "node:net";
 import { hostname } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
 
 const LOOPBACK = "127.0.0.1";
 /** Any port will do: connecting a UDP socket only chooses its address, and sends nothing. */
@@ -15,8 +16,14 @@ const REVERSE_LOOKUP = { timeout: 1000, tries: 1 };
  * This host's fully qualified name, or else the address from which it reaches the relay, in
  * brackets (RFC 5321, section 4.1.3). Strict relays refuse anything else. Never rejects.
  */
-export async function findMailName(relay: string, ownName = hostname()): Promise<string> {
+export async function findMailName(
+  relay: string,
+  ownName = hostname(),
+  findCanonical = findCanonicalName,
+): Promise<string> {
   if (isFullName(ownName)) return ownName;
+  const canonical = await findCanonical(ownName);
+  if (canonical.startsWith(`${ownName}.`) && isFullName(canonical)) return canonical;
   // If the relay cannot be reached, the attempt to send reports why.
   const address = await findSourceAddress(relay).catch(() => LOOPBACK);
   const isLoopback = address.startsWith("127.") || address === "::1";
@@ -24,6 +31,15 @@ export async function findMailName(relay: string, ownName = hostname()): Promise
     ? []
     : await new Resolver(REVERSE_LOOKUP).reverse(address).catch(() => []);
   return names.find(isFullName) ?? (isIPv6(address) ? `[IPv6:${address}]` : `[${address}]`);
+}
+
+/** What `hostname -f` prints. Debian keeps it only in /etc/hosts. "": it is not known in time. */
+function findCanonicalName(name: string): Promise<string> {
+  const found = lookup(name)
+    .then(({ address }) => lookupService(address, ANY_PORT))
+    .then(({ hostname: full }) => full)
+    .catch(() => "");
+  return Promise.race([found, sleep(REVERSE_LOOKUP.timeout, "", { ref: false })]);
 }
 
 function isFullName(name: string): boolean {

@@ -57,8 +57,11 @@ suite("mail to a mock relay", () => {
     return taken;
   }
 
-  test("comes from the node's name where the relay allows that", async () => {
-    assert.deepEqual(await deliver({}), ["lb-cluster@ip1"]);
+  /** It depends on the name of this machine. */
+  const findFirstSender = async () => listSenders(LETTER, await findMailName("127.0.0.1"))[0];
+
+  test("comes from the first sender where the relay allows that", async () => {
+    assert.deepEqual(await deliver({}), [await findFirstSender()]);
   });
 
   test("comes from the recipient's domain where the relay knows no other", async () => {
@@ -72,7 +75,7 @@ suite("mail to a mock relay", () => {
 
   for (const startTls of ["454 TLS not available", "220 go on"]) {
     test(`arrives although TLS fails after "${startTls}"`, async () => {
-      assert.deepEqual(await deliver({ startTls }), ["lb-cluster@ip1"]);
+      assert.deepEqual(await deliver({ startTls }), [await findFirstSender()]);
     });
 
     test(`with a password is not sent when TLS fails after "${startTls}"`, async () => {
@@ -84,17 +87,29 @@ suite("mail to a mock relay", () => {
   }
 });
 
-test("the host's full name is tried as the sender's domain before that of the recipient", () => {
+test("the sender has the host's full name, because a later server may refuse a short one", () => {
   assert.deepEqual(listSenders(LETTER, "ip1.example.net"), [
-    "lb-cluster@ip1",
     "lb-cluster@ip1.example.net",
+    "lb-cluster@ip1",
     "lb-cluster@example.com",
   ]);
   assert.equal(listSenders(LETTER, "[192.0.2.1]").length, 2);
 });
 
+test("a login that is an address is the first sender", () => {
+  const firstOf = (user: string) => listSenders({ ...LETTER, options: { user } }, "a.example")[0];
+  assert.equal(firstOf("me@example.org"), "me@example.org");
+  assert.equal(firstOf("me"), "lb-cluster@a.example");
+});
+
+test("a short host name is completed as `hostname -f` does it", async () => {
+  const nameOf = (canonical: string) => findMailName("127.0.0.1", "ip1", async () => canonical);
+  assert.equal(await nameOf("ip1.example.net"), "ip1.example.net");
+  assert.equal(await nameOf("another.example.net"), "[127.0.0.1]");
+});
+
 test("a host greets a relay with its full name, or else with its address", async () => {
   assert.equal(await findMailName("127.0.0.1", "ip1.example.net"), "ip1.example.net");
-  assert.equal(await findMailName("127.0.0.1", "ip1"), "[127.0.0.1]");
+  assert.equal(await findMailName("127.0.0.1", "ip1", async () => ""), "[127.0.0.1]");
   assert.equal(await findMailName("127.0.0.1", "localhost.localdomain"), "[127.0.0.1]");
 });

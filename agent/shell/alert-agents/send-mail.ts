@@ -32,15 +32,17 @@ export async function sendMail(letter: NewsLetter): Promise<string> {
 }
 
 /**
- * The senders to try, in order. The node's name comes first, because mail filters may rely on it.
- * A strict relay wants a domain that exists: this host's full name, or else that of the recipient.
+ * The senders to try, in order. Only the first server's refusal is heard, and a later one may
+ * insist on a full name (RFC 5321, section 2.3.5), so that comes before the node's. Some providers
+ * take mail only from the address that has logged in. The recipient's domain is the last resort.
  */
 export function listSenders(letter: NewsLetter, mailName: string): readonly string[] {
-  const { from } = letter.options;
+  const { from, user = "" } = letter.options;
   if (from !== undefined) return [from];
   const ofRecipient = letter.to.slice(letter.to.lastIndexOf("@") + 1);
-  const domains = [letter.node, mailName, ofRecipient].filter((each) => !each.startsWith("["));
-  return [...new Set(domains)].map((domain) => `lb-cluster@${domain}`);
+  const domains = [mailName, letter.node, ofRecipient].filter((each) => !each.startsWith("["));
+  const own = [...new Set(domains)].map((domain) => `lb-cluster@${domain}`);
+  return /^[^\s@]+@[^\s@]+$/.test(user) ? [user, ...own] : own;
 }
 
 interface Relay {

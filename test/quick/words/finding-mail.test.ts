@@ -133,6 +133,19 @@ suite("mail about findings", () => {
     assert.equal(node.told().slice(3).join(), "+readiness-warning", "expired is not resolved");
   });
 
+  test("a warning that turns into a block is not resolved", () => {
+    const node = openMailbox();
+    const check = blocks("the check fails on this host");
+    node.stay(30, obstacles("there", { ...check, severity: "warns" }));
+    node.stay(HOUR, obstacles("there", check));
+    node.stay(HOUR);
+    assert.deepEqual(node.told(), [
+      "+readiness-warning",
+      "+standby-not-ready",
+      "-standby-not-ready",
+    ]);
+  });
+
   for (const [what, ...edits] of [
     ["its node is in standby", TYPO, attribute("standby", "ip2")],
     ["its node is in maintenance", TYPO, attribute("maintenance", "ip2")],

@@ -47,7 +47,9 @@ export function mayBeHidden(finding: Finding, facts: MailFacts): boolean {
   const { nodes, readiness, localNode } = facts.status;
   const mail = mailOf(finding);
   if (facts.isEclipsed) return true;
-  if (mail === "alone" || mail === "confirmed") return false;
+  // While it is unknown whether any client is served, a failing part has not recovered.
+  if (mail === "confirmed") return facts.rating.basis === "clients";
+  if (mail === "alone") return false;
   const about = nodes.filter(({ name }) => finding.node === "" || finding.node === name);
   return (
     isMailDeferred(finding, facts) ||

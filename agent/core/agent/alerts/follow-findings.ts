@@ -242,15 +242,26 @@ function followGone(key: string, followed: Followed, { now, isFirst, all }: Surr
   const dueAt = goneAt + goneForMs + (isFirst ? 0 : AFTER_THE_DC_MS);
   if (now < dueAt) return { key, followed, dueAt };
   const over = { key, followed: end(followed, now), ended: mailedAs };
-  // A certificate that was about to expire, and has now expired, is not resolved.
   const isReplaced = all.some(
     (other) =>
       other.goneAt === null &&
       other.sinceAt > followed.sinceAt &&
-      other.finding.node === finding.node &&
-      other.finding.paths?.some((path) => finding.paths?.includes(path)),
+      isWorseForm(other.finding, finding),
   );
   return isReplaced ? over : { ...over, told: finding };
+}
+
+/**
+ * A certificate that was about to expire and has expired is not resolved, nor is a warning that
+ * blocks.
+ */
+function isWorseForm(next: Finding, before: Finding): boolean {
+  if (next.node !== before.node) return false;
+  if (before.paths?.length)
+    return next.paths?.some((path) => before.paths?.includes(path)) === true;
+  return (
+    next.resource === before.resource && next.severity === "blocks" && before.severity !== "blocks"
+  );
 }
 
 function end(one: Followed, now: Instant): Followed {
