@@ -21,6 +21,8 @@ import { askOwners, hasZoneDrifting } from "./examine-host.ts";
 import { type MeetingPlan, meetPeer, parseReport } from "./meet-peer.ts";
 import { type Beside, NEEDLESS_WITH_FENCING } from "./render-doctor.ts";
 
+const NGINX_BUFFER = "give each access_log with buffer= the option flush=1s, and no gzip";
+
 type Asked = Pick<AgentClient, "getStatus" | "readFiles">;
 
 /**
@@ -110,12 +112,14 @@ export function checkRecords(
     if (found?.kind === "unit") return [];
     const server = found?.traits;
     const line = (isOnDebian && server?.debianRecordLine) || server?.recordLine;
+    // A buffer belongs to the file, so a further line for that file would not end it.
+    const buffer = server?.name === "nginx" ? `${NGINX_BUFFER}; without a log, ` : "";
     return doctorFinding("no-client-record", {
       resource,
       text:
         `${resource} has no usable access log: ` +
         "its access log is off, buffered, on a full disk, or shows only local clients",
-      fix: line === undefined ? "" : `add to its configuration: ${line}`,
+      fix: line === undefined ? "" : `${buffer}add to its configuration: ${line}`,
     });
   });
 }
