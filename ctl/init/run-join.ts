@@ -28,6 +28,7 @@ import { openSession, type Session } from "../session.ts";
 import { showProgress, withProgress } from "../terminal/progress.ts";
 import { planJoinedCertbot } from "./adopt-certbot.ts";
 import { listMissingApplications } from "./application-needs.ts";
+import { askAddresses, NEVER_ANSWERED } from "./ask-addresses.ts";
 import { listHolds, readAttributes, tellPeer } from "./await-join.ts";
 import {
   carryOut,
@@ -313,7 +314,7 @@ export async function reportPair(
     pending.length === 0 &&
     drift.comparedAtWallMs !== 0 &&
     readiness.map(withoutAdvice).every(({ state }) => state === "ready" || state === "active") &&
-    findings.every(({ affects }) => affects !== "service");
+    findings.every(({ affects, code }) => affects !== "service" || code === NEVER_ANSWERED);
   showProgress("Checking both hosts, and comparing their pages");
   let status = await call.getStatus();
   const isSettled = async (): Promise<boolean> => {
@@ -327,6 +328,8 @@ export async function reportPair(
   };
   const compare = () => checkSites(call.paths, servers, "hosts");
   const [isWell, early] = await Promise.all([until(isSettled, READY_MAX_MS), compare()]);
+  if (isWell && !status.findings.some(({ code }) => code === NEVER_ANSWERED))
+    status = { ...status, findings: [...status.findings, ...(await askAddresses(status))] };
   const { state, tone } = judgeStatus(status);
   if (!isWell) throw failed(`${state} The cause: lbctl status`);
   const holder = status.resources.find(({ id }) => id === addresses[0]?.id)?.nodes[0] ?? first;
@@ -339,7 +342,7 @@ export async function reportPair(
   };
   const sites = renderSites(early).length === 0 ? early : await compareAgain();
   for (const line of renderSites(sites)) terminal.out(line);
-  const warned = ["readiness-warning", "standby-cannot-serve"];
+  const warned = ["readiness-warning", "standby-cannot-serve", NEVER_ANSWERED];
   for (const found of causesOf(status).filter(({ code }) => warned.includes(code)))
     terminal.out(`Warning: ${visibleLine(renderFinding(found))}`);
   if (sites.findings.length > 0) {

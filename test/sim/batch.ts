@@ -4,6 +4,8 @@ import { type ChildProcess, fork } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
 import { type CutOrder, searchCuts } from "./cut-search.ts";
+import type { DayOrder } from "./days/play-day.ts";
+import { runDay } from "./days/run-day.ts";
 import type { Protection } from "./faults/protection.ts";
 import type { TwoOwners } from "./judge/owners.ts";
 import { addCounts, listBelowFloor, type RuleCounts } from "./judge/tally.ts";
@@ -211,6 +213,10 @@ export function serveAsWorker(parent: NodeJS.Process | ChildProcess): void {
 function carryOut(order: WorkerOrder) {
   if ("cuts" in order) return { broken: searchCuts(order.cuts) };
   if ("search" in order) return { broken: searchPart(order.search) };
+  if ("day" in order) {
+    const text = runDay(order.day);
+    return text === null ? { kind: "played" } : { kind: "failed", text };
+  }
   if ("seed" in order) return reportSeed(order.seed, order.tokenTimeoutMs, order.focus);
   const text = readFileSync(`test/quick/scenarios/${order.scenario}.txt`, "utf8");
   try {
@@ -222,7 +228,7 @@ function carryOut(order: WorkerOrder) {
 }
 
 /** One run. A scenario fails by a rule or an expectation, not by another trace. */
-export type RunOrder = SeedOrder | { readonly scenario: string };
+export type RunOrder = SeedOrder | { readonly scenario: string } | { readonly day: DayOrder };
 
 type WorkerOrder = RunOrder | { readonly search: SearchOrder } | { readonly cuts: CutOrder };
 

@@ -7,6 +7,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { PATH_NAMES } from "../../base/index.ts";
 
 import { type BatchResult, type RunOrder, runBatch } from "./batch.ts";
+import { runDay } from "./days/run-day.ts";
 import { DEFECTS } from "./defects.ts";
 import { DENSE_SEED_FIRST } from "./faults/protection.ts";
 import { bundleSimulator, type DefectResult, findDefect, SeedRunner } from "./find-defects.ts";
@@ -22,6 +23,8 @@ const SEARCH_LENGTH_DEFAULT = 3;
 interface Options {
   readonly seed?: number;
   readonly seeds?: readonly [number, number];
+  readonly days?: readonly [number, number];
+  readonly withFault?: boolean;
   readonly hours?: number;
   readonly token?: number;
   readonly workers: number;
@@ -45,6 +48,8 @@ async function main(): Promise<void> {
     .description("Runs simulated clusters: the production core, virtual time, faults from a seed.")
     .option("--seed <n>", "repeat one run and print the hash of its trace", wholeNumber)
     .option("--seeds <a-b>", "run these seeds", seedRange)
+    .option("--days <a-b>", "play these generated days of healthy sites", seedRange)
+    .option("--with-fault", "with --days: each of them has one real fault")
     .option("--hours <n>", "run seeds until so many virtual cluster-hours have passed", wholeNumber)
     .option("--token <ms>", "token timeout of every run (default: from the seed)", wholeNumber)
     .addOption(
@@ -90,10 +95,39 @@ async function main(): Promise<void> {
         .conflicts("seed"),
     );
   const options: Options = program.parse().opts();
+  if (options.days !== undefined) return playDays(options.days, options);
   if (options.seed !== undefined) return repeat(options.seed, options);
   if (options.search !== undefined || options.cuts !== undefined) return search(options);
   if (options.defects === undefined) await runMany(options);
   else await findAll(options.defects === true ? "" : options.defects, options);
+}
+
+/** Prints the days that break a rule. */
+async function playDays([first, last]: readonly [number, number], options: Options) {
+  const folder = mkdtempSync(join(tmpdir(), "lb-sim-"));
+  const path = join(folder, "worker.cjs");
+  const hasFault = options.withFault === true;
+  let [next, broken] = [first, 0];
+  const work = async (): Promise<void> => {
+    const runner = new SeedRunner(path);
+    for (let seed = next++; seed <= last; seed = next++) {
+      const rule = options.trace
+        ? runDay({ seed, hasFault, onLine: console.log })
+        : await runner.run({ day: { seed, hasFault } });
+      if (rule === null) continue;
+      broken += 1;
+      console.log(`day ${seed}: ${rule}`);
+    }
+    runner.end();
+  };
+  try {
+    await bundleSimulator(path, null);
+    await Promise.all(Array.from({ length: Math.max(1, options.workers) }, work));
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+  console.log(`${last - first + 1} days played, ${broken} broke a rule`);
+  if (broken > 0) process.exitCode = 1;
 }
 
 /** Prints the sequences that break a rule, as scenarios. */
@@ -154,6 +188,7 @@ function renderDefect({ name, order, rule, tookMs }: DefectResult): string {
 }
 
 function renderOrder(order: RunOrder): string {
+  if ("day" in order) return `day ${order.day.seed}`;
   if ("scenario" in order) return `scenario ${order.scenario}`;
   return `seed ${order.seed}${order.focus === null ? "" : `, focus ${order.focus}`}`;
 }

@@ -307,6 +307,7 @@ export {
   type ClientReport,
   type Departure,
   type FailingPart,
+  HOST_ONLY,
   type Impact,
   LOSS_TESTED,
   OUTCOME_GRADES,
@@ -412,6 +413,7 @@ export {
 export {
   describeServiceCause,
   describeSubject,
+  explainNeverAnswered,
   isPortClosed,
   lookAtServiceCause,
 } from "./status/service-words.ts";

@@ -96,6 +96,8 @@ export type ServiceOutcome = keyof typeof OUTCOME_GRADES;
 
 /** Detail of a good `wayIn`: the port is open at the service's address, not at the host's. */
 export const ADDRESS_ONLY = "addressOnly";
+/** Detail of a `wayIn` that has never passed: the port answers at the host's own address. */
+export const HOST_ONLY = "hostOnly";
 /** Detail of `members`: a backend has answered at the present address of its host name. */
 export const BY_NAME = "byName";
 /** Detail of a failed `page`: its HEAD is answered, and its body does not arrive. */
@@ -212,6 +214,8 @@ export interface ClientReport {
    * first. Absent in release 0.3.0.
    */
   readonly pages?: Readonly<Record<string, "works" | "fails" | "wanted">>;
+  /** Keys of the pages that answer this host's probes at once. Absent before 0.9.0. */
+  readonly prompt?: readonly string[];
   /** Keys of the pages that both hosts are to fetch with their bodies. Absent: none. */
   readonly bodies?: readonly string[];
   /** Pages that both hosts are to probe beside the configured ones. Absent: none. */
@@ -219,6 +223,11 @@ export interface ClientReport {
   /** These two follow the address to the other host. Absent: none. */
   readonly failingParts?: readonly FailingPart[];
   readonly unreached?: readonly UnreachedPort[];
+  /**
+   * True once a client was served since this host got the address, or if the address answered this
+   * host before. Absent before 0.9.0.
+   */
+  readonly hasAnswered?: boolean;
   /** Servers that a real client has reached on either host. Absent: none. */
   readonly reached?: readonly ResourceId[];
   /** True while this host loses packets, so that both hosts test for that. Absent before 0.8.0. */
@@ -255,7 +264,8 @@ export interface WatchedService {
   readonly movesRoutes: boolean;
   /** The peer's results for its pages. */
   readonly peerPages?: NonNullable<ClientReport["pages"]>;
-  /** The peer's `bodies` and `brokenPages`. */
+  /** The peer's `prompt`, `bodies` and `brokenPages`. */
+  readonly peerPrompt?: readonly string[];
   readonly peerBodies?: readonly string[];
   readonly peerBrokenPages?: readonly BrokenPage[];
   /** The peer's `reached` and `hasLoss`. */

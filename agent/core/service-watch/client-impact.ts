@@ -17,7 +17,7 @@ import {
 } from "./client-meters.ts";
 import { isMostOf } from "./failing-parts.ts";
 import type { Probe } from "./plan-probes.ts";
-import { HARMLESS, PEAK, RESENT, RUN, SHARE, WINDOW } from "./thresholds.ts";
+import { COVERAGE, HARMLESS, PEAK, RESENT, RUN, SHARE, WINDOW } from "./thresholds.ts";
 import {
   find,
   judge,
@@ -61,7 +61,8 @@ export function impactOf(traffic: Traffic, failed: FailedProbe): Impact {
   if (subject.resource === "") return measureNetwork(traffic, failed);
   if (outcome === "lossy") return measureLoss(traffic) ?? measureSuccesses(traffic, failed);
   if (subject.kind === "page" && OF_PORT.includes(outcome)) {
-    if (isPortTried(traffic, failed)) return share;
+    if (isPortTried(traffic, failed))
+      return outcome === "expired" && areMostUnlogged(traffic, subject.resource) ? "most" : share;
     return listTotals(traffic).some((one) => succeeds(one, failed)) ? "none" : "unknown";
   }
   // A single worker may be one that no client needs.
@@ -99,7 +100,7 @@ function measurePages(traffic: Traffic, failed: FailedProbe): Impact {
   // A site that only serves files has no application that could fail.
   if (total === undefined || (total.meter.goodAt === null && !isPage)) return "none";
   const pages = { ...traffic, watched: traffic.pages };
-  const counted = total.isOneClient ? null : measureErrors(pages, failed);
+  const counted = measureErrors(pages, failed);
   // Requests that hang are in no log yet.
   const mayHang = failed.outcome === "stalled" && total.meter.usual > 0;
   return counted ?? (mayHang ? measureSuccesses(pages, failed) : "none");
@@ -187,8 +188,8 @@ function fails(one: Watched, failed: FailedProbe): boolean {
   if (judge(one) !== "served") return judge(one) === "failing";
   if (hasNewErrors(meter)) return true;
   // Timeouts come long after the successes that they replace.
-  if (failed.isOfSize) return !one.isOneClient && hasManyErrors(meter);
-  if (!isSteady(failed) || one.isOneClient) return false;
+  if (failed.isOfSize) return hasManyErrors(meter);
+  if (!isSteady(failed)) return false;
   // Errors do not become usual while their cause lasts.
   return hasNewErrors(meter, true) || (failed.wasMet && hasManyErrors(meter));
 }
@@ -247,8 +248,20 @@ function isPortShort(traffic: Traffic, { probe, sinceAt }: FailedProbe): boolean
   );
 }
 
+/** True if most connections lead to no request. Those that were open before still end well. */
+function areMostUnlogged({ watched }: Traffic, resource: string): boolean {
+  const [opened = 0, good = 0] = [watched[0], find(watched, resource, null)].map((one) =>
+    one ? lastMinute(one.meter, one.meter.countedAt - COVERAGE.overMs).good : 0,
+  );
+  return COVERAGE.part * good < opened;
+}
+
 /** True when clients come to a port whose certificate is bad, or try a closed one in vain. */
-function isPortTried(traffic: Traffic, { probe: { subject }, outcome }: FailedProbe): boolean {
+function isPortTried(traffic: Traffic, failed: FailedProbe): boolean {
+  const { probe, outcome, wasMet } = failed;
+  const { subject } = probe;
+  // The ports are not counted for long, and a certificate stays expired.
+  if (outcome === "expired" && wasMet) return true;
   const own = traffic.ports.filter(({ port }) => port === subject.port);
   if (outcome === "expired" || outcome === "wrongName") return own.some((one) => one.arrived > 0);
   return own.some((one) => !["ok", "quiet"].includes(judgePortAt(traffic, one, subject.resource)));

@@ -4,6 +4,7 @@
  */
 import type { Instant } from "../../../base/index.ts";
 import type { ClientCounts, ServiceOutcome } from "../model/index.ts";
+import { areClientsShutOut, type ShutOut, type Silence } from "./proofs.ts";
 import {
   ERRORS,
   MISSING,
@@ -12,6 +13,7 @@ import {
   PAUSE,
   PEAK,
   SHARE,
+  STEADY,
   TRICKLE,
   UNANSWERED,
   WINDOW,
@@ -127,6 +129,19 @@ export function surelyMissingAt(meter: Meter, pauseMs = likelyPauseMs(meter)): I
 /** True when clients have stayed away for longer than they do by themselves. */
 export function isSurelyMissing(meter: Meter, pauseMs = likelyPauseMs(meter)): boolean {
   return meter.countedAt >= surelyMissingAt(meter, pauseMs) && !isForgotten(meter, meter.countedAt);
+}
+
+/** The longest pause in the minute before the last good answer; null: the answers were too few. */
+export function findLongestPauseMs(meter: Meter): number | null {
+  const { intervals, goodAt } = meter;
+  // A host that has just got the address knows only the rate.
+  if (goodAt !== null && intervals.length === 0) return missingAfterMs(meter) / MISSING.answers;
+  const times = intervals.flatMap(({ at, good }) =>
+    good > 0 && at <= (goodAt ?? 0) && (goodAt ?? 0) - at < WINDOW.pastMs ? at : [],
+  );
+  if (new Set(times.map((at) => Math.floor(at / 1000))).size < STEADY.seconds) return null;
+  // Answers are counted once a second, so those of two such intervals in a row had no pause.
+  return Math.max(0, ...times.slice(1).map((at, index) => at - (times[index] ?? at) - 1000));
 }
 
 function likelyPauseMs(meter: Meter): number {
@@ -254,7 +269,7 @@ function sum(counts: readonly Count[]): Count {
 }
 
 /** Packets of real clients at one address and port, since the kernel began to count them. */
-export interface PortCount {
+export interface PortCount extends ShutOut {
   readonly ip: string;
   readonly port: number;
   /** Requests for a connection, and the answers that left this host. */
@@ -262,10 +277,6 @@ export interface PortCount {
   readonly answered: number;
   /** Bare acknowledgements: they show that packets of this host reach a client. */
   readonly acknowledged: number;
-  /** True if the unanswered requests come from a few clients, while others are being served. */
-  readonly areOthersServed?: boolean;
-  /** True if they come from too many clients for a ban. */
-  readonly areManyShutOut?: boolean;
 }
 
 /** The counts of one port, and what they have shown so far. */
@@ -297,12 +308,18 @@ export function addPortCount(known: PortMeter | undefined, count: PortCount, now
 /**
  * Judges a port. One client that connects shows that it works, however many others are shut out.
  * Those are `dropped` only if they began when clients went missing, and this host has not always
- * dropped as many.
+ * dropped as many. `areClientsShutOut` decides whether they are clients.
  */
 export function judgePort(
-  { countedAt: now, servedAt, open, areOthersServed }: PortMeter,
-  host: { readonly missedUntilAt: Instant; readonly usualDrops: number },
+  port: PortMeter,
+  host: Pick<Silence, "forMs" | "longestPauseMs"> & {
+    readonly missedUntilAt: Instant;
+    /** In 1,000 s: the drops just before the silence, and the traffic's `noise`. */
+    readonly usualDrops: number;
+    readonly noise: number;
+  },
 ): ServiceOutcome {
+  const { countedAt: now, servedAt, open, answered } = port;
   if (servedAt !== null && now - servedAt < UNANSWERED.servedMs) return "ok";
   // TCP repeats a request after 1, 2 and 4 s.
   if (open === null || now - open.toAt > 4 * UNANSWERED.servedMs) return "quiet";
@@ -310,7 +327,10 @@ export function judgePort(
   if (open.count < UNANSWERED.some || spanMs < UNANSWERED.overMs) return "quiet";
   const isNew = open.count * 1_000_000 > NEW_DROPS.times * host.usualDrops * (spanMs + 500);
   const areMissed = open.fromAt <= host.missedUntilAt;
-  return open.count >= UNANSWERED.many && isNew && areMissed && !areOthersServed
+  if (open.count < UNANSWERED.many || !isNew || !areMissed) return "unanswered";
+  const unanswered = open.count - (answered - open.answered);
+  const usual = (NEW_DROPS.times * host.noise * (spanMs + 500)) / 1_000_000;
+  return areClientsShutOut(port, { ...host, arrived: open.count, unanswered, usual })
     ? "dropped"
     : "unanswered";
 }

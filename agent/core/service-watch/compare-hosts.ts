@@ -4,6 +4,7 @@ import {
   ADDRESS_ONLY,
   BY_NAME,
   type ClientReport,
+  HOST_ONLY,
   type Impact,
   type ProbeState,
   type ServiceCause,
@@ -98,6 +99,31 @@ export function listBlindSpots(own: View, other: View): readonly ProbeState[] {
     if (back === undefined || gradeOf(one) < 2 || gradeOf(back) === 2) return false;
     return one.outcome === "unsent" || areClientsServed(other, one.subject);
   });
+}
+
+/**
+ * The other host's probes of addresses that have never answered on the host with the view `own`.
+ */
+export function listNeverAnswered(own: View, other: View): readonly ProbeState[] {
+  const passing = listAll(other).filter(
+    (one) => isWay(one) && gradeOf(one) < 2 && one.certainty !== "failing",
+  );
+  return listAll(other).filter(
+    (one) =>
+      hasNeverAnswered(one, own) && passing.every((way) => way.subject.name !== one.subject.name),
+  );
+}
+
+/** True if only the host's own address answers a probe, and no client is known or expected. */
+function hasNeverAnswered({ subject, outcome, detail, wasBetter }: ProbeState, own: View): boolean {
+  if (detail !== HOST_ONLY || outcome === "unsent" || wasBetter) return false;
+  const isQuiet = own.clients?.counts.every(({ state }) => state === "quiet") === true;
+  return own.clients?.hasAnswered === false && isQuiet && !areClientsServed(own, subject);
+}
+
+/** What the host with this view has seen of its clients, where that proves no fault. */
+export function listObservations(view: View): readonly ProbeState[] {
+  return listAll(view).filter((one) => isCountOfClients(one) && one.outcome === "quiet");
 }
 
 /** True while the host with this view sees real clients connect at the port of a way. */
@@ -216,6 +242,9 @@ function judgeWay(probeState: ProbeState, own: View, other: View): readonly Faul
   );
   if (isCutOff) return [];
   const impact = impactOfWay(probeState, own);
+  // Platforms filter the address on both hosts, so this has a warning of its own, and moves
+  // nothing.
+  if (hasNeverAnswered(probeState, own) && !isMet({ impact })) return [];
   const back = find(own, counterpartOf(subject));
   if (back === undefined) {
     // The files of the serving host have lost the port. A standby is the first to get such a

@@ -3,7 +3,8 @@
  * fault of both hosts, and load, count like any other. A probe only tells what a record means, as
  * when a log is silent because requests hang.
  *
- *   working ──only errors, or no answers──▶ down, hanging ──one client is served──▶ recovered
+ *   working ──only errors──▶ down ──one client is served──▶ recovered
+ *   working ──no answers, and a probe hangs──▶ hanging ──either is served──▶ recovered
  *   working ──errors beside successes, for some seconds──▶ erratic ──they end──▶ recovered
  *   recovered ──a minute passes──▶ working; until then new errors need no further proof
  *
@@ -24,7 +25,6 @@ import {
   missingAt,
   percentBad,
   stateOf,
-  surelyMissingAt,
 } from "./client-meters.ts";
 import { DEGRADED, ERRORS, MISSING, MIXED, OUTAGE, PAUSE, SHARE, WINDOW } from "./thresholds.ts";
 import { find, judge, type Traffic, type Watched } from "./traffic.ts";
@@ -43,8 +43,10 @@ export interface PartFacts {
   readonly isProbeFailing: boolean;
   /** The time of the last failure of a page that had worked. */
   readonly probeFailedAt: Instant;
-  /** While probes hang, only those count. */
-  readonly hasProbeWorked: boolean;
+  /** True if its errors are logged with their addresses. */
+  readonly hasLog: boolean;
+  /** True if a probe has timed out there, which proves nothing: the path has been slow before. */
+  readonly isProbeWaiting: boolean;
   /** The time since which its probes hang; null: they do not. */
   readonly hangsSinceAt: Instant | null;
 }
@@ -67,8 +69,8 @@ export function followParts(
   // Requests are measured with and without the cheap ones. The latter show more, so they go first.
   for (const isPages of [true, false]) {
     for (const one of isPages ? traffic.pages : traffic.watched) {
-      const { resource, part, meter, gaveUp } = one;
-      if (meter.goodAt === null || (!mayHang && gaveUp === null && !hasErred(meter))) continue;
+      const { resource, part, meter } = one;
+      if (meter.goodAt === null || (!mayHang && !hasErred(meter))) continue;
       const own = next.filter((it) => it.resource === resource && [null, part].includes(it.part));
       if (own.some(({ state }) => state !== "recovered")) continue;
       const former = own.find((it) => it.part === part);
@@ -117,7 +119,9 @@ export function listErring(
     return [
       ...findOutage(traffic, resource, { own, wasOutage: told.some(isOfMost) }),
       ...large.flatMap(toErring),
-      ...lesser.flatMap((one) => findDegraded(traffic, one, factsOf)),
+      ...lesser.flatMap(
+        (one) => findDegraded(traffic, one, factsOf) ?? findWaiting(one, factsOf) ?? [],
+      ),
     ];
   });
 }
@@ -179,21 +183,48 @@ function toErring({ resource, part, state, percent, sinceAt }: FollowedPart): re
 
 const SOME = { impact: "some" } as const;
 
-/** A part with some errors, which too few clients meet for a warning. */
-function findDegraded(traffic: Traffic, one: Watched, factsOf: FindFacts): readonly Erring[] {
-  const { resource, part, meter, isOneClient } = one;
-  if (part === null || !hasErred(meter, DEGRADED.forMs)) return [];
-  const minute = lastMinute(meter, meter.clearedAt);
-  if (minute.bad < DEGRADED.answers || percentBad(minute) < DEGRADED.percent) return [];
-  const { isLimited, isWatched } = factsOf(resource, part);
-  if (isLimited || !isWatched || hasRecovered(meter, listSinceGap(meter))) return [];
+/**
+ * A part with some errors, which too few clients meet for a warning. Its impact is `none` unless
+ * the errors are proven, and it has worked.
+ */
+function findDegraded(traffic: Traffic, one: Watched, factsOf: FindFacts): Erring | null {
+  const { resource, part, doubted } = one;
+  const now = one.meter.countedAt;
+  const isDoubted = !hasErred(one.meter, DEGRADED.forMs);
+  if (part === null || (isDoubted && now - doubted.countedAt > DEGRADED.forMs)) return null;
+  const meter = isDoubted ? { ...doubted, countedAt: now } : one.meter;
+  const { good } = lastMinute(one.meter, meter.clearedAt);
+  const minute = { good, bad: lastMinute(meter, meter.clearedAt).bad };
+  if (minute.bad < DEGRADED.answers || percentBad(minute) < DEGRADED.percent) return null;
+  const { isLimited, isWatched, hasLog, probeFailedAt } = factsOf(resource, part);
+  if (isLimited || !isWatched || hasRecovered(meter, listSinceGap(meter))) return null;
   // The share of one client, or of an incomplete log, says nothing about the site.
   const isServed = judge(find(traffic.watched, resource, null)) === "served";
-  const isKnown = traffic.coverage === "all" && isServed && !isOneClient;
+  const isKnown = traffic.coverage === "all" && isServed && !isDoubted;
   const percent = toTens(percentBad(minute));
   const detail = Number(percent) <= SHARE.most || isKnown ? percent : UNKNOWN_SHARE;
-  return [{ subject: subjectOf(resource, part), outcome: "serverError", detail, ...SOME }];
+  // Without addresses, only a probe can show that more than one client meets the errors.
+  const isProven = !isDoubted && (hasLog || now - probeFailedAt < WINDOW.pastMs);
+  const impact = isProven && meter.goodAt !== null ? "some" : "none";
+  return { subject: subjectOf(resource, part), outcome: "serverError", detail, impact };
 }
+
+/** A part that has finished no request for long, although some wait. That may be its nature. */
+function findWaiting(
+  { resource, part, meter, gaveUp }: Watched,
+  factsOf: FindFacts,
+): Erring | null {
+  const { goodAt, countedAt: now } = meter;
+  if (part === null || goodAt === null || now - goodAt < OUTAGE.idleAfterMs) return null;
+  const isGivenUp = gaveUp !== null && gaveUp.count >= MISSING.answers;
+  if (!isGivenUp && stateOf(meter) !== "missing") return null;
+  const { isWatched, isProbeWaiting } = factsOf(resource, part);
+  if (!isWatched || hasErred(meter) || !(isGivenUp || isProbeWaiting)) return null;
+  return { subject: subjectOf(resource, part), ...SEEN, sinceAt: goodAt };
+}
+
+/** The form of a finding that only says what was seen. */
+export const SEEN = { outcome: "quiet", detail: "", impact: "none" } as const;
 
 interface Surroundings {
   readonly traffic: Traffic;
@@ -230,7 +261,7 @@ function wasUsedBeside(other: Watched, one: Watched): boolean {
 }
 
 function findErrors(one: Watched, { facts, former }: Surroundings) {
-  const { meter, isOneClient, isPageBroken } = one;
+  const { meter, isPageBroken } = one;
   const { countedAt: now, intervals, goodAt } = meter;
   if (hasOnlyErrors(one)) {
     const sinceAt = intervals.find(({ at }) => at > (goodAt ?? now))?.at ?? now;
@@ -241,7 +272,7 @@ function findErrors(one: Watched, { facts, former }: Surroundings) {
   const fromAt = Math.max(now - (isDense ? WINDOW.sparseMs : ERRORS.forMs), former?.sinceAt ?? 0);
   const errors = listSinceGap(meter).filter(({ at, bad }) => bad > 0 && at > fromAt);
   const [sinceAt = now, lastAt = now] = [errors[0]?.at, errors.at(-1)?.at];
-  if (isOneClient || lastAt - sinceAt < OUTAGE.afterMs || (goodAt ?? 0) <= sinceAt) return null;
+  if (lastAt - sinceAt < OUTAGE.afterMs || (goodAt ?? 0) <= sinceAt) return null;
   const recent = intervals.filter(({ at }) => at >= sinceAt);
   const { bad, percent } = countOf(recent);
   const usualPercent = former?.usualPercent ?? calmestPercent(meter, sinceAt);
@@ -268,34 +299,21 @@ function calmestPercent({ intervals }: Meter, untilAt: Instant): number {
 }
 
 /**
- * A part hangs if it finishes no request although clients ask for it. nginx logs those that give
- * up. httpd and HAProxy do not, so there a probe has to hang while connections keep coming.
+ * A part hangs if a probe does, and it finishes no request although clients ask for it. nginx logs
+ * those that give up. With httpd and HAProxy, connections have to keep coming.
  */
-function findHang(one: Watched, { traffic, isPages, facts }: Surroundings) {
+function findHang(one: Watched, { traffic, isPages, facts: { hangsSinceAt } }: Surroundings) {
   const { resource, meter, gaveUp } = one;
   const { countedAt: now, goodAt } = meter;
-  const { hangsSinceAt, hasProbeWorked } = facts;
-  // Where a probe that used to pass hangs too, the silence is not one of the usual pauses.
-  const missedAt =
-    hangsSinceAt !== null && hasProbeWorked ? missingAt(meter) : surelyMissingAt(meter);
-  const dueAt = Math.max((goodAt ?? now) + OUTAGE.idleAfterMs, missedAt);
-  if (goodAt === null || now < dueAt) return null;
+  if (goodAt === null || hangsSinceAt === null) return null;
+  const dueAt = Math.max(goodAt + OUTAGE.idleAfterMs, missingAt(meter));
   const wereExpected = (at: Instant): boolean => at < dueAt + MISSING.forMs;
   const isGivenUp =
-    gaveUp !== null &&
-    gaveUp.count >= MISSING.answers &&
-    now - gaveUp.lastAt < OUTAGE.idleAfterMs &&
-    (wereExpected(gaveUp.firstAt) || hangsSinceAt !== null);
+    gaveUp !== null && gaveUp.count >= MISSING.answers && now - gaveUp.lastAt < OUTAGE.idleAfterMs;
   const total = find(isPages ? traffic.pages : traffic.watched, resource, null);
   const isAlone = total !== undefined && (total.meter.goodAt ?? 0) > now - OUTAGE.idleAfterMs;
-  // A path that is always slower than a probe's patience may simply have a pause.
-  const isLong = hasProbeWorked || (one.part !== null && now - goodAt >= 2 * missingAfterMs(meter));
-  const isStuck =
-    hangsSinceAt !== null &&
-    isLong &&
-    (!isAlone || wereExpected(hangsSinceAt)) &&
-    areClientsComing(traffic);
-  if (!isGivenUp && !isStuck) return null;
+  const isStuck = (!isAlone || wereExpected(hangsSinceAt)) && areClientsComing(traffic);
+  if (now < dueAt || !(isGivenUp || isStuck)) return null;
   // Clients that come after a long pause have failed only since then.
   const sinceAt = wereExpected(now) ? goodAt + 1 : (gaveUp?.firstAt ?? now);
   return { state: "hanging", percent: 100, usualPercent: 0, sinceAt } as const;
@@ -320,13 +338,14 @@ function followPart(known: FollowedPart, traffic: Traffic, factsOf: FindFacts) {
 /** Null: the part works again. */
 function followFailure(known: FollowedPart, traffic: Traffic, factsOf: FindFacts) {
   const { resource, part, isPages, state, sinceAt } = known;
-  const { isWatched, isProbeFailing } = factsOf(resource, part);
+  const { isWatched, isProbeFailing, hangsSinceAt } = factsOf(resource, part);
   // A host that has just got the address has no separate meters until a cheap request comes.
   const hasPages = isPages && find(traffic.pages, resource, null) !== undefined;
   const one = find(hasPages ? traffic.pages : traffic.watched, resource, part);
   const now = traffic.drops.meter.countedAt;
   const erredAt = one?.meter.intervals.findLast(({ bad }) => bad > 0)?.at ?? sinceAt;
-  const hasLapsed = now - Math.max(erredAt, one?.gaveUp?.lastAt ?? sinceAt) >= ERRORS.forMs;
+  // A hang has no other proof than its probe.
+  const hasLapsed = state === "hanging" ? hangsSinceAt === null : now - erredAt >= ERRORS.forMs;
   if (!isWatched || (hasLapsed && !isProbeFailing)) return null;
   if (one === undefined) return known;
   const { meter } = one;
@@ -361,10 +380,10 @@ function hasRecovered({ intervals }: Meter, recent: Meter["intervals"]): boolean
   return run > 0 && (erring.length === 0 || run * percent >= 100 * ERRORS.usual);
 }
 
-/** True when errors have replaced all successes, and not only for one client. */
-function hasOnlyErrors({ meter, isOneClient }: Watched): boolean {
+/** True when errors have replaced all successes. */
+function hasOnlyErrors({ meter }: Watched): boolean {
   const { countedAt: now, goodAt, usual, intervals } = meter;
-  if (isOneClient || stateOf(meter) !== "failing") return false;
+  if (stateOf(meter) !== "failing") return false;
   if (usual * OUTAGE.idleGapMs >= 1_000_000) {
     // Errors between the rare successes of a quiet site have not replaced them.
     return now - (goodAt ?? now) >= OUTAGE.afterMs && now >= missingAt(meter);

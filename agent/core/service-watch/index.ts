@@ -12,6 +12,8 @@ export {
   listBlindSpots,
   listFaults,
   listMaintained,
+  listNeverAnswered,
+  listObservations,
   mayUseOldAddress,
   pagesOf,
   type View,
@@ -38,6 +40,7 @@ export {
   stepProber,
   toAnswer,
 } from "./prober.ts";
+export { type ErrorVerdict, judgeError, judgeShutOut, type ShutOut } from "./proofs.ts";
 export { isSafeToProbe } from "./safe-probes.ts";
 export {
   compareFindings,
@@ -45,7 +48,7 @@ export {
   levelOf,
   listReasonsToLeave,
 } from "./table-inputs.ts";
-export { BAN, BODY, BROKEN_PAGE, SPOOL, TIMEOUT, WORKERS } from "./thresholds.ts";
+export { BAN, BODY, BROKEN_PAGE, SPOOL, TIMEOUT, WITNESSES, WORKERS } from "./thresholds.ts";
 export { gradeOf } from "./tracks.ts";
 export { areSuccessesCounted, type Requests, type TrafficSample } from "./traffic.ts";
 export {

@@ -27,6 +27,8 @@ interface Hosts {
 /** True if there is evidence that an outage is over. */
 export function isOutageOver({ cause, probes }: OpenOutage, hosts: Hosts): boolean {
   if (!hosts.isInDoubt && isAnswering(hosts.own, cause.subject.resource)) return true;
+  // A hang may have been proven by probes that were too few for a confirmed result.
+  if (probes.length === 0 && cause.outcome === "noAnswer") return hasHangEnded(cause, hosts.own);
   return probes.length > 0 && probes.every((one) => passes(one, hosts, cause.sinceAt));
 }
 
@@ -39,6 +41,19 @@ export function isAnswering({ clients }: View, resource: string): boolean {
   return (own.length > 0 ? own : all).some(
     // Release 0.7.0 does not tell. A host that has just got the address only expects its clients.
     (one) => one.isAnswering ?? (one.state === "served" && one.good > 0),
+  );
+}
+
+function hasHangEnded({ subject, sinceAt }: ProbeState, own: View): boolean {
+  const pages = listAll(own).filter(
+    (one) => one.subject.kind === "page" && one.subject.resource === subject.resource,
+  );
+  const hasPassed = (one: ProbeState): boolean =>
+    own.clients?.pages?.[subjectKey(one.subject)] === "works";
+  return (
+    subject.kind === "answers" &&
+    pages.some((one) => hasPassed(one) && (one.heardAt ?? -Infinity) >= sinceAt) &&
+    pages.every((one) => hasPassed(one) || (gradeOf(one) === 2 && !one.wasBetter))
   );
 }
 

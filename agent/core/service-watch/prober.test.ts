@@ -480,16 +480,20 @@ suite("cheap successes beside a failing application", () => {
   }
 
   for (const good of [5, 0]) {
-    test(`after ${good} successes/s, only errors are an outage, unless of one client`, () => {
-      const after = (isOneClient: boolean) => {
+    test(`after ${good} successes/s, only errors are an outage, unless they are unproven`, () => {
+      const after = (isUnproven: boolean) => {
         const host = hostOf(0).run(20_000, { "/": [good, 0] });
-        host.server = { isOneClient };
+        host.part = { unproven: isUnproven ? 5 : 0 };
         return host
-          .run(70_000, { "/": [0, 5] })
-          .prober.erring.map(({ outcome, detail }) => `${outcome} ${detail}`);
+          .run(
+            70_000,
+            { "/": [0, isUnproven ? 0 : 5] },
+            ofPages(good > 0 || isUnproven ? "ok" : "serverError"),
+          )
+          .prober.erring.map(({ outcome, detail, impact }) => `${outcome} ${detail} ${impact}`);
       };
-      assert.equal(after(false)[0], "failing 100");
-      assert.deepEqual(after(true), [`serverError ${UNKNOWN_SHARE}`]);
+      assert.equal(after(false)[0], "failing 100 most");
+      assert.deepEqual(after(true), [`serverError ${UNKNOWN_SHARE} none`]);
     });
   }
 
@@ -599,7 +603,14 @@ suite("the kernel's counts of a port", () => {
         const counts = { answered: answered[at] ?? 0, acknowledged: acknowledged[at] ?? 0 };
         return addPortCount(known, { ip: "", port: 80, arrived: count, ...counts }, 500 * at);
       }, undefined);
-      assert.equal(judgePort(meter ?? assert.fail(), { missedUntilAt: 0, usualDrops }), outcome);
+      const host = { missedUntilAt: 0, usualDrops, noise: usualDrops };
+      const silence = { forMs: 1500, longestPauseMs: 0 };
+      const judge = (more: Partial<PortMeter>) =>
+        judgePort({ ...(meter ?? assert.fail()), ...more }, { ...host, ...silence });
+      assert.equal(judge({ wereServed: true }), outcome);
+      // The half-open connections of strangers prove nothing.
+      const isHalfOpen = outcome === "dropped" && answered[0] > 0;
+      assert.equal(judge({}), isHalfOpen ? "unanswered" : outcome);
     });
   }
 });
@@ -731,7 +742,13 @@ suite("what clients get, whatever the cause", () => {
   });
 
   for (const [name, more, reply, expected] of [
-    ["clients give up", { server: { abandoned: 12 } }, "ok", ["all noAnswer"]],
+    [
+      "clients give up, and probes hang",
+      { server: { abandoned: 12 } },
+      "stalled",
+      ["all noAnswer"],
+    ],
+    ["clients give up, and probes pass", { server: { abandoned: 12 } }, "ok", []],
     ["probes hang, and clients keep coming", { waiting: 12 }, "stalled", ["all noAnswer"]],
     ["probes hang, and no client comes", {}, "stalled", []],
     ["probes pass, so the log is broken", { waiting: 12 }, "ok", []],
@@ -746,6 +763,24 @@ suite("what clients get, whatever the cause", () => {
       assert.deepEqual(told(host.run(1000, each(GOOD, GOOD, GOOD), ofPages("ok"))), []);
     });
   }
+
+  test("passing probes end a hang, also if no client comes", () => {
+    const host = Object.assign(served().focus("page", 1000), { waiting: 12 });
+    assert.deepEqual(told(host.run(17_000, {}, ofPages("stalled"))), ["all noAnswer"]);
+    host.waiting = 0;
+    assert.deepEqual(told(host.run(3000, {}, ofPages("ok"))), []);
+  });
+
+  test("a path that has never answered at once only waits, unless the operator names it", () => {
+    const after = (paths: readonly string[]) => {
+      const host = new Host({ ...contextWith(), paths }).focus("page", 1000);
+      host.run(30_000, each(GOOD, GOOD, GOOD), failsAt("/t2/", "stalled"));
+      host.run(20_000, each(GOOD, NONE, GOOD));
+      return host.prober.erring.map(({ subject, outcome }) => `${subject.name} ${outcome}`);
+    };
+    assert.deepEqual(after([]), ["/t2/ quiet"]);
+    assert.deepEqual(after(["/t1/", "/t2/", "/t3/"]), ["/t2/ noAnswer"]);
+  });
 
   test("a tenant hangs beside others that are served", () => {
     const host = served().focus("page", 1000);

@@ -30,6 +30,7 @@ import {
   inheritParts,
   isOfMost,
   listErring,
+  SEEN,
 } from "./failing-parts.ts";
 import {
   LANES,
@@ -39,9 +40,27 @@ import {
   planProbes,
   SUBJECTS_MAX,
 } from "./plan-probes.ts";
+import { addPromptness, isPrompt, judgePart } from "./proofs.ts";
 import { isSafeToProbe } from "./safe-probes.ts";
-import { describePart, isHanging, listGroups, type ProbeResults } from "./server-parts.ts";
-import { LATE, PING_RUN, RUN, SHARE, STUCK, TIMEOUT, UNANSWERED, WINDOW } from "./thresholds.ts";
+import {
+  describeErring,
+  describePart,
+  isHanging,
+  listGroups,
+  type ProbeResults,
+} from "./server-parts.ts";
+import {
+  DEGRADED,
+  LATE,
+  PING_RUN,
+  PROMPT,
+  RUN,
+  SHARE,
+  STUCK,
+  TIMEOUT,
+  UNANSWERED,
+  WINDOW,
+} from "./thresholds.ts";
 import { BURST_MS, isMet } from "./tracks.ts";
 import {
   addPorts,
@@ -58,6 +77,7 @@ import {
   startTraffic,
   type Traffic,
   type TrafficSample,
+  type Watched,
   withoutCheap,
 } from "./traffic.ts";
 import { followReach, listShutOut, NOTHING_REACHED, type Reach } from "./unreached-ports.ts";
@@ -132,6 +152,8 @@ interface Turn extends ProbeResults {
   readonly isHeld: boolean;
   /** True once its outcome was `ok`. */
   readonly wasFound: boolean;
+  /** For a page: see `addPromptness`. */
+  readonly promptness: number;
   /** Tests for packet loss that it has passed in a row. */
   readonly lossTests: number;
 }
@@ -139,7 +161,7 @@ interface Turn extends ProbeResults {
 const FIRST_TURN = {
   ...{ askedAt: NEVER, usualMs: null, bad: null, streak: 0, told: null },
   ...{ failures: 0, failedAt: NEVER, isUsed: false, isHeld: false, wasFound: false },
-  ...{ wasUsed: false, hadBody: false, lossTests: 0 },
+  ...{ wasUsed: false, hadBody: false, lossTests: 0, promptness: 0, hasWaited: false },
 };
 
 interface OpenProbe {
@@ -375,6 +397,7 @@ function forgetLearned(step: ProberStep, now: Instant): ProberStep {
 /**
  * Only a probe can tell what some statuses mean: a 404 is a failure where files have been lost,
  * so is an abandoned request where bodies hang, and a 503 is none during planned maintenance.
+ * `judgePart` decides which errors are those of the server.
  */
 function classifyAnswers(prober: Prober, server: TrafficSample["servers"][number]) {
   const own = [...prober.turns.values()].filter(
@@ -390,11 +413,26 @@ function classifyAnswers(prober: Prober, server: TrafficSample["servers"][number
     const lost = isLost ? (part.notFound ?? 0) : 0;
     const planned = turns.some(({ told }) => told?.outcome === "maintenance") ? part.bad : 0;
     const hung = turns.some((turn) => turn.bad?.isOfSize) ? (part.abandoned ?? 0) : 0;
+    const errors = part.bad - planned + (planned > 0 ? 0 : (part.unproven ?? 0));
+    const verdict = errors === 0 ? "all" : judgeErrors(prober, server.resource, part.name);
+    const proven = { all: errors, counted: part.bad - planned, none: 0 }[verdict];
     good -= lost;
-    bad += lost + hung - planned;
-    return { ...part, bad: part.bad + lost + hung - planned };
+    bad += lost + hung + proven - part.bad;
+    return { ...part, bad: proven + lost + hung, unproven: errors - proven };
   });
   return { ...server, good: Math.max(0, good), bad: Math.max(0, bad), parts };
+}
+
+function judgeErrors({ context, turns, traffic, failing }: Prober, resource: string, part: string) {
+  const own = (traffic?.watched ?? []).filter((one) => one.resource === resource);
+  // A host that has just got the address knows no client yet. The other host has served them.
+  const isNew = own.some(({ meter }) => meter.usual > 0 && meter.intervals.every((n) => !n.good));
+  const served = [...own.filter(({ meter }) => meter.goodAt !== null), ...failing].flatMap((one) =>
+    one.resource === resource ? (one.part ?? []) : [],
+  );
+  const facts = describeErring(context, [...turns.values()], { resource, part, served });
+  const verdict = judgePart(facts);
+  return isNew && verdict === "counted" ? "all" : verdict;
 }
 
 /** Works out what clients get, and tells the agent what has changed. */
@@ -413,9 +451,10 @@ function tellErring(step: ProberStep, now: Instant): ProberStep {
       const subject = { kind: "answers", resource, name: `port ${port}`, port } as const;
       return { subject, outcome: "dropped", detail: "100", impact: "some" };
     }),
-    ...shut.flatMap(({ resource, port, sinceAt, isSure }): readonly Erring[] => {
-      if (!isSure || !reach.reached.includes(resource)) return [];
+    ...shut.flatMap(({ resource, port, sinceAt, isLong, isProven }): readonly Erring[] => {
+      if (!isLong || !reach.reached.includes(resource)) return [];
       const subject = { kind: "answers", resource, name: `port ${port}`, port } as const;
+      if (!isProven) return [{ subject, ...SEEN, sinceAt }];
       return [{ subject, outcome: "refused", detail: "100", impact: "most", sinceAt }];
     }),
   ];
@@ -439,13 +478,20 @@ function openFacts({ context, turns }: Prober): FindFacts {
 
 function listPageResults({ turns }: Prober): NonNullable<ClientReport["pages"]> {
   const pages: Record<string, "works" | "fails" | "wanted"> = {};
-  for (const [key, { probe, failures, usualMs, isHeld }] of turns) {
+  for (const [key, { probe, failures, usualMs, isHeld, hasWaited }] of turns) {
     if (probe.means.kind !== "page") continue;
     if (failures > 0) pages[key] = "fails";
+    else if (hasWaited) pages[key] = "wanted";
     else if (usualMs !== null) pages[key] = "works";
     else if (isHeld) pages[key] = "wanted";
   }
   return pages;
+}
+
+function listPrompt({ turns }: Prober): readonly string[] {
+  return [...turns.values()]
+    .filter((one) => isPrompt(one.promptness))
+    .map(({ probe }) => probe.key);
 }
 
 /** The keys of the pages that both hosts are to fetch with their bodies. */
@@ -501,16 +547,25 @@ function report(step: ProberStep, now: Instant): ProberStep {
   const bodies = listBodies(step.prober, now);
   const brokenPages = step.prober.learned.map(({ page }) => page);
   const wanted = { ...(bodies[0] && { bodies }), ...(brokenPages[0] && { brokenPages }) };
-  const told = { ...seen, unrecorded, pages, ...wanted, ...describeFollowed(step.prober, now) };
+  const prompt = listPrompt(step.prober);
+  const told = {
+    ...seen,
+    unrecorded,
+    pages,
+    prompt,
+    ...wanted,
+    ...describeFollowed(step.prober, now),
+  };
   const clients = context?.addresses.length ? told : null;
   const shapeOf = (one: ClientReport | null): string => {
     const states = one?.counts.map((n) => n.state + Math.round(n.percent / 25) + n.isAnswering);
-    const probed = JSON.stringify([one?.pages, one?.bodies, one?.brokenPages]);
+    const probed = JSON.stringify([one?.pages, one?.prompt, one?.bodies, one?.brokenPages]);
     const followed = [
       one?.failingParts?.map(({ state }) => state),
       one?.unreached?.length,
       one?.reached,
       one?.hasLoss,
+      one?.hasAnswered,
     ];
     return `${states} ${one?.otherPorts.length} ${one?.unrecorded} ${probed} ${followed}`;
   };
@@ -536,9 +591,11 @@ function listUnrecorded(prober: Prober): readonly string[] {
 }
 
 function describeFollowed(prober: Prober, now: Instant) {
-  const { failing, reach, groups } = prober;
+  const { failing, reach, groups, formerGoodAts } = prober;
+  const hadAnswer = [...formerGoodAts].some(([key, at]) => at !== null && key.startsWith("wayIn "));
   return {
     groups,
+    ...(hadAnswer && { hasAnswered: true }),
     hasLoss: hasLoss(prober, now),
     ...(failing.length > 0 && { failingParts: failing.map(({ sinceAt: _, ...one }) => one) }),
     ...(reach.unreached.length > 0 && { unreached: reach.unreached }),
@@ -584,7 +641,7 @@ function judgeOpen(step: ProberStep, now: Instant): ProberStep {
   return open.reduce((next, one) => {
     const turn = next.prober.turns.get(one.key);
     if (turn === undefined || !isTimed(turn.probe) || one.askedAt < stoodStillAt) return next;
-    if (isTrial(next.prober, turn)) return next;
+    if (isTrial(next.prober, turn) || mayWait(next.prober, turn)) return next;
     const { kind, resource } = turn.probe.subject;
     const ageMs = now - one.askedAt;
     const isLong =
@@ -618,8 +675,10 @@ function noteReply(
   if (isOvertaken || (isSilence && one.askedAt < stoodStillAt)) return closed;
   // The files may name a port that the server opens only at its next reload.
   if (probe.means.kind === "page" && outcome === "refused" && !turn.told) return closed;
+  if (outcome === "stalled" && mayWait(step.prober, turn, reply.detail === BODY_ONLY))
+    return noteWait(closed, turn);
   const isGood = outcome !== "slow" && OUTCOME_GRADES[outcome] < 2;
-  const failed = { ...turn, failures: turn.failures + 1, failedAt: now };
+  const failed = { ...turn, hasWaited: false, failures: turn.failures + 1, failedAt: now };
   if (!isGood && isEjectedByTrial(step.prober, turn, now)) return closed;
   if (!isGood && isTrial(step.prober, turn)) return withTurn(closed, failed);
   // While the backends are down, a good answer comes from a cache, and proves nothing.
@@ -628,11 +687,13 @@ function noteReply(
     return closed;
   }
   const tookMs = now - one.askedAt;
-  const isSlow = outcome === "ok" && isTimed(probe) && tookMs > lateMs(turn, one);
+  const isLate = outcome === "ok" && isTimed(probe) && tookMs > lateMs(turn, one);
+  const isSlow = isLate && !mayWait(step.prober, turn);
   const streak = Math.max(0, isGood ? turn.streak : -turn.streak) + 1;
   const isTested = outcome === "ok" && probe.means.kind === "gateway" && one.isLossSeen;
   const noted: Turn = {
-    ...(isGood ? { ...turn, failures: 0 } : failed),
+    ...(isGood ? { ...turn, failures: 0, hasWaited: false } : failed),
+    ...(isGood && { promptness: timePage(turn, one, tookMs) }),
     lossTests: isTested ? turn.lossTests + 1 : 0,
     wasFound: turn.wasFound || outcome === "ok",
     usualMs: isGood ? Math.round((3 * (usualMs ?? tookMs) + tookMs) / 4) : usualMs,
@@ -651,6 +712,65 @@ function noteReply(
   const isClear = noted.lossTests >= PING_RUN.probes;
   const result = { ...one, ...reply, ...(isClear && { detail: LOSS_TESTED }) };
   return tell(next, noted, { ...result, outcome: isUnsure ? "slow" : outcome }, now);
+}
+
+/**
+ * True for a page whose timeout proves nothing, because neither host has seen it answer at once.
+ * `isOfBody`: only its body is late. Bodies are not timed, so the other host has to get this one.
+ */
+function mayWait({ context }: Prober, { probe, promptness }: Turn, isOfBody = false): boolean {
+  const { key, means } = probe;
+  if (means.kind !== "page" || context === null || context.paths.includes(means.path)) return false;
+  const passesThere = context.peerPages?.[key] === "works";
+  if (isOfBody && means.path !== "/" && !passesThere) return true;
+  return !isPrompt(promptness) && !(context.peerPrompt?.includes(key) ?? passesThere);
+}
+
+/** Notes such a timeout. It also takes back earlier ones, whose proof has gone. */
+function noteWait(step: ProberStep, turn: Turn): ProberStep {
+  const { probe, told } = turn;
+  const promptness = isPrompt(turn.promptness)
+    ? turn.promptness
+    : addPromptness(turn.promptness, "", TIMEOUT.pageMs);
+  const waited = { ...turn, promptness, hasWaited: true, failures: 0 };
+  if (turn.bad === null && (told === null || told.outcome === "ok")) return withTurn(step, waited);
+  const answers = [...step.answers, toAnswer(probe.subject, "gone")];
+  return withTurn({ ...step, answers }, { ...waited, bad: null, told: null, streak: 0 });
+}
+
+/** The promptness after a good answer. One that has waited for the end of a fault says nothing. */
+function timePage(
+  { probe: { means }, promptness, failedAt }: Turn,
+  one: OpenProbe,
+  tookMs: number,
+) {
+  const isVoid = means.kind !== "page" || one.askedAt < failedAt;
+  return isVoid ? promptness : addPromptness(promptness, means.path, tookMs);
+}
+
+/**
+ * True while it is open whether a page answers at once, and that may matter: many clients use it,
+ * or it hangs on the other host. The probes follow each other closely, so a long poll has to wait.
+ */
+function isToBeTimed({ context, traffic, open }: Prober, turn: Turn, now: Instant): boolean {
+  const { probe, promptness, failures, askedAt } = turn;
+  if (isPrompt(promptness) || failures > 0 || (probe.lane !== "page" && !probe.isLearned))
+    return false;
+  if (promptness <= -PROMPT.most && now - askedAt < PROMPT.againMs) return false;
+  if (now - askedAt < BURST_MS - EARLY_MS || open.some(({ key }) => key === probe.key))
+    return false;
+  const isWanted = context?.peerPages?.[probe.key] === "wanted" && turn.told !== null;
+  if (probe.isLearned || isWanted) return true;
+  const total = traffic && find(traffic.watched, probe.subject.resource, null);
+  if (!total || judge(total) !== "served") return false;
+  const isUsed = (meters: readonly Watched[]): boolean => {
+    const usual = find(meters, probe.subject.resource, null)?.meter.usual ?? 0;
+    return listParts(meters, probe).some(
+      ({ part, meter }) =>
+        part !== "" && meter.usual > 0 && 100 * meter.usual >= DEGRADED.percent * usual,
+    );
+  };
+  return isUsed(traffic.watched) || isUsed(traffic.pages);
 }
 
 function hasWorked({ context }: Prober, { probe, goodAt }: Turn): boolean {
@@ -813,6 +933,9 @@ function isDueClosely(prober: Prober, turn: Turn, now: Instant): boolean {
       ? isUntried
       : askedAt === NEVER && context?.peerPages?.[probe.key] === "wanted");
   if (isAwaited && isSafe(prober, turn, now)) return true;
+  if (!turn.isHeld && isToBeTimed(prober, turn, now)) return true;
+  // One request at a time is enough for a page that is known to be slow.
+  if (turn.hasWaited && now - askedAt < 3 * TIMEOUT.pageMs) return false;
   const isSameRequest = turn.hadBody || !wantsBody(prober, probe);
   const isSettled = isSameRequest && (streak >= RUN.probes || streak <= -RUN.unseen);
   const wantedMs = focus.find(({ key }) => key === probe.key)?.everyMs ?? UNWANTED_MS;

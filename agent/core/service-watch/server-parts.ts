@@ -4,6 +4,7 @@ import type { ResourceId, ServiceAnswer, WatchedGroup } from "../model/index.ts"
 import type { FailedProbe } from "./client-impact.ts";
 import type { PartFacts } from "./failing-parts.ts";
 import { type Probe, type ProbeContext, partOf } from "./plan-probes.ts";
+import type { ErringPart } from "./proofs.ts";
 import { RUN } from "./thresholds.ts";
 
 /** Most backends of a group whose addresses are shown. */
@@ -20,6 +21,8 @@ export interface ProbeResults {
   readonly failures: number;
   /** The time of the last failure. */
   readonly failedAt: Instant;
+  /** True if the last request timed out at a page that is not known to answer at once. */
+  readonly hasWaited: boolean;
   /** The last result that the agent was told. */
   readonly told: Pick<ServiceAnswer, "outcome" | "detail" | "impact"> | null;
 }
@@ -39,8 +42,7 @@ export function describePart(
   const isClosed = own.some(
     ({ probe, told }) => told?.outcome === "maintenance" && (Boolean(part) || probe.isMain),
   );
-  const hasWorked = ({ probe, goodAt }: ProbeResults): boolean =>
-    goodAt !== null || context?.peerPages?.[probe.key] === "works";
+  const hasWorked = (one: ProbeResults): boolean => hasPassed(context, one);
   return {
     isWatched: !isClosed && isConfigured(context, resource, part ?? ""),
     isLimited: pages.some(({ probe: { means } }) => means.kind === "page" && means.spacingMs),
@@ -48,10 +50,50 @@ export function describePart(
     probeFailedAt: Math.max(
       ...pages.filter(hasWorked).map((one) => (isTurnedAway(one) ? Infinity : one.failedAt)),
     ),
-    hasProbeWorked: (hanging.length > 0 ? hanging : pages).some(hasWorked),
+    hasLog: context?.known.some((one) => one.resource === resource && one.logs?.[0]) === true,
+    isProbeWaiting: pages.some(({ hasWaited }) => hasWaited),
     hangsSinceAt:
       hanging.length === 0 ? null : Math.max(...hanging.map(({ bad }) => bad?.sinceAt ?? 0)),
   };
+}
+
+/** The facts that decide whether the errors of a part are those of its server. */
+export function describeErring(
+  context: ProbeContext | null,
+  all: readonly ProbeResults[],
+  { resource, part, served }: { resource: ResourceId; part: string; served: readonly string[] },
+): ErringPart {
+  const ofServer = all.filter(({ probe }) => probe.subject.resource === resource);
+  const own = ofServer.filter(({ probe }) => part === "" || (probe.parts ?? [part]).includes(part));
+  const hasPagePassed = (one: ProbeResults): boolean =>
+    one.probe.means.kind === "page" && hasPassed(context, one);
+  const mayFail = (one: ProbeResults): boolean =>
+    ["page", "members", "workers", "folder"].includes(one.probe.means.kind);
+  const failing = own.filter((one) => mayFail(one) && isTurnedAway(one));
+  const isNews = (one: ProbeResults): boolean =>
+    hasPassed(context, one) || one.probe.isLearned === true || one.probe.subject.kind === "workers";
+  // Backends that no page names may get the requests of any part, or none.
+  const groups = own.flatMap(({ probe: { means } }) =>
+    means.kind === "page" ? [means.group] : [],
+  );
+  const isBehind = ({ probe: { means } }: ProbeResults): boolean =>
+    means.kind !== "members" || groups.length === 0 || groups.includes(means.group.name);
+  const haveOthersWorked =
+    served.some((name) => name !== part) ||
+    ofServer.some((one) => one.probe.isMain && hasPagePassed(one));
+  const hasWorked = served.includes(part) || own.some(hasPagePassed);
+  return {
+    ...{ hasWorked, haveOthersWorked },
+    includesRetired: failing.some((one) => one.probe.means.kind === "members" && !isNews(one)),
+    // Where nothing has ever worked, no probe has a better past.
+    isProbeFailing: failing.some(
+      (one) => (isNews(one) && isBehind(one)) || !(hasWorked || haveOthersWorked),
+    ),
+  };
+}
+
+function hasPassed(context: ProbeContext | null, { probe, goodAt }: ProbeResults): boolean {
+  return goodAt !== null || context?.peerPages?.[probe.key] === "works";
 }
 
 /** True if the last requests for a page got no answer, or wait in the balancer's queue. */

@@ -4,6 +4,7 @@ import {
   ADDRESS_ONLY,
   type ClientReport,
   type Departure,
+  HOST_ONLY,
   type Impact,
   LOSS_TESTED,
   type ServiceAnswer,
@@ -17,6 +18,7 @@ import {
   listBlindSpots,
   listFaults,
   listMinutes,
+  listNeverAnswered,
   NOT_WATCHED,
   noteAnswers,
   noteLinkDown,
@@ -64,6 +66,7 @@ class TwoHosts {
   wayDetail = "";
   /** Detail of the standby's answers about the gateway; null: it is of release 0.7.0. */
   gatewayDetail: string | null = null;
+  hasAnswered = true;
   /** True while the counts of the host with the address show an outage. */
   isOutage = false;
   /** Who meets a bad answer of the host with the address. */
@@ -112,6 +115,7 @@ class TwoHosts {
     };
     const clients = {
       ...reportOf(isServing ? this.clients[at] : undefined),
+      hasAnswered: this.hasAnswered,
       ...(this.gatewayDetail !== null && { hasLoss: false }),
     };
     const noted = noteAnswers(
@@ -228,6 +232,19 @@ suite("service watch: one fault", () => {
     const hosts = settled().run(2000, {}, hanging).run(9000, { gateway: "noRoute" }, hanging);
     assert.deepEqual(hosts.movesAt, []);
   });
+
+  for (const [hasAnswered, moves] of [
+    [false, 0],
+    [true, 1],
+  ] as const) {
+    test(`only the host's own address answers; the VIP has before: ${hasAnswered}`, () => {
+      const hosts = Object.assign(new TwoHosts(), { wayDetail: HOST_ONLY, hasAnswered });
+      hosts.run(8000, { clients: "quiet" }, { way: "noNeighbour" });
+      const { here, there } = hosts.watches[0];
+      assert.equal(hosts.movesAt.length, moves);
+      assert.equal(listNeverAnswered(here, there).length, 1 - moves);
+    });
+  }
 
   test("a fault of less than a second is not one", () => {
     assert.deepEqual(settled().run(750, error).run(5000).movesAt, []);

@@ -15,6 +15,10 @@ export const ERRORS = { rare: 2, usual: 8, forMs: 30_000 } as const;
 export const MIXED = { errors: 6, overMs: 1900 } as const;
 /** A page that has worked is broken once it has only failed for a while, for several clients. */
 export const BROKEN_PAGE = { clients: 2, withinMs: 10_000, leastMs: 1500 } as const;
+/** Errors at paths that have never worked count once they go to this many addresses. */
+export const WITNESSES = { addresses: 5, withinMs: 30_000 } as const;
+/** A 503 is a rate limit's for the spacing of that limit, and this much longer. */
+export const LIMITED = { moreMs: 2000 } as const;
 /** Time without a success after which errors are an outage, whatever the probes find. */
 export const OUTAGE = { afterMs: 5000, idleAfterMs: 15_000, idleGapMs: 10_000 } as const;
 /** The fewest errors in the past window for which a part is reported, and for how long. */
@@ -43,6 +47,10 @@ export const UNANSWERED = { some: 2, overMs: 900, servedMs: 1200, many: 6 } as c
 export const NEW_DROPS = { times: 2, withinMs: 2500 } as const;
 /** Fewer unanswered clients than this are a ban, if as many others were served lately. */
 export const BAN = { clients: 5, servedMs: 60_000 } as const;
+/**
+ * Traffic with successes in this many seconds has stopped after a multiple of its longest pause.
+ */
+export const STEADY = { seconds: 8, times: 3 } as const;
 /** Retransmitted segments that show packet loss: to some clients, and to most. */
 export const RESENT = { least: 3, somePercent: 5, mostPercent: 40 } as const;
 
@@ -52,7 +60,15 @@ export const RESENT = { least: 3, somePercent: 5, mostPercent: 40 } as const;
 export const TIMEOUT = { connectMs: 700, pageMs: 10_000 } as const;
 /** An answer is late after `ms` and this multiple of its usual time. */
 export const LATE = { ms: 400, times: 3 } as const;
-/** The same for a hang, if the server finishes no request of a client either. */
+/**
+ * A page is prompt after this many answers within `ms`, or one for the root of a site. A later one
+ * takes back as many, and no more than `most` are remembered. Other pages are timed again rarely.
+ */
+export const PROMPT = { answers: 4, ms: 400, rootMs: 5000, most: 8, againMs: 600_000 } as const;
+/**
+ * A probe hangs after `ms` and this multiple of its usual time, if the server finishes no request
+ * of a client either.
+ */
 export const STUCK = { ms: 1200, times: 5 } as const;
 /** A body hangs if it is incomplete after `ms`, although a HEAD is answered within `headMs`. */
 export const BODY = { kibibytes: 256, ms: 5000, headMs: 1000 } as const;

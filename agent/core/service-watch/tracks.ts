@@ -215,6 +215,8 @@ function neededRun(track: Track, outcome: ServiceOutcome): number {
   const { kind } = track.subject;
   // Served and dropped clients are counts of many requests. Their absence needs time to show.
   if (kind === "clients") return outcome === "quiet" ? RUNS.clients : 1;
+  // The operator has declared its end too.
+  if (track.outcome === "maintenance" && outcome === "ok") return 1;
   // A gateway that comes and goes for both hosts may look good twice by luck.
   const isUnseen = outcome === "ok" ? kind === "gateway" : !isMet(track);
   return OUTCOME_RUNS[outcome] ?? (isUnseen ? UNSEEN_RUNS[kind] : undefined) ?? RUNS[kind];

@@ -14,6 +14,7 @@ import {
   addCount,
   addPortCount,
   type Count,
+  findLongestPauseMs,
   hasErrorsRisen,
   hasNewErrors,
   isSurelyMissing,
@@ -52,6 +53,8 @@ export interface Requests extends Count {
   readonly abandoned?: number;
   /** Those among them that never arrived whole, as on the spare connections of browsers. */
   readonly unread?: number;
+  /** Further errors of a part, which prove nothing by themselves. */
+  readonly unproven?: number;
   /** True if a page that has worked fails for several clients. For a part: its probe's page. */
   readonly isPageBroken?: boolean;
 }
@@ -65,8 +68,6 @@ export interface TrafficSample {
     readonly resource: ResourceId;
     /** True for a status page, which knows no errors. */
     readonly isBlind: boolean;
-    /** True if the recent errors all went to one client, for paths that have never worked. */
-    readonly isOneClient?: boolean;
     /** A broken page that a probe may request. */
     readonly brokenPage?: Omit<BrokenPage, "resource">;
     /** By path or backend. Here only an answer below 400 is good. */
@@ -85,11 +86,12 @@ export interface Watched {
   readonly resource: ResourceId;
   readonly part: string | null;
   readonly isBlind: boolean;
-  readonly isOneClient?: boolean;
   readonly isPageBroken?: boolean;
   /** The end of the time in which its clients are suspected to fail or hang. */
   readonly troubleUntilAt: Instant;
   readonly meter: Meter;
+  /** Its errors that prove nothing, as of the last one. */
+  readonly doubted: Meter;
   /** The clients that have given up since the last good answer; null: none has. */
   readonly gaveUp: {
     readonly count: number;
@@ -110,6 +112,8 @@ export interface Traffic {
   readonly coverage: "all" | "part" | "none";
   /** Dropped packets, as good answers. */
   readonly drops: Watched;
+  /** Dropped and repeated packets in 1,000 s, by the minute before a connection was last made. */
+  readonly noise: number;
   /** Segments, the repeated ones as bad answers. */
   readonly segments: Watched;
   /** When the address came here, and what the other host dropped until then. */
@@ -133,6 +137,7 @@ export function startTraffic(former: ClientReport | null, now: Instant): Traffic
     pages: [],
     coverage: "all",
     drops: startWatched("", null, 0, now),
+    noise: former?.drops ?? 0,
     segments: startWatched("", null, 0, now),
     began: { at: now, drops: former?.drops ?? 0 },
     ports: [],
@@ -172,6 +177,7 @@ export function addSample(
     watched,
     pages,
     drops,
+    noise: watched[0]?.meter.goodAt === now ? measureNoise(traffic, now) : traffic.noise,
     segments,
     coverage: measureCoverage(watched, segments),
   };
@@ -188,35 +194,48 @@ export function addSample(
   };
 }
 
+function measureNoise({ drops, segments, began }: Traffic, now: Instant): number {
+  if (now - began.at <= LOOK_MS) return began.drops;
+  let count = 0;
+  // The last second may already be a part of the fault.
+  const isEarlier = (at: Instant): boolean => now - at > 1000 && now - at < WINDOW.pastMs;
+  for (const { at, good } of drops.meter.intervals) if (isEarlier(at)) count += good;
+  for (const { at, bad } of segments.meter.intervals) if (isEarlier(at)) count += bad;
+  return (count * 1_000_000) / Math.min(WINDOW.pastMs, now - began.at);
+}
+
 /** The meters of a server and its parts after one more interval. */
 function addServer(
   meters: readonly Watched[],
   server: TrafficSample["servers"][number],
   { now, isExplained, isPages }: { now: Instant; isExplained: boolean; isPages: boolean },
 ): readonly Watched[] {
-  const { resource, isBlind, isOneClient = false, parts } = server;
+  const { resource, isBlind, parts } = server;
   const own = meters.filter((one) => one.resource === resource);
   const names = new Set([...own.flatMap(({ part }) => part ?? []), ...parts.map(nameOf)]);
   return [null, ...[...names].slice(0, SUBJECTS_MAX)].map((part) => {
     const requests: Requests =
       part === null ? server : (parts.find(({ name }) => name === part) ?? { good: 0, bad: 0 });
-    const { notFound = 0, abandoned = 0, isPageBroken = false } = requests;
+    const { notFound = 0, abandoned = 0, unproven = 0, isPageBroken = false } = requests;
     const { good, bad } = isPages ? withoutCheap(requests) : requests;
     const known = find(own, resource, part) ?? startWatched(resource, part, 0, now);
     const meter = addCount(known.meter, { good, bad }, now, isExplained);
     const gaveUp = meter.goodAt === now ? null : addGaveUp(known.gaveUp, requests, now);
-    const next = { ...known, isBlind, isOneClient, isPageBroken, meter, gaveUp };
+    const doubted =
+      unproven > 0 ? addCount(known.doubted, { good: 0, bad: unproven }, now) : known.doubted;
+    const next = { ...known, isBlind, isPageBroken, meter, doubted, gaveUp };
     const state = judge(next);
     const hasStopped = !isSurelyMissing(known.meter) && isSurelyMissing(meter);
     // The sign that something breaks must not wait for the backoff of lesser ones.
     const isUrgent =
       (state === "failing" && stateOf(known.meter) !== "failing") ||
       (isPageBroken && !known.isPageBroken) ||
+      (unproven > 0 && now - known.doubted.countedAt >= WINDOW.sparseMs) ||
       (bad > 0 && hasNewErrors(meter, true) && !hasNewErrors(known.meter, true)) ||
       (hasStopped && (part === null || isPages) && state !== "quiet");
     const isTrouble =
       isUrgent ||
-      bad > 0 ||
+      bad + unproven > 0 ||
       percentBad({ good, bad: abandoned }) >= SHARE.large ||
       (part === null ? state === "missing" : hasStopped);
     const isSign = isTrouble || (!isPages && notFound > good && state !== "quiet");
@@ -291,6 +310,7 @@ export function forgetUnanswered(traffic: Traffic): Traffic {
 /** What the connection requests at a port get; `quiet` also while they are not counted. */
 export function judgePortAt(traffic: Traffic, place: Port, resource: ResourceId): ServiceOutcome {
   const meter = traffic.ports.find(isAt(place));
+  if (meter === undefined) return "quiet";
   const all = traffic.watched.filter(
     (one) => one.part === null && judge(one) !== "quiet" && isSurelyMissing(one.meter),
   );
@@ -312,8 +332,13 @@ export function judgePortAt(traffic: Traffic, place: Port, resource: ResourceId)
   const onset = intervals.filter(({ at }) => at > sinceAt && at <= onsetAt).reduce(addGood, 0);
   // The counting by port may have begun later than the drops.
   const hasDropped = onset * 1_000_000 > NEW_DROPS.times * usualDrops * (onsetAt - sinceAt);
-  const host = { missedUntilAt: hasDropped ? Number.POSITIVE_INFINITY : onsetAt, usualDrops };
-  return meter === undefined ? "quiet" : judgePort(meter, host);
+  const pauses = missed.flatMap((one) => findLongestPauseMs(one.meter) ?? []);
+  return judgePort(meter, {
+    missedUntilAt: hasDropped ? Number.POSITIVE_INFINITY : onsetAt,
+    forMs: meter.countedAt - Math.max(...missed.map((one) => one.meter.goodAt ?? 0)),
+    longestPauseMs: pauses.length === 0 ? null : Math.min(...pauses),
+    ...{ usualDrops, noise: traffic.noise },
+  });
 }
 
 /** True when the clients of a probe's parts have given a sign since `sinceAt`. */
@@ -322,10 +347,12 @@ export function hasSign(traffic: Traffic, probe: Probe, sinceAt: Instant): boole
   const total = probe.isLearned ? find(traffic.watched, probe.subject.resource, null) : undefined;
   if (total?.isPageBroken && total.lookedAt > sinceAt) return true;
   // Only a failure justifies a request for a path that is otherwise left alone.
-  const counts = ({ meter, troubleUntilAt }: Watched): boolean =>
+  const counts = ({ meter, doubted, troubleUntilAt }: Watched): boolean =>
     probe.means.kind === "largePackets"
       ? meter.countedAt < troubleUntilAt
-      : probe.lane !== null || lastMinute(meter).bad > 0;
+      : probe.lane !== null ||
+        lastMinute(meter).bad > 0 ||
+        (doubted.intervals.at(-1)?.at ?? sinceAt) > sinceAt;
   return [traffic.watched, traffic.pages].some((meters) =>
     listParts(meters, probe).some((one) => one.lookedAt > sinceAt && counts(one)),
   );
@@ -380,8 +407,15 @@ export function reportClients(
     counts: counts.toSorted((a, b) => compareText(a.resource, b.resource)),
     silentMs: hit?.meter.goodAt === null ? 0 : silentMs,
     drops: traffic.drops.meter.usual,
+    hasAnswered: traffic.watched.some(hasServed),
     otherPorts: traffic.otherPorts,
   };
+}
+
+/** The kernel and a status page also count probes, so there it takes steady traffic. */
+function hasServed(one: Watched): boolean {
+  const isSeen = one.isBlind ? judge(one) === "served" : one.part === null;
+  return isSeen && one.meter.intervals.some(({ good }) => good > 0);
 }
 
 /**
@@ -446,8 +480,8 @@ function startWatched(
   now: Instant,
 ): Watched {
   const looks = { lookedAt: now - LOOK_GAP.mostMs, gapMs: LOOK_GAP.firstMs, troubleUntilAt: now };
-  const meter = startMeter(usual, now);
-  return { resource, part, isBlind: resource === "", meter, gaveUp: null, ...looks };
+  const [meter, doubted] = [startMeter(usual, now), startMeter(0, now - WINDOW.pastMs)];
+  return { resource, part, isBlind: resource === "", meter, doubted, gaveUp: null, ...looks };
 }
 
 /** The meter of a part; `name` null: of the whole server. */

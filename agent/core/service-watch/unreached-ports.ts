@@ -73,22 +73,22 @@ export function followReach(before: Reach, evidence: Evidence, now: Instant): Re
 }
 
 /**
- * The servers at whose first port many clients get no answer, while none gets through at any port.
+ * The servers at whose first port SYNs get no answer, while no client gets through at any port.
  * This finds a firewall that was closed at night, when no client could be missed. `sinceAt`: the
- * first such SYN.
+ * first such SYN. `isProven`: they come from clients that were served before.
  */
 export function listShutOut(traffic: Traffic, results: Iterable<ProbeResults>, now: Instant) {
-  if (!traffic.ports.some(({ areManyShutOut }) => areManyShutOut)) return [];
+  if (!traffic.ports.some(({ areMany, wereServed }) => areMany || wereServed)) return [];
   const all = [...results].filter(({ probe }) => probe.means.kind === "clients");
   return [...groupBy(all, ({ probe }) => probe.subject.resource)].flatMap(([resource, own]) => {
     const ports = listPorts(traffic, own);
     // Later ports may be those for administrators.
-    const { port = 0, open = null } = ports[0] ?? {};
+    const { port = 0, open = null, wereServed = false } = ports[0] ?? {};
     if (resource === "" || open === null || now - open.toAt >= WINDOW.sparseMs) return [];
     const servedAts = [...ports, { servedAt: find(traffic.watched, resource, null)?.meter.goodAt }];
     if (servedAts.some(({ servedAt }) => (servedAt ?? 0) > open.fromAt)) return [];
-    const isSure = open.toAt - open.fromAt >= OUTAGE.idleAfterMs;
-    return { resource, port, sinceAt: open.fromAt, isSure };
+    const isLong = open.toAt - open.fromAt >= OUTAGE.idleAfterMs;
+    return { resource, port, sinceAt: open.fromAt, isLong, isProven: wereServed };
   });
 }
 
@@ -100,7 +100,7 @@ function listPorts(traffic: Traffic | null, own: readonly ProbeResults[]): reado
 }
 
 /** One scan is over sooner, and a banned client is not the only one. */
-function isTriedInVain({ open, areOthersServed }: PortMeter): boolean {
-  if (open === null || areOthersServed === true) return false;
+function isTriedInVain({ open, areBanned }: PortMeter): boolean {
+  if (open === null || areBanned === true) return false;
   return open.count >= MISSING.answers && open.toAt - open.fromAt >= OUTAGE.idleAfterMs;
 }

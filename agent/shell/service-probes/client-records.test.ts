@@ -63,14 +63,13 @@ suite("the records of clients", () => {
       appendFileSync(file, [...lines, line(500, "/", "127.0.0.1"), "garbage\n"].join(""));
       const parts = [
         { name: "/", good: 1, bad: 0, notFound: 1, abandoned: 1 },
-        { name: "/api/", good: 0, bad: 1 },
+        { name: "/api/", good: 0, bad: 0, unproven: 1 },
       ];
       assert.deepEqual(await read(), {
         resource: "web",
         isBlind: false,
-        isOneClient: true,
         good: 2,
-        bad: 1,
+        bad: 0,
         cheap: { good: 1, bad: 0 },
         abandoned: 1,
         parts,
@@ -113,15 +112,6 @@ suite("the records of clients", () => {
       await read();
       appendFileSync(file, `\n${line(200)}`);
       assert.deepEqual(await totals(), [1, 0]);
-    });
-
-    test("errors are one client's until a working path fails", async () => {
-      const isOne = async (...lines: string[]) => {
-        appendFileSync(file, lines.join(""));
-        return (await read()).isOneClient;
-      };
-      assert.equal(await isOne(line(200, "/feed"), line(500, "/broken?1"), line(500, "/b")), true);
-      assert.equal(await isOne(line(500, "/feed")), false);
     });
 
     test("static files and permanent redirects are cheap, also in a proxied path", async () => {

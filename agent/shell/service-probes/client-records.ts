@@ -1,148 +1,50 @@
 /**
- * Turns what a server records anyway into numbers: the end of its access logs, HAProxy's counters,
- * or a status page. Beside numbers, only the path of one broken page reaches the core.
+ * Reads what a server records anyway: the end of its access logs, HAProxy's counters, or a status
+ * page.
  */
 
-import {
-  groupBy,
-  type LogLine,
-  type ServedCounters,
-  type ServedPage,
-} from "../../../base/index.ts";
+import type { LogLine, ServedCounters, ServedPage } from "../../../base/index.ts";
 import { askSocket, fetchPage } from "../../../resource-agents/web-checks/index.ts";
-import {
-  type KnownServer,
-  partOf,
-  type Requests,
-  type TrafficSample,
-} from "../../core/service-watch/index.ts";
+import type { KnownServer } from "../../core/service-watch/index.ts";
 import { AccessLog, ParseBudget } from "./access-log.ts";
-import { ErrorSpread, isHarmlessPath } from "./error-spread.ts";
-import { isCheapStatus, isStaticBackend, isStaticPath } from "./static-files.ts";
+import { ClientCounter, COLUMNS, type Row, type Sample } from "./client-counter.ts";
 
 /** Most bytes that one reading takes from all logs of a server. The rest is estimated from them. */
 const READ_MAX_BYTES = 32 * 1024;
 const READ_LEAST_BYTES = 4096;
-const LOGS_MAX = 64;
 const ANSWER_MS = 500;
 /** A status page is read after this many segments: fewer are those of the last reading itself. */
 const PAGE_SEGMENTS = 30;
 /** Most backends that are down and are asked why. */
 const DOWN_MAX = 8;
-const REQUEST_TIMEOUT = 408;
-/** The client has given up: the request was neither served nor refused. */
-const ABANDONED: readonly number[] = [REQUEST_TIMEOUT, 499];
 /** A log that has not been read by then hangs. Its lines count whenever they come. */
 const READ_MAX_MS = 5000;
-/** Statuses of a page that is not there. */
-export const NOT_FOUND: readonly number[] = [403, 404, 410];
-
-type Sample = TrafficSample["servers"][number];
-type CountedPage = ServedPage & { readonly part: string };
-type Row = Readonly<Record<string, string>>;
-
-/** The requests for a server or a part. A line of a sampled log counts as a fraction. */
-class Counts {
-  good = 0;
-  bad = 0;
-  readonly cheap = { good: 0, bad: 0 };
-  notFound = 0;
-  abandoned = 0;
-  unread = 0;
-  isPathServed = false;
-  isPageBroken = false;
-
-  add(kind: "good" | "bad", count: number, isCheap: boolean): void {
-    this[kind] += count;
-    if (isCheap) this.cheap[kind] += count;
-  }
-
-  toRequests(): Requests {
-    const { cheap, notFound, abandoned, unread, isPathServed, isPageBroken } = this;
-    const whole = (count: number): number => Math.max(0, Math.round(count));
-    return {
-      good: whole(this.good),
-      bad: whole(this.bad),
-      ...(cheap.good + cheap.bad > 0 && {
-        cheap: { good: whole(cheap.good), bad: whole(cheap.bad) },
-      }),
-      ...(notFound > 0 && { notFound: whole(notFound) }),
-      ...(abandoned > 0 && { abandoned: whole(abandoned) }),
-      ...(unread > 0 && { unread: whole(unread) }),
-      ...(isPathServed && { isPathServed }),
-      ...(isPageBroken && { isPageBroken }),
-    };
-  }
-}
-
-/** The answers of one interval. */
-class Tally {
-  readonly total = new Counts();
-  readonly #parts = new Map<string, Counts>();
-
-  /** `name` null: only in the total. */
-  add(name: string | null, status: number, count: number, isCheap = false): void {
-    if (status < 100) return;
-    const part = name === null ? new Counts() : this.partOf(name);
-    if (ABANDONED.includes(status)) {
-      for (const counts of [this.total, part]) {
-        counts.abandoned += count;
-        if (status === REQUEST_TIMEOUT) counts.unread += count;
-      }
-      return;
-    }
-    const kind = status < 500 ? "good" : "bad";
-    this.total.add(kind, count, isCheap);
-    if (status < 400 || status >= 500) part.add(kind, count, isCheap);
-    if (NOT_FOUND.includes(status)) part.notFound += count;
-  }
-
-  partOf(name: string): Counts {
-    const part = this.#parts.get(name) ?? new Counts();
-    this.#parts.set(name, part);
-    return part;
-  }
-
-  toSample(resource: string, isBlind: boolean): Sample {
-    const parts = [...this.#parts].map(([name, part]) => ({ name, ...part.toRequests() }));
-    return { resource, isBlind, ...this.total.toRequests(), parts };
-  }
-}
 
 /** The records of one server. */
 export class ClientRecords {
   readonly #server: KnownServer;
-  readonly #logs: readonly { readonly log: AccessLog; readonly pages: readonly CountedPage[] }[];
-  readonly #clock: () => number;
-  readonly #spread = new ErrorSpread();
-  /** Counters include this host's probes, which are taken out here. */
-  #tally = new Tally();
-  /** The starts of the probes under way, and the number of those noted in this interval. */
-  readonly #probes = { open: new Set<{ readonly at: number }>(), noted: 0 };
-  #counts: ReadonlyMap<string, number> | null = null;
+  readonly #logs: readonly AccessLog[];
+  readonly #counter: ClientCounter;
   #segments = Number.NEGATIVE_INFINITY;
 
   constructor(server: KnownServer, clock = () => performance.now()) {
-    this.#clock = clock;
     this.#server = server;
+    this.#counter = new ClientCounter(server, clock);
     const budget = new ParseBudget();
-    const files = [...groupBy(server.logs ?? [], ({ file }) => file)].slice(0, LOGS_MAX);
-    this.#logs = files.map(([file, logs]) => {
-      const formats = logs.map(({ format }) => format);
-      return { log: new AccessLog(file, formats, budget), pages: listPagesOf(server, file) };
+    this.#logs = this.#counter.files.map((file) => {
+      const formats = (server.logs ?? []).flatMap((one) => (one.file === file ? [one.format] : []));
+      return new AccessLog(file, formats, budget);
     });
   }
 
   /** Notes a probe of this host. The function returned takes its status; 0: it got none. */
   beginProbe(page: ServedPage): (status: number) => void {
-    const probe = { at: this.#clock() };
-    this.#probes.open.add(probe);
-    return (status) => {
-      this.#probes.open.delete(probe);
-      if (status === 0 || this.#logs.length > 0 || this.#counts === null) return;
-      this.#tally.add(partOf(this.#server, page), status, -1);
-      this.#probes.noted += 1;
-    };
+    return this.#counter.beginProbe(page);
+  }
+
+  /** True for an address that the log shows as a scanner or a guesser. */
+  isUnwanted(client: string): boolean {
+    return this.#counter.isUnwanted(client);
   }
 
   /**
@@ -159,127 +61,38 @@ export class ClientRecords {
     const isBlind = this.#logs.length === 0 && counters?.kind === "page";
     if (this.#logs.length === 0 && counters === undefined) return null;
     if (segments - this.#segments <= (isBlind ? PAGE_SEGMENTS : 0) && !hadOwn()) {
-      return this.#toSample(new Tally(), isBlind);
+      return this.#counter.describe(isBlind);
     }
     this.#segments = segments;
     const limit = Math.max(READ_LEAST_BYTES, Math.floor(READ_MAX_BYTES / this.#logs.length));
-    const readings = this.#logs.map(({ log, pages }) =>
-      log.read(limit, (line, weight) => isProbe(line, isOwn) || this.#count(line, weight, pages)),
+    const readings = this.#logs.map((log) =>
+      log.read(limit, (line, weight) => {
+        if (!isProbe(line, isOwn)) this.#counter.countLine(log.path, line, weight);
+      }),
     );
     await withinTime(Promise.all(readings), READ_MAX_MS);
     if (this.#logs.length === 0 && counters?.kind === "socket") await this.#readSocket(counters);
     // A server whose workers are all busy cannot tell that it works.
     if (isBlind && !(await this.#readPage(counters))) return null;
-    const isMixed = this.#logs.length === 0 && hadOwn();
-    const tally = this.#closeInterval();
-    return this.#toSample(isMixed ? new Tally() : tally, isBlind);
+    return this.#counter.closeInterval(isBlind, this.#logs.length === 0 && hadOwn());
   }
 
   close(): void {
-    for (const { log } of this.#logs) log.close();
-  }
-
-  /**
-   * A reading may fall between the server's count of a probe and its answer here, in either order.
-   * The difference goes into the next interval, or else the probe would pass for a served client.
-   */
-  #closeInterval(): Tally {
-    const [tally, { open, noted }] = [this.#tally, this.#probes];
-    const young = [...open].filter(({ at }) => this.#clock() - at < ANSWER_MS).length;
-    const isCounter = this.#logs.length === 0;
-    const carried = isCounter ? Math.max(-noted, Math.min(tally.total.good, young)) : 0;
-    this.#tally = new Tally();
-    this.#probes.noted = 0;
-    tally.total.good -= carried;
-    this.#tally.total.good += carried;
-    return tally;
-  }
-
-  #toSample(tally: Tally, isBlind: boolean): Sample {
-    const broken = this.#spread.listBroken(this.#clock());
-    const unplanned = new Map(broken.map((page) => [page.site + page.path, page]));
-    tally.total.isPageBroken = broken.length > 0;
-    for (const { site, path, part } of broken.length > 0
-      ? this.#logs.flatMap((one) => one.pages)
-      : []) {
-      if (unplanned.delete(site + path)) tally.partOf(part).isPageBroken = true;
-    }
-    const brokenPage = [...unplanned.values()].find(({ path }) => isHarmlessPath(path));
-    return {
-      ...tally.toSample(this.#server.resource, isBlind),
-      isOneClient: this.#spread.isOneClient(),
-      ...(brokenPage && { brokenPage }),
-    };
-  }
-
-  #count(line: LogLine, weight: number, pages: readonly CountedPage[]): void {
-    const { client = "", method = "", path: target = "" } = line;
-    const [host, status] = [line.site?.toLowerCase(), Number(line.status)];
-    const isOfSite = ({ site }: CountedPage): boolean => !host || !site || host === site;
-    const page = pages.find((one) => target.startsWith(one.path) && isOfSite(one));
-    const [path = ""] = target.split("?", 1);
-    const isStatic = isStaticPath(path);
-    this.#tally.add(page?.part ?? "", status, weight, isStatic || isCheapStatus(status));
-    if (page?.path === target && status < 400) this.#tally.partOf(page.part).isPathServed = true;
-    // The site's name is that of the configuration, never the one that a client has sent.
-    const site = (page ?? pages.find(isOfSite) ?? pages[0])?.site ?? "";
-    const isAbandoned = ABANDONED.includes(status);
-    this.#spread.note({ client, site, path, method, status, isStatic, isAbandoned }, this.#clock());
+    for (const log of this.#logs) log.close();
   }
 
   async #readPage({ url, host }: ServedCounters & { kind: "page" }): Promise<boolean> {
     const page = await fetchPage(new URL(url), { host, timeoutMs: ANSWER_MS });
     const count = page.kind === "answered" ? parseFinished(page.body) : null;
-    if (count !== null) this.#tally.total.good += this.#grow(new Map([["", count]]))("") - 1;
+    if (count !== null) this.#counter.countFinished(count);
     return count !== null;
   }
 
-  /** A 503 for a site without a backend is intended, so only errors of backends count. */
   async #readSocket(socket: ServedCounters & { kind: "socket" }): Promise<void> {
     const rows = await showStat(socket, "-1 3 -1");
     // Counters that stay silent while clients come are reported, and probes take their place.
-    if (rows.length === 0) return;
-    const held = await findMaintained(this.#server, rows);
-    const keyOf = (row: Row, name: string): string => `${row["pxname"]} ${row["svname"]} ${name}`;
-    const grown = this.#grow(
-      new Map(
-        rows.flatMap((row) => COLUMNS.map((name) => [keyOf(row, name), Number(row[name]) || 0])),
-      ),
-    );
-    for (const row of rows) {
-      const of = (...names: string[]) =>
-        names.reduce((sum, one) => sum + grown(keyOf(row, one)), 0);
-      const [name = "", isHttp] = [row["pxname"], row["mode"] === "http"];
-      const good = isHttp ? of("hrsp_1xx", "hrsp_2xx", "hrsp_3xx") : of("stot");
-      if (row["svname"] === "FRONTEND") {
-        this.#tally.total.good += Math.max(0, good + of("hrsp_4xx") - of("ereq", "intercepted"));
-        continue;
-      }
-      const bad = isHttp ? of("hrsp_5xx") : of("econ");
-      this.#tally.total.good -= isHttp ? Math.min(of("cli_abrt"), of("hrsp_4xx")) : bad;
-      const [part, isCheap] = [this.#tally.partOf(name), isHttp && isStaticBackend(name)];
-      part.add("good", isHttp ? good : good - bad, isCheap);
-      if (isCheap) this.#tally.total.cheap.good += good;
-      if (isHttp) part.abandoned += of("cli_abrt", "srv_abrt");
-      if (!held.includes(name)) this.#tally.add(name, 503, bad, isCheap);
-    }
+    if (rows.length > 0) this.#counter.countRows(rows, await findMaintained(this.#server, rows));
   }
-
-  /** Takes new counts, and tells by how much each has grown. A reload starts them over. */
-  #grow(counts: ReadonlyMap<string, number>): (key: string) => number {
-    const before = this.#counts ?? counts;
-    this.#counts = counts;
-    const isNew = [...counts].some(([key, count]) => count < (before.get(key) ?? 0));
-    return (key) => (counts.get(key) ?? 0) - (isNew ? 0 : (before.get(key) ?? 0));
-  }
-}
-
-/** The pages that a log records, the longest path first. */
-function listPagesOf(server: KnownServer, file: string): readonly CountedPage[] {
-  const pages = server.listeners.flatMap((one) => one.pages).filter(({ log }) => log === file);
-  const named = pages.map((page) => ({ ...page, part: partOf(server, page) ?? "" }));
-  const unique = [...new Map(named.map((page) => [page.part, page])).values()];
-  return unique.sort((a, b) => b.path.length - a.path.length);
 }
 
 function isProbe({ client, agent = "", method }: LogLine, isOwn: (ip: string) => boolean): boolean {
@@ -292,11 +105,6 @@ function withinTime(work: Promise<unknown>, ms: number): Promise<unknown> {
     void work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
-
-const COLUMNS =
-  `stot ereq econ intercepted cli_abrt srv_abrt hrsp_1xx hrsp_2xx hrsp_3xx hrsp_4xx hrsp_5xx`.split(
-    " ",
-  );
 
 /** The requests that httpd or nginx has finished, by its status page; null: it does not say. */
 export function parseFinished(page: string): number | null {

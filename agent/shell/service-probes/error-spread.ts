@@ -1,13 +1,21 @@
 /**
- * Tells one client with a broken URL from a failing service, and finds the pages that have stopped
- * working. It holds a few paths and addresses in memory. No address leaves it.
+ * Collects the facts that tell one client's errors from those of a failing service, and finds the
+ * pages that have stopped working. It holds a few paths and addresses in memory. No address leaves
+ * it.
  */
 import { looksLikeAction } from "../../../base/index.ts";
-import { BROKEN_PAGE } from "../../core/service-watch/index.ts";
+import {
+  BROKEN_PAGE,
+  type ErrorVerdict,
+  judgeError,
+  WITNESSES,
+} from "../../core/service-watch/index.ts";
 
 /** For pages and for static files each, so that files cannot displace the pages. */
 const PATHS_MAX = 256;
+const CLIENTS_MAX = 1024;
 const PATH_MAX_CHARACTERS = 128;
+const NEVER = Number.NEGATIVE_INFINITY;
 const PLAIN_PATH = /^\/[\w\-./]{0,80}$/;
 /** Parts of a path that may be a secret, or may lead elsewhere than they seem to. */
 const SUSPICIOUS = /\w{20}|[\da-f-]{16}|\/[./]/i;
@@ -16,11 +24,33 @@ const SUSPICIOUS = /\w{20}|[\da-f-]{16}|\/[./]/i;
 export interface LoggedRequest {
   readonly client: string;
   readonly site: string;
+  readonly part: string;
   readonly path: string;
   readonly method: string;
   readonly status: number;
   readonly isStatic: boolean;
   readonly isAbandoned: boolean;
+  /** The rate limit of its part; 0: there is none. */
+  readonly spacingMs: number;
+  /** The number of lines that it stands for. */
+  readonly weight: number;
+}
+
+interface Client {
+  /** Its successes, less the requests that the server has rejected. */
+  balance: number;
+  wasServed: boolean;
+  /** The last time at which a rate limit has let it through. */
+  admittedAtMs: number;
+}
+
+/** The recent errors of one address in one part. */
+interface Failing {
+  readonly client: string;
+  readonly sinceMs: number;
+  atMs: number;
+  /** The last of them at a page that has worked. */
+  atPageMs: number;
 }
 
 interface WorkingPage {
@@ -40,27 +70,28 @@ export class ErrorSpread {
   readonly #pages = new Map<string, WorkingPage>();
   readonly #files = new Map<string, WorkingPage>();
   readonly #broken = new Set<WorkingPage>();
-  #lastError = { client: "", atMs: Number.NEGATIVE_INFINITY };
-  #wideAtMs = Number.NEGATIVE_INFINITY;
+  readonly #clients = new Map<string, Client>();
+  readonly #failing = new Map<string, readonly Failing[]>();
+  /** The last success, and the time of the last one of any other address. */
+  readonly #served = { client: "", atMs: NEVER, otherAtMs: NEVER };
 
-  note(request: LoggedRequest, nowMs: number): void {
-    const { client, site, status } = request;
+  /** Takes a line, and says how it counts. */
+  note(request: LoggedRequest, nowMs: number): ErrorVerdict {
+    const { site, status } = request;
     const known = request.isStatic ? this.#files : this.#pages;
     const path = request.path.slice(0, PATH_MAX_CHARACTERS);
     const page = known.get(site + path);
     if (status < 400) this.#noteSuccess(page ?? this.#add(known, site, path), request);
-    if (page !== undefined && (status >= 500 || request.isAbandoned))
-      this.#noteFailure(page, client, nowMs);
-    if (status < 500) return;
-    const last = this.#lastError;
-    const isOther = client !== last.client && nowMs - last.atMs < BROKEN_PAGE.withinMs;
-    if (client === "" || isOther || page !== undefined) this.#wideAtMs = nowMs;
-    this.#lastError = { client, atMs: nowMs };
+    const verdict = status < 500 ? "counts" : this.#judge(request, page !== undefined, nowMs);
+    if (page !== undefined && verdict !== "limited" && (status >= 500 || request.isAbandoned))
+      this.#noteFailure(page, request.client, nowMs);
+    if (!request.isAbandoned) this.#noteClient(request, verdict, nowMs);
+    return verdict;
   }
 
-  /** True if the last errors all went to one client, for paths that were not seen to work. */
-  isOneClient(): boolean {
-    return this.#broken.size === 0 && this.#lastError.atMs - this.#wideAtMs >= BROKEN_PAGE.withinMs;
+  /** True if the server has rejected most requests of an address, as of a scanner or a guesser. */
+  isUnwanted(client: string): boolean {
+    return (this.#clients.get(client)?.balance ?? 0) < -WITNESSES.addresses;
   }
 
   /** The pages that have worked and now fail for several clients, the first to fail first. */
@@ -72,6 +103,53 @@ export class ErrorSpread {
     return [...this.#broken]
       .filter(({ sinceMs }) => nowMs - sinceMs >= BROKEN_PAGE.leastMs)
       .map(({ site, path }) => ({ site, path }));
+  }
+
+  #judge(request: LoggedRequest, hasPageWorked: boolean, nowMs: number): ErrorVerdict {
+    const { client, part, status, spacingMs, weight } = request;
+    if (client === "") return "counts";
+    const isRecent = (atMs: number): boolean => nowMs - atMs < WITNESSES.withinMs;
+    const recent = (this.#failing.get(part) ?? []).filter(({ atMs }) => isRecent(atMs));
+    const others = recent.filter((one) => one.client !== client);
+    const first = { client, sinceMs: nowMs, atMs: nowMs, atPageMs: NEVER };
+    const own = recent.find((one) => one.client === client) ?? { ...first, client: copy(client) };
+    const { wasServed = false, admittedAtMs = NEVER } = this.#clients.get(client) ?? {};
+    const served = this.#served;
+    const verdict = judgeError({
+      ...{ status, spacingMs, hasPageWorked, wasServed },
+      // A sample of the log may lack the last request that got through.
+      admittedMsAgo: (nowMs - admittedAtMs) / weight,
+      othersFailing: others.length,
+      othersFailingAtPages: others.filter(({ atPageMs }) => isRecent(atPageMs)).length,
+      areOthersServed: (served.client === client ? served.otherAtMs : served.atMs) > own.sinceMs,
+    });
+    if (verdict === "limited") return verdict;
+    own.atMs = nowMs;
+    if (hasPageWorked) own.atPageMs = nowMs;
+    this.#failing.set(part, [...others.slice(-WITNESSES.addresses), own]);
+    return verdict;
+  }
+
+  #noteClient({ client, status, spacingMs }: LoggedRequest, verdict: ErrorVerdict, nowMs: number) {
+    const known = this.#clients.get(client) ?? this.#addClient(client);
+    const isRejected = verdict === "limited" || (status >= 400 && status < 500);
+    if (spacingMs > 0 && status !== 503) known.admittedAtMs = nowMs;
+    if (isRejected) known.balance -= 1;
+    if (status >= 400) return;
+    known.balance += 1;
+    known.wasServed = true;
+    const served = this.#served;
+    if (served.client !== client) served.otherAtMs = served.atMs;
+    served.client = client;
+    served.atMs = nowMs;
+  }
+
+  #addClient(client: string): Client {
+    const [oldest = ""] = this.#clients.keys();
+    if (this.#clients.size >= CLIENTS_MAX) this.#clients.delete(oldest);
+    const fresh = { balance: 0, wasServed: false, admittedAtMs: NEVER };
+    this.#clients.set(copy(client), fresh);
+    return fresh;
   }
 
   #add(known: Map<string, WorkingPage>, site: string, slice: string): WorkingPage {
@@ -103,7 +181,7 @@ export class ErrorSpread {
   #noteFailure(page: WorkingPage, client: string, nowMs: number): void {
     const recent = nowMs - page.failedAtMs < BROKEN_PAGE.withinMs ? page.clients : [];
     const isNew = recent.length < BROKEN_PAGE.clients && !recent.includes(client);
-    page.clients = isNew ? [...recent, copy(client.slice(0, PATH_MAX_CHARACTERS))] : recent;
+    page.clients = isNew ? [...recent, copy(client)] : recent;
     if (recent.length === 0) page.sinceMs = nowMs;
     page.failedAtMs = nowMs;
     if (page.wasFetched && page.clients.length >= BROKEN_PAGE.clients) this.#broken.add(page);

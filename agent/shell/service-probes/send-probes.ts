@@ -12,7 +12,7 @@ import {
   fetchPage,
   originOf,
 } from "../../../resource-agents/web-checks/index.ts";
-import { ADDRESS_ONLY, BY_NAME } from "../../core/model/index.ts";
+import { ADDRESS_ONLY, BY_NAME, HOST_ONLY } from "../../core/model/index.ts";
 import {
   BODY,
   type KnownServer,
@@ -22,7 +22,8 @@ import {
   TIMEOUT,
 } from "../../core/service-watch/index.ts";
 import { BodyProbe, type PageReply } from "./body-probe.ts";
-import { type ClientRecords, findExcuse, NOT_FOUND, readVerdict } from "./client-records.ts";
+import { NOT_FOUND } from "./client-counter.ts";
+import { type ClientRecords, findExcuse, readVerdict } from "./client-records.ts";
 import { KNOCK_PORTS, type TableCounts } from "./kernel-counts.ts";
 import { probeFolder, WorkerLives } from "./local-faults.ts";
 
@@ -219,6 +220,7 @@ function sendToPeer(
   const { kind, ip, name, port, nic, speaks, mustListen } = way;
   const isIn = kind === "wayIn" && ip === name;
   let own = { isClosed: false, dueAtMs: 0 };
+  let [hasAnswered, hostOpenUntilMs] = [false, 0];
   /** The last explanation of a silence. It holds until the next closer look. */
   let silence: Reply | null = null;
   const explainSilence = async (sentAtMs: number): Promise<Reply | null> => {
@@ -243,9 +245,16 @@ function sendToPeer(
     if (reply?.outcome === "noAnswer") {
       const explained = await explainSilence(sentAtMs);
       silence = explained ?? silence;
-      return explained;
+      if (explained === null || !isIn || hasAnswered) return explained;
+      // The host's own address tells a filter of the service's address from a closed port.
+      if (sentAtMs >= hostOpenUntilMs) {
+        const { outcome = "" } = (await quietly(way.peerIp, port)) ?? {};
+        if (["ok", "refused"].includes(outcome)) hostOpenUntilMs = sentAtMs + OWN_ADDRESS_MS;
+      }
+      return sentAtMs < hostOpenUntilMs ? { ...explained, detail: HOST_ONLY } : explained;
     }
     silence = null;
+    hasAnswered ||= reply !== null;
     // Readiness reports a third machine that has the address. A move would not end that.
     const isRefused = reply?.outcome === "refused";
     if (isRefused && mustListen)

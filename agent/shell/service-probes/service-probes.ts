@@ -45,11 +45,13 @@ import {
 } from "./kernel-counts.ts";
 import { probeOfferedPages } from "./offered-pages.ts";
 import { makeSender, readDefaultRoute, type Sender, type SenderPorts } from "./send-probes.ts";
-import { listRecentClients, ShutOutClients } from "./shut-out-clients.ts";
+import { listServedClients, type ServedClients, ShutOutClients } from "./shut-out-clients.ts";
 
 /** The servers' files are read again after this long, and at each suspicion. */
 const FILES_MS = 30_000;
 const FILES_MAX_MS = 15_000;
+/** The list of the clients that were served is read again after this long. */
+const SERVED_MS = 5000;
 /** News that comes within this time makes one event. */
 const GATHER_MS = 20;
 
@@ -105,8 +107,9 @@ export class RunningProbes implements ServiceProbes {
   #timer: NodeJS.Timeout | undefined;
   #paceMs = Number.POSITIVE_INFINITY;
   #filesDueAtMs = 0;
-  #counting: { readonly sinceMs: number; atMs: number; readonly clients: ShutOutClients } | null =
-    null;
+  #counting: { readonly sinceMs: number; atMs: number } | null = null;
+  #shutOut = new ShutOutClients();
+  #served: { readonly clients: ServedClients; readonly atMs: number } | null = null;
   #knocking = 0;
   readonly #busy = new Set<"files" | "sample" | "counts">();
   #isClosed = false;
@@ -207,27 +210,32 @@ export class RunningProbes implements ServiceProbes {
   }
 
   #count(): void {
-    const listServed = async () =>
-      (await listRecentClients(this.#places.addresses)).filter((ip) => !this.#ownAddresses.has(ip));
-    this.#counting ??= {
-      sinceMs: performance.now(),
-      atMs: 0,
-      clients: new ShutOutClients(listServed),
-    };
-    const { clients } = this.#counting;
+    if (this.#counting === null) this.#shutOut.begin();
+    this.#counting ??= { sinceMs: performance.now(), atMs: 0 };
     this.#counting.atMs = nowMs();
     this.#alone("counts", async () => {
       if (this.#prober.traffic === null) return void (await this.#table.open(this.#places));
       const counts = await this.#table.read(this.#places);
       if (counts === null) return;
-      const areOthersServed = await clients.areOthersServed(counts.sources);
-      const ports = counts.ports.map((one) => ({
-        ...one,
-        areOthersServed,
-        areManyShutOut: clients.areMany,
-      }));
+      const isWanted = (ip: string): boolean =>
+        !this.#ownAddresses.has(ip) &&
+        [...this.#records.values()].every((records) => !records.isUnwanted(ip));
+      const verdict = this.#shutOut.note(counts.sources, nowMs())
+        ? this.#shutOut.judge(await this.#listServed(), isWanted)
+        : {};
+      // Addresses are counted only at the ports of known servers.
+      const ports = counts.ports.map((one) =>
+        this.#places.ports.includes(one.port) ? { ...one, ...verdict } : one,
+      );
       this.#step({ kind: "counted", ports });
     });
+  }
+
+  async #listServed(): Promise<ServedClients> {
+    if (this.#served === null || nowMs() - this.#served.atMs > SERVED_MS) {
+      this.#served = { clients: await listServedClients(this.#places.addresses), atMs: nowMs() };
+    }
+    return this.#served.clients;
   }
 
   async #sample(): Promise<void> {
@@ -256,7 +264,7 @@ export class RunningProbes implements ServiceProbes {
 
   #forgetRecords(): void {
     for (const records of this.#records.values()) records.close();
-    [this.#records, this.#kernel] = [new Map(), null];
+    [this.#records, this.#kernel, this.#shutOut] = [new Map(), null, new ShutOutClients()];
   }
 
   async #send(order: ProbeOrder): Promise<void> {
@@ -273,8 +281,9 @@ export class RunningProbes implements ServiceProbes {
   #follow(): void {
     const service = this.#ports.service();
     if (service === this.#service) return;
-    // Each pause in the peer's traffic changes that list, and says nothing about the files.
-    if (`${service.peerBodies}` === `${this.#service?.peerBodies}`) this.#filesDueAtMs = 0;
+    // The peer's traffic changes these lists, and says nothing about the files.
+    const listsOf = (one: WatchedService | null): string => `${one?.peerBodies} ${one?.peerPrompt}`;
+    if (listsOf(service) === listsOf(this.#service)) this.#filesDueAtMs = 0;
     this.#service = service;
     // A new server of the same name must not be probed by the files of the old one.
     const isWatched = ({ resource }: KnownServer) =>

@@ -166,7 +166,9 @@ function describeTrouble(seen: Seen): Clause | null {
 
 function describeUnreached({ findings }: Seen): Clause | null {
   const found = findings.find(({ code }) => code === "port-never-reached");
-  return found ? { state: "NO CLIENT GETS THROUGH", detail: `: ${found.summary}` } : null;
+  if (found) return { state: "NO CLIENT GETS THROUGH", detail: `: ${found.summary}` };
+  const silent = findings.find(({ code }) => code === "address-never-answered");
+  return silent ? { state: "CLIENTS MAY NOT GET THROUGH", detail: `: ${silent.summary}` } : null;
 }
 
 /** An interruption that goes on although all that should run does: somebody has stopped a part. */

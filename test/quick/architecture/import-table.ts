@@ -263,6 +263,17 @@ const IMPORT_TABLE: readonly Row[] = [
   // It judges what operators read.
   { files: "test/sim/judge/headline.ts", mayImport: [CORE, "ctl/render/", "test/sim/"] },
   { files: "test/sim/headline.test.ts", mayImport: [CORE, "ctl/render/"] },
+  // The product's own code counts the records of a generated site.
+  {
+    files: "test/sim/days/",
+    mayImport: [
+      CORE,
+      "agent/shell/service-probes/",
+      "test/support/rating/",
+      "test/sim/",
+      ...OUTSIDE,
+    ],
+  },
   { files: "test/sim/judge/", mayImport: [CORE, "test/support/rating/", "test/sim/"] },
   { files: "test/sim/", mayImport: [CORE, PORTS, DRIVER, WIRE, RECORDING, ...OUTSIDE] },
 ];

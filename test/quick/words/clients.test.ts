@@ -62,14 +62,15 @@ suite("the end of an outage", () => {
 });
 
 suite("a probe that failed in an outage which has ended", () => {
-  for (const [certainty, isLogged] of [
-    ["assumed", false],
-    ["proven", true],
+  for (const [certainty, impact, isLogged] of [
+    ["assumed", "some", false],
+    ["proven", "some", true],
+    ["proven", "none", false],
   ] as const) {
-    test(`${certainty}: it is worth a message: ${isLogged}`, () => {
+    test(`${certainty}, met by ${impact}: it is worth a message: ${isLogged}`, () => {
       const { serviceWatch: watch, ...rest } = [
         set({ isWatchShared: true }),
-        watched({ kind: "page" }, BOTH, "502", "none"),
+        watched({ kind: "page" }, BOTH, "502", impact),
         SERVED,
       ].reduce((one, edit) => edit(one), healthyPair());
       const probeStates = new Map(

@@ -3,6 +3,7 @@
 import { noteBackends, noteDrafts } from "../../../agent/core/deployment/index.ts";
 import { openChannel } from "../../../agent/core/messaging/index.ts";
 import type { Constraint, Departure, RefusedPackets } from "../../../agent/core/model/index.ts";
+import { HOST_ONLY } from "../../../agent/core/model/index.ts";
 import { EXAMPLE_RECORD } from "../../support/agent/example-record.ts";
 import { EXAMPLE_START } from "../../support/agent/example-start.ts";
 import { WELL } from "../../support/agent/membership-world.ts";
@@ -29,6 +30,8 @@ import {
   within,
   witness,
 } from "./pair-states.ts";
+
+const NO_CLIENTS = { counts: [], silentMs: 0, drops: 0, unrecorded: [], otherPorts: [] };
 
 const ORDER = { resource: "webserver", name: "app/a", mode: "maint", count: 1, node: "" } as const;
 const DRAFTS = {
@@ -260,6 +263,24 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   "a port was never opened": [
     watched({ kind: "answers", name: "port 80" }, { here: "dropped" }, "100", "some"),
+  ],
+  "the platform filters the address": [
+    watched({ kind: "wayIn", name: "192.168.33.20" }, { there: "noNeighbour" }, HOST_ONLY, "none"),
+    (state) => {
+      const { here, there } = state.serviceWatch;
+      const never = [...there.probeStates].map(
+        ([key, one]) => [key, { ...one, wasBetter: false }] as const,
+      );
+      return within("serviceWatch", {
+        here: { ...here, clients: { ...NO_CLIENTS, hasAnswered: false } },
+        there: { ...there, probeStates: new Map(never) },
+      })(state);
+    },
+  ],
+  "long polls wait": [
+    watched({ kind: "answers", name: "/poll", port: 0 }, { here: "quiet" }, "", "none"),
+    (state) =>
+      within("serviceWatch", { here: { ...state.serviceWatch.here, clients: NO_CLIENTS } })(state),
   ],
   "no client has seen a fault": [
     watched({ kind: "page" }, { here: "serverError", there: "serverError" }, "503", "unknown"),

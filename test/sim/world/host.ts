@@ -18,7 +18,7 @@ import { HostWatchdog } from "./host-watchdog.ts";
 import { SimulatedKernel } from "./kernel.ts";
 import { Life } from "./life.ts";
 import type { Side } from "./network.ts";
-import type { ServiceFault } from "./service-probes.ts";
+import type { ProbedSite, ServiceFault } from "./service-probes.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** Each boot starts the monotonic clock anew: instants of two hosts can never be mixed up. */
@@ -136,6 +136,8 @@ export class Host {
   readonly #killed = new Set<ResourceId>();
   /** What keeps it from serving although it is alive. */
   readonly serviceFaults = new Set<ServiceFault>();
+  /** The site of a generated day; null: it has the plain one of service-probes.ts. */
+  site: ProbedSite | null = null;
   readonly #ports: HostPorts;
   /** What the clock shows per millisecond. */
   readonly #rate: number;

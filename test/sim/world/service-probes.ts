@@ -19,11 +19,14 @@ import {
   countMs,
   type KnownServer,
   NO_PROBES,
+  type PortCount,
   type Probe,
+  type ProbeOrder,
   type ProberEvent,
   type Reply,
   stepProber,
   TIMEOUT,
+  type TrafficSample,
 } from "../../../agent/core/service-watch/index.ts";
 import type { ServiceProbes } from "../../../agent/ports/index.ts";
 import { Dice } from "../dice.ts";
@@ -84,6 +87,17 @@ const SITE: Omit<KnownServer, "resource"> = {
   logs: [{ file: PAGE.log, format: [{ field: "path" } as const] }],
 };
 
+/** One host of a site that has clients of its own, as the shell of the watch sees it. */
+export interface ProbedSite {
+  readonly parts: Omit<KnownServer, "resource">;
+  /** The numbers since the last call. `isFirst`: the host has just got the address. */
+  sample(isFirst: boolean): TrafficSample;
+  /** A reading of the kernel's counts. `isFirst`: the counting begins. */
+  count(ip: string, isFirst: boolean): readonly PortCount[];
+  /** The reply to a probe, and the time that it takes. */
+  answer(order: ProbeOrder): readonly [Reply | null, number];
+}
+
 /** What the probes of one agent work with. */
 export interface ProbePorts {
   readonly host: Host;
@@ -121,6 +135,8 @@ export class SimulatedProbes implements ServiceProbes {
   #planned = "";
   #isBeating = false;
   #sampledAtMs = 0;
+  #countedAtMs: number | null = null;
+  #wasHolder = false;
   #slowSinceMs: number | null = null;
   #hangSinceMs: number | null = null;
   /** Requests for a connection since the counting began, and those that were answered. */
@@ -151,15 +167,34 @@ export class SimulatedProbes implements ServiceProbes {
     if (!isWatched(state) || isTakeoverNear(state) || this.#isBeating) return;
     this.#follow(state);
     this.#step({ kind: "beat", peer: findPeerClients(state, this.#ports.host.wallMs()) });
-    this.#sample();
+    const { site } = this.#ports.host;
+    if (site === null) this.#sample();
+    else this.#read(site);
+  }
+
+  /** Reads a generated site, as service-probes.ts of the shell reads a real one. */
+  #read(site: ProbedSite): void {
+    const [nowMs, { traffic, context }] = [this.#ports.host.clockMs(), this.#prober];
+    const [everyMs, before] = [traffic && countMs(this.#prober, nowMs), this.#countedAtMs];
+    if (everyMs === null) this.#countedAtMs = null;
+    else if (before === null || nowMs - before > 0.8 * everyMs) {
+      this.#countedAtMs = nowMs;
+      const ports = site.count(context?.addresses[0]?.ip ?? "", before === null);
+      this.#step({ kind: "counted", ports });
+    }
+    const isFirst = !this.#wasHolder;
+    this.#wasHolder = traffic !== null;
+    if (traffic !== null) this.#step({ kind: "sampled", sample: site.sample(isFirst) });
   }
 
   #step(event: ProberEvent): void {
     const { host, life, onNews } = this.#ports;
     const { prober, orders, answers, clients } = stepProber(this.#prober, event, host.clockMs());
     this.#prober = prober;
-    for (const { id, probe, isLossSeen } of orders) {
-      const [reply, tookMs] = this.#withLoss(probe, isLossSeen) ?? this.#answer(probe);
+    for (const order of orders) {
+      const { id, probe, isLossSeen } = order;
+      const [reply, tookMs] =
+        this.#withLoss(probe, isLossSeen) ?? host.site?.answer(order) ?? this.#answer(probe);
       life.after(tookMs, () => this.#step({ kind: "replied", id, reply }));
     }
     if (answers.length > 0 || clients !== undefined) {
@@ -182,7 +217,8 @@ export class SimulatedProbes implements ServiceProbes {
       isPeerSteady(state) || service.servers.some((one) => one.runsThere) ? "peer" : "";
     const addresses = service.addresses.slice(0, 1).map((one) => ({ ...one, peerIp }));
     const server = service.servers.find(({ resource }) => SERVERS.includes(resource));
-    const known = server === undefined ? [] : [{ ...SITE, resource: server.resource }];
+    const parts = this.#ports.host.site?.parts ?? SITE;
+    const known = server === undefined ? [] : [{ ...parts, resource: server.resource }];
     const context = { ...service, addresses, known, servers: server === undefined ? [] : [server] };
     const planned = JSON.stringify(context);
     if (planned !== this.#planned) this.#step({ kind: "planned", context });
@@ -249,7 +285,7 @@ export class SimulatedProbes implements ServiceProbes {
       arrived,
       answered,
       acknowledged: 3 * answered,
-      areManyShutOut: this.#isShut(),
+      ...(this.#isShut() && { areMany: true, wereServed: true }),
     };
     this.#step({ kind: "counted", ports: knocks > 0 ? [open, closed] : [open] });
   }

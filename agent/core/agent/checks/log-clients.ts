@@ -3,6 +3,7 @@ import type { Instant } from "../../../../base/index.ts";
 import { type AgentEffect, serviceCauseFields, subjectKey } from "../../model/index.ts";
 import {
   boundOutageStart,
+  type Fault,
   gradeOf,
   isAnswering,
   isCountOfClients,
@@ -68,8 +69,9 @@ function followOutage(state: AgentState, verdict: ClientVerdict, now: Instant): 
     ...serviceCauseFields(cause),
     ...(problem !== "" && { problem }),
     clients: fault.impact,
-    failedMsAgo: now - failedAt,
-    servedMsAgo: now - servedAt,
+    // An outage that passing probes have ended is no part of the next one.
+    failedMsAgo: now - Math.max(failedAt, state.servedAgainAt ?? failedAt),
+    servedMsAgo: now - Math.max(servedAt, state.servedAgainAt ?? servedAt),
   });
   return tell(next, line);
 }
@@ -129,7 +131,7 @@ function logCondition(state: AgentState, worst: ClientVerdict | undefined, now: 
 /** Logs a degraded part, and a fault that no client was seen to meet. Neither is an outage. */
 function logDoubt(state: AgentState, worst: ClientVerdict | undefined, now: Instant): AgentStep {
   const { turnedAt, condition } = state.serviceWatch;
-  const [fault] = worst?.faults ?? [];
+  const fault = worst && findNews(state, worst);
   const isCalm = condition.kind === "fine" && state.unserved === null;
   if (worst === undefined || fault === undefined || !isCalm || !isDcHere(state)) {
     return withoutEffects(state);
@@ -152,6 +154,24 @@ function logDoubt(state: AgentState, worst: ClientVerdict | undefined, now: Inst
     ...serviceCauseFields(fault.probeState),
   });
   return perform({ ...state, doubtsLogged: [...recent, { key, at: now }] }, line);
+}
+
+/**
+ * The fault that is worth a message. A part that has never worked, or that nobody uses, is not: its
+ * clients have to fail, unless the fault is this host's own and no client is counted.
+ */
+function findNews({ serviceWatch }: AgentState, { grade, level, faults }: ClientVerdict) {
+  if (grade !== "degraded") return faults[0];
+  const met = faults.find(({ impact }) => impact === "some");
+  if (met === undefined) return faults.find(({ isShared }) => !isShared && level === "unknown");
+  // The backends of that part say more than the share of its errors.
+  const { resource, name } = met.probeState.subject;
+  const groups = (serviceWatch.clients?.groups ?? []).filter(({ parts }) => parts.includes(name));
+  const isCause = ({ probeState: { subject, wasBetter } }: Fault): boolean =>
+    subject.resource === resource &&
+    wasBetter &&
+    groups.some((one) => one.name === subject.name || one.pages.includes(subjectKey(subject)));
+  return faults.find(isCause) ?? met;
 }
 
 function tell(state: AgentState, line: AgentEffect): AgentStep {

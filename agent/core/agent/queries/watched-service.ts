@@ -97,9 +97,10 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
 }
 
 function describePeerPages(view: View) {
-  const { bodies, brokenPages, reached, hasLoss } = view.clients ?? {};
+  const { prompt, bodies, brokenPages, reached, hasLoss } = view.clients ?? {};
   return {
     peerPages: pagesOf(view),
+    ...(prompt && { peerPrompt: prompt }),
     ...(bodies && { peerBodies: bodies }),
     ...(brokenPages && { peerBrokenPages: brokenPages }),
     ...(reached && { peerReached: reached }),

@@ -4,11 +4,13 @@ import {
   type BackendGroupStatus,
   type ClientStatus,
   describeServiceCause,
+  explainNeverAnswered,
   type Finding,
   findingOf,
   inSentences,
   isPortClosed,
   lookAtServiceCause,
+  type NodeName,
   type ProbeState,
   subjectKey,
   type WatchedGroup,
@@ -19,6 +21,8 @@ import {
   gradeOf,
   listAll,
   listMinutes,
+  listNeverAnswered,
+  listObservations,
   listReasonsToLeave,
   sumAnswers,
   type View,
@@ -29,7 +33,7 @@ import {
   findStartProblem,
   judgeClients,
 } from "../queries/judge-clients.ts";
-import { watchMode } from "../queries/watched-service.ts";
+import { isPeerSteady, watchMode } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /** Most degraded parts that are reported, and most names in one sentence. */
@@ -85,6 +89,33 @@ export function explainClients(state: AgentState, now: Instant): readonly Findin
       ? { ...explainPartial(seen, first), fix }
       : { ...explainOutage(seen, first, { began, problem }), fix };
   });
+}
+
+/** What the watch has seen where no client is proven to fail. An alarm says more. */
+export function explainUnproven(state: AgentState, now: Instant): readonly Finding[] {
+  const isCalm = isPeerSteady(state) && state.drains.draining.length + state.asides.length === 0;
+  return judgeClients(state).flatMap((verdict) => {
+    if (conditionOf(verdict.grade) !== "fine") return [];
+    const { node, own, other } = withViews(state, verdict);
+    const silent = isCalm ? listNeverAnswered(own, other).map(({ subject }) => subject.name) : [];
+    const seen = listObservations(own).slice(0, DEGRADED_MAX);
+    return [
+      ...(silent.length > 0 ? [explainNeverAnswered(node, [...new Set(silent)])] : []),
+      ...seen.map((one) => explainWaiting(node, one, now)),
+    ];
+  });
+}
+
+function explainWaiting(node: NodeName, { subject, sinceAt }: ProbeState, now: Instant): Finding {
+  const [{ resource, name, port }, age] = [subject, renderAge(now - sinceAt)];
+  const what = name === "*" ? `to ${resource}` : `for ${name}`;
+  const text =
+    port === 0
+      ? `No request ${what} has finished for ${age}`
+      : `Connections to port ${port} have got no answer for ${age}. They may be blocked on purpose`;
+  const summary =
+    port === 0 ? `requests ${what} wait` : `connections to port ${port} get no answer`;
+  return findingOf("clients-wait", { node, resource, summary, text });
 }
 
 /** `40 s`, `3 min`. */

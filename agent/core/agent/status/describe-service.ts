@@ -34,7 +34,7 @@ import { hasPeer } from "../queries/ring-members.ts";
 import { judgeStandby } from "../queries/standby-verdict.ts";
 import { watchMode } from "../queries/watched-service.ts";
 import type { AgentState } from "../state/agent-state.ts";
-import { explainClients } from "./describe-clients.ts";
+import { explainClients, explainUnproven } from "./describe-clients.ts";
 import { explainDrains } from "./describe-drains.ts";
 
 // Findings of the service watch: one for a host, with the first of its causes.
@@ -46,6 +46,7 @@ const LOOP = { failures: 3, withinMs: 10_000 } as const;
 export function explainService(state: AgentState, now: Instant): readonly Finding[] {
   return [
     ...explainClients(state, now),
+    ...explainUnproven(state, now),
     ...[true, false].flatMap((isHere) => explainMaintenance(state, isHere)),
     ...explainDiskWaits(state).filter(({ affects }) => affects === "service"),
     ...explainStarved(state),

@@ -94,6 +94,11 @@ const ROWS = {
     "confirmed",
     "clients try a server's port, and none has ever got through to that server",
   ],
+  "address-never-answered": [
+    "service",
+    "confirmed",
+    "a virtual IP has never answered the standby, its host does, and no client has come through",
+  ],
   "clients-not-served": [
     "service",
     "outage",
@@ -303,6 +308,11 @@ const ROWS = {
     "nothing",
     "event",
     "a part fails that few or no clients use, or a site is in planned maintenance",
+  ],
+  "clients-wait": [
+    "nothing",
+    "harmless",
+    "requests or connections get no answer, and nothing proves a fault: long polls look the same",
   ],
   "service-moved": [
     "nothing",

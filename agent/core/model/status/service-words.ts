@@ -5,6 +5,7 @@ import {
   UNKNOWN_SHARE,
   type WatchTarget,
 } from "../service-evidence.ts";
+import { type Finding, findingOf, inSentences } from "./finding.ts";
 
 /** Says what is wrong on `host`, which may be a name or "both hosts". No full stop. */
 export function describeServiceCause(cause: ServiceCause, host: string): string {
@@ -40,6 +41,21 @@ export function describeServiceCause(cause: ServiceCause, host: string): string 
     default:
       return describeWay(cause, host);
   }
+}
+
+/** The warning for virtual IPs that do not answer on a node which itself does. */
+export function explainNeverAnswered(node: string, addresses: readonly string[]): Finding {
+  const named = addresses.length > 2 ? `${addresses.length} addresses` : addresses.join(" and ");
+  const never = `${named} ${addresses.length === 1 ? "has" : "have"} never answered`;
+  return findingOf("address-never-answered", {
+    ...{ node, severity: "warns", summary: `${never} on ${node}` },
+    text: inSentences(
+      `${never} the standby, although ${node} answers at its own address. No client was counted`,
+      "The usual cause is a platform that filters unknown addresses, such as OpenStack",
+      `Allow ${named} on the ports of both hosts`,
+    ),
+    lookAt: "docs/recipes/networks.md",
+  });
 }
 
 /** Names what is watched. The ways to a port have one name, whichever host has the address. */

@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { suite, test } from "mocha";
+import { ClientCounter } from "./client-counter.ts";
+
+const PAGES = [
+  { site: "", path: "/", log: "log" },
+  { site: "", path: "/login", log: "log", spacingMs: 6000 },
+];
+const SERVER = {
+  ...{ resource: "web", pid: null, groups: [] },
+  listeners: [{ host: "*", port: 80, speaks: "http", pages: PAGES }],
+} as const;
+
+/** Plays lines of the form `SECOND CLIENT PATH STATUS`, and says how the last one has counted. */
+function play(...lines: readonly string[]) {
+  let nowMs = 0;
+  const logs = [{ file: "log", format: [{ field: "path" } as const] }];
+  const counter = new ClientCounter({ ...SERVER, logs }, () => nowMs);
+  const samples = lines.map((line) => {
+    const [second, client = "", path = "", status = ""] = line.split(" ");
+    nowMs = 1000 * Number(second);
+    counter.countLine("log", { client, path, status, method: "GET" }, 1);
+    return counter.closeInterval();
+  });
+  const { bad = 0, parts = [] } = samples.at(-1) ?? {};
+  const isUnproven = parts.some(({ unproven }) => unproven);
+  return { counter, verdict: bad > 0 ? "counts" : isUnproven ? "unproven" : "no error" };
+}
+
+suite("an error in the log", () => {
+  const strangers = ["b", "c", "d", "e"].map((client) => `1 ${client} /x${client} 500`);
+  for (const [name, verdict, ...lines] of [
+    ["of one address at a path that has never worked", "unproven", "0 a / 200", "1 a /x 500"],
+    ["of a stranger at a page that has worked", "unproven", "0 a / 200", "1 b / 500"],
+    ["of a second address at such a page", "counts", "0 a / 200", "1 b / 500", "9 c / 500"],
+    ["of the only client at such a page", "counts", "0 a / 200", "1 a / 500"],
+    [
+      "of that client beside others",
+      "unproven",
+      "0 a / 200",
+      "1 a / 500",
+      "2 b / 200",
+      "3 a / 500",
+    ],
+    ["of four addresses at new paths", "unproven", ...strangers],
+    ["of five", "counts", ...strangers, "2 f /xf 500"],
+    ["of a client above its limit", "no error", "0 a /login 200", "7 a /login 503"],
+    ["of another status there", "counts", "0 a /login 200", "1 a /login 502"],
+    ["that no limit explains", "counts", "0 a /login 200", "9 b /login 503", "9 a /login 503"],
+    ["without an address", "counts", "0  /x 500"],
+  ] as const) {
+    test(`${name}: ${verdict}`, () => assert.equal(play(...lines).verdict, verdict));
+  }
+});
+
+test("an address is unwanted once most of its requests were rejected", () => {
+  const scan = Array.from({ length: 8 }, (_, at) => `1 bot /${at} 404`);
+  const { counter } = play("0 bot / 200", "0 a / 200", "0 a /icon 404", ...scan);
+  assert.deepEqual([counter.isUnwanted("bot"), counter.isUnwanted("a")], [true, false]);
+});
+
+test("the answers of HAProxy's tarpit are no errors, although they come later", () => {
+  const counter = new ClientCounter(SERVER, () => 0);
+  const badAfter = (dreq: number, errors: number, scur: number): number => {
+    const counts = { dreq: `${dreq}`, hrsp_5xx: `${errors}`, scur: `${scur}` };
+    counter.countRows([{ pxname: "app", svname: "BACKEND", mode: "http", ...counts }], []);
+    return counter.closeInterval().bad;
+  };
+  const readings = [badAfter(0, 0, 0), badAfter(3, 0, 3), badAfter(3, 3, 0), badAfter(3, 5, 0)];
+  assert.deepEqual(readings, [0, 0, 0, 2]);
+});

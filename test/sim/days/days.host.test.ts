@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { bundleSimulator, SeedRunner } from "../find-defects.ts";
+import { judgeDay } from "./judge-day.ts";
+import { playDay } from "./play-day.ts";
+
+/** Days on which a weaker rule raises a false alarm. `npm run sim -- --days` plays more. */
+const HEALTHY: Readonly<Record<string, readonly number[]>> = {
+  "a bot with a broken URL": [1, 21],
+  "guessers at a rate limit or a tarpit": [8, 12],
+  "backends that are retired, or no longer used": [9, 11, 15, 25, 58],
+  "long polls and slow reports": [16, 18, 19, 30],
+  "more addresses than the table of the watch holds": [181],
+};
+const WITH_FAULT: readonly number[] = [1002, 1003, 1004, 1005, 1006, 1007, 1008, 1040];
+
+/** These tests run at the lowest priority, so they may have to wait for all others. */
+const BUSY_MAX_MS = 7_200_000;
+
+suite("generated days", () => {
+  const folder = mkdtempSync(join(tmpdir(), "lb-days-"));
+  const runner = new SeedRunner(join(folder, "worker.cjs"));
+  suiteSetup(() => bundleSimulator(join(folder, "worker.cjs"), null));
+  suiteTeardown(() => {
+    runner.end();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  async function keepRules(seeds: readonly number[], hasFault: boolean): Promise<void> {
+    for (const seed of seeds) assert.equal(await runner.run({ day: { seed, hasFault } }), null);
+  }
+
+  for (const [name, seeds] of Object.entries(HEALTHY)) {
+    test(`no alarm for ${name}`, () => keepRules(seeds, false)).timeout(BUSY_MAX_MS);
+  }
+
+  test("real faults are reported, and a move cures those of one host", () =>
+    keepRules(WITH_FAULT, true)).timeout(BUSY_MAX_MS);
+
+  test("the judge objects to silence in a fault, and to the same alarm on a healthy day", () => {
+    const day = playDay({ seed: 1002, hasFault: true });
+    const silent = day.looks.map((look) => ({ ...look, claim: "served" }) as const);
+    assert.match(judgeDay({ ...day, looks: silent }).join(), /no outage is reported/);
+    assert.match(judgeDay({ ...day, notices: [] }).join(), /no record.*no mail/);
+    const { world } = playDay({ seed: 1002, hasFault: false });
+    assert.match(judgeDay({ ...day, world }).join(), /exit status at .*outage at .*mail at /);
+  }).timeout(BUSY_MAX_MS);
+});

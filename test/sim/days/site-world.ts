@@ -1,0 +1,169 @@
+// Plays the requests of a day against the firewall, the server and the backends of the host that
+// has the address. It has a clock of its own, which catches up whenever somebody looks.
+
+import type { Request as Outcome } from "../../support/rating/judge-rating.ts";
+import type { Dice } from "../dice.ts";
+import type { Side } from "../world/network.ts";
+import { Timeline } from "../world/timeline.ts";
+import { isWithin, type Route, type Site } from "./compose-site.ts";
+import { type DayFault, type FaultEffects, TENANT } from "./day-faults.ts";
+import { HostRecords } from "./host-records.ts";
+import { type Ending, HABITS } from "./server-habits.ts";
+
+/** A client repeats its SYN at these times, and a host its answer. */
+const REPEATS_MS = [0, 1000, 3000, 7000, 15_000, 31_000] as const;
+/** The servers give up on a backend after this long. */
+const BACKEND_TIMEOUT_MS = 60_000;
+/** Under loss: the requests that end before their client gives up. */
+const LOSSY_PERMILLE = 700;
+
+/** One request of anybody. */
+export interface Request {
+  readonly client: string;
+  readonly route: Route;
+  /** By default that of the route. */
+  readonly path?: string;
+  readonly method?: string;
+  /** The client leaves after this time. */
+  readonly patienceMs: number;
+  /** True if it uses a connection that is open already. */
+  readonly isKeptAlive?: boolean;
+  /** The number of requests that it stands for; by default one. */
+  readonly weight?: number;
+  /** What a working site makes of it, if that is not the usual answer of its route. */
+  readonly ending?: Ending;
+  readonly status?: number;
+  readonly answerMs?: number;
+  /** True if a firewall drops it, or if it never completes the handshake. */
+  readonly isBlocked?: boolean;
+  readonly isHalfOpen?: boolean;
+}
+
+/** How a request ends, and when. */
+interface Answer {
+  readonly ending: Ending;
+  readonly tookMs: number;
+}
+
+export class SiteWorld {
+  readonly site: Site;
+  readonly clock = new Timeline();
+  readonly records: readonly [HostRecords, HostRecords];
+  readonly fault: DayFault | null;
+  /** What real visitors got for their pages, in the order of the ends. */
+  readonly outcomes: Outcome[] = [];
+  /** The host that clients reach; null: none. */
+  holder: Side | null = null;
+  /** The hosts that have the fault now. */
+  struck: readonly Side[] = [];
+  readonly #dice: Dice;
+  /** For each client of a limited route: the time until which its allowance is used up. */
+  readonly #buckets = new Map<string, number>();
+
+  constructor(site: Site, fault: DayFault | null, dice: Dice) {
+    this.site = site;
+    this.fault = fault;
+    this.#dice = dice;
+    this.records = [new HostRecords(site.server), new HostRecords(site.server)];
+  }
+
+  get isNight(): boolean {
+    return this.site.nights.some((night) => isWithin(night, this.clock.nowMs));
+  }
+
+  effectsOn(side: Side): FaultEffects {
+    return this.fault !== null && this.struck.includes(side) ? this.fault : {};
+  }
+
+  /** `then` learns whether the client got a good answer. */
+  send(request: Request, then: (isServed: boolean) => void = () => {}): void {
+    this.#connect(request, 0, then);
+  }
+
+  /** What the backends of a route do with a request that reaches them now. */
+  answer(side: Side, route: Route, usualMs = this.#drawMs(route)): Answer {
+    const [{ backends, isOfTenant }, { nowMs }] = [this.effectsOn(side), this.clock];
+    if (this.isStopped(route.group)) return { ending: "refused", tookMs: 2 };
+    const mood = isOfTenant && route.group !== TENANT ? undefined : backends;
+    if (mood === undefined) return { ending: "answered", tookMs: usualMs };
+    if (mood === "refuse" || mood === "500")
+      return { ending: mood === "500" ? "failed" : "refused", tookMs: 2 };
+    const tookMs = (this.fault?.span[1] ?? nowMs) - nowMs + usualMs;
+    return tookMs < BACKEND_TIMEOUT_MS
+      ? { ending: "answered", tookMs }
+      : { ending: "timedOut", tookMs: BACKEND_TIMEOUT_MS };
+  }
+
+  /** True for the backends that have been switched off on purpose. */
+  isStopped(group: string): boolean {
+    return group === "forum" || (group === "blue" && this.clock.nowMs >= this.site.spareStopsAtMs);
+  }
+
+  #drawMs({ kind, answerMs: [leastMs, mostMs] }: Route): number {
+    const [{ messagesAtMs, redeployment }, { nowMs }] = [this.site, this.clock];
+    if (kind === "poll")
+      return Math.min(mostMs, (messagesAtMs.find((atMs) => atMs > nowMs) ?? Infinity) - nowMs);
+    // The server waits for a backend that is restarting, and then takes the next one.
+    const isRetried = isWithin(redeployment, nowMs) && this.#dice.happens(300);
+    return this.#dice.between(leastMs, mostMs) + (isRetried ? 1000 : 0);
+  }
+
+  #connect(request: Request, attempt: number, then: (isServed: boolean) => void): void {
+    const { client, patienceMs, weight = 1, isBlocked, isHalfOpen, isKeptAlive } = request;
+    const side = this.holder;
+    const { syn, isLossy, isExpired } = side === null ? UNHEARD : this.effectsOn(side);
+    const records = this.records[side ?? 0];
+    const [waitedMs = 0, nextMs = Infinity] = REPEATS_MS.slice(attempt);
+    if (side === null || syn !== undefined || isBlocked || isHalfOpen) {
+      const fate = isBlocked || syn === "dropped" || syn === "rejected" ? "dropped" : "halfOpen";
+      if (syn !== "unheard") records.knock(client, fate, weight);
+      if (isHalfOpen && syn === undefined) this.#repeat(records, client);
+      const isLast = isHalfOpen || syn === "rejected" || nextMs >= patienceMs;
+      const next = () => (isLast ? then(false) : this.#connect(request, attempt + 1, then));
+      this.clock.after(syn === "rejected" ? 0 : Math.min(nextMs, patienceMs) - waitedMs, next);
+      return;
+    }
+    if (!isKeptAlive || attempt > 0 || isExpired) records.knock(client, "connected", weight);
+    records.transmit(client, weight, isLossy === true);
+    const isLost = isLossy && !this.#dice.happens(LOSSY_PERMILLE);
+    if (isExpired || isLost) this.clock.after(isLost ? patienceMs : 0, () => then(false));
+    else this.#serve(side, { ...request, patienceMs: patienceMs - waitedMs }, then);
+  }
+
+  /** The host repeats its answer to a client that never completes the handshake. */
+  #repeat(records: HostRecords, client: string): void {
+    for (const ms of REPEATS_MS.slice(1)) this.clock.after(ms, () => records.repeatAnswer(client));
+  }
+
+  #serve(side: Side, request: Request, then: (isServed: boolean) => void): void {
+    const { client, route, patienceMs, ending: own, answerMs } = request;
+    const isLocal = own === "bare" || own === "denied";
+    const given: Answer =
+      isLocal || this.#isLimited(request)
+        ? { ending: isLocal ? own : "limited", tookMs: 1 }
+        : this.answer(side, route, answerMs);
+    const ending = given.ending === "answered" ? (own ?? "answered") : given.ending;
+    const hasLeft = given.tookMs > patienceMs;
+    const isRecordedAtOnce = hasLeft && !HABITS[this.site.server].cancelled.isDeferred;
+    const records = this.records[side];
+    this.clock.after(Math.min(given.tookMs, patienceMs), () => {
+      records.close(client, this.clock.nowMs);
+      if (!hasLeft || isRecordedAtOnce) records.write(request, hasLeft ? "cancelled" : ending);
+      then(!hasLeft && ending === "answered");
+    });
+    if (hasLeft && !isRecordedAtOnce)
+      this.clock.after(given.tookMs, () => records.write(request, ending));
+  }
+
+  /** A leaky bucket for each client, as nginx has. */
+  #isLimited({ client, route: { path, limit } }: Request): boolean {
+    if (limit === undefined) return false;
+    const [key, { nowMs }] = [`${client} ${path}`, this.clock];
+    const emptyAtMs = Math.max(nowMs, this.#buckets.get(key) ?? 0);
+    if (emptyAtMs - nowMs > limit.burst * limit.spacingMs) return true;
+    this.#buckets.set(key, emptyAtMs + limit.spacingMs);
+    return false;
+  }
+}
+
+const UNHEARD: FaultEffects = { syn: "unheard" };
