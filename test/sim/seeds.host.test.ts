@@ -51,6 +51,9 @@ suite("seeds", () => {
     for (const seed of SPARSE_SEEDS) await keepsRules({ seed, tokenTimeoutMs: null, focus: null });
   }).timeout(BUSY_MAX_MS);
 
+  test("errors that are there from the first moment after a move get a warning", () =>
+    keepsRules({ seed: 20_033, tokenTimeoutMs: null, focus: "serves-badly" })).timeout(BUSY_MAX_MS);
+
   test("seeds in which hosts only serve badly keep the rules of the service watch", async () => {
     const seeds = { first: DENSE_SEED_FIRST, last: DENSE_SEED_FIRST + 2, hours: null, workers: 1 };
     const batch = await runBatch(

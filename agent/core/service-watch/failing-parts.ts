@@ -260,12 +260,12 @@ function wasUsedBeside(other: Watched, one: Watched): boolean {
   return other === one || judge(other) !== "quiet" || agoMs < PAUSE.mostMs;
 }
 
-function findErrors(one: Watched, { facts, former }: Surroundings) {
+function findErrors(one: Watched, { traffic, facts, former }: Surroundings) {
   const { meter, isPageBroken } = one;
   const { countedAt: now, intervals, goodAt } = meter;
   if (hasOnlyErrors(one)) {
     const sinceAt = intervals.find(({ at }) => at > (goodAt ?? now))?.at ?? now;
-    const usualPercent = former?.usualPercent ?? calmestPercent(meter, sinceAt);
+    const usualPercent = former?.usualPercent ?? calmestPercent(traffic, meter, sinceAt);
     return { state: "down", percent: 100, usualPercent, sinceAt } as const;
   }
   const isDense = countOf(intervals, now - WINDOW.sparseMs).all >= WINDOW.answers;
@@ -275,7 +275,7 @@ function findErrors(one: Watched, { facts, former }: Surroundings) {
   if (lastAt - sinceAt < OUTAGE.afterMs || (goodAt ?? 0) <= sinceAt) return null;
   const recent = intervals.filter(({ at }) => at >= sinceAt);
   const { bad, percent } = countOf(recent);
-  const usualPercent = former?.usualPercent ?? calmestPercent(meter, sinceAt);
+  const usualPercent = former?.usualPercent ?? calmestPercent(traffic, meter, sinceAt);
   if (bad < MIXED.errors || percent - usualPercent < SHARE.large) return null;
   // The errors of a crawler, or of a client above its limit, come on top of all the successes.
   const isReplacing = former !== undefined || isPageBroken === true || hasNewErrors(meter, true);
@@ -286,7 +286,7 @@ function findErrors(one: Watched, { facts, former }: Surroundings) {
 }
 
 /** The share of errors that a part always has: the lowest of the minute before `untilAt`. */
-function calmestPercent({ intervals }: Meter, untilAt: Instant): number {
+function calmestPercent({ began }: Traffic, { intervals }: Meter, untilAt: Instant): number {
   const shares: number[] = [];
   let [good, bad] = [0, 0];
   for (const one of intervals.filter(({ at }) => at < untilAt && untilAt - at < WINDOW.pastMs)) {
@@ -295,7 +295,9 @@ function calmestPercent({ intervals }: Meter, untilAt: Instant): number {
     shares.push(percentBad({ good, bad }));
     [good, bad] = [0, 0];
   }
-  return shares.length === 0 ? 0 : Math.min(...shares);
+  // Errors that were here from the first moment are not usual, if the other host had none.
+  const before = untilAt - began.at < WINDOW.pastMs ? began.percentBad : 100;
+  return shares.length === 0 ? 0 : Math.min(before, ...shares);
 }
 
 /**

@@ -116,8 +116,8 @@ export interface Traffic {
   readonly noise: number;
   /** Segments, the repeated ones as bad answers. */
   readonly segments: Watched;
-  /** When the address came here, and what the other host dropped until then. */
-  readonly began: { readonly at: Instant; readonly drops: number };
+  /** When the address came here, and the other host's drops and share of errors until then. */
+  readonly began: { readonly at: Instant; readonly drops: number; readonly percentBad: number };
   /** While the kernel counts them. */
   readonly ports: readonly PortMeter[];
   readonly otherPorts: ClientReport["otherPorts"];
@@ -132,6 +132,7 @@ export function startTraffic(former: ClientReport | null, now: Instant): Traffic
   const counts = former !== null && former.silentMs < EXPECTED_MS ? former.counts : [];
   const totals = [...new Set(["", ...counts.map(({ resource }) => resource)])];
   const usualOf = (id: ResourceId) => counts.find(({ resource }) => resource === id)?.usual ?? 0;
+  const shares = counts.flatMap((one) => (one.resource && one.good > 0 ? percentBad(one) : []));
   return {
     watched: totals.map((resource) => startWatched(resource, null, usualOf(resource), now)),
     pages: [],
@@ -139,7 +140,7 @@ export function startTraffic(former: ClientReport | null, now: Instant): Traffic
     drops: startWatched("", null, 0, now),
     noise: former?.drops ?? 0,
     segments: startWatched("", null, 0, now),
-    began: { at: now, drops: former?.drops ?? 0 },
+    began: { at: now, drops: former?.drops ?? 0, percentBad: Math.min(100, ...shares) },
     ports: [],
     otherPorts: former?.otherPorts ?? [],
     wideUntilAt: now,
