@@ -139,9 +139,10 @@ export function findLongestPauseMs(meter: Meter): number | null {
   const times = intervals.flatMap(({ at, good }) =>
     good > 0 && at <= (goodAt ?? 0) && (goodAt ?? 0) - at < WINDOW.pastMs ? at : [],
   );
-  if (new Set(times.map((at) => Math.floor(at / 1000))).size < STEADY.seconds) return null;
   // Answers are counted once a second, so those of two such intervals in a row had no pause.
-  return Math.max(0, ...times.slice(1).map((at, index) => at - (times[index] ?? at) - 1000));
+  const pauseMs = Math.max(0, ...times.slice(1).map((at, last) => at - (times[last] ?? at) - 1000));
+  const seconds = new Set(times.map((at) => Math.floor(at / 1000))).size;
+  return seconds >= (pauseMs < MISSING.leastMs ? STEADY.inARow : STEADY.seconds) ? pauseMs : null;
 }
 
 function likelyPauseMs(meter: Meter): number {

@@ -183,6 +183,11 @@ suite("the probes of a node", () => {
     assert.ok(answers.length < 10, `${answers.length} reports of 60 probes`);
   });
 
+  test("an unknown port whose few seconds of steady clients are dropped is watched", () => {
+    const host = new Host(contextOf([{}], { known: [] })).knock(5, true).knock(3, false, true);
+    assert.equal(host.last("clients"), "dropped none");
+  });
+
   test("the port of a deleted server is watched again once another program serves there", () => {
     const host = new Host(contextOf([{}])).knock(30, true);
     host.plan(contextOf([{}], { servers: [], known: [] })).knock(20, false);

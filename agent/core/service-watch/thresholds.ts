@@ -50,7 +50,7 @@ export const BAN = { clients: 5, servedMs: 60_000 } as const;
 /**
  * Traffic with successes in this many seconds has stopped after a multiple of its longest pause.
  */
-export const STEADY = { seconds: 8, times: 3 } as const;
+export const STEADY = { seconds: 8, inARow: 3, times: 3 } as const;
 /** Retransmitted segments that show packet loss: to some clients, and to most. */
 export const RESENT = { least: 3, somePercent: 5, mostPercent: 40 } as const;
 

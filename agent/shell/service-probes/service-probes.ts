@@ -223,7 +223,7 @@ export class RunningProbes implements ServiceProbes {
       const verdict = this.#shutOut.note(counts.sources, nowMs())
         ? this.#shutOut.judge(await this.#listServed(), isWanted)
         : {};
-      // Addresses are counted only at the ports of known servers.
+      // Addresses are counted only at the ports that clients are known to use.
       const ports = counts.ports.map((one) =>
         this.#places.ports.includes(one.port) ? { ...one, ...verdict } : one,
       );
@@ -298,7 +298,11 @@ export class RunningProbes implements ServiceProbes {
     const context = findProbeContext(this.#service, this.#known);
     const addresses = context.addresses.map(({ ip }) => ip);
     const peerAddresses = this.#service.peerAddresses.filter((ip) => !addresses.includes(ip));
-    const ports = this.#known.flatMap(({ listeners }) => listeners.map(({ port }) => port));
+    const served = [
+      ...this.#known.flatMap(({ listeners }) => listeners),
+      ...this.#prober.otherPorts,
+    ];
+    const ports = served.map(({ port }) => port);
     this.#places = { addresses, peerAddresses, ports: [...new Set(ports)].slice(0, 256) };
     const own = Object.values(readInterfaces()).flatMap((all = []) =>
       all.map((one) => one.address),

@@ -48,7 +48,7 @@ export class ShutOutClients {
   /** Takes a reading. True if any address waits, so that `judge` needs the served ones. */
   note(counts: SourceCounts, nowMs: number): boolean {
     const hasGrown = (kind: string, ip: string): boolean =>
-      (counts[kind]?.get(ip) ?? 0) > (this.#before[kind]?.get(ip) ?? 0);
+      counts[kind]?.has(ip) === true && counts[kind].get(ip) !== this.#before[kind]?.get(ip);
     const isHeard = (ip: string): boolean => counts["acknowledged"]?.has(ip) === true;
     // A full set takes no further address, so one that it lacks may have been served all the same.
     const isKnown = (kind: string, ip: string): boolean =>
