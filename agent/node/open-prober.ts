@@ -1,12 +1,14 @@
 /** Connects the prober of addresses and neighbours to the agent's state. */
 
-import { waitMs } from "../../resource-agents/index.ts";
+import { isInSubnet, recallInterfaces } from "../../resource-agents/host-checks/local-addresses.ts";
+import { readConnectionTable, waitMs } from "../../resource-agents/index.ts";
 import type { ProbeTarget } from "../core/model/index.ts";
 import type { AddressProber } from "../ports/index.ts";
 import { openProber } from "../shell/address-prober.ts";
 import {
   KnownNeighbours,
   type LinkQueries,
+  NewClients,
   type OpenAddressTable,
 } from "../shell/addresses/index.ts";
 import { canonicalIp } from "../shell/hints/index.ts";
@@ -25,19 +27,27 @@ export function openAddressProber(
   const isCalm = () => state()?.ring?.hasPeer === true && state()?.arbitration.isProbing === false;
   const isServing = () =>
     (state()?.ownership.local ?? []).some((one) => one.ip !== null && one.state !== "released");
+  const ofCluster = (): readonly string[] => {
+    const ips = [
+      ...(state()?.identity.peer.addresses ?? []),
+      ...listAddresses().map(({ ip }) => ip),
+    ];
+    return [...peerMacs(), ...ips.map(canonicalIp)];
+  };
+  const clients = new NewClients({
+    readTables: async function* () {
+      for (const table of ["tcp", "tcp6"]) yield* readConnectionTable(table);
+    },
+    isClient: (ip, nics) => !ofCluster().includes(ip) && !isFromInside(ip, nics),
+    now: () => performance.now(),
+  });
   const neighbours = new KnownNeighbours({
     ...link.table,
     gateways: (nic) =>
       [readDefaultRoute(4), readDefaultRoute(6)].flatMap((route) =>
         route?.nic === nic && route.ip !== "" ? route.ip : [],
       ),
-    ofCluster: () => {
-      const ips = [
-        ...(state()?.identity.peer.addresses ?? []),
-        ...listAddresses().map(({ ip }) => ip),
-      ];
-      return [...peerMacs(), ...ips.map(canonicalIp)];
-    },
+    ofCluster,
     isServing,
     isCalm,
     wait: waitMs,
@@ -47,9 +57,20 @@ export function openAddressProber(
     addresses,
     ask: link.askAgain,
     neighbours,
+    clients,
     // Without its hardware addresses, the peer itself could be taken for a neighbour.
     listSurveyed: () => (isCalm() && peerMacs().length > 0 ? listAddresses() : []),
     isServing,
     onProbed: (event) => post(parts, event),
   });
+}
+
+/** True for this host, and for machines on its other networks, such as its containers. */
+function isFromInside(ip: string, serviceNics: readonly string[]): boolean {
+  const all = Object.entries(recallInterfaces()).flatMap(([nic, own = []]) =>
+    own.map((one) => ({ ...one, isOfService: serviceNics.includes(nic) })),
+  );
+  if (all.some(({ address }) => canonicalIp(address) === ip)) return true;
+  const networks = all.filter(({ cidr }) => isInSubnet(ip, cidr));
+  return networks.length > 0 && networks.every(({ isOfService }) => !isOfService);
 }

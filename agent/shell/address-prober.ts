@@ -8,7 +8,7 @@ import { findFixedMac, isInSubnet } from "../../resource-agents/host-checks/inde
 import { runCommand } from "../../resource-agents/index.ts";
 import type { AgentEffect, AgentEvent, ProbeAnswer, ProbeTarget } from "../core/model/index.ts";
 import type { AddressProber } from "../ports/index.ts";
-import type { Asking, KnownNeighbours } from "./addresses/index.ts";
+import type { Asking, KnownNeighbours, LinkFound, NewClients } from "./addresses/index.ts";
 
 export interface ProberPorts {
   readonly addresses: Pick<AddressTable, "list" | "nics">;
@@ -18,6 +18,7 @@ export interface ProberPorts {
    */
   readonly ask: (place: ProbeTarget, how: Asking) => Promise<string | null>;
   readonly neighbours: Pick<KnownNeighbours, "ask" | "survey" | "knowsAny">;
+  readonly clients: Pick<NewClients, "hasAny">;
   /** The addresses on whose links neighbours are learned; none while the peer is not heard. */
   readonly listSurveyed: () => readonly ProbeTarget[];
   /** True while this host may have an address of the service. */
@@ -44,14 +45,28 @@ export function openProber(ports: ProberPorts): AddressProber {
 }
 
 async function probe(ports: ProberPorts, order: Order): Promise<Probed> {
-  const { probeId, targets, hosts, neighboursOf = [], waitMs, requests } = order;
-  const asked = listLinks(ports, neighboursOf).then((nics) => ports.neighbours.ask(nics, waitMs));
+  const { probeId, targets, hosts, neighboursOf, waitMs, requests } = order;
+  let found: Promise<LinkFound> | undefined;
+  if (neighboursOf !== undefined) {
+    // The gateway comes first: the broadcasts for the addresses may use up its limit on ARP.
+    await new Promise<void>((onSent) => {
+      found = askNeighbours(ports, order, onSent).finally(onSent);
+    });
+  }
   const all = await Promise.all(targets.map((target) => ask(ports, target, { waitMs, requests })));
   const answers = hosts === undefined ? all : await withPings(all, hosts, waitMs);
   // An address that answers proves the link, so its answer need not wait for the neighbours.
   const isAnswered = answers.some(({ answeredBy }) => answeredBy !== null);
-  const neighbours = isAnswered ? undefined : await asked;
-  return { kind: "addressesProbed", probeId, answers, ...(neighbours && { neighbours }) };
+  return { kind: "addressesProbed", probeId, answers, ...(isAnswered ? {} : await found) };
+}
+
+async function askNeighbours(ports: ProberPorts, order: Order, onSent: () => void) {
+  const { targets, neighboursOf = [], waitMs, isRepeated = false } = order;
+  const places = await listPlaces(ports, neighboursOf);
+  const found = await ports.neighbours.ask(places, { waitMs, isRepeated, onSent });
+  // Without targets the addresses are on this host, where clients can connect to them.
+  if (found.reach === "clients" || targets.length > 0) return found;
+  return (await ports.clients.hasAny(places)) ? { ...found, reach: "clients" as const } : found;
 }
 
 function keepSurveying(ports: ProberPorts): void {
@@ -63,7 +78,7 @@ function keepSurveying(ports: ProberPorts): void {
     const [at, gapMs] = [performance.now(), subject === last.subject ? last.gapMs : 0];
     if (targets.length === 0 || at - last.at < gapMs) return;
     last = { subject, at, gapMs: Math.min(SURVEY_GAP_MS.most, gapMs + SURVEY_GAP_MS.least / 2) };
-    const nics = await listLinks(ports, targets);
+    const nics = [...new Set((await listPlaces(ports, targets)).map(({ nic }) => nic))];
     // One link after the other, because VLANs share the switch port and its limit on ARP.
     for (const nic of nics) await ports.neighbours.survey(nic);
     const areKnown = nics.every((nic) => ports.neighbours.knowsAny(nic));
@@ -76,12 +91,16 @@ function keepSurveying(ports: ProberPorts): void {
   surveyLater();
 }
 
-/** The interfaces on which the neighbours of these addresses are. */
-async function listLinks(ports: ProberPorts, targets: readonly ProbeTarget[]) {
+/** The addresses, each with the interface on which its neighbours are. */
+async function listPlaces(ports: ProberPorts, targets: readonly ProbeTarget[]) {
   const needsTable = targets.some(({ nic }) => nic === "");
   const own = needsTable ? await ports.addresses.list().catch(() => []) : [];
-  const nics = new Set(targets.flatMap(({ ip, nic }) => nic || (findNic(own, ip) ?? [])));
-  return [...new Set([...nics].map((nic) => findFixedMac(nic)?.parent ?? nic))];
+  const places = targets.map(({ ip, nic }) => ({ ip, nic: nic || (findNic(own, ip) ?? "") }));
+  const nics = [...new Set(places.map(({ nic }) => nic))].filter((nic) => nic !== "");
+  return nics.flatMap((nic) => {
+    const link = findFixedMac(nic)?.parent ?? nic;
+    return places.filter((one) => one.nic === nic).map(({ ip }) => ({ ip, nic: link }));
+  });
 }
 
 /** The same answers, with whether their host is silent over IP. */

@@ -21,6 +21,8 @@ export interface Faults {
   readonly silentPorts: readonly string[];
   /** These ports drop all frames in both directions, and keep their carrier. */
   readonly deadPorts: readonly string[];
+  /** No frame reaches the hosts at these ports. Their own frames pass. */
+  readonly deafPorts: readonly string[];
 }
 
 /** Nothing is dropped. */
@@ -31,6 +33,7 @@ export const NO_FAULTS: Faults = {
   cableLossPercent: 0,
   silentPorts: [],
   deadPorts: [],
+  deafPorts: [],
 };
 
 /** All of several faults at the same time. */
@@ -42,6 +45,7 @@ export function joinFaults(faults: readonly Partial<Faults>[]): Faults {
     cableLossPercent: Math.max(0, ...faults.map(({ cableLossPercent = 0 }) => cableLossPercent)),
     silentPorts: [...new Set(faults.flatMap(({ silentPorts = [] }) => silentPorts))],
     deadPorts: [...new Set(faults.flatMap(({ deadPorts = [] }) => deadPorts))],
+    deafPorts: [...new Set(faults.flatMap(({ deafPorts = [] }) => deafPorts))],
   };
 }
 
@@ -115,6 +119,7 @@ export function ruleset(faults: Faults): string {
     ...(cutUdpPorts.length > 0 ? [`${between} udp dport { ${cutUdpPorts.join(", ")} } drop`] : []),
     ...silentPorts.map((port) => `iifname "${port}" oifname "${HOST_PORTS}*" drop`),
     ...faults.deadPorts.flatMap((port) => [`iifname "${port}" drop`, `oifname "${port}" drop`]),
+    ...faults.deafPorts.map((port) => `oifname "${port}" drop`),
     ...(lossPercent > 0 ? [`${between} numgen random mod 1000 < ${lossPercent * 10} drop`] : []),
     ...(cableLossPercent > 0 ? ["iifname", "oifname"] : []).map(
       (way) => `${way} "${HOST_PORTS}*" numgen random mod 100 < ${cableLossPercent} drop`,

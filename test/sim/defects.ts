@@ -1,24 +1,7 @@
 // Defects of one line each, which the simulator has to find: `npm run sim -- --defects`.
 
-import type { Protection } from "./faults/protection.ts";
-
-/** A defect, planted by putting `wrong` where `right` stands once in a file of the core. */
-export interface Defect {
-  /** What the defective product does. */
-  readonly name: string;
-  /** Below `agent/core/`. */
-  readonly file: string;
-  readonly right: string;
-  readonly wrong: string;
-  /** The clusters that it concerns; left out: all. */
-  readonly in?: Protection;
-  /** The kind of fault that shows it, which is made to happen often; left out: all of them do. */
-  readonly by?: string;
-  /** It is a lasting outage, which needs the seeds with calm stretches. */
-  readonly needsCalm?: true;
-  /** Where seeds seldom reach its moment: the file in `test/quick/scenarios/` that does. */
-  readonly scenario?: string;
-}
+import type { Defect } from "./defect.ts";
+import { DEFECTS_OF_A_CUT_OFF_HOST } from "./defects-of-a-cut-off-host.ts";
 
 /** The list, by module. */
 export const DEFECTS: readonly Defect[] = [
@@ -947,41 +930,7 @@ export const DEFECTS: readonly Defect[] = [
     wrong: "const pauseMs = 1000 * Math.max(",
     needsCalm: true,
   },
-  {
-    name: "silence counts for a host that hears nobody",
-    file: "arbitration/arbitration.ts",
-    right: "state.silentProbes + Number(isEvidence)",
-    wrong: "state.silentProbes + 1",
-    scenario: "cut-off-standby-waits",
-  },
-  {
-    name: "a host that hears nobody waits without a bound",
-    file: "arbitration/arbitration.ts",
-    right: " || now - isolatedSince >= ISOLATED_WAIT_MS",
-    wrong: "",
-    scenario: "crash-with-the-gateway",
-  },
-  {
-    name: "an unheard takeover wins when the nodes meet",
-    file: "agent/ring/meet.ts",
-    right: "isUnheard: state.unheard !== null",
-    wrong: "isUnheard: false",
-    scenario: "unheard-takeover-gives-way",
-  },
-  {
-    name: "an unheard takeover wins by its notices",
-    file: "guard/one-owner.ts",
-    right: 'isUnheard: tookOver === "unheard"',
-    wrong: "isUnheard: false",
-    scenario: "unheard-takeover-cedes-to-notice",
-  },
-  {
-    name: "a takeover stays unheard although neighbours answer",
-    file: "agent/takeover/unheard-takeover.ts",
-    right: 'found === "answered"',
-    wrong: "found === undefined",
-    scenario: "unheard-takeover-is-heard-later",
-  },
+  ...DEFECTS_OF_A_CUT_OFF_HOST,
   {
     name: "the node that times out second is evicted",
     file: "membership/judge-peer.ts",

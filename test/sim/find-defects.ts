@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 
 import { type RunOrder, readReport, WORKER_FLAGS } from "./batch.ts";
-import type { Defect } from "./defects.ts";
+import type { Defect } from "./defect.ts";
 import { NEEDS_FAST_COPIES, WITHOUT_SPREAD, withFastCopies } from "./fast-copies.ts";
 import { CALM_SEED_FIRST, DENSE_SEED_FIRST, protectionOf } from "./faults/protection.ts";
 

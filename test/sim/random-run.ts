@@ -20,6 +20,7 @@ import {
   hasWatchdogs,
   isBacked,
   isDense,
+  isMadeByInit,
   PROTECTIONS,
   type Protection,
   protectionOf,
@@ -211,11 +212,16 @@ class RandomRun {
 
   run(): RunResult {
     const { sim } = this;
+    const { seed } = this.#settings;
+    const isFresh = isMadeByInit(seed) && this.#focusKind === null;
     sim.startNode(0);
-    sim.startNode(1);
+    // The scheduler prefers the first node, so this is the host of `init` after a planned move.
+    if (isFresh) sim.initNode(1);
+    else sim.startNode(1);
     sim.runUntil(SET_UP_MS, () => false);
     this.#setUp();
     sim.runMs(SET_UP_MS);
+    if (isFresh) disturbStandby(sim, new Dice(seed, "new standby"));
     const faultyMs =
       this.#dice.between(...this.#pace.forMinutes) * (this.#layout === MANY ? 10_000 : 60_000);
     if (this.#focusKind === SERVES_BADLY) this.#planJudged(faultyMs);
@@ -226,7 +232,10 @@ class RandomRun {
     this.#repair();
     this.#awaitStable("after the repair", true);
     if (this.#focusKind === null) {
-      disturbStandby(sim, new Dice(this.#settings.seed, "standby"));
+      sim.outageRecord.begin();
+      disturbStandby(sim, new Dice(seed, "standby"));
+      this.#awaitStable("after the standby was disturbed", false);
+      sim.outageRecord.judge();
       this.#strikeRepairedPair();
     }
     for (const { agent } of sim.hosts) agent?.end();
@@ -419,6 +428,7 @@ class RandomRun {
         strikeActiveHost(this.sim, strike);
         // Only a crash is sure to leave no failure that counts towards a threshold.
         this.#awaitStable(`after the ${which} ${name} of the repaired pair`, name === "crash");
+        this.sim.outageRecord.judge();
       }
     }
   }

@@ -32,6 +32,20 @@ const EXPECTATIONS: readonly Expectation[] = [
       causes.includes(cause) ? null : `found ${causes.join("; ") || "none"}`,
   },
   {
+    form: /^expect a true record of outages$/,
+    check: ({ outageRecord }) => {
+      outageRecord.judge();
+      return null;
+    },
+  },
+  {
+    form: /^expect clients to be sent to (a|b)$/,
+    check: ({ hosts, network }, _, [expected]) => {
+      const found = hosts.find(({ side }) => side === network.announced.get("ip"))?.name;
+      return found === expected ? null : `found ${found ?? "nobody"}`;
+    },
+  },
+  {
     form: /^expect (a|b|nobody) to drain$/,
     check: ({ hosts }, _, [expected]) => {
       const names = hosts.filter(({ drains }) => drains.draining.size > 0).map(({ name }) => name);

@@ -27,7 +27,7 @@ import { Simulation, TWO_NODE } from "./simulation.ts";
 import { onPath, simulatePath } from "./world/client-path.ts";
 import { startDrainTraffic } from "./world/drain-traffic.ts";
 import { STEADY_HOSTS } from "./world/host.ts";
-import type { Side } from "./world/network.ts";
+import { NEIGHBOUR_STATES, type Side } from "./world/network.ts";
 import { PROVIDER_MOODS } from "./world/provider.ts";
 import { SERVICE_FAULTS } from "./world/service-probes.ts";
 
@@ -88,11 +88,17 @@ const COMMANDS: readonly Command[] = [
     run: (sim, [verb, node]) => sim.cutPort(sideOf(node), verb === "cut" ? 1 : -1),
   },
   {
-    form: /^the neighbours are (alive|dead|unknown)$/,
+    form: new RegExp(`^the neighbours are (${NEIGHBOUR_STATES.join("|")})$`),
     run: ({ network }, [state]) => {
-      network.neighbours = state === "dead" || state === "unknown" ? state : "alive";
+      network.neighbours = NEIGHBOUR_STATES.find((one) => one === state) ?? "alive";
     },
   },
+  {
+    form: /^(a|b) receives (nothing|again)$/,
+    run: (sim, [node, what]) => sim.deafen(sideOf(node), what === "nothing" ? 1 : -1),
+  },
+  { form: /^init (a|b)$/, run: (sim, [node]) => sim.initNode(sideOf(node)) },
+  { form: /^begin the record of outages$/, run: (sim) => sim.outageRecord.begin() },
   {
     form: /^lose (\d+) % of (heartbeats|all frames) for (\d+) s$/,
     run: (sim, [percent, what, seconds]) => {

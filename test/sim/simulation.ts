@@ -17,6 +17,7 @@ import { Doubles } from "./judge/doubles.ts";
 import { Handovers } from "./judge/handovers.ts";
 import { Headline } from "./judge/headline.ts";
 import { Meetings } from "./judge/meetings.ts";
+import { OutageRecord } from "./judge/outage-record.ts";
 import { Owners } from "./judge/owners.ts";
 import { RatingJudge } from "./judge/rating.ts";
 import { ServiceJudge } from "./judge/service.ts";
@@ -91,6 +92,7 @@ export class Simulation {
   readonly meetings = new Meetings(this);
   readonly owners: Owners;
   readonly sparedOwner = new SparedOwner(this);
+  readonly outageRecord = new OutageRecord(this);
   readonly service = new ServiceJudge(this);
   readonly fenceDevice: FenceDevice;
   /** Hosts on which the agent's program does not start, as after a bad update. */
@@ -151,6 +153,7 @@ export class Simulation {
       this.handovers.afterEvent();
       this.owners.afterEvent();
       this.sparedOwner.afterEvent();
+      this.outageRecord.afterEvent();
       this.availability.afterEvent();
       this.headline.afterEvent();
       this.rating.afterEvent();
@@ -171,6 +174,13 @@ export class Simulation {
   startNode(side: Side): void {
     this.#isStopped[side] = false;
     this.#load(this.hosts[side], 0);
+  }
+
+  /** `lbctl init` starts its node with the word that the peer is off, as it has not joined yet. */
+  initNode(side: Side): void {
+    this.hosts[side].unblockedAtMs = this.timeline.nowMs;
+    this.doubles.noteUnblocked();
+    this.startNode(side);
   }
 
   /** `cluster stop` has ended in order: nothing starts the node but `startNode`. */
@@ -325,6 +335,15 @@ export class Simulation {
     });
   }
 
+  /** A host receives nothing, also from the witness, as when the receive queue of its NIC hangs. */
+  deafen(side: Side, by: 1 | -1): void {
+    this.cutFrames(otherSide(side), by);
+    this.network.change((cuts) => {
+      cuts.deaf[side] += by;
+    });
+    if (this.witness !== null) this.witness.troubles.cuts[side] += by;
+  }
+
   /** The only cable of a host is out, or in again. */
   unplug(side: Side, by: 1 | -1): void {
     for (const from of [0, 1] as const) this.cutFrames(from, by);
@@ -350,6 +369,8 @@ export class Simulation {
       if (this.cannotStart[host.side]) return this.#load(host, BACKOFF_MS, wasPeerFenced);
       this.write(host.name, "agent starts");
       host.agentStartedAtMs = this.timeline.nowMs;
+      const bootedMsAgo = this.timeline.nowMs - host.bootedAtMs;
+      this.outageRecord.note(host, "agentStarted", { bootedMsAgo });
       const { unblockedAtMs } = host;
       const wasUnblocked = unblockedAtMs !== null && this.timeline.nowMs - unblockedAtMs < MARK_MS;
       host.agent = this.#makeAgent(host, { wasPeerFenced, wasUnblocked });
@@ -376,6 +397,7 @@ export class Simulation {
       events: {
         onLog: (where, { event, fields }) => {
           this.meetings.noteLog(where, event, fields);
+          this.outageRecord.note(where, event, fields);
           if (event === "deepCheckJudged") {
             this.checks.noteJudged(where, String(fields["resource"]), String(fields["verdict"]));
           }
@@ -384,6 +406,7 @@ export class Simulation {
           this.service.noteLog(event, fields);
         },
         onToken: (where, token) => this.checks.noteToken(where.side, token),
+        onAnnounced: (where) => this.outageRecord.note(where, "addressAnnounced", {}),
         onRun: (where, order) => this.checks.noteRun(where, order),
         onEnd: (where, order, outcome) => this.checks.noteEnd(where, order, outcome),
         onExit: (where) => {

@@ -26,6 +26,7 @@ import {
   type ProbeAnswer,
   type ProbeTarget,
   REQUEST_GAP_MIN_MS,
+  type Reach,
   type RingReason,
 } from "../model/index.ts";
 
@@ -40,6 +41,12 @@ const SILENT_PROBES_ON_LOSSY_LINK = 8;
  * may have failed together with the peer, and there may be clients that this host does not know.
  */
 export const ISOLATED_WAIT_MS = 5000;
+
+/**
+ * After this much of that wait, one probe a second is enough. Routers limit the rate of ARP
+ * requests, so frequent ones could be the very reason why the gateway does not answer.
+ */
+const ISOLATED_HURRY_MS = 1000;
 
 /**
  * Requests that must stay without an answer once a host has answered in the same silence: then a
@@ -115,6 +122,10 @@ export interface Arbitration {
   readonly couldAsk: boolean;
   /** Since then neither the addresses nor any known neighbour has answered; null: one has. */
   readonly isolatedSince: Instant | null;
+  /** Whom this host reaches, by the probes of this silence; null: no neighbour was probed. */
+  readonly reach: Reach | null;
+  /** The gateway has answered the first probe of this silence, on a link that loses nothing. */
+  readonly isLinkProven: boolean;
   /** Tokens were lost shortly before this silence. */
   readonly isLinkLossy: boolean;
 }
@@ -156,6 +167,8 @@ export function initialArbitration(tokenTimeoutMs: number, now: Instant): Arbitr
     answers: [],
     couldAsk: true,
     isolatedSince: null,
+    reach: null,
+    isLinkProven: false,
     isLinkLossy: false,
   };
 }
@@ -293,12 +306,18 @@ export function noteElsewhere(
   return { ...noteSuspicion(state, targets, now), peer: "lost", lostUntilAt: now };
 }
 
+/** The result of a probe about this host's own link; see the event `addressesProbed`. */
+interface LinkFound {
+  readonly neighbours?: NeighboursFound;
+  readonly reach?: Reach;
+}
+
 /** A probe ended. Answers of a probe that is no longer open are dropped by the caller. */
 export function noteProbed(
   given: Arbitration,
   answers: readonly ProbeAnswer[],
   now: Instant,
-  neighbours?: NeighboursFound,
+  { neighbours, reach }: LinkFound = {},
 ): Arbitration {
   const state = forgetOldSilence(given, now);
   const answered = answers.filter((answer) => answer.answeredBy !== null);
@@ -311,9 +330,12 @@ export function noteProbed(
   const hearsAt = hasLinkAgain ? now + state.tokenTimeoutMs : state.lostUntilAt;
   const isolatedSince = isSilent && neighbours === "silent" ? (state.isolatedSince ?? now) : null;
   const isEvidence = isolatedSince === null || now - isolatedSince >= ISOLATED_WAIT_MS;
+  const isFirstAnswered = state.probedAt === null && reach === "clients" && !state.isLinkLossy;
   const probed = {
     ...state,
     isolatedSince,
+    reach: isSilent ? nextReach(state.reach, reach, isolatedSince !== null && isEvidence) : null,
+    isLinkProven: isSilent && (state.isLinkProven || isFirstAnswered),
     lostUntilAt: Math.max(state.lostUntilAt, hearsAt),
     openProbeId: null,
     probedAt: now,
@@ -325,8 +347,23 @@ export function noteProbed(
     couldAsk,
   };
   const isHalf = 2 * probed.silentProbes >= silentProbesNeeded(probed);
-  const judged = { ...probed, halfSilentAt: isHalf ? (state.halfSilentAt ?? now) : null };
+  // An isolated host may have made no claim, so the peer's time to let go begins now.
+  const claimedAt =
+    state.reach === "nobody" && probed.reach !== "nobody" ? null : state.halfSilentAt;
+  const judged = { ...probed, halfSilentAt: isHalf ? (claimedAt ?? now) : null };
   return { ...judged, nextProbeAt: now + probeGapMs(judged, isSilent, now) };
+}
+
+/** Packets get lost, so a host that has been answered is isolated only after the whole wait. */
+function nextReach(before: Reach | null, found: Reach | undefined, hasWaited: boolean) {
+  const wasAnswered = before === "clients" || before === "unknown";
+  return found === "nobody" && wasAnswered && !hasWaited ? "unknown" : (found ?? before);
+}
+
+/** True if the next probe has to show that this host hears anybody, or its silence says nothing. */
+export function needsNeighbours({ answers, isLinkProven, peer }: Arbitration): boolean {
+  // An address that answers proves the link. So does the gateway, up to the token timeout.
+  return answers.length === 0 && !(isLinkProven && peer === "member");
 }
 
 /** Time before the next probe: requests are broadcasts, which every host has to read. */
@@ -338,6 +375,11 @@ function probeGapMs(state: Arbitration, isSilent: boolean, now: Instant): number
   if (!isSilent && isDue && isHost) return VETOED_PROBE_GAP_MS;
   // An answer comes at once: without a gap the next request would follow it every millisecond.
   if (!isSilent) return isDue ? HELD_PROBE_GAP_MS : probeWaitMs(tokenTimeoutMs);
+  const isolatedMs = now - (state.isolatedSince ?? now);
+  if (isDue && isolatedMs >= ISOLATED_HURRY_MS && isolatedMs < ISOLATED_WAIT_MS) {
+    const untilNextMs = Math.min(VETOED_PROBE_GAP_MS, ISOLATED_WAIT_MS - isolatedMs);
+    return Math.max(0, untilNextMs - probeWaitMs(tokenTimeoutMs));
+  }
   // The wait of an isolated host is long, so short probes leave a gap.
   const isWaiting = isDue && state.isolatedSince !== null && state.silentProbes === 0;
   if (isWaiting) return PROBE_WAIT_MAX_MS - probeWaitMs(tokenTimeoutMs);
@@ -386,9 +428,11 @@ export function stepArbitration(
   }
   const probeId = state.nextProbeId;
   const { tokenTimeoutMs, targets } = state;
+  // Once the evidence is complete, only the token timeout is awaited.
+  const isComplete = state.peer === "member" && isSilentEnough(state, now);
   const how = {
     waitMs: probeWaitMs(tokenTimeoutMs),
-    requests: requestsOfProbe(tokenTimeoutMs, targets.length),
+    requests: isComplete ? 1 : requestsOfProbe(tokenTimeoutMs, targets.length),
   };
   // A probe that begins on time continues the silence, also after the long gap of a veto.
   const probedAt = state.probedAt === null ? null : now;
@@ -481,6 +525,8 @@ function stopProbing(state: Arbitration): Arbitration {
     answers: [],
     couldAsk: true,
     isolatedSince: null,
+    reach: null,
+    isLinkProven: false,
     isLinkLossy: false,
   };
 }

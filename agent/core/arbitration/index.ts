@@ -13,6 +13,7 @@ export {
   isSilentEarly,
   isUndecided,
   type Loss,
+  needsNeighbours,
   noteElsewhere,
   noteFenced,
   noteHeard,

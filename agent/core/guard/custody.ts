@@ -255,7 +255,8 @@ function tellCustody(state: Guard, now: Instant): GuardStep {
   const isAway = !isAttended && (now >= phase.leavesRingAt || !state.isPeerHeard);
   const isAsking = attempt.step === "asking" && undertaking === null;
   const notice = isAsking ? "asks" : isServerDown && stance !== null ? "serverDown" : null;
-  const signal = undertaking === "given" ? "undertakes" : notice;
+  const isolation = state.owning.tookOver === "isolated" && holds.length > 0 ? "isolated" : null;
+  const signal = undertaking === "given" ? "undertakes" : (notice ?? isolation);
   const isPlain = !namesAll && holds.length === 0;
   const text = isPlain ? "" : [stance, isAway, signal, exclusive.length, ...holds].join(" ");
   if (text === told) return unchanged(state);

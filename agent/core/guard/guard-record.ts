@@ -39,6 +39,7 @@ export function recordOf(state: Guard): OwnershipRecord {
     right: state.gate.granted,
     isPeerOlder,
     tookOver: owning.tookOver === true,
+    ...(typeof owning.tookOver === "string" && { unheard: owning.tookOver }),
     restoring: { restorable, cloned, isPeerFenced, wasRestored, missing, isBound },
     decision,
   };
@@ -46,7 +47,7 @@ export function recordOf(state: Guard): OwnershipRecord {
 
 /** Goes on where the previous guard ended. An address is renewed only if the kernel shows it. */
 export function adopt(state: Guard, record: OwnershipRecord, now: Instant): GuardStep {
-  const { addresses, keeping, isPeerOlder, tookOver } = record;
+  const { addresses, keeping, isPeerOlder, tookOver, unheard } = record;
   const held = addresses.flatMap((one): readonly Holding[] => {
     if (one.state !== "held") return [];
     // Like a lease without an end, it is looked up before its first renewal.
@@ -54,7 +55,7 @@ export function adopt(state: Guard, record: OwnershipRecord, now: Instant): Guar
     return [{ place: one.place, lease, left: null, turns: [], taskId: null }];
   });
   const adopted = held.map(({ place }) => place);
-  const owning = { ...state.owning, tookOver: tookOver && adopted.length > 0 };
+  const owning = { ...state.owning, tookOver: adopted.length > 0 && (unheard ?? tookOver) };
   const next = withCustody(
     { ...adoptRestoring(adoptRight(state, record, now), record, now), owning },
     { mayKeep: keeping !== "never", isPeerOlder, adopted },
@@ -70,6 +71,8 @@ export function adopt(state: Guard, record: OwnershipRecord, now: Instant): Guar
   const right = next.gate.granted.reason;
   if (isInheritedRight(right))
     told.push({ kind: "report", report: { kind: "rightInherited", right } });
+  if (unheard !== undefined)
+    told.push({ kind: "report", report: { kind: "unheardInherited", rank: unheard } });
   if (next.custody.wasRestored) told.push({ kind: "report", report: { kind: "rightsLost" } });
   return { ...removed, effects: [...told, ...removed.effects] };
 }

@@ -146,6 +146,7 @@ export type GuardReport = Extract<
       | "decided"
       | "rightInherited"
       | "rightRecorded"
+      | "unheardInherited"
       | "rightsLost"
       | "rightExpired"
       | "staying"
@@ -298,6 +299,8 @@ export interface Owning extends OwnersView {
   readonly restartSaidAt: Instant | null;
   /** When the peer last named an address of this node; null: not in this doubt. */
   readonly peerHeardAt: Instant | null;
+  /** Number of rounds in a row in which an isolated peer has named an address of this node. */
+  readonly isolatedRounds: number;
   /** Addresses that were left to the peer, and when it last named them. */
   readonly ceded: readonly { readonly place: AddressPlace; readonly heardAt: Instant }[];
 }
@@ -484,6 +487,7 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
       firstHeldAt: {},
       restartSaidAt: null,
       peerHeardAt: null,
+      isolatedRounds: 0,
       ceded: [],
     },
     custody: FIRST_CUSTODY,
@@ -563,4 +567,12 @@ export function isKeeper({ custody: { phase } }: Guard): boolean {
 
 export function withCustody(state: Guard, change: Partial<Custody>): Guard {
   return { ...state, custody: { ...state.custody, ...change } };
+}
+
+/**
+ * After an unheard takeover, this host's own IPv6 traffic must not come from the address. A
+ * neighbour solicitation from it would draw the router away from the real owner (RFC 4861, 7.2.3).
+ */
+export function requestForKernel({ owning }: Guard, request: LeaseRequest): LeaseRequest {
+  return typeof owning.tookOver === "string" ? { ...request, isPreferredSource: false } : request;
 }

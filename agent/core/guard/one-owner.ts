@@ -9,6 +9,8 @@
 // A contested address is not named in notices. So the peer has either given way before this node
 // does, or has nothing to give way to: never both. test/host/model/one-owner.pml checks that.
 //
+// An isolated peer begins no contest: this host stays, and announces the address again.
+//
 // A restart of the address does not begin the rule again. A contest goes on while the address is
 // down. A host that has heard nothing says that it has restarted, and the peer gives way at once.
 
@@ -56,6 +58,10 @@ export const NAMED_MAX = 20;
 const RESTARTED = "restarted";
 /** A host that has heard the peer within this time is not deaf, and makes no such promise. */
 const HEARS_MS = 10_000;
+/** The rounds in which an isolated peer is answered: at once, and after its last announcement. */
+const ANNOUNCING_ROUNDS = [1, 3];
+/** Every way in which the peer may have come by an address. */
+const RANKS: readonly TookOver[] = [false, true, "unheard", "isolated"];
 
 /** Takes in the agent's view of the owners, or whether the peer's tokens come in time. */
 export function noteOwning(state: Guard, change: Partial<Owning>, now: Instant): GuardStep {
@@ -141,9 +147,14 @@ export function hearPeer(
   const contests = judged.flatMap(({ place, contest }) =>
     contest === null ? [] : [{ ...contest, place }],
   );
-  const stayed = having("stays").map(({ ip }) => ip);
+  const defended = having("defends");
+  const hasRestarted = defended.some(({ nic }) => notices.has(keyOf({ nic, address: RESTARTED })));
+  const roundsBefore = hasRestarted ? 0 : state.owning.isolatedRounds;
+  const isolatedRounds = defended.length === 0 ? 0 : roundsBefore + 1;
+  const announced = ANNOUNCING_ROUNDS.includes(isolatedRounds) ? defended : [];
+  const stayed = [...having("stays"), ...announced].map(({ ip }) => ip);
   const isNews = given.length + stayed.length > 0 || ceded.length !== state.owning.ceded.length;
-  const noted = withOwning(state, { ceded, contests, hearsManyAt, peerHeardAt });
+  const noted = withOwning(state, { ceded, contests, hearsManyAt, peerHeardAt, isolatedRounds });
   return andThen({ state: noted, effects: isNews ? [tellAgent(noted, stayed)] : [] }, (next) =>
     andThen(giveWay(next, given, now), (rest) =>
       stayed.length > 0 && isKeeper(rest) ? announceAll(rest) : unchanged(rest),
@@ -164,8 +175,8 @@ interface Judged {
 }
 
 interface Verdict {
-  /** `stays`: the peer has stopped saying that it holds the address. */
-  readonly verdict: "givesWay" | "stays" | "none";
+  /** `stays`: the peer has stopped naming the address. `defends`: an isolated peer names it. */
+  readonly verdict: "givesWay" | "stays" | "defends" | "none";
   readonly contest: { readonly namedAt: Instant; readonly heardAt: Instant } | null;
 }
 
@@ -192,10 +203,12 @@ function judge(
       contest: isOver ? null : { namedAt, heardAt },
     };
   }
+  const here = rankOf(settings.localId, owning.tookOver);
+  if (notice.tookOver === "isolated" && !here.isUnheard)
+    return { verdict: "defends", contest: null };
   // An address that is down stays contested, and goes in the first round after its return.
   const waits = { verdict: "none", contest } as const;
   const giveUp: Verdict = heldAt === null ? waits : { verdict: "givesWay", contest: null };
-  const here = rankOf(settings.localId, owning.tookOver);
   const there = rankOf(settings.peerId, notice.tookOver);
   if (staysBefore(there, here)) {
     const { restartSaidAt } = owning;
@@ -211,7 +224,7 @@ function judge(
 }
 
 function rankOf(nodeId: number, tookOver: TookOver): OwnerRank {
-  return { nodeId, recency: tookOver === false ? 0 : 1, isUnheard: tookOver === "unheard" };
+  return { nodeId, recency: tookOver === false ? 0 : 1, isUnheard: typeof tookOver === "string" };
 }
 
 /** False only while the peer's tokens come, and the agents have agreed in this very ring. */
@@ -289,11 +302,9 @@ function listAwaited(places: readonly AddressPlace[]): readonly HoldNotice[] {
   );
   const nics = sortedText(new Set(places.map(({ nic }) => nic)));
   const restarts = nics.map((nic) => ({ nic, addresses: RESTARTED }));
-  return [...single, ...together, ...restarts].flatMap(({ nic, addresses }) => [
-    { nic, addresses, tookOver: false },
-    { nic, addresses, tookOver: true },
-    { nic, addresses, tookOver: "unheard" as const },
-  ]);
+  return [...single, ...together, ...restarts].flatMap(({ nic, addresses }) =>
+    RANKS.map((tookOver) => ({ nic, addresses, tookOver })),
+  );
 }
 
 /** For each link: that there are many, and all of them at once. */
@@ -340,7 +351,12 @@ function listStillCeded(
 /** Nothing is in doubt, or nothing is held: no notice is sent, and none is listened for. */
 function rest(state: Guard): GuardStep {
   const { ceded, isListening } = state.owning;
-  const next = withOwning(state, { ceded: [], contests: [], isListening: false });
+  const next = withOwning(state, {
+    ceded: [],
+    contests: [],
+    isListening: false,
+    isolatedRounds: 0,
+  });
   const effects: GuardEffect[] = isListening ? [{ kind: "stopNotices" }] : [];
   return { state: next, effects: ceded.length > 0 ? [...effects, tellAgent(next, [])] : effects };
 }

@@ -20,6 +20,7 @@ import {
   type Lease,
   lifetimeMs,
   needsNoRenewal,
+  requestForKernel,
 } from "./guard.ts";
 import {
   FRESH,
@@ -166,7 +167,7 @@ function renew(state: Guard, holding: Holding, now: Instant): GuardStep {
   // have it.
   const task: KernelTask = lease.isEndless
     ? { kind: "show", place }
-    : { kind: "renew", request: lease.request, lifetimeSec };
+    : { kind: "renew", request: requestForKernel(state, lease.request), lifetimeSec };
   return {
     state: put({ ...state, nextTaskId: taskId + 1 }, { ...holding, lease: renewing }),
     effects: [{ kind: "tellKernel", taskId, task }],

@@ -153,6 +153,7 @@ function textOf(report: Extract<GuardEffect, { readonly kind: "report" }>["repor
     case "decided":
     case "rightInherited":
     case "rightRecorded":
+    case "unheardInherited":
     case "rightsLost":
     case "rightExpired":
     case "staying":

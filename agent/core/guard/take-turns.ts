@@ -21,6 +21,7 @@ import {
   type Lease,
   lifetimeMs,
   type RemovalCause,
+  requestForKernel,
   type Turn,
   UNDERTAKING_FRESH_MS,
 } from "./guard.ts";
@@ -224,7 +225,7 @@ function taskOf(state: Guard, { place, left }: Holding, turn: Turn): KernelTask 
     case "add": {
       const { asked, isFresh } = turn;
       const lifetimeSec = lifetimeMs(state) / 1000;
-      return { kind: "add", request: asked.request, lifetimeSec, isFresh };
+      return { kind: "add", request: requestForKernel(state, asked.request), lifetimeSec, isFresh };
     }
     case "remove": {
       const known = left?.prefixLength ?? null;
@@ -234,7 +235,7 @@ function taskOf(state: Guard, { place, left }: Holding, turn: Turn): KernelTask 
     }
     case "extend": {
       if (!turn.hasSeen) return { kind: "show", place };
-      const { request } = turn.lease;
+      const request = requestForKernel(state, turn.lease.request);
       return { kind: "add", request, lifetimeSec: turn.forSec, isFresh: false };
     }
   }

@@ -32,6 +32,8 @@ export interface Rating {
 
 /** Findings of a node that may not run anything, while the other one may run everything. */
 const OF_A_LONE_NODE = ["waits-for-peer", "no-quorum", "witness-withholds", "own-link-down"];
+/** Findings of a node that has probably lost the network itself. */
+const OF_OWN_NETWORK = ["own-link-down", "own-network-silent"];
 const RESOURCES_NAMED = 2;
 
 /** Rates the pair by the status of one node. */
@@ -68,7 +70,7 @@ function rateDoubt(status: ClusterStatus): Rating | null {
   const lost = findLostOwner(status);
   if (lost !== null)
     return { level: "unknown", basis: "owner-lost", summary: `${lost} was serving and is lost` };
-  const link = findings.find(({ code }) => code === "own-link-down");
+  const link = findings.find(({ code }) => OF_OWN_NETWORK.includes(code));
   if (link !== undefined) return { level: "unknown", basis: "cut-off", summary: link.summary };
   const unsure = listWithImpact(status, "unknown");
   if (unsure.length > 0)
@@ -153,7 +155,7 @@ function mayPeerServe(status: ClusterStatus): boolean {
 function isCutOff({ nodes, findings, watched = [], localNode }: ClusterStatus): boolean {
   if (nodes.every(({ isOnline }) => isOnline)) return false;
   return (
-    findings.some(({ code }) => code === "own-link-down") ||
+    findings.some(({ code }) => OF_OWN_NETWORK.includes(code)) ||
     watched.some(
       ({ node, isFault, subject: { kind } }) =>
         isFault && node === localNode && (kind === "gateway" || kind === "link"),

@@ -121,7 +121,9 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
   stepsAside: ({ node = "", cause = "" }) => `${node} ${tellAside(cause)}`,
   stopping: () => "leaves the cluster",
   strayAddress: ({ ip = "" }) => `has ${ip}, which the cluster did not put there`,
-  takeoverAllowed: ({ peer = "" }) => `may take over from ${peer}`,
+  takeoverAllowed: ({ peer = "", reach }) =>
+    `may take over from ${peer}${reach === "nobody" ? ", although no other machine answers" : ""}`,
+  takeoverHeard: ({ peer = "" }) => `hears the network again, while ${peer} stays lost`,
   takeoverWithheld: ({ peer = "", isOver, reason = "", advice = "" }, event) =>
     isOver === "true"
       ? `no longer held back, after ${renderSeconds(numberOf(event, "forMs"))}`

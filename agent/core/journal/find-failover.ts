@@ -176,6 +176,7 @@ const RULES: Partial<Record<EventCode, Rule>> = {
   resourcesDropped: { ...OF_RING, codes: ["ringChanged", "linkChanged"] },
   takeoverAllowed: OF_RING,
   takeoverWithheld: OF_RING,
+  takeoverHeard: OF_RING,
   peerHeld: OF_RING,
   fencingEnded: { codes: ["fencingBegun"], withinMs: LONG_MS, isOwn: true },
   fencingBegun: { codes: ["commandGiven", "ringChanged"], withinMs: LONG_MS, isOwn: true },

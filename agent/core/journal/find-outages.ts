@@ -14,7 +14,7 @@ import {
   withoutNumber,
 } from "../model/index.ts";
 import { renderSeconds } from "./event-words.ts";
-import { hasServedThroughSplit } from "./healed-splits.ts";
+import { findUnheardTakeover, hasServedThroughSplit } from "./healed-splits.ts";
 import { isFoundStopped, numberOf, readState } from "./read-facts.ts";
 
 // An outage, and its length as far as it is known.
@@ -105,6 +105,8 @@ interface Picture {
   /** The last event of each node, and the last start of its agent. */
   readonly heardAtMs: Map<NodeName, number>;
   readonly starts: Map<NodeName, AgentStart>;
+  /** The peer of each node that is in a ring of two, and is not being stopped. */
+  readonly peers: Map<NodeName, NodeName>;
   /** The last pause of each host. */
   readonly pauses: Map<NodeName, HostPause>;
   /** The keys of open outages in which the resource could not be checked: it may have served. */
@@ -160,6 +162,7 @@ export function findOutages(
     waiting: new Map(),
     heardAtMs: new Map(),
     starts: new Map(),
+    peers: new Map(),
     pauses: new Map(),
     unchecked: new Set(),
   };
@@ -175,7 +178,10 @@ export function findOutages(
   return joined.toSorted((a, b) => a.fromWallMs - b.fromWallMs);
 }
 
-/** In a split brain clients miss only a server that starts after its address. */
+/**
+ * In a split brain clients miss only a server that starts after its address. They miss nothing if
+ * they have not followed the takeover.
+ */
 function withoutSplits({ outages, facts }: Picture, events: readonly ClusterEvent[]) {
   const losses = new Map(
     events
@@ -186,8 +192,12 @@ function withoutSplits({ outages, facts }: Picture, events: readonly ClusterEven
     fields["operation"] === "start" && facts.addresses?.includes(fields["resource"] ?? "") === true;
   return outages.flatMap((outage): readonly Outage[] => {
     const loss = losses.get(outage.shownBy);
-    if (loss === undefined || !hasServedThroughSplit(events, loss, outage)) return [outage];
+    if (loss === undefined) return [outage];
     const end = events.findIndex(({ id }) => id === outage.endedBy);
+    const unheard = findUnheardTakeover(events, events.indexOf(loss), end);
+    if (unheard === "undecided") return [];
+    if (!hasServedThroughSplit(events, loss, outage)) return [outage];
+    if (unheard === "decided") return [];
     const starts = events.slice(events.indexOf(loss), end + 1).filter(isOfAddress);
     const [first] = starts;
     if (first === undefined || starts.at(-1)?.id === outage.endedBy) return [];
@@ -229,6 +239,8 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
   noteAgentStart(picture, event);
   noteLosses(picture, event);
   noteCeded(picture, event);
+  noteGivenWay(picture, event);
+  noteLinkDown(picture, event);
   noteWaiting(picture, event);
   noteUnitRestart(picture, event);
   notePause(picture, event);
@@ -245,7 +257,7 @@ function takeEvent(picture: Picture, event: ClusterEvent): void {
   if (end.isActive && !isUnchecked && event.fields["waitsForDisk"] !== "true") {
     // A node that starts a lost node's resource has made sure that it is gone there.
     if (end.operation === "start") giveUpLost(picture, { resource, node });
-    if (end.operation === "start") giveUpUnheard(picture, { resource, node });
+    if (end.operation === "start") giveUpUnseen(picture, { resource, node });
     if (COMES.has(end.operation)) leaveOthers(picture, resource);
     findAgain(picture, { resource, node });
     noteUp(picture, { resource, node, atWallMs }, event);
@@ -312,7 +324,7 @@ function noteAgentStart({ heardAtMs, starts }: Picture, event: ClusterEvent): vo
 }
 
 /** Both nodes were off, and the one that is back first starts what the other one had. */
-function giveUpUnheard(picture: Picture, { resource, node }: Pick<Change, "resource" | "node">) {
+function giveUpUnseen(picture: Picture, { resource, node }: Pick<Change, "resource" | "node">) {
   const start = picture.starts.get(node);
   if (start === undefined || start.hasMetPeer || picture.facts.topLevelOf(resource)?.isClone)
     return;
@@ -340,6 +352,32 @@ function noteCeded({ active, lost }: Picture, event: ClusterEvent): void {
   const had = wordsOf(resources).map(withoutNumber);
   for (const id of had) active.set(id, (active.get(id) ?? new Set()).add(peer));
   lost.set(peer, { shownBy: event, atWallMs, heldUntilMs: atWallMs, had, backAtMs: null });
+}
+
+/** In a ring of two, a node drops only resources that its peer has kept through a split brain. */
+function noteGivenWay(
+  { active, lost, peers }: Picture,
+  { code, node, fields }: ClusterEvent,
+): void {
+  if (code === "ringChanged" || code === "stopping" || code === "agentStarted") peers.delete(node);
+  const joined = code === "ringChanged" && wordsOf(fields["members"]).find((one) => one !== node);
+  if (joined) peers.set(node, joined);
+  const peer = peers.get(node);
+  if (code !== "resourcesDropped" || peer === undefined) return;
+  const kept = [...wordsOf(fields["resources"]).map(withoutNumber), ...(lost.get(peer)?.had ?? [])];
+  for (const id of kept) active.set(id, (active.get(id) ?? new Set()).add(peer));
+  lost.delete(peer);
+}
+
+/** Addresses have been down since their link was, although they are dropped only later. */
+function noteLinkDown(picture: Picture, event: ClusterEvent): void {
+  const { code, node, fields } = event;
+  if (code !== "resourcesDropped" || fields["linkDownForMs"] === undefined) return;
+  const atWallMs = event.atWallMs - numberOf(event, "linkDownForMs");
+  for (const resource of wordsOf(fields["resources"]).map(withoutNumber)) {
+    if (picture.facts.addresses?.includes(resource))
+      noteDown(picture, { resource, node, atWallMs }, event);
+  }
 }
 
 function noteLosses({ lost }: Picture, event: ClusterEvent): void {

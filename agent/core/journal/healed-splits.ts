@@ -39,6 +39,26 @@ export function hasServedThroughSplit(
   return (isStart ? end >= 0 : apart.some(isNotice)) && !apart.some(isTrouble);
 }
 
+/**
+ * Says whether the resource that the event at `end` starts was taken over by a host that did not
+ * know whether it reaches the clients. `from` is the event that showed the loss of its peer.
+ * `undecided`: no machine has answered that host since, so nothing shows that the peer has failed.
+ */
+export function findUnheardTakeover(
+  events: readonly ClusterEvent[],
+  from: number,
+  end: number,
+): "undecided" | "decided" | null {
+  const isOwn = ({ node }: ClusterEvent): boolean => node === events[end]?.node;
+  const allowed = events
+    .slice(from, end)
+    .findLast((one) => isOwn(one) && one.code === "takeoverAllowed");
+  const reach = allowed?.fields["reach"];
+  if (reach !== "nobody") return reach === undefined ? null : "decided";
+  const isAnswer = (one: ClusterEvent) => one.code === "takeoverHeard" || isRing(one, "joined");
+  return events.slice(from).some((one) => isOwn(one) && isAnswer(one)) ? "decided" : "undecided";
+}
+
 function isRing({ code, fields }: ClusterEvent, reason: string): boolean {
   return code === "ringChanged" && fields["reason"] === reason;
 }

@@ -28,6 +28,7 @@ export {
   type OutageFacts,
   outageFacts,
   renderLength,
+  sureFromMs,
 } from "./find-outages.ts";
 export { findStarts, type ResourceStart } from "./find-starts.ts";
 export { orderEvents } from "./order-events.ts";

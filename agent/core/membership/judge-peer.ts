@@ -242,7 +242,13 @@ function isSurelyDeaf(state: Membership, { at, since }: LastToken, now: Instant)
 }
 
 function isHeldByBoth(state: Membership, { facts }: LastToken): boolean {
+  if (isIgnored(state, facts)) return false;
   return isRenewing(facts) && facts.holds.some((ip) => state.exclusive.includes(ip));
+}
+
+/** No client reaches the addresses of an isolated peer, so they are no reason to give way. */
+function isIgnored({ signal }: Membership, facts: TokenFacts): boolean {
+  return facts.signal === "isolated" && signal !== "isolated";
 }
 
 function isRenewing(facts: TokenFacts): boolean {
@@ -354,7 +360,8 @@ export function viewCustody(state: Membership, known: PeerCustody, now: Instant)
   const undertookAt = undertakes ? state.heardByPeerAt : null;
   const hasNewerCib =
     isUnwell && compareCibVersion(lastToken.facts.cibVersion, state.facts.cibVersion) > 0;
-  const renews = facts !== null && (isRenewing(facts) || undertakes);
+  const isCounted = facts !== null && (isLive || !isIgnored(state, facts));
+  const renews = isCounted && (isRenewing(facts) || undertakes);
   const holds = renews && facts.holds.length > 0 ? facts.holds : NO_ADDRESSES;
   const namedAt = holds.length > 0 ? lastToken?.at : undefined;
   const isSame =

@@ -236,7 +236,8 @@ function takeCondition(
 ): MembershipStep {
   // A node that has begun to say goodbye goes on with it.
   if (state.condition === "leaving" && change.condition !== "leaving") return unchanged(state);
-  const next = hurryToken({ ...state, ...change, exclusive: [], signal: null }, now);
+  const signal = state.signal === "isolated" && change.holds.length > 0 ? state.signal : null;
+  const next = hurryToken({ ...state, ...change, exclusive: [], signal }, now);
   return change.condition === "well" ? unchanged(next) : withdraw(next, now);
 }
 

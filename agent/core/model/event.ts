@@ -90,6 +90,16 @@ export interface ProbeAnswer {
 export type NeighboursFound = "answered" | "silent";
 
 /**
+ * Whom this host reaches on the link of an address.
+ *
+ * - `clients`: the gateway has answered, or any neighbour where there is no gateway, or a client
+ *   has connected.
+ * - `nobody`: requests went out, and no machine has answered.
+ * - `unknown`: only another neighbour has answered, or there was nobody to probe.
+ */
+export type Reach = "clients" | "unknown" | "nobody";
+
+/**
  * All events of the agent. `now` is passed separately; `wallMs`, in milliseconds since 1970, is for
  * people to read, and for rules on dates.
  */
@@ -114,6 +124,8 @@ export type AgentEvent =
       readonly answers: readonly ProbeAnswer[];
       /** Absent: no neighbour was probed, or none is known. */
       readonly neighbours?: NeighboursFound;
+      /** Absent: the order named no link, or an address has answered. */
+      readonly reach?: Reach;
     }
   /** This host has the address of a resource, and the agent has not asked for it. */
   | {
@@ -278,8 +290,10 @@ export type AgentEffect =
       readonly requests: number;
       /** Addresses of the peer that are pinged if there is an answer by ARP or NDP. */
       readonly hosts?: readonly string[];
-      /** The known neighbours on the links of these addresses are probed at the same time. */
+      /** The neighbours on the links of these addresses are probed at the same time. */
       readonly neighboursOf?: readonly ProbeTarget[];
+      /** The peer has been silent since the previous probe, so late answers to that one count. */
+      readonly isRepeated?: boolean;
     }
   /** Ask the store that both nodes reach; after `limitMs` the answer is `failed`. */
   | {

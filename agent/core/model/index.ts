@@ -177,6 +177,7 @@ export type {
   OperationReport,
   ProbeAnswer,
   ProbeTarget,
+  Reach,
 } from "./event.ts";
 export type {
   FenceOrder,
@@ -217,6 +218,7 @@ export {
   type TokenFacts,
   type TookOver,
   TWO_OWNERS_MAX_MS,
+  type UnheardRank,
 } from "./heartbeat/heartbeat-protocol.ts";
 export {
   type Echo,

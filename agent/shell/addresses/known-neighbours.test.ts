@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { KnownNeighbours } from "./known-neighbours.ts";
 
-const [GATEWAY, CLIENT, PEER] = ["fe80::1", "192.0.2.7", "192.0.2.2"];
+const [GATEWAY, CLIENT, PEER, VIP] = ["192.0.2.1", "192.0.2.7", "192.0.2.2", "192.0.2.20"];
 const PEER_MAC = "02:00:00:00:00:02";
 
 const OTHER_MAC = "02:00:00:00:00:09";
@@ -50,7 +50,10 @@ function openLink(first: Readonly<Record<string, string>>, gateways: readonly st
     },
     now: () => link.nowMs,
   });
-  return { link, survey: () => neighbours.survey("eth0"), ask: () => neighbours.ask(["eth0"], 20) };
+  const probe = (ip = VIP, isRepeated = true) =>
+    neighbours.ask([{ ip, nic: "eth0" }], { waitMs: 20, isRepeated, onSent: () => {} });
+  const ask = async () => (await probe()).neighbours;
+  return { link, survey: () => neighbours.survey("eth0"), probe, ask };
 }
 
 suite("known neighbours", () => {
@@ -162,6 +165,37 @@ suite("known neighbours", () => {
       link.asked.map(({ at }) => at),
       link.asked.map((_, index) => 1000 * index),
     );
+  });
+
+  test("an answer from before the peer fell silent does not count", async () => {
+    const { link, probe } = openLink({}, [GATEWAY]);
+    await probe();
+    link.states.set(GATEWAY, "REACHABLE");
+    assert.deepEqual(await probe(VIP, false), { reach: "nobody" });
+  });
+
+  const reaches = [
+    ["the gateway answers", [GATEWAY], [GATEWAY], "clients"],
+    ["only a backend answers", [GATEWAY], [CLIENT], "unknown"],
+    ["the gateway has never answered", [GATEWAY], [], "nobody"],
+    ["a neighbour answers where there is no gateway", [], [CLIENT], "clients"],
+    ["there is no gateway, and an old entry is silent", [], [], "unknown"],
+  ] as const;
+  for (const [situation, gateways, alive, reach] of reaches) {
+    test(`right after a boot the reach is ${reach} if ${situation}`, async () => {
+      const { link, probe } = openLink({ [CLIENT]: "STALE" }, gateways);
+      link.alive = new Set(alive);
+      const neighbours = alive.length > 0 ? { neighbours: "answered" } : {};
+      assert.deepEqual(await probe(), { ...neighbours, reach });
+    });
+  }
+
+  test("ARP says nothing about an IPv6 address, unless no IPv6 neighbour is known", async () => {
+    for (const gateways of [[GATEWAY, "fe80::1"], [GATEWAY]]) {
+      const { link, probe } = openLink({}, gateways);
+      link.alive.add(GATEWAY);
+      assert.equal((await probe("2001:db8::20")).reach, gateways.length > 1 ? "nobody" : "clients");
+    }
   });
 
   test("a failure of ip delays no takeover", async () => {

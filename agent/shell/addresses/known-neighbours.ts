@@ -9,9 +9,10 @@
 
 import { isIP } from "node:net";
 import { parseJsonRecords } from "../../../resource-agents/contract.ts";
-import type { NeighboursFound } from "../../core/model/index.ts";
+import type { NeighboursFound, Reach } from "../../core/model/index.ts";
+import type { Place } from "./address-place.ts";
 
-/** Most neighbours that are remembered for one link, and most others that are probed with them. */
+/** Most neighbours that are remembered for one link, and most others that a survey tries. */
 const NEIGHBOURS_MAX = 4;
 /** A neighbour is forgotten when it has missed this many surveys in a row. */
 const MISSES_MAX = 3;
@@ -52,6 +53,29 @@ export interface NeighbourPorts {
   readonly wait: (ms: number) => Promise<void>;
   /** A monotonic clock, in milliseconds. */
   readonly now: () => number;
+}
+
+/** One probe of a takeover. */
+export interface NeighbourQuery {
+  readonly waitMs: number;
+  /** The peer has been silent since the previous probe, so late answers to that one count. */
+  readonly isRepeated: boolean;
+  /** Called when the requests are out. */
+  readonly onSent: () => void;
+}
+
+/** The result of such a probe; see the event `addressesProbed`. */
+export interface LinkFound {
+  readonly neighbours?: NeighboursFound;
+  readonly reach: Reach;
+}
+
+/** The neighbours that one probe has tried on one link. */
+interface Tried {
+  readonly ips: readonly string[];
+  readonly gateways: readonly string[];
+  readonly answered: readonly string[];
+  readonly isAnyKnown: boolean;
 }
 
 interface Entry {
@@ -105,16 +129,14 @@ export class KnownNeighbours {
     }
   }
 
-  /**
-   * Probes the neighbours on these links for `waitMs`. Undefined: none is known, or `ip` has
-   * failed, so nothing suggests that this host is cut off.
-   */
-  async ask(nics: readonly string[], waitMs: number): Promise<NeighboursFound | undefined> {
-    if (!nics.some((nic) => this.knowsAny(nic))) return undefined;
-    const probes = nics.map((nic) => this.#askLink(this.#linkOf(nic), waitMs - READING_MS));
-    const answered = await Promise.all(probes).catch(() => null);
-    if (answered === null) return undefined;
-    return answered.flat().length > 0 ? "answered" : "silent";
+  /** Probes the neighbours on the links of these addresses. Never rejects. */
+  async ask(places: readonly Place[], query: NeighbourQuery): Promise<LinkFound> {
+    const probes = [...new Set(places.map(({ nic }) => nic))].map((nic) => {
+      const families = places.filter((one) => one.nic === nic).map(({ ip }) => isIP(ip));
+      return this.#askLink(this.#linkOf(nic), families, query);
+    });
+    // If `ip` has failed, nothing suggests that this host is cut off.
+    return Promise.all(probes).then(sumUp, () => ({ reach: "unknown" }));
   }
 
   /** Says whether a neighbour answers; null: it could not be probed without disturbing traffic. */
@@ -126,29 +148,52 @@ export class KnownNeighbours {
       if (this.#listReachable(before, [ip]).length > 0) return true;
       // Packets have just gone there, and the kernel is about to find out by itself.
       if (before.some((one) => one.ip === ip && one.state === "DELAY")) return null;
-      const answered = await this.#probe(link, [ip], before, now() + SURVEY.waitMs);
+      const answered = await this.#probe(link, [ip], before, { untilAt: now() + SURVEY.waitMs });
       await wait(SURVEY.gapMs);
       if (answered.length > 0) return true;
     }
     return false;
   }
 
-  /** Returns the neighbours that have answered this probe, or the one before it too late. */
-  async #askLink(link: Link, waitMs: number): Promise<readonly string[]> {
+  async #askLink(link: Link, families: readonly number[], query: NeighbourQuery): Promise<Tried> {
     const beganAt = this.#ports.now();
     const before = await this.#read(link.nic);
     // A router may take longer to answer than one probe waits.
-    const awaited = beganAt - link.unanswered.at < LATE_ANSWER_MS ? link.unanswered.ips : [];
-    const late = this.#listReachable(before, awaited);
-    const first = this.#listFirst(link, before);
-    const asked = [...first, ...this.#listOthers(link, before, first)];
-    const answered = await this.#probe(link, asked, before, beganAt + waitMs);
-    link.unanswered = { ips: asked.filter((ip) => !answered.includes(ip)), at: this.#ports.now() };
-    return [...new Set([...answered, ...late])];
+    const isRecent = query.isRepeated && beganAt - link.unanswered.at < LATE_ANSWER_MS;
+    const late = this.#listReachable(before, isRecent ? link.unanswered.ips : []);
+    const ips = this.#choose(link, before, families);
+    const untilAt = beganAt + query.waitMs - READING_MS;
+    const answered = await this.#probe(link, ips, before, { untilAt, onSent: query.onSent });
+    link.unanswered = { ips: ips.filter((ip) => !answered.includes(ip)), at: this.#ports.now() };
+    return {
+      ips,
+      gateways: this.#ports.gateways(link.nic).filter((ip) => ips.includes(ip)),
+      answered: [...answered, ...late],
+      isAnyKnown: ips.some((ip) => link.known.has(ip)),
+    };
+  }
+
+  /**
+   * The neighbours for one probe of a takeover. They are of the address's own family if there are
+   * any: a firewall can drop all of IPv6 and still let ARP pass.
+   */
+  #choose(link: Link, entries: readonly Entry[], families: readonly number[]): readonly string[] {
+    const all = this.#listFirst(link, entries);
+    const isOfFamily = (ip: string): boolean => families.includes(isIP(ip));
+    const isWanted = all.some(isOfFamily) ? isOfFamily : () => true;
+    const first = all.filter(isWanted).slice(0, NEIGHBOURS_MAX);
+    const candidates = entries.filter(({ ip }) => isWanted(ip));
+    const others = this.#listOthers(link, candidates, first);
+    return [...first, ...others.slice(0, Math.max(1, NEIGHBOURS_MAX - first.length))];
   }
 
   /** Sends one request to each of these neighbours, and returns those that answer in time. */
-  async #probe(link: Link, ips: readonly string[], before: readonly Entry[], untilAt: number) {
+  async #probe(
+    link: Link,
+    ips: readonly string[],
+    before: readonly Entry[],
+    { untilAt, onSent }: { readonly untilAt: number; readonly onSent?: () => void },
+  ) {
     const { confirm, resolve, restore, isServing, wait, now } = this.#ports;
     const { nic, byBroadcast } = link;
     const usable = before.filter(({ ip, state }) => ips.includes(ip) && USABLE.includes(state));
@@ -159,6 +204,7 @@ export class KnownNeighbours {
       resolve(nic, ip, untilAt - now()).catch(() => {});
     }
     await Promise.all(byUnicast.map(({ ip, mac }) => confirm(nic, ip, mac)));
+    onSent?.();
     await wait(Math.max(0, untilAt - now()));
     const after = await this.#read(nic);
     const restorations = usable.flatMap(({ ip, mac }) => {
@@ -224,6 +270,17 @@ export class KnownNeighbours {
     this.#links.set(nic, link);
     return link;
   }
+}
+
+function sumUp(links: readonly Tried[]): LinkFound {
+  const leadsToClients = ({ gateways, answered }: Tried): boolean =>
+    answered.some((ip) => gateways.length === 0 || gateways.includes(ip));
+  if (links.some(({ answered }) => answered.length > 0)) {
+    return { neighbours: "answered", reach: links.some(leadsToClients) ? "clients" : "unknown" };
+  }
+  if (links.some(({ isAnyKnown }) => isAnyKnown)) return { neighbours: "silent", reach: "nobody" };
+  // An old entry that has never answered is not missed, but a gateway is.
+  return { reach: links.some(({ gateways }) => gateways.length > 0) ? "nobody" : "unknown" };
 }
 
 function mayProbe({ ip, mac, state }: Entry, ofCluster: readonly string[]): boolean {

@@ -29,6 +29,7 @@ const REPORTS: readonly HeartbeatReport["kind"][] = [
   "adopted",
   "rightInherited",
   "rightRecorded",
+  "unheardInherited",
   "rightsLost",
   "rightExpired",
   "decided",

@@ -43,7 +43,7 @@ const FLAGS_AT = 6;
  * of this incarnation, which they ignore. Real echoes come first: losing a signal is safe.
  */
 const SIGNAL_INCARNATION = "5349474e414c0000";
-const SIGNALS = [undefined, "asks", "undertakes", "serverDown"] as const;
+const SIGNALS = [undefined, "asks", "undertakes", "serverDown", "isolated"] as const;
 const AGO_MS_MAX = 0xffff_ffff;
 
 /** Seals tokens of this process and opens those of the others. */

@@ -277,6 +277,7 @@ const STOP_HINTS: Readonly<Record<string, string>> = {
 const HOST_AILMENTS: Readonly<Record<string, string>> = {
   "host-resets": "is being RESET by its watchdog",
   "own-link-down": "is CUT OFF from clients: its link is down",
+  "own-network-silent": "may be CUT OFF: nobody answers it",
 };
 
 /** States of a resource that runs, by the code of their finding. */

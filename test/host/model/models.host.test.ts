@@ -11,6 +11,8 @@ import { suite, test } from "mocha";
 const TWO_OWNERS = /assertion violated \(\(holds\[0\]\+holds\[1\]\)<2\)/;
 const SECOND_OWNER = /assertion violated .*hasTaken/;
 const NO_OWNER = /assertion violated \(holds\[0\]\|\|holds\[1\]\)/;
+const OWNER_LETS_GO = /assertion violated \(holds\[0\]\|\|hasHeard\)/;
+const CLIENTS_ASTRAY = /assertion violated \(holds\[clientsGoTo\]/;
 const NOT_ISOLATED = /assertion violated \(isolated==3\)/;
 
 /** Each variant with the assertion that it breaks; null: the model itself. */
@@ -38,6 +40,11 @@ const CASES = [
   ["unheard-takeover", "RANK_FALLS", NO_OWNER],
   ["unheard-takeover", "RISES_IN_MEETING", NO_OWNER],
   ["unheard-takeover", "TELLS_OLD_PEER", NO_OWNER],
+  ["isolated-takeover", "", null],
+  ["isolated-takeover", "CLAIMS", OWNER_LETS_GO],
+  ["isolated-takeover", "RESTART_FORGETS", CLIENTS_ASTRAY],
+  ["isolated-takeover", "OWNER_STAYS_QUIET", CLIENTS_ASTRAY],
+  ["isolated-takeover", "STAYS_ISOLATED", TWO_OWNERS],
   ["overdue-lease", "", null],
   ["overdue-lease", "RENEWS_BLINDLY", SECOND_OWNER],
   ["overdue-lease", "TRUSTS_OLD_TOKEN", SECOND_OWNER],

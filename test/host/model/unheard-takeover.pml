@@ -1,6 +1,6 @@
 /*
  * The rank of an unheard takeover (agent/core/agent/takeover/unheard-takeover.ts). Host 0 has kept
- * serving. Host 1 has taken over, with or without hearing a neighbour. Notices and hellos arrive in
+ * serving. Host 1 has taken over, with or without an answer of the gateway. Notices and hellos arrive in
  * any order and after any delay; one-owner.pml has their timing. Host 0 may run release 0.7.0.
  *
  * Broken variants: RANK_FALLS, RISES_IN_MEETING, TELLS_OLD_PEER.
@@ -27,7 +27,7 @@ end:
     /* The guards hear each other. */
     :: saidTookOver -> holds[0] = false
     :: holds[0] && isUnheard -> holds[1] = false
-    /* The neighbours have answered for long enough. */
+    /* The gateway has answered for long enough. */
 #ifdef RISES_IN_MEETING
     :: holds[1] && isUnheard -> isUnheard = false; wasEverHeard = true
 #else

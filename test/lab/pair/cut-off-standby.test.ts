@@ -1,5 +1,5 @@
-// The standby's switch port drops all frames, and its carrier stays. The client is its only
-// neighbour, and it knows that one in a single address family.
+// The standby's switch port drops frames, and its carrier stays. The client is its only neighbour,
+// and it knows that one in a single address family.
 
 import assert from "node:assert/strict";
 import { setup, suite, suiteSetup, suiteTeardown, test } from "mocha";
@@ -10,8 +10,10 @@ import {
   must,
   openPair,
   type Pair,
+  statusOf,
   untilQuiet,
   untilServing,
+  untilStatus,
   untilTrue,
 } from "./pair.ts";
 
@@ -31,6 +33,25 @@ for (const { name, ip, client, unknown, bits } of FAMILIES) {
     let active: Host;
     let standby: Host;
 
+    const onClient = (line: string) => pair.lab.client.run("sh", ["-c", line]);
+    const isServed = async () => (await onClient(`ping -c 1 -W 0.2 ${ip}`)).status === 0;
+    const meetNeighbour = async (): Promise<void> => {
+      // Only the standby's survey turns a stale entry into a confirmed one.
+      await must(standby, `ping -c 1 ${client} && ip neigh change ${client} dev eth0 nud stale`);
+      await untilTrue(`${standby.name} has found its neighbour`, async () =>
+        (await must(standby, `ip neigh show ${client}`)).includes("REACHABLE"),
+      );
+    };
+    const expectGivenWay = async (): Promise<void> => {
+      await untilTrue("the standby has given way", async () => !(await holds(standby, ip)));
+      await untilQuiet(pair);
+      assert.equal(await holds(active, ip), true);
+      for (const event of ["leaseLost", "resourcesDropped", "resourcesCeded"]) {
+        assert.equal(countInLog(active, event), 0, event);
+      }
+      assert.equal((await statusOf(active)).lastInterruption ?? null, null);
+    };
+
     suiteSetup(async () => {
       pair = await openPair();
       await formPair(pair, "ip1 ip2 --profile guest");
@@ -40,11 +61,7 @@ for (const { name, ip, client, unknown, bits } of FAMILIES) {
       active = await untilServing(pair);
       if (standby === pair.lab.peerOf(active)) return;
       standby = pair.lab.peerOf(active);
-      // Only the standby's survey turns a stale entry into a confirmed one.
-      await must(standby, `ping -c 1 ${client} && ip neigh change ${client} dev eth0 nud stale`);
-      await untilTrue(`${standby.name} has found its neighbour`, async () =>
-        (await must(standby, `ip neigh show ${client}`)).includes("REACHABLE"),
-      );
+      await meetNeighbour();
     });
     suiteTeardown(async () => {
       await pair?.lab.close();
@@ -54,12 +71,50 @@ for (const { name, ip, client, unknown, bits } of FAMILIES) {
       const heal = await pair.lab.strike({ deadPorts: standby.ports });
       await untilTrue("the standby has the address", () => holds(standby, ip));
       await heal();
-      await untilTrue("the standby has given way", async () => !(await holds(standby, ip)));
+      await expectGivenWay();
+    });
+
+    test("leaves the clients to the owner while it can send but receives nothing", async () => {
+      const heal = await pair.lab.strike({ deafPorts: standby.ports });
+      const announced = countInLog(active, "addressAnnounced");
+      await untilTrue("the standby has the address", () => holds(standby, ip));
+      await untilStatus(standby, "it doubts its network", ({ findings }) =>
+        findings.some(({ code }) => code === "own-network-silent"),
+      );
+      await untilTrue("the owner has announced it", async () => {
+        return countInLog(active, "addressAnnounced") > announced + 1;
+      });
+      await untilTrue("the client is served", isServed);
+      await heal();
+      await expectGivenWay();
+    });
+
+    test("gives way after it has booted into a cut", async () => {
+      await standby.crash();
+      const heal = await pair.lab.strike({ deadPorts: standby.ports });
+      await standby.boot();
+      await must(standby, "lbctl cluster start");
+      await untilTrue("the standby has the address", () => holds(standby, ip));
+      // A request from the address would draw clients as an announcement does.
+      assert.doesNotMatch(await must(standby, `ip route get ${client}`), new RegExp(`src ${ip} `));
+      await heal();
+      await expectGivenWay();
+      await meetNeighbour();
+    });
+
+    test("keeps the entry of a neighbour that answers no request", async () => {
+      const answers = bits === 64 ? "icmpv6 type nd-neighbor-advert" : "arp operation reply";
+      const chain = `chain in { type filter hook input priority 0; ${answers} drop; }`;
+      await must(standby, `nft 'table ${bits === 64 ? "ip6" : "arp"} mute { ${chain}; }'`);
+      const heal = await pair.lab.strike({ deadPorts: active.ports });
+      await untilTrue("the standby has the address", () => holds(standby, ip));
+      assert.match(await must(standby, `ip neigh show ${client}`), /lladdr/);
+      await untilTrue("the client is served", isServed);
+      await must(standby, `nft delete table ${bits === 64 ? "ip6" : "arp"} mute`);
+      await untilTrue("it is heard", async () => countInLog(standby, "takeoverHeard") > 0);
+      await heal();
+      await untilTrue("the other host has given way", async () => !(await holds(active, ip)));
       await untilQuiet(pair);
-      assert.equal(await holds(active, ip), true);
-      for (const event of ["leaseLost", "resourcesDropped", "resourcesCeded"]) {
-        assert.equal(countInLog(active, event), 0, event);
-      }
     });
 
     test("keeps the address if its neighbour has answered", async () => {
@@ -72,8 +127,6 @@ for (const { name, ip, client, unknown, bits } of FAMILIES) {
     });
 
     test("serves an unknown client when the active host fails with all neighbours", async () => {
-      const onClient = (line: string) => pair.lab.client.run("sh", ["-c", line]);
-      const isServed = async () => (await onClient(`ping -c 1 -W 0.2 ${ip}`)).status === 0;
       // The standby may also know the client by its link-local address.
       await onClient(`ip address flush dev eth0
         ip address add ${unknown}/${bits} dev eth0 ${bits === 64 ? "nodad" : ""}`);

@@ -153,7 +153,8 @@ const EVENT_FIELDS: Readonly<Record<EventCode, readonly string[]>> = {
   stepsAside: ["node=ip1 cause=deployment"],
   stopping: [""],
   strayAddress: ["ip=192.0.2.10"],
-  takeoverAllowed: ["peer=ip2"],
+  takeoverAllowed: ["peer=ip2", "peer=ip2 reach=nobody"],
+  takeoverHeard: ["peer=ip2"],
   takeoverWithheld: [
     'peer=ip2 reason="its packets show that it is running"',
     "isOver=true forMs=12000",

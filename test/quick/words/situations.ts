@@ -178,6 +178,10 @@ export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
     }),
   ],
   "the cable is out": [GONE, set({ downNics: [{ nic: "eth0", downAt: 0 }] })],
+  "no machine answers after a takeover": [
+    GONE,
+    set({ unheard: { rank: "isolated", isQuiet: true, probeAt: NOW, heard: null } }),
+  ],
   "a resource was left active": [
     alone("goodbye", "gone"),
     within("peerHistory", {

@@ -43,6 +43,11 @@ export function hasAutoRecovery(seed: number): boolean {
   return Math.floor(seed / 13) % 2 === 0;
 }
 
+/** True for a run whose pair begins as `lbctl init` and `join` leave it. */
+export function isMadeByInit(seed: number): boolean {
+  return isDense(seed) && seed % 4 === 2;
+}
+
 /** From this seed on, about a third of the faulty time is calm: no fault begins or ends. */
 export const CALM_SEED_FIRST = 2_000_000;
 

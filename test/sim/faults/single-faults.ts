@@ -38,6 +38,41 @@ export function loseActiveAgent(sim: Simulation, dice: Dice): void {
   sim.startNode(side);
 }
 
+/** Begins a fault that the active host must not notice, and returns the function that ends it. */
+type Disturbance = (sim: Simulation, standby: Side, dice: Dice) => () => void;
+
+const DISTURBANCES = {
+  "switch port": (sim, standby) => {
+    sim.cutPort(standby, 1);
+    return () => sim.cutPort(standby, -1);
+  },
+  "uplink, beside a backend": (sim, standby) => {
+    sim.network.neighbours = "local";
+    sim.cutPort(standby, 1);
+    return () => {
+      sim.cutPort(standby, -1);
+      sim.network.neighbours = "alive";
+    };
+  },
+  "boot behind spanning tree": (sim, standby) => {
+    sim.crash(standby);
+    sim.cutPort(standby, 1);
+    sim.runMs(3000);
+    sim.boot(standby);
+    return () => sim.cutPort(standby, -1);
+  },
+  "receives nothing": (sim, standby) => {
+    sim.deafen(standby, 1);
+    return () => sim.deafen(standby, -1);
+  },
+  cable: (sim, standby) => {
+    sim.unplug(standby, 1);
+    return () => sim.unplug(standby, -1);
+  },
+  heartbeats: ({ network }, _standby, dice) =>
+    network.worsen({ lossPermille: dice.between(300, 950), delayMaxMs: 0, repeatPermille: 0 }),
+} satisfies Readonly<Record<string, Disturbance>>;
+
 /** The standby's link or the heartbeats fail for a while. The active host has no fault. */
 export function disturbStandby(sim: Simulation, dice: Dice): void {
   const owner = findHolder(sim);
@@ -47,18 +82,24 @@ export function disturbStandby(sim: Simulation, dice: Dice): void {
     sim.tally.skip(SPARED_OWNER, reason);
     return;
   }
-  const fault = dice.pick(["switch port", "switch port", "cable", "heartbeats"]);
-  const weather = { lossPermille: dice.between(300, 950), delayMaxMs: 0, repeatPermille: 0 };
-  const cut = (by: 1 | -1): void =>
-    fault === "cable" ? sim.unplug(standby, by) : sim.cutPort(standby, by);
-  sim.write("world", `the standby is disturbed: ${fault}`);
+  const [first, ...others] = Object.entries(DISTURBANCES).filter(
+    ([name]) => name !== "receives nothing" || mustIgnoreDeafPeer(sim, owner),
+  );
+  if (first === undefined) return;
+  const [name, disturb] = dice.pick([first, ...others]);
+  sim.write("world", `the standby is disturbed: ${name}`);
   sim.sparedOwner.begin(owner);
-  if (fault !== "heartbeats") cut(1);
-  const end = fault === "heartbeats" ? sim.network.worsen(weather) : () => cut(-1);
-  sim.runMs(dice.below(dice.pick([2 * sim.tokenTimeoutMs, 20_000])));
+  const end = disturb(sim, standby, dice);
+  sim.runMs(dice.below(dice.pick([2 * sim.tokenTimeoutMs, 20_000, 30_000])));
   end();
   sim.runMs(TWO_OWNERS_MAX_MS + sim.tokenTimeoutMs);
   sim.sparedOwner.end();
+}
+
+/** The limits of docs/decisions/0021: only addresses would move, and no gateway is the witness. */
+function mustIgnoreDeafPeer({ witness }: Simulation, { active }: Host): boolean {
+  if (witness !== null) return witness.isStore;
+  return [...active.values()].every(({ resource, ip }) => ip !== null || isCloned(resource));
 }
 
 function findReasonToSkip(sim: Simulation, standby: Side): string | null {

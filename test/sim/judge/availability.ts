@@ -56,6 +56,11 @@ export class Availability {
     return [...this.#outages.values()].flatMap(({ causes }) => causes ?? []);
   }
 
+  /** The address with its server; null: it has never been active. */
+  siteOf(address: ResourceId): Site | null {
+    return this.#sites.get(address) ?? null;
+  }
+
   noteActive(host: Host, { resource, ip }: ActiveResource): void {
     if (ip === null) return;
     if (resource === "ip") this.#standbys[host.side].noteAddress(host);

@@ -49,6 +49,7 @@ const ENDS = "two owners end in time";
 type Excuse =
   | "handover"
   | "no answer could come"
+  | "no client reaches it"
   | "said to be off"
   | "a host stood still"
   | "a renewal of what was gone"
@@ -265,7 +266,7 @@ export class Doubles {
     if (ip === null) return [0, checks.areMet() ? calm : 0, 0];
     // A host that stands still, or has no carrier, answers nobody.
     const isMute = ({ isPaused, side }: Host) => isPaused || network.cuts.serviceLink[side] > 0;
-    if (hosts.some(isMute)) return [0, 0, 0];
+    if (hosts.some((host) => isMute(host) || this.#isOutOfReach(host))) return [0, 0, 0];
     const unguarded = hosts.filter((host) => !isGuarding(host, resource));
     // Such an address ends with its lifetime. Without one it has been left to its host on purpose.
     const isEnding = (host: Host): boolean =>
@@ -336,8 +337,16 @@ export class Doubles {
     const isUnanswered =
       this.#wasApart || isFresh || (ip !== null && this.#isLeft(other, resource));
     if (isUnanswered && this.#letsBothServe(other)) return "no answer could come";
+    if (ip !== null && this.#isOutOfReach(host)) return "no client reaches it";
     const isUnended = this.#isUnended(other, resource) || this.#endsStartAfterHang(host);
     return ip === null && isUnended ? "a server that nothing ends" : null;
+  }
+
+  /** True for a deaf host on a segment. With a witness, fencing or watchdogs that is no excuse. */
+  #isOutOfReach({ side }: Host): boolean {
+    const { network, witness, fenceDevice, config } = this.#sim;
+    if (witness !== null || fenceDevice.isInForce || config.watchdog !== undefined) return false;
+    return network.path.hasArp && network.cuts.deaf[side] > 0;
   }
 
   /** An agent that hung amid a start could not stop that server either. A watchdog could. */

@@ -10,12 +10,14 @@ export const SPARED_OWNER = "a fault of the standby's link or of heartbeats cost
 
 /** A start announces its address for this long, also if the cut heals meanwhile. */
 const FIRST_ANNOUNCEMENTS_MS = 1000;
+/** Those of a deaf standby reach the clients, until the owner has heard of it and announces too. */
+const DEAF_ANNOUNCEMENTS_MS = 2000;
 
 /** Judges between `begin` and `end`, while the caller causes no other fault. */
 export class SparedOwner {
   readonly #sim: Simulation;
   #owner: Host | null = null;
-  #takenAtMs = Number.NEGATIVE_INFINITY;
+  #divertsUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(sim: Simulation) {
     this.#sim = sim;
@@ -31,7 +33,11 @@ export class SparedOwner {
   }
 
   noteActive(host: Host, { ip }: ActiveResource): void {
-    if (host !== this.#owner && ip !== null) this.#takenAtMs = this.#sim.timeline.nowMs;
+    if (host === this.#owner || ip === null) return;
+    const { network, timeline } = this.#sim;
+    const isDeaf = network.cuts.deaf[host.side] > 0;
+    this.#divertsUntilMs =
+      timeline.nowMs + (isDeaf ? DEAF_ANNOUNCEMENTS_MS : FIRST_ANNOUNCEMENTS_MS);
   }
 
   noteInactive(host: Host, resource: ResourceId): void {
@@ -42,7 +48,7 @@ export class SparedOwner {
     const owner = this.#owner;
     if (owner === null) return;
     const { network, timeline } = this.#sim;
-    if (timeline.nowMs - this.#takenAtMs <= FIRST_ANNOUNCEMENTS_MS) return;
+    if (timeline.nowMs <= this.#divertsUntilMs) return;
     for (const [resource, side] of network.announced) {
       const isDiverted = side !== owner.side && owner.active.has(resource);
       if (isDiverted) this.#fail(`clients of ${resource} are sent to the standby`);

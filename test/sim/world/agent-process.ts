@@ -61,11 +61,16 @@ const HEARTBEAT_START_LEAST_MS = 20;
 const HEARTBEAT_START_MOST_MS = 80;
 /** So long a restart waits for operations under way. */
 const RESTART_WAIT_MAX_MS = 5000;
+/** A new agent knows no neighbour before this time, nor before it has met its peer. */
+const FIRST_SURVEY_MS = 5000;
+/** A start repeats its announcement for this long. */
+const ANNOUNCED_FOR_MS = 800;
 
 /** What agent processes tell the simulation. */
 export interface AgentEvents {
   readonly onLog: (host: Host, line: AgentEffect & { readonly kind: "log" }) => void;
   readonly onToken: (host: Host, token: Token) => void;
+  readonly onAnnounced: (host: Host) => void;
   readonly onRun: (host: Host, order: OperationRequest) => void;
   readonly onEnd: (host: Host, order: OperationRequest, outcome: OperationOutcome) => void;
   /** The process has ended: in order, or because its heartbeat process has gone. */
@@ -99,6 +104,7 @@ export class AgentProcess {
   /** When its last hang ended. */
   resumedAtMs = Number.NEGATIVE_INFINITY;
   #isEnding = false;
+  #knowsNeighbours = false;
   /** Its own; that of the host may still be the previous agent's. */
   #heartbeat: HeartbeatProcess | null = null;
   #isGuardStaying = false;
@@ -349,6 +355,8 @@ export class AgentProcess {
     this.#take({ kind: "timePassed", wallMs: this.#ports.host.wallMs() });
     this.#probes.beat();
     const state = this.#driver.state();
+    const isSurveyDue = this.#ports.timeline.nowMs - this.startedAtMs >= FIRST_SURVEY_MS;
+    this.#knowsNeighbours ||= isSurveyDue && state.ring?.hasPeer === true;
     const isInspected = state.cib.properties["auto-recovery"] === "true" || isWatched(state);
     if (isInspected && ping % PINGS_OF_INSPECTION === 0) this.#inspect(0);
   }
@@ -375,7 +383,13 @@ export class AgentProcess {
       isUncontested: (resource) => isUncontested(this.#driver.state(), resource),
       onAnnounced: (resource) => {
         if (network.path.name !== "api") network.announce(resource, host.side);
+        events.onAnnounced(host);
         if (network.isServiceOpen) peerHost().handovers.hearAnnouncement(resource);
+        // The repeats matter only here, where the owner announces the address at the same time.
+        if (network.cuts.deaf[host.side] === 0) return;
+        this.life.after(ANNOUNCED_FOR_MS, () => {
+          if (host.active.has(resource)) network.announce(resource, host.side);
+        });
       },
       onRun: (order) => events.onRun(host, order),
       onEnd: (order, outcome) => events.onEnd(host, order, outcome),
@@ -528,11 +542,15 @@ export class AgentProcess {
   /** The neighbours get one request, at the beginning of the probe. */
   #probeWithNeighbours(order: ProbeOrder): void {
     const { network, host } = this.#ports;
-    const neighbours = order.neighboursOf && network.askNeighbours(host.side);
+    const { side, active } = host;
+    const hasClients = [...network.announced].some(([id, to]) => to === side && active.has(id));
+    const prober = { side, knowsNeighbours: this.#knowsNeighbours, hasClients };
+    const found = order.neighboursOf && network.probeNeighbours(prober);
     const probed = { kind: "addressesProbed", probeId: order.probeId } as const;
-    this.#probe(order, this.life, (answers) =>
-      this.#take({ ...probed, answers, ...(neighbours && { neighbours }) }),
-    );
+    const take: Probed = (answers) => this.#take({ ...probed, answers, ...found });
+    // Without an address that could answer at once, the neighbours get the whole wait.
+    if (order.targets.length === 0) this.life.after(order.waitMs, () => take([]));
+    else this.#probe(order, this.life, take);
   }
 
   /** Somebody answers at once, or nobody does until the wait is over. */

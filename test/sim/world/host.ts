@@ -123,6 +123,7 @@ export class Host {
   heartbeat: HeartbeatProcess | null = null;
   /** The ownership record in the run folder: it outlives processes, and not a boot. */
   readRecord: (() => OwnershipRecord) | null = null;
+  bootedAtMs = 0;
   /** When an agent last wrote the mark of `quorum unblock` into the run folder; null: none. */
   unblockedAtMs: number | null = null;
   /** The list of unmanaged resources that the last agent has left in the run folder. */
@@ -308,6 +309,7 @@ export class Host {
 
   #boot(): Life {
     const { dice, timeline } = this.#ports;
+    this.bootedAtMs = timeline.nowMs;
     this.#clockOffsetMs = dice.below(CLOCK_AT_BOOT_MAX_MS) - timeline.nowMs;
     return new Life(timeline, dice);
   }

@@ -4,6 +4,7 @@ import type {
   HoldNotice,
   MessagePacket,
   NeighboursFound,
+  Reach,
   ResourceId,
   Token,
 } from "../../../agent/core/model/index.ts";
@@ -53,6 +54,28 @@ interface Cuts {
   readonly serviceLink: [number, number];
   /** The host's switch port drops all its frames, also those of clients. The carrier stays. */
   readonly port: [number, number];
+  /** The host receives no frame from anybody. Its own frames pass. */
+  readonly deaf: [number, number];
+}
+
+/**
+ * The third machines on the service network.
+ *
+ * - `alive`: a gateway and a backend answer requests.
+ * - `dead`: both have failed.
+ * - `mute`: the gateway forwards the clients' packets, but nobody answers requests.
+ * - `unknown`: there is no gateway, and the hosts know no client until it connects.
+ * - `local`: as `alive`, but the backend stays in reach of a host whose switch port is cut.
+ */
+export const NEIGHBOUR_STATES = ["alive", "dead", "mute", "unknown", "local"] as const;
+
+/** A host that probes its neighbours. */
+export interface Prober {
+  readonly side: Side;
+  /** Its agent has run beside its peer for long enough to survey them. */
+  readonly knowsNeighbours: boolean;
+  /** Clients are sent to an address that this host has. */
+  readonly hasClients: boolean;
 }
 
 /** The network; every method takes effect at once. */
@@ -65,6 +88,7 @@ export class Network {
     service: 0,
     serviceLink: [0, 0],
     port: [0, 0],
+    deaf: [0, 0],
   };
   /** To which host clients send what is for an address: to the one that announced it last. */
   readonly announced = new Map<ResourceId, Side>();
@@ -73,8 +97,7 @@ export class Network {
   readonly provider: SimulatedProvider;
   /** What requests about addresses, and their answers, get lost each. */
   serviceLossPermille = 0;
-  /** The third machines on the service network that the hosts know, such as the gateway. */
-  neighbours: "alive" | "dead" | "unknown" = "alive";
+  neighbours: (typeof NEIGHBOUR_STATES)[number] = "alive";
   /** Since when the whole network is well; null while it is not. */
   wellSinceMs: number | null = 0;
   /** When the hosts could last not know of each other. */
@@ -152,16 +175,32 @@ export class Network {
     return this.isServiceOpen && this.#survivesLoss(requests);
   }
 
-  /** True while the frames of a host reach the switch, and so its clients and neighbours. */
+  /** True while frames pass both ways between a host and its clients. */
   isConnected(side: Side): boolean {
-    return this.cuts.serviceLink[side] + this.cuts.port[side] === 0;
+    return this.cuts.serviceLink[side] + this.cuts.port[side] + this.cuts.deaf[side] === 0;
   }
 
-  /** The result of one request to each of two neighbours; undefined: none is known. */
+  /** The result of one request to the gateway and one to the backend. */
+  probeNeighbours({ side, knowsNeighbours, hasClients }: Prober): {
+    readonly neighbours?: NeighboursFound;
+    readonly reach: Reach;
+  } {
+    const isConnected = this.isConnected(side);
+    const isVisited = hasClients && isConnected && this.neighbours !== "dead";
+    if (this.neighbours === "unknown") return { reach: isVisited ? "clients" : "unknown" };
+    const isAlive = this.neighbours === "alive" || this.neighbours === "local";
+    const isBesideBackend = this.neighbours === "local" && this.cuts.port[side] > 0;
+    const hearsGateway = isAlive && isConnected && this.#survivesLoss(1);
+    const isHeard =
+      hearsGateway || isBesideBackend || (isAlive && isConnected && this.#survivesLoss(1));
+    const reach = hearsGateway || isVisited ? "clients" : isHeard ? "unknown" : "nobody";
+    if (isHeard) return { neighbours: "answered", reach };
+    return knowsNeighbours ? { neighbours: "silent", reach } : { reach };
+  }
+
+  /** The same for the agent of release 0.8.0, which mixed-pair.ts runs on this network. */
   askNeighbours(side: Side): NeighboursFound | undefined {
-    if (this.neighbours === "unknown") return undefined;
-    const isHeard = this.neighbours === "alive" && this.isConnected(side) && this.#survivesLoss(2);
-    return isHeard ? "answered" : "silent";
+    return this.probeNeighbours({ side, knowsNeighbours: true, hasClients: false }).neighbours;
   }
 
   /** A host announces an address. Clients follow it, unless its switch port drops that. */

@@ -100,6 +100,7 @@ import {
 } from "../takeover/peer-lost.ts";
 import { acceptMarkWritten, acceptPeerTerms } from "../takeover/peer-mark.ts";
 import { acceptOfferedProbe } from "../takeover/probe-offered.ts";
+import { inheritUnheard } from "../takeover/unheard-takeover.ts";
 import {
   acceptPeerWitness,
   acceptWitness,
@@ -326,6 +327,8 @@ export function acceptHeartbeat(
       return noteRightInherited(state, report.right);
     case "rightRecorded":
       return noteRightRecorded(state);
+    case "unheardInherited":
+      return withoutEffects(inheritUnheard(state, report.rank, now));
     case "rightsLost":
       return noteRightsLost(state);
     case "rightExpired":

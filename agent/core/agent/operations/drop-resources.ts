@@ -11,20 +11,27 @@ import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { beginOperation } from "./local-operations.ts";
 
+interface DropCause {
+  /** Clients have not reached the addresses for this long. */
+  readonly linkDownForMs?: number;
+}
+
 /**
  * Gives up resources on this node, all in parallel: addresses must not wait for servers. Used when
  * the peer keeps them, and after an eviction. A clone that may run on every node is only demoted.
+ * `cause` is added to the event in the log.
  */
 export function giveUpResources(
   state: AgentState,
   resources: readonly ResourceId[],
   now: Instant,
+  cause: DropCause = {},
 ): AgentStep {
   const plan = (id: ResourceId): OperationRequest | null => {
     const stop = planStop(state, id, now);
     return stop !== null && isForEveryNode(state.cib, id) ? { ...stop, operation: "demote" } : stop;
   };
-  return dropBy(state, resources, plan, now);
+  return dropBy(state, resources.map(plan), now, cause);
 }
 
 /** Stops resources on this node at once, all together. */
@@ -33,17 +40,21 @@ export function dropResources(
   resources: readonly ResourceId[],
   now: Instant,
 ): AgentStep {
-  return dropBy(state, resources, (id) => planStop(state, id, now), now);
+  return dropBy(
+    state,
+    resources.map((id) => planStop(state, id, now)),
+    now,
+    {},
+  );
 }
 
 function dropBy(
   state: AgentState,
-  resources: readonly ResourceId[],
-  plan: (id: ResourceId) => OperationRequest | null,
+  planned: readonly (OperationRequest | null)[],
   now: Instant,
+  cause: DropCause,
 ): AgentStep {
-  const orders = resources
-    .map(plan)
+  const orders = planned
     .filter((order): order is OperationRequest => order !== null)
     .filter((order) => !isUnderWay(state, order))
     .map((order) => ({ ...order, isUrgent: true }));
@@ -53,7 +64,7 @@ function dropBy(
     orders.map((order) => (next: AgentState) => beginOperation(next, order, { kind: "drop" }, now)),
   );
   if (orders.length === 0) return begun;
-  const line = log("warning", "resourcesDropped", { resources: names });
+  const line = log("warning", "resourcesDropped", { resources: names, ...cause });
   return { state: begun.state, effects: [line, ...begun.effects] };
 }
 

@@ -39,6 +39,7 @@ import {
 import { isStartDoubtful, listEvidence, mustFencePeer } from "../queries/fencing-due.ts";
 import { hasJustFailed, isWell } from "../queries/hanging-copies.ts";
 import { listHeldBack } from "../queries/held-stops.ts";
+import { isIsolated } from "../queries/isolation.ts";
 import { isServing } from "../queries/ownership.ts";
 import { findPlanCause } from "../queries/plan-causes.ts";
 import { hasFailedHere } from "../queries/recent-results.ts";
@@ -419,7 +420,8 @@ function isTakeover(state: AgentState, now: Instant): boolean {
   if (now - freedAt >= TAKEOVER_MS) return false;
   if (reason === "peerUnwell") return true;
   if (now - freedAt >= PINGED_TAKEOVER_MS && lacksArpEvidence(state, now)) return false;
-  if (decideClaim(state, now)) return true;
+  // An isolated host claims nothing on purpose.
+  if (decideClaim(state, now) || isIsolated(state, now)) return true;
   // Asking again is of use only if it ends in a claim.
   return listEvidence(state, now).length === 0 || !findWhetherTakesOver(state, now);
 }

@@ -70,6 +70,14 @@ export function addressesElsewhere(state: AgentState, now: Instant): readonly Pr
   });
 }
 
+/** All configured addresses on a shared segment, wherever they are. */
+export function listSegmentAddresses(state: AgentState, now: Instant): readonly ProbeTarget[] {
+  const { all, isAskable } = listOwned(state, now);
+  return all
+    .filter(isAskable)
+    .flatMap(({ parameters: { ip, nic = "" } }) => (ip === undefined ? [] : { ip, nic }));
+}
+
 /** The peer's own addresses, which answer over IP whatever runs there. */
 export function listPeerHosts({ identity }: AgentState): readonly ProbeTarget[] {
   return identity.peer.addresses.map((ip) => ({ ip, nic: "", isHost: true }));

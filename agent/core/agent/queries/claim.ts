@@ -18,6 +18,7 @@ import {
   usesWatchdog,
   witnessInForce,
 } from "./fencing-due.ts";
+import { isIsolated } from "./isolation.ts";
 import { isWellHere } from "./recent-results.ts";
 import { countVotes, hasOtherFiles } from "./ring-members.ts";
 import { listWatchedIds } from "./watched-service.ts";
@@ -28,7 +29,7 @@ function asIfAlone(state: AgentState): AgentState {
 
 export function decideClaim(state: AgentState, now: Instant): boolean {
   if (!isClaiming(state.arbitration) || hasOtherFiles(state)) return false;
-  if (countVotes(state, now).isWaiting) return false;
+  if (countVotes(state, now).isWaiting || isIsolated(state, now)) return false;
   // Beside a claim, a guard with a witness could not keep what this node has just left to it.
   if ((state.offer?.refusal ?? null) !== null) return false;
   const isGone = state.arbitration.peer === "gone";

@@ -9,10 +9,11 @@ import type {
   LeftToOthers,
   OwnersView,
   PeerMark,
-  ProbeTarget,
+  Reach,
   ResourceId,
   RingId,
   ServiceCause,
+  UnheardRank,
 } from "../../model/index.ts";
 import type { PeerTerms } from "../../replication/index.ts";
 import { initialWitness, overrule, type Witness, witnessTimes } from "../../witness/index.ts";
@@ -48,9 +49,9 @@ export interface TakeoverPart {
   readonly terms: Terms;
   /** The takeover that is worked out beforehand: when that is due, and whether one stands. */
   readonly prepared: { readonly dueAt: Instant | null; readonly isTold: boolean };
-  /** Null: this node has not taken over while it heard no neighbour, or that has been settled. */
+  /** Null: this node has not taken over before its gateway answered, or that has been settled. */
   readonly unheard: UnheardTakeover | null;
-  /** True if the peer's last hello showed a release that ranks such a takeover lowest. */
+  /** False if the peer's last hello showed a release that knows no such rank. */
   readonly peerKnowsUnheard: boolean;
   /** What the guard was told last. */
   readonly ownersView: OwnersView;
@@ -86,7 +87,7 @@ export interface TakeoverPart {
   readonly announcing: Announcing | null;
   /** The last time that the announcements of a move were repeated. */
   readonly repeatedAt: Instant;
-  /** True once an operator has confirmed that the peer is off. */
+  /** True from an operator's confirmation that the peer is off until that peer joins. */
   readonly wasUnblocked: boolean;
   /** This host has another address in the place of its node's, and has had none of the service. */
   readonly hasForeignAddress: boolean;
@@ -136,12 +137,14 @@ export interface Release {
   readonly resources: readonly { readonly resource: ResourceId; readonly digest: string }[];
 }
 
-interface UnheardTakeover {
-  /** The addresses on whose links the neighbours are probed. */
-  readonly links: readonly ProbeTarget[];
+/** A takeover by a host that does not know whether it reaches the clients. */
+export interface UnheardTakeover {
+  readonly rank: UnheardRank;
+  /** No machine has answered for long enough, so the addresses are not announced again. */
+  readonly isQuiet: boolean;
   readonly probeAt: Instant;
-  /** Since then every probe has had an answer; null: the last one had none. */
-  readonly heardSince: Instant | null;
+  /** What every probe has found since then; null: the last one had no answer. */
+  readonly heard: { readonly reach: Reach; readonly since: Instant } | null;
 }
 
 interface Announcing {
@@ -177,7 +180,7 @@ export function initialTakeover(identity: Identity, now: Instant, start: AgentSt
     prepared: { dueAt: null, isTold: false },
     ownersView: { agreedIn: null, handed: [], tookOver: false },
     unheard: null,
-    peerKnowsUnheard: false,
+    peerKnowsUnheard: true,
     keepingTerms: null,
     offer: null,
     offeredService: null,

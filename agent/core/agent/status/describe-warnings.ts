@@ -236,7 +236,9 @@ function explainLeft(state: AgentState): readonly Finding[] {
 
 /** A host whose cable is out must not blame the other one. */
 function explainOwnLink(state: AgentState, now: Instant): readonly Finding[] {
-  return listDeadNics(state, now).map(({ nic }) =>
+  const dead = listDeadNics(state, now);
+  if (dead.length === 0) return explainSilentNetwork(state);
+  return dead.map(({ nic }) =>
     findingOf("own-link-down", {
       node: state.identity.local.name,
       summary: `own link down: ${nic}`,
@@ -247,6 +249,16 @@ function explainOwnLink(state: AgentState, now: Instant): readonly Finding[] {
       lookAt: `ip link show ${nic}`,
     }),
   );
+}
+
+function explainSilentNetwork({ unheard, identity }: AgentState): readonly Finding[] {
+  if (unheard?.isQuiet !== true || unheard.heard !== null) return [];
+  const text = inSentences(
+    "This node has taken over, but neither a neighbour nor a client has answered it",
+    `It may be cut off, and ${identity.peer.name} may still serve`,
+  );
+  const about = { node: identity.local.name, summary: "no answer from the network", text };
+  return [findingOf("own-network-silent", { ...about, lookAt: "ip neigh" })];
 }
 
 function explainMeeting(state: AgentState, now: Instant): readonly Finding[] {

@@ -30,7 +30,7 @@ export function repeatAnnouncements(state: AgentState, now: Instant): AgentStep 
     const at = arrivedAt(entry);
     return at !== null && REPEATS_MS.some((ms) => repeatedAt < at + ms && at + ms <= now);
   });
-  if (due.length === 0 || isDropping || state.unheard !== null) return withoutEffects(state);
+  if (due.length === 0 || isDropping || state.unheard?.isQuiet) return withoutEffects(state);
   const resources = due.map(({ resource }) => resource);
   return perform(
     { ...state, repeatedAt: now },
@@ -97,7 +97,7 @@ export function announcingDeadline(state: AgentState): Instant | null {
 
 /** Announces all addresses of this node, unless that could draw clients from the real owner. */
 export function announceHeld(state: AgentState, now: Instant): AgentStep {
-  if (state.unheard !== null && !hasPeer(state)) return withoutEffects(state);
+  if (state.unheard?.isQuiet && !hasPeer(state)) return withoutEffects(state);
   const active = listContestable(state, now);
   const resources = active.map(({ resource }) => resource);
   return resources.length === 0

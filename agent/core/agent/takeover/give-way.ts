@@ -18,6 +18,7 @@ import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { findNic, listDeadNics } from "../queries/dead-nics.ts";
 import { findPrimitive, viewOf } from "../queries/effective-values.ts";
 import { listEvidence } from "../queries/fencing-due.ts";
+import { rankOfTakeover } from "../queries/isolation.ts";
 import { traitsIn } from "../queries/network-paths.ts";
 import {
   isLeftToPeer,
@@ -72,7 +73,7 @@ function tellOwners(state: AgentState, now: Instant): AgentStep {
   const isStarting = ({ order }: OpenOrder): boolean =>
     order.operation === "start" && isAddressAgent(order.agent);
   const hasStarted = told.tookOver !== false || [...orders.values()].some(isStarting);
-  const tookOver: TookOver = !isAgreed && hasStarted && (state.unheard === null || "unheard");
+  const tookOver: TookOver = !isAgreed && hasStarted && rankOfTakeover(state);
   const yielded = (isAgreed || !hasPeer(state) ? [] : listUnreleased(state, "local"))
     .filter(({ resource }) => !open.has(resource) && isYieldedOffLink(state, resource, now))
     .flatMap(({ ip }) => ip ?? []);
@@ -207,24 +208,19 @@ function listYielded(state: AgentState, now: Instant): readonly ResourceId[] {
 }
 
 /**
- * Stops the resources here. As after an eviction, they start again if their addresses stay silent.
- */
-function yieldToPeer(state: AgentState, resources: readonly ResourceId[], now: Instant): AgentStep {
-  const doubted = doubtPeer(state, "evicted", now);
-  return giveUpResources({ ...doubted, ownAtLoss: NOTHING_OWN }, resources, now);
-}
-
-/**
  * Gives up this node's resources when the peer is lost and the link has been down for most of a
  * token timeout.
  *
  * An address on a link that is down reaches no client, and the peer may have taken it over
- * meanwhile. So it is given up before the link comes back, when both would answer for it.
+ * meanwhile. So it is given up before the link comes back, when both would answer for it. As after
+ * an eviction, the resources start again if their addresses stay silent.
  */
 export function settleOwnLink(state: AgentState, now: Instant): AgentStep {
   const dueAt = ownLinkDeadline(state, now);
   if (dueAt === null || now < dueAt) return withoutEffects(state);
-  return yieldToPeer(state, listYielded(state, now), now);
+  const doubted = { ...doubtPeer(state, "evicted", now), ownAtLoss: NOTHING_OWN };
+  const linkDownForMs = now - dueAt + linkGraceMs(state);
+  return giveUpResources(doubted, listYielded(state, now), now, { linkDownForMs });
 }
 
 /** When to release the addresses on a dead link; null: no managed address here is on one. */
@@ -239,10 +235,12 @@ export function ownLinkDeadline(state: AgentState, now: Instant): Instant | null
   const unmanaged = listUnmanaged(state, now);
   const managed = used.filter(({ ids }) => ids.some((id) => !unmanaged.has(id)));
   const downAt = earliest(managed.map((one) => one.downAt));
-  if (downAt === null) return null;
-  // The peer takes over one token timeout after the last token, which was sent before the link
-  // failed.
-  return downAt + Math.floor((3 * state.identity.config.tokenTimeoutMs) / 4);
+  return downAt === null ? null : downAt + linkGraceMs(state);
+}
+
+/** The peer takes over one token timeout after the last token, which came before the failure. */
+function linkGraceMs({ identity }: AgentState): number {
+  return Math.floor((3 * identity.config.tokenTimeoutMs) / 4);
 }
 
 /** Addresses that are active here on this interface. */

@@ -14,6 +14,7 @@ import {
   isForbidden,
   isSilentEarly,
   type Loss,
+  needsNeighbours,
   noteHeard,
   noteLoss,
   noteLossyLink,
@@ -104,7 +105,12 @@ import {
   type PeerLoss,
 } from "./classify-loss.ts";
 import { markAfterRelease, markAtLoss, markAtStart } from "./peer-mark.ts";
-import { acceptNeighbours, NEIGHBOUR_PROBE_ID, noteTakeover } from "./unheard-takeover.ts";
+import {
+  acceptReach,
+  isPeerSaidOff,
+  NEIGHBOUR_PROBE_ID,
+  noteTakeover,
+} from "./unheard-takeover.ts";
 import { overruleWitness } from "./witness-events.ts";
 
 // 1. The peer is suspected.
@@ -140,12 +146,17 @@ export function takeoverAfterRing(
   const { arbitration, witness } = state;
   if (isRingOfTwo(change)) {
     const together = witness && noteTogether(witness);
-    const forgotten = { terms: NO_TERMS, failedTakeover: null, faultAtLoss: null };
+    // An operator's confirmation that the peer is off ends here too.
+    const forgotten = {
+      terms: NO_TERMS,
+      failedTakeover: null,
+      faultAtLoss: null,
+      wasUnblocked: false,
+    };
     return { arbitration: notePeerJoined(arbitration), witness: together, ...forgotten };
   }
-  // An operator's confirmation that the peer is off ends once that peer has been a member again.
   const own: Partial<TakeoverPart> = hasPeer(state)
-    ? { ...noteOwn(state, now), wasUnblocked: false, isServiceStranded: false }
+    ? { ...noteOwn(state, now), isServiceStranded: false }
     : {};
   const loss = classifyLoss(state, change, now);
   if (loss === "neverMet") return { peerMark: markAtStart(state), ...own };
@@ -309,7 +320,8 @@ export function noteOwnAddress(state: AgentState, isForeign: boolean): AgentStep
 
 /** An operator confirms that the other node is off, so this one need not wait for it. */
 export function unblockQuorum(state: AgentState): AgentState {
-  return { ...notePlaced(overruleWitness(state), listOnlyMarked(state)), wasUnblocked: true };
+  const placed = notePlaced(overruleWitness(state), listOnlyMarked(state));
+  return { ...placed, wasUnblocked: !hasPeer(state) };
 }
 
 // 4. Evidence comes in. That of the witness is in witness-events.ts.
@@ -353,7 +365,8 @@ export function acceptProbe(
   probed: Omit<AgentEvent & { readonly kind: "addressesProbed" }, "kind">,
   now: Instant,
 ): AgentStep {
-  if (probed.probeId === NEIGHBOUR_PROBE_ID) return acceptNeighbours(state, probed.neighbours, now);
+  if (probed.probeId === NEIGHBOUR_PROBE_ID)
+    return acceptReach(state, probed.reach ?? "unknown", now);
   if (probed.probeId === MEMBER_PROBE_ID && hasPeer(state)) {
     const answersPings = probed.answers.some(({ answeredBy }) => answeredBy !== null);
     const isKnown = probed.answers.some(({ couldAsk }) => couldAsk);
@@ -361,7 +374,7 @@ export function acceptProbe(
   }
   if (state.arbitration.openProbeId !== probed.probeId) return dropEvent(state);
   const answers = weighAnswers(state, probed.answers, now);
-  const arbitration = noteProbed(state.arbitration, answers, now, probed.neighbours);
+  const arbitration = noteProbed(state.arbitration, answers, now, probed);
   const isSilent = isClaiming(arbitration);
   // The scheduler is slow, so it runs once for each period of silence. With a witness a negative
   // result is checked again, or a node that has become able to serve would never ask for the lease.
@@ -422,18 +435,21 @@ export function settleArbitration(state: AgentState, now: Instant): AgentStep {
   const left = withPeerHistory(stepped, markLeftThere(stepped));
   const noted = { ...left, unheard: noteTakeover(state, now) };
   const freed = withPlanDue(forgetGone(noted), "takeover");
-  return perform(freed, ...effects, log("warning", "takeoverAllowed", { peer }));
+  const reach = noted.unheard?.isQuiet ? "nobody" : "unknown";
+  const fields = noted.unheard === null ? { peer } : { peer, reach };
+  return perform(freed, ...effects, log("warning", "takeoverAllowed", fields));
 }
 
 /** Says on which links a probe also checks that this host hears its neighbours. */
 function chooseLinks(state: AgentState, targets: readonly ProbeTarget[]) {
-  const { answers, offSince } = state.arbitration;
-  // An address that answers proves the link. A peer that is known to be off serves nobody.
-  if (answers.length > 0 || offSince !== null || state.wasUnblocked) return {};
-  // With this profile the heartbeat process has taken over before an answer could come.
-  if (isInstant(state.identity.config)) return {};
+  const { arbitration, identity } = state;
+  // A peer that is known to be off serves nobody.
+  if (!needsNeighbours(arbitration) || isPeerSaidOff(state)) return {};
+  // With this profile the heartbeat process takes over from a member before an answer could come.
+  if (isInstant(identity.config) && state.wereBothSeen) return {};
   const neighboursOf = targets.filter(({ isHost }) => isHost !== true);
-  return neighboursOf.length === 0 ? {} : { neighboursOf };
+  if (neighboursOf.length === 0) return {};
+  return { neighboursOf, isRepeated: arbitration.probedAt !== null };
 }
 
 function findVeto(state: AgentState, now: Instant): Veto {

@@ -29,9 +29,9 @@ export const TOKEN_HOLDS_MAX = 16;
 /**
  * A message from guard to guard. `asks`: it wants to put lost addresses back. `undertakes`: it adds
  * no address for a while, and its agent has to doubt the peer again. `serverDown`: no port is open
- * behind the addresses that it keeps.
+ * behind the addresses that it keeps. `isolated`: see `UnheardRank`; releases up to 0.8.0 skip it.
  */
-export type GuardSignal = "asks" | "undertakes" | "serverDown";
+export type GuardSignal = "asks" | "undertakes" | "serverDown" | "isolated";
 
 /** A decision of a guard without an agent about its addresses; `reason` is for people. */
 export interface GuardDecision {
@@ -80,8 +80,10 @@ export interface OwnershipRecord {
   /** Addresses that may be here without a lifetime; they need no guard. */
   readonly unmanaged: readonly string[];
   readonly isPeerOlder: boolean;
-  /** See `TookOver`. An unheard takeover is stored as none. */
+  /** See `TookOver`. For release 0.8.0 an unheard takeover is stored as none. */
   readonly tookOver: boolean;
+  /** Absent: the addresses are not from an unheard takeover. */
+  readonly unheard?: UnheardRank;
   /** Absent up to release 0.4.0. */
   readonly restoring?: Required<Pick<KeepingTerms, "restorable" | "cloned" | "isPeerFenced">> & {
     readonly missing: readonly { readonly place: AddressPlace; readonly request: LeaseRequest }[];
@@ -307,6 +309,8 @@ export type HeartbeatReport =
   | { readonly kind: "rightInherited"; readonly right: InheritedRight }
   /** The ownership record no longer names such a right. */
   | { readonly kind: "rightRecorded" }
+  /** The adopted addresses are from a takeover of this rank. */
+  | { readonly kind: "unheardInherited"; readonly rank: UnheardRank }
   /** They had been released and were put back, so a promise of the peer no longer covers them. */
   | { readonly kind: "rightsLost" }
   /** The witness's time ran out while the agent hung. Earlier reports are that old. */
@@ -420,10 +424,16 @@ export interface HoldNotice {
 }
 
 /**
- * Whether a host has started an address since the nodes last agreed on the owners. "unheard": it
- * has, but no neighbour answered it then. Releases up to 0.7.0 are never sent that value.
+ * The rank of a takeover by a host that does not know whether it reaches the clients.
+ *
+ * - `unheard`: it loses the tie-break. Releases up to 0.7.0 do not recognise such a notice.
+ * - `isolated`: no machine has answered the host at all, so an owner does not even give way if the
+ *   host is deaf. Releases up to 0.8.0 do not recognise such a notice.
  */
-export type TookOver = boolean | "unheard";
+export type UnheardRank = "unheard" | "isolated";
+
+/** Whether a host has started an address since the nodes last agreed on the owners, and how. */
+export type TookOver = boolean | UnheardRank;
 
 /** A notice of the peer, and how long before the query it came last. */
 export interface HeardNotice extends HoldNotice {
@@ -435,7 +445,7 @@ export interface OwnerRank {
   readonly nodeId: number;
   /** Higher for a later takeover, on a scale that both nodes share. */
   readonly recency: number;
-  /** It has taken over while no neighbour answered, so the network has not followed it. */
+  /** It has taken over before its gateway answered, so the network may not have followed it. */
   readonly isUnheard: boolean;
 }
 

@@ -7,6 +7,7 @@ const LOG_EVENT_NAMES = [
   "peerHeld",
   "takeoverAllowed",
   "takeoverWithheld",
+  "takeoverHeard",
   "failuresForgotten",
   "quorumChanged",
   "commandGiven",

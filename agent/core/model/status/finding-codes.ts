@@ -79,6 +79,11 @@ const ROWS = {
       "somebody fences it",
   ],
   "own-link-down": ["service", "alone", "this node's own network link is down"],
+  "own-network-silent": [
+    "service",
+    "alone",
+    "this node has taken over, but no machine on the service network answers it",
+  ],
   "clients-shut-out": [
     "service",
     "outage",

@@ -1,0 +1,111 @@
+// Planted defects in the rules for a standby that is cut off or deaf (docs/decisions/0085).
+
+import type { Defect } from "./defect.ts";
+
+export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
+  {
+    name: "silence counts for a host that hears nobody",
+    file: "arbitration/arbitration.ts",
+    right: "state.silentProbes + Number(isEvidence)",
+    wrong: "state.silentProbes + 1",
+    scenario: "cut-off-standby-waits",
+  },
+  {
+    name: "a host that hears nobody waits without a bound",
+    file: "arbitration/arbitration.ts",
+    right: " || now - isolatedSince >= ISOLATED_WAIT_MS",
+    wrong: "",
+    scenario: "crash-with-the-gateway",
+  },
+  {
+    name: "an unheard takeover wins when the nodes meet",
+    file: "agent/ring/meet.ts",
+    right: "isUnheard: state.unheard !== null",
+    wrong: "isUnheard: false",
+    scenario: "unheard-takeover-gives-way",
+  },
+  {
+    name: "an unheard takeover wins by its notices",
+    file: "guard/one-owner.ts",
+    right: 'isUnheard: typeof tookOver === "string"',
+    wrong: "isUnheard: false",
+    scenario: "unheard-takeover-cedes-to-notice",
+  },
+  {
+    name: "a takeover stays unheard although neighbours answer",
+    file: "agent/takeover/unheard-takeover.ts",
+    right: 'isSteady && reach === "clients"',
+    wrong: 'isSteady && reach === "unknown"',
+    scenario: "unheard-takeover-is-heard-later",
+  },
+  {
+    name: "any neighbour makes a takeover an ordinary one",
+    file: "agent/takeover/unheard-takeover.ts",
+    right: 'reach === null || reach === "clients"',
+    wrong: 'reach !== "nobody"',
+    scenario: "standby-loses-its-uplink",
+  },
+  {
+    name: "a new agent takes its peer for an old release",
+    file: "agent/state/takeover-part.ts",
+    right: "peerKnowsUnheard: true",
+    wrong: "peerKnowsUnheard: false",
+    scenario: "standby-boots-into-a-cut",
+  },
+  {
+    name: "an isolated host claims the takeover",
+    file: "agent/queries/claim.ts",
+    right: " || isIsolated(state, now)",
+    wrong: "",
+    scenario: "deaf-standby-boots",
+  },
+  {
+    name: "an owner gives way to the tokens of an isolated host",
+    file: "membership/judge-peer.ts",
+    right: "if (isIgnored(state, facts)) return false;",
+    wrong: "",
+    scenario: "deaf-standby-boots",
+  },
+  {
+    name: "an owner gives way to the notices of an isolated host",
+    file: "guard/one-owner.ts",
+    right: 'notice.tookOver === "isolated" &&',
+    wrong: "notice.tookOver === false &&",
+    scenario: "deaf-standby-boots",
+  },
+  {
+    name: "a guard without an agent gives way to an isolated host",
+    file: "membership/judge-peer.ts",
+    right: "(isLive || !isIgnored(state, facts))",
+    wrong: "true",
+    scenario: "deaf-standby-spares-a-guard",
+  },
+  {
+    name: "the next guard forgets that its host is isolated",
+    file: "guard/guard-record.ts",
+    right: "(unheard ?? tookOver)",
+    wrong: "tookOver",
+    scenario: "deaf-standby-spares-the-owner",
+  },
+  {
+    name: "a host stays isolated although a neighbour answers",
+    file: "agent/takeover/unheard-takeover.ts",
+    right: 'if (reach === "nobody") return',
+    wrong: 'if (unheard.rank === "isolated") return',
+    scenario: "isolated-host-hears-again",
+  },
+  {
+    name: "an unblock outlasts the meeting with the peer",
+    file: "agent/takeover/peer-lost.ts",
+    right: "wasUnblocked: false,",
+    wrong: "",
+    scenario: "init-host-doubts-itself",
+  },
+  {
+    name: "giving way opens an outage",
+    file: "journal/find-outages.ts",
+    right: "  noteGivenWay(picture, event);",
+    wrong: "",
+    scenario: "giving-way-opens-no-outage",
+  },
+];
