@@ -5,6 +5,7 @@
 import { createSocket, type Socket } from "node:dgram";
 import { isIPv6 } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
+import { codeOf } from "../../base/index.ts";
 import { runCommand, waitMs } from "../child-process.ts";
 import { isDone, parseJsonRecords } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
@@ -151,7 +152,10 @@ async function forget(query: WhoHasQuery, neighbours: NeighbourTable): Promise<v
 async function sendRequest(query: WhoHasQuery, neighbours: NeighbourTable): Promise<void> {
   const { ip, nic } = query;
   const to = ip.startsWith("fe80:") ? `${ip}%${nic}` : ip;
-  if (!(await sendEmptyDatagram({ to, from: null }))) await requestByTable(query, neighbours);
+  const fate = await sendEmptyDatagram({ to, from: null });
+  if (fate === "noSocket") await requestByTable(query, neighbours);
+  // The kernel resolves no address for a datagram that this host's firewall drops.
+  if (fate === "filtered") await neighbours.request?.(ip, nic);
 }
 
 /** For a host that has no process or descriptor to spare. Rejects when no request goes out. */
@@ -318,38 +322,41 @@ const DATAGRAMS_OF_SOCKET_MAX = 32;
 
 type Family = "udp4" | "udp6";
 
+/** `passed`: the kernel has taken the datagram, or refused it for another reason than a filter. */
+type Fate = "passed" | "filtered" | "noSocket";
+
 /** One socket for what is sent at the same time: opening a socket costs more than its datagrams. */
 interface SharedSocket {
   readonly socket: Socket;
-  readonly open: Set<(hadSocket: boolean) => void>;
+  readonly open: Set<(fate: Fate) => void>;
   sent: number;
 }
 
 const sockets = new Map<Family, SharedSocket>();
 
-/**
- * Resolves when the kernel has taken the datagram or refused it; both are fine here. False: no
- * socket could be opened for it.
- */
+/** Resolves when the kernel has taken the datagram or refused it. */
 export function sendEmptyDatagram({
   to,
   from,
 }: {
   readonly to: string;
   readonly from: string | null;
-}): Promise<boolean> {
+}): Promise<Fate> {
   const family = isIPv6(to.split("%")[0] ?? to) ? "udp6" : "udp4";
   return new Promise((resolve) => {
     const shared = from === null ? sharedSocket(family) : openSocket(family);
     const { socket, open } = shared;
-    const done = (hadSocket: boolean): void => {
+    const done = (fate: Fate): void => {
       if (!open.delete(done)) return;
-      resolve(hadSocket);
+      resolve(fate);
       if (open.size === 0) close(family, shared);
     };
     open.add(done);
     shared.sent++;
-    const send = (): void => socket.send(Buffer.alloc(0), DISCARD_PORT, to, () => done(true));
+    const send = (): void =>
+      socket.send(Buffer.alloc(0), DISCARD_PORT, to, (error) =>
+        done(codeOf(error) === "EPERM" ? "filtered" : "passed"),
+      );
     if (from === null) send();
     else socket.bind(0, from, send);
   });
@@ -367,7 +374,7 @@ function openSocket(family: Family): SharedSocket {
   const shared: SharedSocket = { socket: createSocket(family), open: new Set(), sent: 0 };
   shared.socket.on("error", () => {
     // A socket that could not be opened calls none of its callbacks.
-    for (const done of [...shared.open]) done(false);
+    for (const done of [...shared.open]) done("noSocket");
   });
   return shared;
 }

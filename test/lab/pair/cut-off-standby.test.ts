@@ -89,6 +89,20 @@ for (const { name, ip, client, unknown, bits } of FAMILIES) {
       await expectGivenWay();
     });
 
+    test("takes nothing if its firewall drops all datagrams", async () => {
+      const chains = ["input", "output"].map(
+        (hook) => `chain ${hook} { type filter hook ${hook} priority 0; meta l4proto udp drop; };`,
+      );
+      const decisions = () =>
+        countInLog(standby, "still answers") + countInLog(standby, "takeoverAllowed");
+      const [before, takeovers] = [decisions(), countInLog(standby, "takeoverAllowed")];
+      await must(standby, `nft 'table inet egress { ${chains.join(" ")} }'`);
+      await untilTrue("the standby has decided", async () => decisions() > before);
+      assert.equal(countInLog(standby, "takeoverAllowed"), takeovers);
+      await must(standby, "nft delete table inet egress");
+      await expectGivenWay();
+    });
+
     test("gives way after it has booted into a cut", async () => {
       await standby.crash();
       const heal = await pair.lab.strike({ deadPorts: standby.ports });
