@@ -2,6 +2,8 @@
 # The runs that take too long for continuous integration: `npm run test:long -- [PART]...`.
 #   sim                   200 simulated hours, with fresh seeds
 #   sim-watch             20 simulated hours in which hosts only serve badly
+#   sim-rating            200 seeds in which sites also hang and lose packets, with their exceptions
+#   sim-days              1,000 generated days of healthy sites
 #   sim-search            every sequence of up to three events
 #   sim-settings          those of up to two, in every layout, protection and spacing
 #   sim-instant           those of up to two, with the profile instant
@@ -55,6 +57,7 @@ case ${1:-}/$count in
   vagrant-containers/1) exec bash scripts/systemd-drill.sh --vagrant "${@:2}" ;;
   words/*) exec node --import=tsx test/quick/words/main.ts "${@:2}" ;;
   sim-mixed/1 | sim-releases/1) exec node --import=./scripts/typescript.mjs test/sim/mixed-pair.ts "$1" ;;
+  sim-rating/1) exec mocha --timeout 0 test/sim/rating-seeds.ts "${@:2}" ;;
   fuzz/1)
     export FUZZ_SEED=${FUZZ_SEED:-$RANDOM} FUZZ_RUNS=${FUZZ_RUNS:-5000}
     echo "FUZZ_SEED=$FUZZ_SEED"
@@ -87,7 +90,7 @@ case ${1:-}/$count in
     ;;
 esac
 shopt -s nullglob
-all=(sim sim-watch sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
+all=(sim sim-watch sim-rating sim-days sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
   ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults incurable draining programs vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
@@ -113,6 +116,7 @@ for name in "$@"; do
       ;;
     sim-settings) words=(sim -- --search 2 --every-setting) ;;
     sim-watch) words=(sim -- --seeds 10001-11000 --hours 20 --focus serves-badly) ;;
+    sim-days) words=(sim -- --days 7001-8000) ;;
     sim-search) words=(sim -- --search) ;;
     sim-triples) words=(sim -- --search --only 'agent|witness|^crash a$') ;;
     sim-instant) words=(sim -- --search 2 --token 30) ;;

@@ -330,7 +330,8 @@ export function judgePort(
   const areMissed = open.fromAt <= host.missedUntilAt;
   if (open.count < UNANSWERED.many || !isNew || !areMissed) return "unanswered";
   const unanswered = open.count - (answered - open.answered);
-  const usual = (NEW_DROPS.times * host.noise * (spanMs + 500)) / 1_000_000;
+  // The counting begins at a burst of drops, so it is compared with the whole silence.
+  const usual = (Math.max(host.noise, host.usualDrops) * host.forMs) / 1_000_000;
   return areClientsShutOut(port, { ...host, arrived: open.count, unanswered, usual })
     ? "dropped"
     : "unanswered";

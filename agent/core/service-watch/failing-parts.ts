@@ -69,8 +69,8 @@ export function followParts(
   // Requests are measured with and without the cheap ones. The latter show more, so they go first.
   for (const isPages of [true, false]) {
     for (const one of isPages ? traffic.pages : traffic.watched) {
-      const { resource, part, meter } = one;
-      if (meter.goodAt === null || (!mayHang && !hasErred(meter))) continue;
+      const { resource, part, meter, gaveUp } = one;
+      if (meter.goodAt === null || (!mayHang && gaveUp === null && !hasErred(meter))) continue;
       const own = next.filter((it) => it.resource === resource && [null, part].includes(it.part));
       if (own.some(({ state }) => state !== "recovered")) continue;
       const former = own.find((it) => it.part === part);
@@ -301,20 +301,24 @@ function calmestPercent({ began }: Traffic, { intervals }: Meter, untilAt: Insta
 }
 
 /**
- * A part hangs if a probe does, and it finishes no request although clients ask for it. nginx logs
- * those that give up. With httpd and HAProxy, connections have to keep coming.
+ * A part hangs if it finishes no request although clients ask for it, and a probe fails that used
+ * to pass. nginx logs the clients that give up. With httpd and HAProxy, the probe has to hang while
+ * connections keep coming.
  */
-function findHang(one: Watched, { traffic, isPages, facts: { hangsSinceAt } }: Surroundings) {
+function findHang(one: Watched, { traffic, isPages, facts }: Surroundings) {
   const { resource, meter, gaveUp } = one;
   const { countedAt: now, goodAt } = meter;
-  if (goodAt === null || hangsSinceAt === null) return null;
+  const { hangsSinceAt, probeFailedAt } = facts;
+  const isProbeFailing = one.part !== null && probeFailedAt === Infinity;
+  if (goodAt === null || (hangsSinceAt === null && !isProbeFailing)) return null;
   const dueAt = Math.max(goodAt + OUTAGE.idleAfterMs, missingAt(meter));
   const wereExpected = (at: Instant): boolean => at < dueAt + MISSING.forMs;
   const isGivenUp =
     gaveUp !== null && gaveUp.count >= MISSING.answers && now - gaveUp.lastAt < OUTAGE.idleAfterMs;
   const total = find(isPages ? traffic.pages : traffic.watched, resource, null);
   const isAlone = total !== undefined && (total.meter.goodAt ?? 0) > now - OUTAGE.idleAfterMs;
-  const isStuck = (!isAlone || wereExpected(hangsSinceAt)) && areClientsComing(traffic);
+  const isStuck =
+    hangsSinceAt !== null && (!isAlone || wereExpected(hangsSinceAt)) && areClientsComing(traffic);
   if (now < dueAt || !(isGivenUp || isStuck)) return null;
   // Clients that come after a long pause have failed only since then.
   const sinceAt = wereExpected(now) ? goodAt + 1 : (gaveUp?.firstAt ?? now);

@@ -248,6 +248,20 @@ suite("the probes of a node", () => {
     assert.equal(wasAsked(), true);
   });
 
+  for (const [reply, count] of [
+    ["ok", 4],
+    ["stalled", 2],
+    ["maintenance", 2],
+  ] as const) {
+    test(`a path that clients use is timed by few probes: ${reply}`, () => {
+      const host = new Host(contextOf([{ pages: [pageOf("/"), pageOf("/api/")] }]));
+      host.run(100_000, { "/": [5, 0], "/api/": [5, 0] }, ({ key }) =>
+        key.includes("/api/") ? reply : "ok",
+      );
+      assert.equal(host.pages.filter(({ path }) => path === "/api/").length, count);
+    });
+  }
+
   test("probes stay below a rate limit, whatever the clients get", () => {
     const host = new Host(contextOf([{ pages: [pageOf("/", { spacingMs: 3000 })] }]));
     const { pages } = host

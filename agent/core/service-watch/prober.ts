@@ -32,6 +32,7 @@ import {
   listErring,
   SEEN,
 } from "./failing-parts.ts";
+import { isToBeTimed, mayWait, type TimedProbe } from "./page-timing.ts";
 import {
   LANES,
   mayLearn,
@@ -42,25 +43,8 @@ import {
 } from "./plan-probes.ts";
 import { addPromptness, isPrompt, judgePart } from "./proofs.ts";
 import { isSafeToProbe } from "./safe-probes.ts";
-import {
-  describeErring,
-  describePart,
-  isHanging,
-  listGroups,
-  type ProbeResults,
-} from "./server-parts.ts";
-import {
-  DEGRADED,
-  LATE,
-  PING_RUN,
-  PROMPT,
-  RUN,
-  SHARE,
-  STUCK,
-  TIMEOUT,
-  UNANSWERED,
-  WINDOW,
-} from "./thresholds.ts";
+import { describeErring, describePart, isHanging, listGroups } from "./server-parts.ts";
+import { LATE, PING_RUN, RUN, SHARE, STUCK, TIMEOUT, UNANSWERED, WINDOW } from "./thresholds.ts";
 import { BURST_MS, isMet } from "./tracks.ts";
 import {
   addPorts,
@@ -77,7 +61,6 @@ import {
   startTraffic,
   type Traffic,
   type TrafficSample,
-  type Watched,
   withoutCheap,
 } from "./traffic.ts";
 import { followReach, listShutOut, NOTHING_REACHED, type Reach } from "./unreached-ports.ts";
@@ -136,8 +119,7 @@ export type ProberEvent =
   /** `reply` null: nothing is known. */
   | { readonly kind: "replied"; readonly id: number; readonly reply: Reply | null };
 
-interface Turn extends ProbeResults {
-  readonly askedAt: Instant;
+interface Turn extends TimedProbe {
   /** The usual time of an answer; null: none has come yet. */
   readonly usualMs: number | null;
   /** Close probes in a row with a good result, or negative with a bad one. */
@@ -152,8 +134,6 @@ interface Turn extends ProbeResults {
   readonly isHeld: boolean;
   /** True once its outcome was `ok`. */
   readonly wasFound: boolean;
-  /** For a page: see `addPromptness`. */
-  readonly promptness: number;
   /** Tests for packet loss that it has passed in a row. */
   readonly lossTests: number;
 }
@@ -162,6 +142,7 @@ const FIRST_TURN = {
   ...{ askedAt: NEVER, usualMs: null, bad: null, streak: 0, told: null },
   ...{ failures: 0, failedAt: NEVER, isUsed: false, isHeld: false, wasFound: false },
   ...{ wasUsed: false, hadBody: false, lossTests: 0, promptness: 0, hasWaited: false },
+  isUntimed: false,
 };
 
 interface OpenProbe {
@@ -641,7 +622,7 @@ function judgeOpen(step: ProberStep, now: Instant): ProberStep {
   return open.reduce((next, one) => {
     const turn = next.prober.turns.get(one.key);
     if (turn === undefined || !isTimed(turn.probe) || one.askedAt < stoodStillAt) return next;
-    if (isTrial(next.prober, turn) || mayWait(next.prober, turn)) return next;
+    if (isTrial(next.prober, turn) || mayWait(next.prober.context, turn)) return next;
     const { kind, resource } = turn.probe.subject;
     const ageMs = now - one.askedAt;
     const isLong =
@@ -675,7 +656,7 @@ function noteReply(
   if (isOvertaken || (isSilence && one.askedAt < stoodStillAt)) return closed;
   // The files may name a port that the server opens only at its next reload.
   if (probe.means.kind === "page" && outcome === "refused" && !turn.told) return closed;
-  if (outcome === "stalled" && mayWait(step.prober, turn, reply.detail === BODY_ONLY))
+  if (outcome === "stalled" && mayWait(step.prober.context, turn, reply.detail === BODY_ONLY))
     return noteWait(closed, turn);
   const isGood = outcome !== "slow" && OUTCOME_GRADES[outcome] < 2;
   const failed = { ...turn, hasWaited: false, failures: turn.failures + 1, failedAt: now };
@@ -688,12 +669,12 @@ function noteReply(
   }
   const tookMs = now - one.askedAt;
   const isLate = outcome === "ok" && isTimed(probe) && tookMs > lateMs(turn, one);
-  const isSlow = isLate && !mayWait(step.prober, turn);
+  const isSlow = isLate && !mayWait(step.prober.context, turn);
   const streak = Math.max(0, isGood ? turn.streak : -turn.streak) + 1;
   const isTested = outcome === "ok" && probe.means.kind === "gateway" && one.isLossSeen;
   const noted: Turn = {
     ...(isGood ? { ...turn, failures: 0, hasWaited: false } : failed),
-    ...(isGood && { promptness: timePage(turn, one, tookMs) }),
+    ...timePage(turn, outcome, one.askedAt, now),
     lossTests: isTested ? turn.lossTests + 1 : 0,
     wasFound: turn.wasFound || outcome === "ok",
     usualMs: isGood ? Math.round((3 * (usualMs ?? tookMs) + tookMs) / 4) : usualMs,
@@ -714,63 +695,27 @@ function noteReply(
   return tell(next, noted, { ...result, outcome: isUnsure ? "slow" : outcome }, now);
 }
 
-/**
- * True for a page whose timeout proves nothing, because neither host has seen it answer at once.
- * `isOfBody`: only its body is late. Bodies are not timed, so the other host has to get this one.
- */
-function mayWait({ context }: Prober, { probe, promptness }: Turn, isOfBody = false): boolean {
-  const { key, means } = probe;
-  if (means.kind !== "page" || context === null || context.paths.includes(means.path)) return false;
-  const passesThere = context.peerPages?.[key] === "works";
-  if (isOfBody && means.path !== "/" && !passesThere) return true;
-  return !isPrompt(promptness) && !(context.peerPrompt?.includes(key) ?? passesThere);
-}
-
-/** Notes such a timeout. It also takes back earlier ones, whose proof has gone. */
+/** Notes a timeout that proves nothing. It also takes back earlier ones, whose proof has gone. */
 function noteWait(step: ProberStep, turn: Turn): ProberStep {
   const { probe, told } = turn;
   const promptness = isPrompt(turn.promptness)
     ? turn.promptness
     : addPromptness(turn.promptness, "", TIMEOUT.pageMs);
-  const waited = { ...turn, promptness, hasWaited: true, failures: 0 };
+  const waited = { ...turn, promptness, isUntimed: false, hasWaited: true, failures: 0 };
   if (turn.bad === null && (told === null || told.outcome === "ok")) return withTurn(step, waited);
   const answers = [...step.answers, toAnswer(probe.subject, "gone")];
   return withTurn({ ...step, answers }, { ...waited, bad: null, told: null, streak: 0 });
 }
 
-/** The promptness after a good answer. One that has waited for the end of a fault says nothing. */
-function timePage(
-  { probe: { means }, promptness, failedAt }: Turn,
-  one: OpenProbe,
-  tookMs: number,
-) {
-  const isVoid = means.kind !== "page" || one.askedAt < failedAt;
-  return isVoid ? promptness : addPromptness(promptness, means.path, tookMs);
-}
-
-/**
- * True while it is open whether a page answers at once, and that may matter: many clients use it,
- * or it hangs on the other host. The probes follow each other closely, so a long poll has to wait.
- */
-function isToBeTimed({ context, traffic, open }: Prober, turn: Turn, now: Instant): boolean {
-  const { probe, promptness, failures, askedAt } = turn;
-  if (isPrompt(promptness) || failures > 0 || (probe.lane !== "page" && !probe.isLearned))
-    return false;
-  if (promptness <= -PROMPT.most && now - askedAt < PROMPT.againMs) return false;
-  if (now - askedAt < BURST_MS - EARLY_MS || open.some(({ key }) => key === probe.key))
-    return false;
-  const isWanted = context?.peerPages?.[probe.key] === "wanted" && turn.told !== null;
-  if (probe.isLearned || isWanted) return true;
-  const total = traffic && find(traffic.watched, probe.subject.resource, null);
-  if (!total || judge(total) !== "served") return false;
-  const isUsed = (meters: readonly Watched[]): boolean => {
-    const usual = find(meters, probe.subject.resource, null)?.meter.usual ?? 0;
-    return listParts(meters, probe).some(
-      ({ part, meter }) =>
-        part !== "" && meter.usual > 0 && 100 * meter.usual >= DEGRADED.percent * usual,
-    );
+/** Times an answer of the page itself. One that has waited for the end of a fault says nothing. */
+function timePage(turn: Turn, outcome: Reply["outcome"], askedAt: Instant, now: Instant) {
+  const { means } = turn.probe;
+  const isOwn = outcome === "ok" || outcome === "notFound" || outcome === "wrongName";
+  if (means.kind !== "page" || !isOwn || askedAt < turn.failedAt) return {};
+  return {
+    promptness: addPromptness(turn.promptness, means.path, now - askedAt),
+    isUntimed: false,
   };
-  return isUsed(traffic.watched) || isUsed(traffic.pages);
 }
 
 function hasWorked({ context }: Prober, { probe, goodAt }: Turn): boolean {
@@ -933,7 +878,7 @@ function isDueClosely(prober: Prober, turn: Turn, now: Instant): boolean {
       ? isUntried
       : askedAt === NEVER && context?.peerPages?.[probe.key] === "wanted");
   if (isAwaited && isSafe(prober, turn, now)) return true;
-  if (!turn.isHeld && isToBeTimed(prober, turn, now)) return true;
+  if (!turn.isHeld && isToBeTimed(turn, prober, now)) return true;
   // One request at a time is enough for a page that is known to be slow.
   if (turn.hasWaited && now - askedAt < 3 * TIMEOUT.pageMs) return false;
   const isSameRequest = turn.hadBody || !wantsBody(prober, probe);
@@ -1037,7 +982,8 @@ function send(step: ProberStep, turn: Turn, isClose: boolean, now: Instant): Pro
   const streak =
     now - turn.askedAt > 2 * FRESH_MS ? Math.min(0, Math.sign(turn.streak)) : turn.streak;
   const next = change({ ...step, orders }, { open: opened, nextId: id + 1 });
-  return withTurn(next, { ...turn, askedAt: now, streak, hadBody, isUsed: false, isHeld: false });
+  const marks = { isUsed: false, isHeld: false, isUntimed: true };
+  return withTurn(next, { ...turn, askedAt: now, streak, hadBody, ...marks });
 }
 
 function spacingOf({ means }: Probe): number {

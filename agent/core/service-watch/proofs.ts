@@ -152,5 +152,5 @@ export function areClientsShutOut(clients: ShutOut, silence: Silence): boolean {
   const { forMs, longestPauseMs, arrived, unanswered, usual } = silence;
   const hasStopped = longestPauseMs !== null && forMs >= STEADY.times * longestPauseMs;
   const failed = clients.areRetrying ? arrived : clients.areBanned ? 0 : unanswered;
-  return clients.wereServed === true || (hasStopped && failed > usual);
+  return clients.wereServed === true || (hasStopped && failed > STEADY.drops * usual);
 }

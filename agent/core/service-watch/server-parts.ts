@@ -70,8 +70,14 @@ export function describeErring(
   const mayFail = (one: ProbeResults): boolean =>
     ["page", "members", "workers", "folder"].includes(one.probe.means.kind);
   const failing = own.filter((one) => mayFail(one) && isTurnedAway(one));
+  const retired = failing.flatMap(({ probe: { means }, goodAt }) =>
+    means.kind === "members" && goodAt === null ? means.group.name : [],
+  );
+  // A page from the log has worked for clients, but a log without site names may mean another site.
+  const isOfClients = ({ isLearned, means }: Probe): boolean =>
+    isLearned === true && means.kind === "page" && !retired.includes(means.group ?? "");
   const isNews = (one: ProbeResults): boolean =>
-    hasPassed(context, one) || one.probe.isLearned === true || one.probe.subject.kind === "workers";
+    hasPassed(context, one) || isOfClients(one.probe) || one.probe.subject.kind === "workers";
   // Backends that no page names may get the requests of any part, or none.
   const groups = own.flatMap(({ probe: { means } }) =>
     means.kind === "page" ? [means.group] : [],
@@ -84,7 +90,7 @@ export function describeErring(
   const hasWorked = served.includes(part) || own.some(hasPagePassed);
   return {
     ...{ hasWorked, haveOthersWorked },
-    includesRetired: failing.some((one) => one.probe.means.kind === "members" && !isNews(one)),
+    includesRetired: retired.length > 0,
     // Where nothing has ever worked, no probe has a better past.
     isProbeFailing: failing.some(
       (one) => (isNews(one) && isBehind(one)) || !(hasWorked || haveOthersWorked),

@@ -48,9 +48,10 @@ export const NEW_DROPS = { times: 2, withinMs: 2500 } as const;
 /** Fewer unanswered clients than this are a ban, if as many others were served lately. */
 export const BAN = { clients: 5, servedMs: 60_000 } as const;
 /**
- * Traffic with successes in this many seconds has stopped after a multiple of its longest pause.
+ * Traffic with successes in this many seconds has stopped after `times` its longest pause. New
+ * addresses that fail then are its clients if their SYNs are a multiple of the usual `drops`.
  */
-export const STEADY = { seconds: 8, inARow: 3, times: 3 } as const;
+export const STEADY = { seconds: 8, inARow: 3, times: 3, drops: 4 } as const;
 /** Retransmitted segments that show packet loss: to some clients, and to most. */
 export const RESENT = { least: 3, somePercent: 5, mostPercent: 40 } as const;
 

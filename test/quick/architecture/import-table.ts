@@ -266,6 +266,7 @@ const IMPORT_TABLE: readonly Row[] = [
   // The product's own code counts the records of a generated site.
   {
     files: "test/sim/days/",
+    testsMayImport: ["resource-agents/nft/index.ts"],
     mayImport: [
       CORE,
       "agent/shell/service-probes/",

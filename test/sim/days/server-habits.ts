@@ -1,5 +1,5 @@
 // What each server records of a request, by the way in which the request ends.
-// server-habits.host.test.ts compares this table with the real servers.
+// The tests beside this file compare its tables with the real servers, and with a real kernel.
 
 export const SERVER_NAMES = ["nginx", "apache", "haproxy"] as const;
 export type ServerName = (typeof SERVER_NAMES)[number];
