@@ -32,6 +32,7 @@ export class OutageRecord {
   /** A real server closes its port at the beginning of a stop, and the simulated one at its end. */
   #stops: Period[] = [];
   #downSinceMs: number | null = null;
+  #wereBothOff = false;
 
   constructor(sim: Simulation) {
     this.#sim = sim;
@@ -44,6 +45,7 @@ export class OutageRecord {
     this.#downs = [];
     this.#stops = [];
     this.#downSinceMs = null;
+    this.#wereBothOff = false;
   }
 
   /** Keeps an event as the journal does. The hosts' clocks count as right. */
@@ -69,6 +71,7 @@ export class OutageRecord {
     if (site === null) return;
     const { hosts, timeline } = this.#sim;
     const isServed = hosts.some((host) => isReachable(this.#sim, host) && isServing(host, site));
+    this.#wereBothOff ||= !isServed && hosts.every(({ isUp }) => !isUp);
     if (!isServed) this.#downSinceMs ??= timeline.nowMs;
     else if (this.#downSinceMs !== null) {
       this.#downs.push({ fromMs: this.#downSinceMs, untilMs: timeline.nowMs });
@@ -109,6 +112,8 @@ export class OutageRecord {
 
   #findReasonToSkip(): string | null {
     if (this.#downSinceMs !== null) return "clients are not served";
+    // The limit of docs/reference/timeline.md: nothing has recorded when the outage began.
+    if (this.#wereBothOff) return "both hosts were off";
     // There the network decides when clients arrive, and this client does not follow it.
     return this.#sim.network.path.hasArp ? null : "the hosts share no segment";
   }

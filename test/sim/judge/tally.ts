@@ -26,6 +26,7 @@ const FLOORS: readonly Floor[] = [
   ...[
     { rule: "a resource starts on one host only", perHour: 5, percent: 70 },
     { rule: "clients are served while faults last", perHour: 5, percent: 40 },
+    { rule: "the record of outages agrees with the client", perHour: 1, percent: 50 },
     { rule: "two owners end in time", perHour: 0.1, percent: 20 },
     { rule: "no address is dropped for nobody", perHour: 0.1, percent: 25 },
     {
