@@ -95,6 +95,13 @@ export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
     scenario: "isolated-host-hears-again",
   },
   {
+    name: "the first answer of a neighbour ends the isolation",
+    file: "agent/takeover/unheard-takeover.ts",
+    right: "{ ...unheard, heard } }",
+    wrong: '{ ...unheard, rank: "unheard", heard } }',
+    scenario: "deaf-standby-hears-the-gateway-first",
+  },
+  {
     name: "an unblock outlasts the meeting with the peer",
     file: "agent/takeover/peer-lost.ts",
     right: "wasUnblocked: false,",

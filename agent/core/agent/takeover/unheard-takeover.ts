@@ -3,7 +3,8 @@
  * This host may be the one that is cut off, while the peer is still serving. So it loses the
  * tie-break between two owners, and keeps probing its neighbours.
  *
- *   isolated ──any neighbour answers──▶ unheard ──the gateway answers for 1 s──▶ ordinary takeover
+ *   isolated ──another neighbour answers for 1 s──▶ unheard
+ *   either ──the gateway answers for 1 s──▶ an ordinary takeover
  *   either ──the nodes agree on the owners, or the peer is known to be off──▶ over
  *
  * While no machine at all has answered, the host repeats no announcement either.
@@ -26,8 +27,8 @@ export const NEIGHBOUR_PROBE_ID = -1;
 
 const PROBE_GAP_MS = 500;
 /**
- * Time for which neighbours must answer before this host announces an address. When a cut heals, a
- * peer that holds the address is heard within this time, by its tokens or by its notices.
+ * Time for which neighbours must answer before this host announces or claims an address. When a cut
+ * heals, a peer that holds the address is heard within this time, by its tokens or by its notices.
  */
 const HEARD_FOR_MS = 950;
 
@@ -78,12 +79,12 @@ export function acceptReach(state: AgentState, reach: Reach, now: Instant): Agen
   if (unheard === null || hasPeer(state)) return dropEvent(state);
   if (reach === "nobody") return withoutEffects({ ...state, unheard: { ...unheard, heard: null } });
   const heard = unheard.heard?.reach === reach ? unheard.heard : { reach, since: now };
-  const answered = { ...unheard, rank: "unheard", heard } as const;
   const isSteady = now - heard.since >= HEARD_FOR_MS;
   if (isSteady && reach === "clients") return announceHeard(state, null, now);
-  if (isSteady && unheard.isQuiet)
-    return announceHeard(state, { ...answered, isQuiet: false }, now);
-  return withoutEffects({ ...state, unheard: answered });
+  if (!isSteady || !unheard.isQuiet) {
+    return withoutEffects({ ...state, unheard: { ...unheard, heard } });
+  }
+  return announceHeard(state, { ...unheard, rank: "unheard", isQuiet: false, heard }, now);
 }
 
 /** The machines that answer now have missed the announcement of the takeover. */
