@@ -21,17 +21,7 @@ export {
   SERVERS,
   serverNamed,
 } from "./agent-traits.ts";
-export {
-  asList,
-  asObject,
-  assert,
-  assertNever,
-  codeOf,
-  InvariantError,
-  isObject,
-  isShortage,
-  parseJson,
-} from "./assert.ts";
+export { assert, assertNever, InvariantError } from "./assert.ts";
 export { addDuration, isRealDay, matchesDateSpec, parseTimeS } from "./calendar.ts";
 export {
   type CertificateChoice,
@@ -178,4 +168,5 @@ export {
   visibleLine,
   visibleText,
 } from "./text.ts";
+export { asList, asObject, codeOf, isObject, isShortage, parseJson } from "./unknown-values.ts";
 export { v8Settings } from "./v8-settings.ts";

@@ -2,7 +2,7 @@
  * Caches for pure functions of immutable values. They change how long a call takes, and never its
  * result, so the core stays a function of its events (docs/decisions/0043).
  */
-import { isObject } from "./assert.ts";
+import { isObject } from "./unknown-values.ts";
 
 /** Computes a value once for each object, and keeps it for as long as that object lives. */
 export function rememberFor<Key extends object, Value extends object>(

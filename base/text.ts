@@ -1,6 +1,7 @@
 /** Texts for people, and words for values. */
-import { isObject } from "./assert.ts";
+
 import { isSameJson } from "./remember.ts";
+import { isObject } from "./unknown-values.ts";
 
 /** Orders two texts by code units: the same on every host, whatever its locale. */
 export function compareText(a: string, b: string): number {

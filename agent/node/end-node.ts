@@ -8,8 +8,9 @@ import { isDone } from "../../resource-agents/contract.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import { describeResult } from "../../resource-agents/node-attributes.ts";
 import { describeNode, isWorkUnderWay } from "../core/agent/index.ts";
+import { endTools } from "../shell/end-tools.ts";
 import { takePeerMark } from "../shell/fence-devices.ts";
-import { endsInRestart, endTools } from "../shell/supervisor.ts";
+import { endsInRestart } from "../shell/unit-job.ts";
 import type { NodeParts } from "./node-parts.ts";
 
 /** Longest time for the goodbye and the last lines of the log, in milliseconds. */

@@ -14,7 +14,8 @@ import { openApiServer, openResourceAgentCatalogue, StatusWatch } from "../shell
 import { readBootedMsAgo } from "../shell/host-lists.ts";
 import { keepInMemory } from "../shell/memory/index.ts";
 import { openRequests } from "../shell/open-requests.ts";
-import { raisePriority, SignsOfLife, Supervisor } from "../shell/supervisor.ts";
+import { raisePriority } from "../shell/priority.ts";
+import { SignsOfLife, Supervisor } from "../shell/supervisor.ts";
 import { openAnswers, openReaderAnswers } from "./answer-requests.ts";
 import type { BackendKeeper } from "./backend-keeper.ts";
 import { DeploymentRelay } from "./deployment-relay.ts";

@@ -8,7 +8,7 @@ const SCRIPT = `
 import { existsSync, readFileSync } from "node:fs";
 import { getPriority } from "node:os";
 import { execFileSync } from "node:child_process";
-import { raisePriority } from "./agent/shell/supervisor.ts";
+import { raisePriority } from "./agent/shell/priority.ts";
 const isRaised = await raisePriority();
 const child = Number(execFileSync("nice", { encoding: "utf8" }));
 const told = existsSync("${SESSION_FILE}") ? readFileSync("${SESSION_FILE}", "utf8") : "0";

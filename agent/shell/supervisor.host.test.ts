@@ -168,7 +168,7 @@ suite("the end of an agent", () => {
       const { once } = require("node:events");
       const waiting = (name) => spawn(process.execPath, ["-e", "process.stdin.resume()", name]);
       const all = [spawn("sh"), waiting("/lib/lb-self-test.cjs"), waiting("/lib/lb-heartbeat.cjs")];
-      import("./agent/shell/supervisor.ts").then(async ({ endTools }) => {
+      import("./agent/shell/end-tools.ts").then(async ({ endTools }) => {
         endTools();
         for (const { stdin } of all) stdin.destroy();
         const ends = await Promise.all(all.map((child) => once(child, "exit")));

@@ -1,16 +1,9 @@
-/** The agent as a process of its host: systemd, its priority, and the tools that it leaves. */
+/** Reports to systemd: readiness, status and signs of life. */
 
-import { readFile, writeFile } from "node:fs/promises";
-import { setTimeout as pause } from "node:timers/promises";
 import { oneLine } from "../../base/index.ts";
 import { ENDED_WELL, Helper } from "../../resource-agents/helper-process.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
-import { makeUrgent, runCommand } from "../../resource-agents/index.ts";
-import { signalOne } from "../../resource-agents/server-process/processes/end-server.ts";
-import { isLiveId } from "../../resource-agents/server-process/processes/find-processes.ts";
 import { untilBeatMs } from "./clock.ts";
 import type { WriteLog } from "./event-log.ts";
-import { childrenOf } from "./host-lists.ts";
 
 const NOTIFY_MAX_MS = 10_000;
 const STATUS_MAX_CHARACTERS = 256;
@@ -225,117 +218,5 @@ export class SignsOfLife {
 
   isWell(): boolean {
     return this.#now() - Math.min(this.#heardAt, this.#turnedAt) < SILENCE_MAX_MS;
-  }
-}
-
-// Asks systemd what it is doing to this unit. The signal is the same for a restart and a stop.
-
-const ASK_MAX_MS = 2000;
-/** Longest wait for operations under way before a restart, and the poll interval. */
-const WAIT_MAX_MS = 5000;
-const POLL_MS = 20;
-
-/** The environment as the unit sets it. */
-export type UnitEnvironment = Readonly<Record<string, string | undefined>>;
-
-/** Facts that decide, besides systemd, between a stop and a restart. */
-export interface EndingAgent {
-  readonly environment: UnitEnvironment;
-  /** True while operations run, or are about to. */
-  readonly isBusy: () => boolean;
-  /** True once this node leaves, whoever asked for it: then it goes on leaving. */
-  readonly isStopping: () => boolean;
-}
-
-/**
- * True when the signal that has come is the first half of a restart. By then all starts and stops
- * under way have ended, so that the next agent knows what it finds, or the time to wait for them is
- * over.
- */
-export async function endsInRestart(agent: EndingAgent): Promise<boolean> {
-  const isRestart = async (): Promise<boolean> =>
-    !agent.isStopping() && (await isBeingRestarted(agent.environment));
-  if (!(await isRestart())) return false;
-  const latestAt = performance.now() + WAIT_MAX_MS;
-  while (agent.isBusy() && performance.now() < latestAt) await pause(POLL_MS);
-  // A stop that took the place of the restart meanwhile sends no second signal.
-  return isRestart();
-}
-
-/**
- * True while systemd restarts this unit: it has said that it will start it again. False
- * for everything else, and when systemd does not say.
- */
-export async function isBeingRestarted(environment: UnitEnvironment): Promise<boolean> {
-  const unit = environment["LB_AGENT_UNIT"] ?? "";
-  if (unit === "") return false;
-  const words = ["list-jobs", "--no-legend", "--no-pager", "--plain", unit];
-  const jobs = await runCommand("systemctl", words, { timeoutMs: ASK_MAX_MS });
-  return jobs.kind === "exited" && jobs.status === 0 && hasRestartJob(jobs.stdout, unit);
-}
-
-/** Reads lines such as `1234 lb-agent.service restart running`. */
-export function hasRestartJob(jobs: string, unit: string): boolean {
-  return jobs.split("\n").some((line) => {
-    const [, name, type] = line.trim().split(/\s+/);
-    return name === unit && type === "restart";
-  });
-}
-
-const COMMAND_MAX_MS = 5000;
-/**
- * The niceness of this session: some kernels share the processor among sessions first, and only
- * then among processes.
- */
-const SESSION_FILE = "/proc/self/autogroup";
-const SESSION_NICENESS = "-10";
-
-/**
- * Raises the CPU priority of this process. Its children do not inherit that: a server, which has a
- * session of its own, must not starve its neighbours. Returns whether it worked: an older `chrt`
- * refuses, and then only the session's priority is raised.
- */
-export async function raisePriority(): Promise<boolean> {
-  // Not every kernel has it; without it all processes are compared with each other.
-  await raiseOwnSession().catch(() => {});
-  const words = ["--reset-on-fork", "--other", "--pid", "0", String(process.pid)];
-  const result = await runCommand("chrt", words, { timeoutMs: COMMAND_MAX_MS });
-  return result.kind === "exited" && result.status === 0 && makeUrgent(process);
-}
-
-/** A session that somebody else leads, such as a person's shell, would stay raised for good. */
-async function raiseOwnSession(): Promise<void> {
-  const status = await readFile("/proc/self/status", "utf8");
-  // The last number is the one of this process's own namespace.
-  const leader = /^NSsid:.*\s(\d+)$/m.exec(status)?.[1];
-  if (leader === String(process.pid)) await writeFile(SESSION_FILE, SESSION_NICENESS);
-}
-
-// Ends the helper programs before the agent does: systemd complains of each that outlives it.
-
-/** They would end by themselves, but only once the agent's end has closed their pipes. */
-const HELPER = /^(?:ip|sh|logger|pidwait|arping|ndptool|ping|conntrack|lb-memlock)$/;
-/** Its process is called `node`, like a resource agent that is written for Node.js. */
-const SELF_TEST = "/lb-self-test.cjs\0";
-const TOOLS_WAIT_MAX_MS = 500;
-const TOOLS_POLL_MS = 2;
-
-/** True for a child of a daemon that is one of its own helpers, and no resource agent. */
-export function isHelperProcess(pid: number): boolean {
-  return (
-    HELPER.test(readText(`/proc/${pid}/comm`).trim()) ||
-    readText(`/proc/${pid}/cmdline`).includes(SELF_TEST)
-  );
-}
-
-/** Kills the helpers with their children, and waits for them. Resource agents are left alone. */
-export function endTools(): void {
-  const withChildren = (pid: number): number[] => [pid, ...childrenOf(pid).flatMap(withChildren)];
-  const helpers = childrenOf(process.pid).filter(isHelperProcess).flatMap(withChildren);
-  for (const pid of helpers) signalOne(pid, "SIGKILL");
-  const endsAt = performance.now() + TOOLS_WAIT_MAX_MS;
-  // Without a turn of the event loop, in which their owners would start them again.
-  while (helpers.some(isLiveId) && performance.now() < endsAt) {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TOOLS_POLL_MS);
   }
 }

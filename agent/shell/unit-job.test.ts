@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { endsInRestart, hasRestartJob, isBeingRestarted } from "./supervisor.ts";
+import { endsInRestart, hasRestartJob, isBeingRestarted } from "./unit-job.ts";
 
 suite("what systemd does to the unit", () => {
   for (const [jobs, expected] of [

@@ -101,13 +101,13 @@ function viewBackends({ clients }: ClusterStatus): BackendsView | null {
   return { node: clients.node, groups };
 }
 
-interface SenderPorts {
+interface PairFacts {
   readonly status: ClusterStatus;
   readonly shown: readonly ResourceStatus[];
   readonly addresses: ReadonlyMap<string, string>;
 }
 
-function viewHost(node: NodeStatus, { status, shown, addresses }: SenderPorts): HostView {
+function viewHost(node: NodeStatus, { status, shown, addresses }: PairFacts): HostView {
   const { name, state, isOnline, isStandby, isMaintenance } = node;
   const here = shown.filter(({ nodes }) => nodes.includes(name));
   const isWell = isOnline && !isStandby && !isMaintenance;

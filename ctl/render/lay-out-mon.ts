@@ -2,7 +2,7 @@
 import { type ClusterStatus, describeSubject } from "../../agent/core/model/index.ts";
 import { groupBy, visibleLine } from "../../base/index.ts";
 import { placeLines, renderTime, type TimelineLine } from "./history/render-timeline.ts";
-import { bullet, titled } from "./render-agents.ts";
+import { bullet, titled } from "./listing-parts.ts";
 import { fitText, type ShownLine, type Tone, wrapLine } from "./shown-line.ts";
 import { chosenParts, type MonOptions } from "./status/render-mon.ts";
 import { hostsSection, listWarnings } from "./status/render-status.ts";

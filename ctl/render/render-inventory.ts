@@ -2,7 +2,7 @@
 import { renderBytes } from "../../agent/core/model/index.ts";
 import { visibleLine } from "../../base/index.ts";
 import type { ListedItem, ListedSite } from "../local-agents/list-site.ts";
-import { counted } from "./render-agents.ts";
+import { counted } from "./listing-parts.ts";
 
 const NOT_COPIED: Readonly<Record<NonNullable<ListedItem["notCopied"]>, string>> = {
   "not-included": "no: not included",

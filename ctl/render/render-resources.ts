@@ -5,7 +5,7 @@ import {
   type ResourceStatus,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
-import { inParentheses } from "./render-agents.ts";
+import { inParentheses } from "./listing-parts.ts";
 
 type CloneContext = Pick<ClusterStatus, "failures" | "nodes">;
 

@@ -483,7 +483,7 @@ export interface ConfigLine {
 }
 
 /** What the server has before it reads its first line. */
-export interface SenderPorts {
+export interface Surroundings {
   readonly environment: Variables;
   readonly folder: string;
   /** Judges the condition of an `.if`; null: not known. */
@@ -500,7 +500,7 @@ const VARIABLE = /^\$(?:\{([\w.]+)(\[\*\])?(?:-([^}]*))?\}|(\w+))/;
 /** Parses the files in the order in which the server reads them. */
 export async function parseHaproxyConfig(
   files: readonly string[],
-  surroundings: SenderPorts,
+  surroundings: Surroundings,
 ): Promise<ConfigLine[]> {
   const variables: Record<string, string> = { ...surroundings.environment, HAPROXY_MWORKER: "1" };
   const keeps = followConditions((condition) => surroundings.holds(condition, variables));

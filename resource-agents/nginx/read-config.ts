@@ -369,7 +369,7 @@ const CONNECTION_LIMIT_MS = 250;
 
 type Block = readonly Directive[];
 
-interface SenderPorts {
+interface Surroundings {
   readonly parseListen: (
     args: readonly string[],
     isHttp: boolean,
@@ -382,7 +382,7 @@ interface SenderPorts {
 /** Finds all that the service watch needs in the directives of the main context. */
 export function findServed(
   directives: Block,
-  around: SenderPorts,
+  around: Surroundings,
 ): GatheredGroups & {
   served: readonly ServedListener[];
   accessLogs: readonly ServedLog[];
@@ -598,7 +598,7 @@ function listLateLogs(directives: Block): readonly string[] {
 /** The first log that is a file with a fixed name, and gets every request within a second. */
 function findLog(
   scopes: readonly Block[],
-  around: SenderPorts,
+  around: Surroundings,
   lateLogs: ReadonlySet<string>,
 ): ServedLog | null {
   const given = inherited(scopes, "access_log").map(({ args }) => args);

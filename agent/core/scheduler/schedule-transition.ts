@@ -23,7 +23,7 @@ import { parametersOn } from "./values/resource-values.ts";
 //   act/     assignment   → operations   the actions that may be needed to get there
 //   order/   operations   → plan         the actions that are needed and possible, in order
 //
-// `words/` turns these values into the answer.
+// `explain/` turns these values into the answer.
 
 /**
  * Decides what the cluster does next: where every resource should be and in which role, and the

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { Helper } from "../../../resource-agents/helper-process.ts";
 import { findPython, memoryProblemFile } from "../../../resource-agents/host-checks/memory-lock.ts";
 import { untilBeatMs } from "../clock.ts";
+import { isHelperProcess } from "../end-tools.ts";
 import { childrenOf } from "../host-lists.ts";
-import { isHelperProcess } from "../supervisor.ts";
 import { preventSwapping } from "./prevent-swapping.ts";
 
 /**

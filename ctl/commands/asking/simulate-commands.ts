@@ -10,7 +10,7 @@ import { parseBoolean, visibleLine } from "../../../base/index.ts";
 import { CtlError, EXIT, refused } from "../../ctl-error.ts";
 import { hideParameterSecrets } from "../../parameter-secrets.ts";
 import { oneWord, optionalWord, parseChoice } from "../../parse/parse-values.ts";
-import { counted } from "../../render/render-agents.ts";
+import { counted } from "../../render/listing-parts.ts";
 import { pageOf } from "../../render/shown-line.ts";
 import { findingsOf } from "../../render/status/status-sections.ts";
 import { renderWallTime } from "../../render/wall-time.ts";

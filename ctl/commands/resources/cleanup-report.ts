@@ -3,7 +3,7 @@
 import { type ClusterStatus, INFINITY_SCORE } from "../../../agent/core/model/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { CtlError, orError } from "../../ctl-error.ts";
-import { counted } from "../../render/render-agents.ts";
+import { counted } from "../../render/listing-parts.ts";
 import type { ShownLine } from "../../render/shown-line.ts";
 import { listWarnings } from "../../render/status/render-status.ts";
 import { renderVerdict } from "../../render/status/render-verdict.ts";

@@ -8,7 +8,7 @@ import {
   readProperty,
 } from "../../../agent/core/model/index.ts";
 import { thresholdsOf } from "../../render/configuration/render-config.ts";
-import { joinSections, titled } from "../../render/render-agents.ts";
+import { joinSections, titled } from "../../render/listing-parts.ts";
 import { isActive, renderResourceList } from "../../render/render-resources.ts";
 import { chosenParts } from "../../render/status/render-mon.ts";
 import { amissSection } from "../../render/status/render-readiness.ts";

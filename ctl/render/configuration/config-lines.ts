@@ -8,7 +8,7 @@ import {
   type ValueSet,
 } from "../../../agent/core/model/index.ts";
 import { renderCondition, renderFields } from "../../parse/parse-rule.ts";
-import { titled } from "../render-agents.ts";
+import { titled } from "../listing-parts.ts";
 
 /** A title and the values under it, by name; nothing when there are none. */
 export function renderValues(title: string, values: NameValues): readonly string[] {

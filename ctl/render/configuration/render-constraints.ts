@@ -14,7 +14,7 @@ import {
   renderScore,
 } from "../../../agent/core/model/index.ts";
 import { groupBy } from "../../../base/index.ts";
-import { titled } from "../render-agents.ts";
+import { titled } from "../listing-parts.ts";
 import { idMark, indent, renderLocationRule } from "./config-lines.ts";
 
 export function renderConstraints(

@@ -11,7 +11,7 @@ import {
   type Remark,
   type UncomparedReason,
 } from "../../../base/index.ts";
-import { counted } from "../render-agents.ts";
+import { counted } from "../listing-parts.ts";
 import { renderAge, renderWallTime } from "../wall-time.ts";
 
 const REASONS: Readonly<Record<ListedReason | UncomparedReason, string>> = {

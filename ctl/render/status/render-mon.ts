@@ -2,7 +2,7 @@
 
 import { mergeForMonitoring, ratePair } from "../../../agent/core/inspection/index.ts";
 import { type ClusterStatus, isAboutClients } from "../../../agent/core/model/index.ts";
-import { counted, joinSections, titled } from "../render-agents.ts";
+import { counted, joinSections, titled } from "../listing-parts.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
 import { amissSection } from "./render-readiness.ts";
 import {

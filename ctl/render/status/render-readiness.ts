@@ -5,7 +5,7 @@ import {
   type ReadinessStatus,
   renderFinding,
 } from "../../../agent/core/model/index.ts";
-import { counted } from "../render-agents.ts";
+import { counted } from "../listing-parts.ts";
 import { renderAge } from "../wall-time.ts";
 import { renderDrift } from "./render-drift.ts";
 

@@ -11,7 +11,7 @@ import {
   type NicFacts,
   renderBytes,
 } from "../../../agent/core/model/index.ts";
-import { bullet, counted, joinSections, titled } from "../render-agents.ts";
+import { bullet, counted, joinSections, titled } from "../listing-parts.ts";
 import { renderResourceList } from "../render-resources.ts";
 import type { ShownLine, Tone } from "../shown-line.ts";
 import { readinessSection } from "./render-readiness.ts";

@@ -20,7 +20,7 @@ import {
 import { visibleLine } from "../../../base/index.ts";
 import { listWords } from "../../list-words.ts";
 import { renderDay, renderLasted, renderTime } from "../history/render-timeline.ts";
-import { counted } from "../render-agents.ts";
+import { counted } from "../listing-parts.ts";
 import { fitText, type ShownLine, type Tone } from "../shown-line.ts";
 import { causesOf, startedAtMs } from "./status-sections.ts";
 

@@ -20,7 +20,7 @@ import {
   withoutNumber,
 } from "../../../agent/core/model/index.ts";
 import { OCF_STATUS } from "../../../base/index.ts";
-import { bullet, counted, inParentheses, titled } from "../render-agents.ts";
+import { bullet, counted, inParentheses, titled } from "../listing-parts.ts";
 import { isActive, renderResourceList } from "../render-resources.ts";
 import { renderReadable, renderWallTime } from "../wall-time.ts";
 

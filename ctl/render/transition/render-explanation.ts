@@ -13,7 +13,7 @@ import type {
   Explanation,
   Remedy,
 } from "../../what-if/index.ts";
-import { bullet, joinSections, titled } from "../render-agents.ts";
+import { bullet, joinSections, titled } from "../listing-parts.ts";
 import { renderReadable } from "../wall-time.ts";
 
 // `lbctl explain` as sentences.

@@ -24,7 +24,7 @@ import {
   type SimulatedStep,
   type Simulation,
 } from "../../what-if/index.ts";
-import { bullet, counted, inParentheses, joinSections, titled } from "../render-agents.ts";
+import { bullet, counted, inParentheses, joinSections, titled } from "../listing-parts.ts";
 import { renderReadable } from "../wall-time.ts";
 
 export interface SimulationView {

@@ -17,7 +17,7 @@ export type Settings = ReturnType<typeof readSettings>;
 export type CloneSettings = ReturnType<typeof readCloneSettings>;
 
 /** Facts on which the default of `requires` depends. */
-interface SenderPorts {
+interface ClusterFacts {
   readonly options: Options;
   readonly usesUnfencing: boolean;
 }
@@ -26,7 +26,7 @@ const MULTIPLE_ACTIVE = ["stop_start", "stop_only", "block", "stop_unexpected"] 
 const REQUIRES = ["", "nothing", "quorum", "fencing", "unfencing"] as const;
 
 /** Reads meta attributes; a value that makes no sense counts as the default. */
-export function readSettings(meta: NameValues, cluster: SenderPorts, isFenceDevice: boolean) {
+export function readSettings(meta: NameValues, cluster: ClusterFacts, isFenceDevice: boolean) {
   const threshold = readLeadingScore(meta["migration-threshold"], INFINITY_SCORE);
   return {
     priority: readLeadingScore(meta["priority"], 0),
@@ -75,7 +75,7 @@ export function wantsUnique(meta: NameValues): boolean {
 
 function readRequires(
   text: string | undefined,
-  cluster: SenderPorts,
+  cluster: ClusterFacts,
   isFenceDevice: boolean,
 ): "nothing" | "quorum" | "fencing" | "unfencing" {
   const { isFencingEnabled, noQuorumPolicy } = cluster.options;
