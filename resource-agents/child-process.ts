@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { constants } from "node:os";
 import type { Readable } from "node:stream";
 import { messageOf } from "../base/index.ts";
-import type { CommandResult, RunOptions } from "./contract.ts";
+import type { CommandResult, RunOptions } from "./command-result.ts";
 import { runInShell } from "./query-shell.ts";
 
 /** Output kept of each stream; the rest is read and dropped, so that the child never blocks. */

@@ -5,21 +5,31 @@
  */
 
 import {
-  isObject,
   type Obstacle,
   OCF_STATUS,
   oneLine,
   type PathName,
   parseBoolean,
-  parseJson,
   parseMs,
   type ServedParts,
 } from "../base/index.ts";
 import type { BackendMode, BackendStates } from "./backend-states.ts";
+import type { CommandResult, RunOptions } from "./command-result.ts";
 import type { DrainPort } from "./drain-port.ts";
+import type { AddressRequest, AddressTable } from "./kernel-addresses.ts";
 import type { LoadedServer } from "./loaded-server.ts";
 import type { ServerFiles } from "./server-process/server-files.ts";
 import type { ServerRuntime } from "./server-process/server-runtime.ts";
+
+export { type CommandResult, isDone, type RunOptions } from "./command-result.ts";
+export { parseJsonRecords } from "./json-records.ts";
+export {
+  type AddressRequest,
+  type AddressTable,
+  type KernelAddress,
+  LateAnswerError,
+} from "./kernel-addresses.ts";
+export { blocks, ONLY_SHOWS, warns } from "./obstacles.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
@@ -162,111 +172,6 @@ export function parseDurationMs(text: string): number | null {
   return count === undefined ? null : parseMs(`${count}${unit}`);
 }
 
-/** The outcome of a child process. `timedOut` and `notSpawned` say nothing about what it did. */
-export type CommandResult =
-  | {
-      readonly kind: "exited";
-      readonly status: number;
-      readonly stdout: string;
-      readonly stderr: string;
-    }
-  | { readonly kind: "timedOut"; readonly stdout: string; readonly stderr: string }
-  | { readonly kind: "notSpawned"; readonly reason: string };
-
-/** True for a command that exited with status 0. */
-export function isDone(
-  result: CommandResult,
-): result is Extract<CommandResult, { kind: "exited" }> & { readonly status: 0 } {
-  return result.kind === "exited" && result.status === 0;
-}
-
-/** The objects in a JSON array, as `ip -json` prints it; null when the text is not an array. */
-export function parseJsonRecords(text: string): Record<string, unknown>[] | null {
-  const parsed = parseJson(text);
-  return Array.isArray(parsed) ? parsed.filter(isObject) : null;
-}
-
-/** An address as the kernel shows it. `remainingMs` is null when it does not expire. */
-export interface KernelAddress {
-  readonly ip: string;
-  readonly prefixLength: number;
-  readonly nic: string;
-  readonly remainingMs: number | null;
-}
-
-/** An address that this node wants to hold. */
-export interface AddressRequest {
-  readonly ip: string;
-  readonly prefixLength: number;
-  readonly nic: string;
-  /** Broadcast address for IPv4, or null. */
-  readonly broadcast: string | null;
-  /** Interface label such as `eth0:vip`, or null. */
-  readonly label: string | null;
-  /** False: no route to the prefix is made for this address (`noprefixroute`). True by default. */
-  readonly hasPrefixRoute?: boolean;
-  /** False: IPv6 only, never chosen as a source address (`preferred_lft 0`). True by default. */
-  readonly isPreferredSource?: boolean;
-  /** Metric of the address, which a routing daemon passes on. Absent: none. */
-  readonly metric?: number;
-}
-
-/** A tool or the heartbeat process has not answered in time. Asking again may work. */
-export class LateAnswerError extends Error {}
-
-/**
- * The kernel's addresses, through long-lived `ip` children in the daemon, through single `ip`
- * commands when an agent runs as an OCF executable. All promises settle; failures are values. Only
- * an answer that is late is neither success nor failure: then they reject with `LateAnswerError`.
- */
-export interface AddressTable {
-  /**
-   * All addresses of this host (both families). Rejects when the kernel's table cannot be read: an
-   * empty answer would look like "not running", and a stop would be called certain without proof.
-   */
-  list(): Promise<readonly KernelAddress[]>;
-  /** Names of this host's network interfaces that exist, with their state. */
-  nics(): Promise<readonly { readonly name: string; readonly isUp: boolean }[]>;
-  /**
-   * Adds or refreshes the address; verified before it resolves. With `lease`, the address gets a
-   * kernel lifetime and is renewed by the heartbeat process until `release`; otherwise it is
-   * permanent. Resolves to null on success, to a reason otherwise.
-   */
-  hold(request: AddressRequest, options: { readonly lease: boolean }): Promise<string | null>;
-  /** Ends the renewal, removes the address, and verifies that it is gone. Null on success. */
-  release(address: {
-    readonly ip: string;
-    readonly prefixLength: number;
-    readonly nic: string;
-  }): Promise<string | null>;
-  /**
-   * Asks the link who has the address, waiting at most `waitMs`. Resolves to the answering MAC, or
-   * null. `isRoutine`: no start depends on the answer, so a single request will do.
-   */
-  whoHas(ip: string, nic: string, waitMs: number, isRoutine?: boolean): Promise<string | null>;
-  /**
-   * Announces that this host may have to hold the address. It may then be probed together with
-   * other addresses, so that many that move together do not wait for each other.
-   */
-  expect?(place: { readonly ip: string; readonly nic: string }): void;
-  /** True for an address whose renewal this agent has asked for, and not surely ended. */
-  isLeased?(place: { readonly ip: string; readonly nic: string }): boolean;
-  /** Number of rings so far: what was decided in an earlier one may be outdated. */
-  countRings?(): number;
-  /** Reports the hardware addresses of all other hosts that just answered one probe for it. */
-  noteOwners?(place: { readonly ip: string; readonly nic: string }, macs: readonly string[]): void;
-  /** Reports that the interface of a held address has lost its network, or that this is over. */
-  noteCutOff?(ip: string, isCutOff: boolean): void;
-  /**
-   * Sends gratuitous ARP or an unsolicited neighbour advertisement at once, and repeats it in the
-   * background, until the address is gone or `signal` aborts.
-   */
-  announce(
-    request: AddressRequest,
-    options: { readonly count: number; readonly intervalMs: number; readonly signal?: AbortSignal },
-  ): void;
-}
-
 /** What the cluster knows of the network around its addresses. */
 export interface NetworkFacts {
   /** The path of an address that names none. */
@@ -398,19 +303,6 @@ export interface ResourceAgentContext {
   readonly runFolder: string;
 }
 
-export interface RunOptions {
-  readonly timeoutMs?: number;
-  readonly environment?: Readonly<Record<string, string>>;
-  readonly input?: string;
-  /** Standard output that is kept, where the usual 64 KiB are too little. */
-  readonly outputBytesMax?: number;
-  /**
-   * True for a routine check that changes nothing and leaves no process behind. With a time limit
-   * it is started by a running shell, which is cheaper. It may then run twice.
-   */
-  readonly isQuery?: boolean;
-}
-
 /**
  * A thing that the daemon should watch, to trigger a monitor at once when it changes (a hint, never
  * a verdict).
@@ -427,19 +319,6 @@ export type Watch =
   | { readonly kind: "unit"; readonly name: string; readonly lingerMaxMs: number };
 
 export type { LoadedServer, Obstacle };
-
-/** Marks a remedy that shows more about a problem, and fixes nothing. */
-export const ONLY_SHOWS = { onlyShows: true } as const;
-
-/** An obstacle that would make a start on this node fail. */
-export function blocks(problem: string, remedy = "", more: Partial<Obstacle> = {}): Obstacle {
-  return { severity: "blocks", problem, remedy, ...more };
-}
-
-/** An obstacle that would let the resource start, but needs attention. */
-export function warns(problem: string, remedy = "", more: Partial<Obstacle> = {}): Obstacle {
-  return { severity: "warns", problem, remedy, ...more };
-}
 
 /**
  * The value of a compared item that could not be found out now: it never counts as a difference.

@@ -2,7 +2,8 @@
 
 import { join } from "node:path";
 import { PATH_DEFAULT } from "./child-process.ts";
-import { type CommandResult, isDone, type ResourceAgentContext } from "./contract.ts";
+import { type CommandResult, describeResult, isDone } from "./command-result.ts";
+import type { ResourceAgentContext } from "./contract.ts";
 
 /** The tool that keeps attributes of a node. */
 const TOOL = "attrd_updater";
@@ -44,12 +45,4 @@ export function callAttributeTool(
 /** A PATH in which the tools of this folder are found first. */
 export function pathWith(toolsFolder: string): string {
   return `${toolsFolder}:${process.env["PATH"] ?? PATH_DEFAULT}`;
-}
-
-/** Describes the outcome of a command, with its own message if it printed one. */
-export function describeResult(result: CommandResult): string {
-  if (result.kind === "notSpawned") return result.reason;
-  if (result.kind === "timedOut") return "did not finish in time";
-  const message = result.stderr.trim() || result.stdout.trim().split("\n").at(-2) || "";
-  return `${message} (status ${result.status})`.trim();
 }

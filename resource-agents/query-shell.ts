@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { Socket } from "node:net";
 import { shellWord } from "../base/index.ts";
-import type { CommandResult } from "./contract.ts";
+import type { CommandResult } from "./command-result.ts";
 
 /** More queries than these rarely overlap. Further ones are started by the caller. */
 const SHELLS_MAX = 3;

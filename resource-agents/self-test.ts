@@ -3,11 +3,10 @@ import { release } from "node:os";
 import { join } from "node:path";
 import { type Mechanism, type MechanismResult, parseJson } from "../base/index.ts";
 import { runCommand } from "./child-process.ts";
-import { isDone } from "./contract.ts";
+import { describeResult, isDone } from "./command-result.ts";
 import { findProgram } from "./find-program.ts";
 import { inheritedNodeFlags } from "./host-checks/own-node.ts";
 import { isDebian, listFolder } from "./host-checks/read-files.ts";
-import { describeResult } from "./node-attributes.ts";
 import { type AdvisedHost, withAdvice } from "./self-test-advice.ts";
 
 /** Each trial has a limit of its own. This one only ends a test that hangs as a whole. */

@@ -1,19 +1,20 @@
 import type { DeepFinding, ResourceAgentResult } from "../contract.ts";
 import { isReachedHere, withoutBrackets } from "../host-checks/index.ts";
 import {
+  readWebChecks,
+  type WebChecksResult,
+} from "../server-process/deep-checks/read-web-checks.ts";
+import { findDeepHere, runChecksUntil } from "../server-process/deep-checks/run-web-checks.ts";
+import {
   checkPage,
   explainPage,
   type FetchOptions,
   fetchOptions,
   fetchPage,
-  findDeepHere,
   originOf,
   portOf,
   REQUEST_TIMEOUT_MAX_MS,
-  readWebChecks,
-  runChecksUntil,
   tryConnect,
-  type WebChecksResult,
 } from "../web-checks/index.ts";
 import type { Listen, StatusPage } from "./config-facts.ts";
 import { describeServer, findParent, type Server } from "./server.ts";

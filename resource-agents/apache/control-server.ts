@@ -51,6 +51,7 @@ import {
   verifyWith,
   withFile,
 } from "../server-process/complaints.ts";
+import { hasDeepChecks } from "../server-process/deep-checks/read-web-checks.ts";
 import {
   endServer,
   type Family,
@@ -71,7 +72,7 @@ import { checkLogs, checkPresent, explainAbsence } from "../server-process/serve
 import { askToReload, launchServer, prepareUnitStop } from "../server-process/server-unit.ts";
 import { readServerVersion } from "../server-process/server-version.ts";
 import { readEnvironmentFile } from "../server-process/unit-environment.ts";
-import { hasDeepChecks, portOf } from "../web-checks/index.ts";
+import { portOf } from "../web-checks/index.ts";
 import {
   explainStatus,
   findStatusPlace,

@@ -5,6 +5,7 @@ import {
   type ResourceAgentMetadata,
   type ResourceAgentParameter,
 } from "../contract.ts";
+import type { DeepChecks } from "../server-process/deep-checks/read-web-checks.ts";
 import {
   DEPLOY_PARAMETERS,
   describeDeepChecks,
@@ -25,7 +26,6 @@ import {
   settingsUnlessRefused,
 } from "../server-process/read-parameters.ts";
 import type { NeededFiles } from "../server-process/server-checks.ts";
-import type { DeepChecks } from "../web-checks/index.ts";
 
 /** Places of the main configuration file in distributions, in the order of search. */
 export const CONFIG_FILES_DEFAULT: readonly string[] = [

@@ -2,9 +2,8 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { messageOf } from "../../base/index.ts";
-import { isDone } from "../contract.ts";
+import { describeResult, isDone } from "../command-result.ts";
 import { type NftRunner, TUNNEL_PORT } from "../nft/index.ts";
-import { describeResult } from "../node-attributes.ts";
 
 /** Both ends have this MAC address. */
 export const TUNNEL_MAC = "02:6c:62:00:00:01";

@@ -5,19 +5,15 @@ import { messageOf, OCF_STATUS, oneLine } from "../../base/index.ts";
 import { type DeepFinding, failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import { explainClosed, isReachedHere } from "../host-checks/index.ts";
 import { reloadedBut } from "../server-process/complaints.ts";
+import {
+  hasDeepChecks,
+  readWebChecks,
+  type WebChecksResult,
+} from "../server-process/deep-checks/read-web-checks.ts";
+import { findDeepHere, runChecksUntil } from "../server-process/deep-checks/run-web-checks.ts";
 import type { ReloadLook } from "../server-process/master-agent.ts";
 import { findProcessAge, type ServerProcess } from "../server-process/processes/find-processes.ts";
-import {
-  type Answer,
-  checkPage,
-  fetchOptions,
-  findDeepHere,
-  hasDeepChecks,
-  originOf,
-  readWebChecks,
-  runChecksUntil,
-  type WebChecksResult,
-} from "../web-checks/index.ts";
+import { type Answer, checkPage, fetchOptions, originOf } from "../web-checks/index.ts";
 import { askWorker, listProcesses, parsePeers, readAlerts } from "./ask-haproxy.ts";
 import {
   explainListening,

@@ -9,6 +9,7 @@ import {
   type ResourceAgentParameter,
   textParameter,
 } from "../contract.ts";
+import type { DeepChecks } from "../server-process/deep-checks/read-web-checks.ts";
 import {
   ABOUT_REGEX,
   DEPLOY_PARAMETERS,
@@ -33,7 +34,6 @@ import {
   readUnitEnvironment,
   type UnitEnvironment,
 } from "../server-process/unit-environment.ts";
-import type { DeepChecks } from "../web-checks/index.ts";
 
 /** The unit of both distributions. */
 export const HAPROXY_UNIT = "haproxy.service";

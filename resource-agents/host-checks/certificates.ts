@@ -7,9 +7,10 @@ import {
   type DatedCertificate,
   expiryWarnedFromMs,
   messageOf,
+  type Obstacle,
   shellWord,
 } from "../../base/index.ts";
-import { blocks, type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
+import { blocks, ONLY_SHOWS, warns } from "../obstacles.ts";
 import { readText, stampFile } from "./read-files.ts";
 
 const DAY_MS = 86_400_000;

@@ -1,7 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { shellWord } from "../../base/index.ts";
-import { type Obstacle, ONLY_SHOWS, warns } from "../contract.ts";
+import { type Obstacle, shellWord } from "../../base/index.ts";
+import { ONLY_SHOWS, warns } from "../obstacles.ts";
 import { plainAddress, withoutBrackets } from "./local-addresses.ts";
 import { readText } from "./read-files.ts";
 

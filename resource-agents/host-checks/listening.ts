@@ -9,8 +9,8 @@ import {
   readSync,
 } from "node:fs";
 import { endianness } from "node:os";
-import { codeOf, overridePath, shellWord } from "../../base/index.ts";
-import { blocks, type Obstacle, warns } from "../contract.ts";
+import { codeOf, type Obstacle, overridePath, shellWord } from "../../base/index.ts";
+import { blocks, warns } from "../obstacles.ts";
 import { plainAddress, showHostPort } from "./local-addresses.ts";
 import { readLink, readText } from "./read-files.ts";
 import { handoverUnitOf, isUnitActive, unitOfProcess } from "./systemd-units.ts";

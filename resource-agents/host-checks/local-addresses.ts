@@ -1,8 +1,14 @@
 import { existsSync } from "node:fs";
 import { BlockList, isIP, isIPv4, isIPv6, SocketAddress } from "node:net";
 import { networkInterfaces } from "node:os";
-import { asObject, DRAIN_RECORD_FILE, parseJson, rememberByText } from "../../base/index.ts";
-import { blocks, type Obstacle, warns } from "../contract.ts";
+import {
+  asObject,
+  DRAIN_RECORD_FILE,
+  type Obstacle,
+  parseJson,
+  rememberByText,
+} from "../../base/index.ts";
+import { blocks, warns } from "../obstacles.ts";
 import { readText } from "./read-files.ts";
 
 /** The kernel's switches by which a server may listen on an address that is not here yet. */

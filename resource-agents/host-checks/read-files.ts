@@ -11,7 +11,7 @@ import {
   statSync,
 } from "node:fs";
 import { isShortage } from "../../base/index.ts";
-import type { LoadedServer } from "../contract.ts";
+import type { LoadedServer } from "../loaded-server.ts";
 
 /** The text of a file; "" when it cannot be read. */
 export function readText(path: string): string {

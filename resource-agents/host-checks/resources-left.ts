@@ -2,8 +2,8 @@
 import { constants } from "node:fs";
 import { access, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import { codeOf, shellWord } from "../../base/index.ts";
-import { type Obstacle, ONLY_SHOWS } from "../contract.ts";
+import { codeOf, type Obstacle, shellWord } from "../../base/index.ts";
+import { ONLY_SHOWS } from "../obstacles.ts";
 
 /** Free space below which a disk is full: a PID file has to fit. */
 const FREE_MIN_BYTES = 1024 * 1024;

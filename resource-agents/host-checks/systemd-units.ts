@@ -1,7 +1,7 @@
 import { lstatSync } from "node:fs";
 import { join } from "node:path";
-import { RUNTIME_UNITS } from "../../base/index.ts";
-import { type Obstacle, type ResourceAgentContext, warns } from "../contract.ts";
+import { type Obstacle, RUNTIME_UNITS } from "../../base/index.ts";
+import { warns } from "../obstacles.ts";
 import { listFolder, readLink, readText, statOf } from "./read-files.ts";
 
 /** Folders of units and of the links that enable them, highest priority first. */
@@ -108,12 +108,18 @@ export function stopNotesOf(runFolder: string): string {
 
 const NOTE_POLL_MS = 100;
 
+interface JobWaiter {
+  readonly runFolder: string;
+  readonly signal: AbortSignal;
+  wait(ms: number): Promise<void>;
+}
+
 /**
  * Awaits a job of a unit, unless somebody stops or restarts the unit. systemd would queue the job
  * behind that stop, and the stop waits for the action that awaits the job.
  */
 export async function unlessStopping<Result>(
-  { runFolder, signal, wait }: Pick<ResourceAgentContext, "runFolder" | "signal" | "wait">,
+  { runFolder, signal, wait }: JobWaiter,
   unit: string,
   job: Promise<Result>,
 ): Promise<Result | "stopping"> {

@@ -6,11 +6,11 @@
 import { isIPv6 } from "node:net";
 import { messageOf } from "../../base/index.ts";
 import { waitMs } from "../child-process.ts";
-import type { AddressRequest } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
 import { readInterfaces } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
 import { oncePerTurn } from "../in-rounds.ts";
+import type { AddressRequest } from "../kernel-addresses.ts";
 import {
   type Announcer,
   announceDetached,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { AddressRequest } from "../contract.ts";
+import type { AddressRequest } from "../kernel-addresses.ts";
 import { addressWords } from "./ip-command.ts";
 import { parseShownNics } from "./shown-nics.ts";
 

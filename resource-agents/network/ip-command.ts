@@ -5,9 +5,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { messageOf } from "../../base/index.ts";
 import { runCommand } from "../child-process.ts";
-import type { AddressRequest, AddressTable, KernelAddress } from "../contract.ts";
-import { type CommandResult, isDone } from "../contract.ts";
+import { type CommandResult, isDone } from "../command-result.ts";
 import { oncePerTurn } from "../in-rounds.ts";
+import type { AddressRequest, AddressTable, KernelAddress } from "../kernel-addresses.ts";
 import { announceAddress } from "./announce-address.ts";
 import { type NeighbourTable, parseNeighbours, whoHas } from "./neighbours.ts";
 import { parseShownNics, type ShownNic } from "./shown-nics.ts";

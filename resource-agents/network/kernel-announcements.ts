@@ -7,9 +7,10 @@ import { openSync, readSync, writeSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { endianness, type NetworkInterfaceInfo } from "node:os";
 import { runCommand, waitMs } from "../child-process.ts";
-import { type AddressRequest, isDone } from "../contract.ts";
+import { isDone } from "../command-result.ts";
 import { readInterfaces } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
+import type { AddressRequest } from "../kernel-addresses.ts";
 import { type NeighbourTable, readArpTable, sendEmptyDatagram } from "./neighbours.ts";
 
 const LINK_TIMEOUT_MS = 2000;

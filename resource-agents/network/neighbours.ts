@@ -7,11 +7,12 @@ import { isIPv6 } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import { codeOf } from "../../base/index.ts";
 import { runCommand, waitMs } from "../child-process.ts";
-import { isDone, parseJsonRecords } from "../contract.ts";
+import { isDone } from "../command-result.ts";
 import { findProgram } from "../find-program.ts";
 import { findFixedMac, isInSubnet, parseArping } from "../host-checks/index.ts";
 import { recallInterfaces, shownIpv6 } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
+import { parseJsonRecords } from "../json-records.ts";
 
 const ARP_TABLE_FILE = "/proc/net/arp";
 const POLL_MIN_MS = 3;

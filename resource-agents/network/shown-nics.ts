@@ -1,5 +1,6 @@
 import { DRAIN_NIC, isObject } from "../../base/index.ts";
-import { type KernelAddress, parseJsonRecords } from "../contract.ts";
+import { parseJsonRecords } from "../json-records.ts";
+import type { KernelAddress } from "../kernel-addresses.ts";
 
 /** The kernel's number for a lifetime without end, in seconds. */
 const FOREVER_SECONDS = 4294967295;

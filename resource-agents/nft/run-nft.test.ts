@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { CommandResult, RunOptions } from "../contract.ts";
+import type { CommandResult, RunOptions } from "../command-result.ts";
 import { loadBestVariant, loadTable, nftOf, type Ruleset, withFallbacks } from "./run-nft.ts";
 
 /** A mock of nft. By default it refuses a command that has the word "bad". */

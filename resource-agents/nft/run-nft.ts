@@ -3,12 +3,16 @@
  * which nft 1.0.9 and all versions before 1.0.2 refuse. A file would fail on a full disk.
  */
 import type { NftFeature } from "../../base/index.ts";
-import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
+import { type CommandResult, isDone, type RunOptions } from "../command-result.ts";
 import { inRounds } from "../in-rounds.ts";
 
 /** Runs the program, and limits the time of one call. */
 export interface NftRunner {
-  readonly run: ResourceAgentContext["run"];
+  readonly run: (
+    command: string,
+    args: readonly string[],
+    options?: RunOptions,
+  ) => Promise<CommandResult>;
   readonly callMaxMs: number;
 }
 
@@ -46,7 +50,7 @@ const LISTING_MAX_BYTES = 512 * 1024;
 export function nftOf({
   run,
   timeoutMs,
-}: Pick<ResourceAgentContext, "run" | "timeoutMs">): NftRunner {
+}: Pick<NftRunner, "run"> & { readonly timeoutMs: number }): NftRunner {
   return { run, callMaxMs: Math.ceil(timeoutMs / PARTS_OF_TIMEOUT) };
 }
 

@@ -7,6 +7,16 @@ import {
   SUCCEEDED,
 } from "../contract.ts";
 import { explainClosed, isReachedHere } from "../host-checks/index.ts";
+import {
+  hasDeepChecks,
+  readWebChecks,
+  type WebChecksResult,
+} from "../server-process/deep-checks/read-web-checks.ts";
+import {
+  findDeepHere,
+  joinResults,
+  runChecksUntil,
+} from "../server-process/deep-checks/run-web-checks.ts";
 import { DEEP_CHECK_LEVEL } from "../server-process/server-agent.ts";
 import {
   askSocket,
@@ -14,13 +24,7 @@ import {
   type FetchOptions,
   fetchOptions,
   fetchPage,
-  findDeepHere,
-  hasDeepChecks,
-  joinResults,
   originOf,
-  readWebChecks,
-  runChecksUntil,
-  type WebChecksResult,
 } from "../web-checks/index.ts";
 import { hostOfListen, type Listen, tcpListens } from "./read-config.ts";
 import { findMaster, type NginxServer } from "./server.ts";

@@ -7,6 +7,7 @@ import {
   type ResourceAgentParameter,
   textParameter,
 } from "../contract.ts";
+import type { DeepChecks } from "../server-process/deep-checks/read-web-checks.ts";
 import {
   ABOUT_REGEX,
   DEPLOY_PARAMETERS,
@@ -27,7 +28,6 @@ import {
 } from "../server-process/read-parameters.ts";
 import type { NeededFiles } from "../server-process/server-checks.ts";
 import { readUnitEnvironment } from "../server-process/unit-environment.ts";
-import type { DeepChecks } from "../web-checks/index.ts";
 import { knownBuild, readBuild } from "./build.ts";
 
 /** The unit of both distributions. */

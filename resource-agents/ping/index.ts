@@ -1,5 +1,6 @@
 /** ocf:pacemaker:ping, see README.md of this folder. */
 import { OCF_STATUS } from "../../base/index.ts";
+import { describeResult } from "../command-result.ts";
 import {
   blocks,
   describeParameter,
@@ -16,7 +17,7 @@ import {
   textParameter,
 } from "../contract.ts";
 import { findProgram } from "../find-program.ts";
-import { callAttributeTool, describeResult, TOOL_TIMEOUT_MS } from "../node-attributes.ts";
+import { callAttributeTool, TOOL_TIMEOUT_MS } from "../node-attributes.ts";
 import {
   type Bounds,
   checkStatePath,

@@ -1,6 +1,7 @@
 /** ocf:lb:route, see README.md of this folder. */
 
 import { addressFamily, OCF_STATUS } from "../../base/index.ts";
+import { describeResult } from "../command-result.ts";
 import {
   type CommandResult,
   describeParameter,
@@ -11,7 +12,6 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../contract.ts";
-import { describeResult } from "../node-attributes.ts";
 import {
   type Reading,
   readWords,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseExtendedRegex } from "../web-checks/index.ts";
+import { parseExtendedRegex } from "./deep-checks/read-web-checks.ts";
 import { splitWords } from "./read-parameters.ts";
 
 suite("parameters of servers", () => {

@@ -13,7 +13,11 @@ import {
   type ResourceAgentResult,
   textParameter,
 } from "../contract.ts";
-import { type DeepChecks, parseExtendedRegex, withoutCredentials } from "../web-checks/index.ts";
+import {
+  type DeepChecks,
+  parseExtendedRegex,
+  withoutCredentials,
+} from "./deep-checks/read-web-checks.ts";
 
 /** The part of an action's context that a reader of parameters needs. */
 export type ParameterSource = Pick<ResourceAgentContext, "parameters">;

@@ -24,10 +24,11 @@ import {
   type Watch,
 } from "../contract.ts";
 import { checkSharedPorts } from "../host-checks/index.ts";
-import { answerOrStill, type BackendGroup, withGroups } from "../web-checks/index.ts";
+import type { BackendGroup } from "../web-checks/index.ts";
 import { askAsLoaded, type DescribedServer } from "./ask-as-loaded.ts";
 import { askUntilStarted } from "./await-start.ts";
 import { findComplaint, markLog, readSince } from "./complaints.ts";
+import { withGroups } from "./deep-checks/run-web-checks.ts";
 import { noticingDiskWait } from "./processes/disk-wait.ts";
 import { deadlineOf, RESERVE_MS } from "./processes/end-server.ts";
 import {
@@ -38,6 +39,7 @@ import {
   type ServerProcess,
   type ServerProcesses,
 } from "./processes/find-processes.ts";
+import { answerOrStill } from "./processes/standing-still.ts";
 import { MONITOR_PARAMETERS, type SettingsResult, type WithSettings } from "./read-parameters.ts";
 import { checkSelinux, type UsedPorts } from "./selinux.ts";
 import { compareSelinux, hasSelinux } from "./selinux-state.ts";

@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { cpus, loadavg, machine, release, type } from "node:os";
 import { OCF_STATUS } from "../../base/index.ts";
+import { describeResult } from "../command-result.ts";
 import {
   describeParameter,
   failed,
@@ -15,7 +16,7 @@ import {
   textParameter,
 } from "../contract.ts";
 import { readMemory } from "../host-checks/index.ts";
-import { describeResult, writeAttributes } from "../node-attributes.ts";
+import { writeAttributes } from "../node-attributes.ts";
 import {
   checkStatePath,
   type ParameterSource,

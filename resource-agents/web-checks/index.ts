@@ -25,13 +25,3 @@ export {
   REQUEST_TIMEOUT_MAX_MS,
   tryConnect,
 } from "./page.ts";
-export {
-  type DeepChecks,
-  hasDeepChecks,
-  parseExtendedRegex,
-  readWebChecks,
-  type WebChecksResult,
-  withoutCredentials,
-} from "./read-web-checks.ts";
-export { findDeepHere, joinResults, runChecksUntil, withGroups } from "./run-web-checks.ts";
-export { answerOrStill } from "./standing-still.ts";

@@ -7,7 +7,6 @@ import { unescape as unescapePercents } from "node:querystring";
 import { TLSSocket } from "node:tls";
 import { runInNewContext } from "node:vm";
 import { oneLine } from "../../base/index.ts";
-import type { ResourceAgentContext } from "../contract.ts";
 import { showHostPort, withoutBrackets } from "../host-checks/local-addresses.ts";
 import { afterReading, askSocket, type Failure, failureOf, unverifiedTls } from "./ask-socket.ts";
 
@@ -103,7 +102,7 @@ export function isStatusExpected(status: number, { statuses }: Expectation): boo
 
 /** The limits of a monitor's request: half of the action's time, and 10 s at most. */
 export function fetchOptions(
-  context: Pick<ResourceAgentContext, "timeoutMs" | "signal">,
+  context: { readonly timeoutMs: number; readonly signal: AbortSignal },
   isIpv6First = false,
 ): FetchOptions {
   const timeoutMs = Math.min(REQUEST_TIMEOUT_MAX_MS, Math.ceil(context.timeoutMs / 2));

@@ -6,6 +6,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Mechanism } from "../../../base/index.ts";
 import { type CommandOptions, runCommand } from "../../../resource-agents/child-process.ts";
+import { describeResult } from "../../../resource-agents/command-result.ts";
 import { isDone } from "../../../resource-agents/contract.ts";
 import { addTunnelLink } from "../../../resource-agents/drain-state/index.ts";
 import { findProgram } from "../../../resource-agents/find-program.ts";
@@ -35,7 +36,6 @@ import {
   silenceFamily,
   WATCH_TABLE,
 } from "../../../resource-agents/nft/index.ts";
-import { describeResult } from "../../../resource-agents/node-attributes.ts";
 import type { KernelAnswer, KernelTask } from "../../core/model/index.ts";
 import { askHost } from "../address-prober.ts";
 import { park } from "../drains/parked-addresses.ts";

@@ -1,11 +1,12 @@
 /** An address that a provider moves, by two commands of the operator's. */
+
+import { describeResult } from "../../command-result.ts";
 import {
   type ClientPath,
   type CommandResult,
   isDone,
   type ResourceAgentContext,
 } from "../../contract.ts";
-import { describeResult } from "../../node-attributes.ts";
 import { scriptWords } from "../../user-script.ts";
 import type { PathSettings } from "./path-settings.ts";
 

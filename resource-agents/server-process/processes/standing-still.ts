@@ -1,13 +1,8 @@
 import { isIP } from "node:net";
-import type { ResourceAgentContext } from "../contract.ts";
-import { isAddressHere, listFolder, readText, withoutBrackets } from "../host-checks/index.ts";
-import {
-  allOf,
-  isStopped,
-  readState,
-  type ServerProcesses,
-} from "../server-process/processes/find-processes.ts";
-import { tryConnect } from "./page.ts";
+import type { ResourceAgentContext } from "../../contract.ts";
+import { isAddressHere, listFolder, readText, withoutBrackets } from "../../host-checks/index.ts";
+import { tryConnect } from "../../web-checks/page.ts";
+import { allOf, isStopped, readState, type ServerProcesses } from "./find-processes.ts";
 
 /** Time before the first sample of the processes: most answers come earlier. */
 const FIRST_SAMPLE_MS = 50;

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { OCF_STATUS } from "../../base/index.ts";
+import { OCF_STATUS } from "../../../base/index.ts";
 import {
   failed,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
-} from "../contract.ts";
+} from "../../contract.ts";
 import type { WebCheck } from "./read-web-checks.ts";
 import { type DeepServer, findDeepHere, withGroups } from "./run-web-checks.ts";
 
