@@ -45,3 +45,13 @@ export function findEdited(packages: readonly string[]): readonly string[] {
   const { stdout = "" } = execaSync(isDebian() ? "dpkg" : "rpm", words, options);
   return [...stdout.matchAll(/^..5[^/\n]*(\/.*)$/gm)].map(([, path = ""]) => path);
 }
+
+/** The files and folders of a package. */
+export function listPackaged(name: string): readonly string[] {
+  const options = { reject: false, maxBuffer: OUTPUT_BYTES_MAX, timeout: QUERY_MAX_MS };
+  const [command, ...words] = isDebian()
+    ? (["dpkg-query", "--listfiles"] as const)
+    : (["rpm", "--query", "--list"] as const);
+  const { stdout = "" } = execaSync(command, [...words, "--", name], options);
+  return stdout.split("\n").filter((line) => line.startsWith("/"));
+}

@@ -111,6 +111,7 @@ function explainUnasked({ unasked }: SiteComparison): string {
       "Each has a login or a rate limit, or may start an action. " +
       "To name a safe path: lbctl property set service-watch-paths=PATH",
     proxied: "It proxies all of them.",
+    noPages: "It has none, so its ports are known to be open, but no answer was compared.",
     unanswered: "None could be requested on both sides; it may depend on a virtual IP.",
   }[why];
 }
@@ -180,7 +181,11 @@ function listDifferences(
     const text = visibleLine(
       `${page.url}${others} ${how}${page.cause && `; likely cause: ${page.cause}`}`,
     );
-    const ofPair = page.cause === "" ? `on ${second}: read the server's error log` : deploy;
+    const unexplained =
+      page.what === "certificate"
+        ? "if the server makes its own certificates, copy them: see docs/recipes/any-server.md"
+        : `on ${second}: read the server's error log`;
+    const ofPair = page.cause === "" ? unexplained : deploy;
     const fix = isPair ? ofPair : `write * for ${first}, then: lbctl resource reload ${resource}`;
     return [doctorFinding("site-differs", { resource, text, fix })];
   });

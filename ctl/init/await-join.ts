@@ -39,9 +39,10 @@ import {
   renameNode,
   sealGreeting,
 } from "./greet-peer.ts";
-import { listTouched } from "./look-at-servers.ts";
+import { listTouched, type NamedServer } from "./look-at-servers.ts";
 import { command } from "./plan-steps.ts";
 import { listAddresses, listServers, readPair } from "./read-pair.ts";
+import { adviseInclude } from "./unit-notes.ts";
 
 /** The second host writes `ID` or `ID force`; the first `ID working` or `ID PROBLEM`. */
 export const JOIN_ATTRIBUTE = "lbctl-join";
@@ -221,11 +222,7 @@ async function serveMember(session: Session, status: ClusterStatus): Promise<boo
   await tellPeer(session, status, `${id} working`);
   const bring = async (): Promise<void> => {
     await refuseUnread(session, cib);
-    await deployAll(
-      session,
-      listServers(cib).map((one) => one.id),
-      force !== undefined,
-    );
+    await deployAll(session, listServers(cib), force !== undefined);
     await shareCertbot(session);
     await session.withAgent((agent) => agent.apply([{ kind: "deleteConstraints", ids: holds }]));
   };
@@ -266,18 +263,20 @@ async function refuseUnread(session: Session, cib: Cib): Promise<void> {
  */
 async function deployAll(
   session: Session,
-  ids: readonly string[],
+  servers: readonly NamedServer[],
   isForced: boolean,
 ): Promise<void> {
-  const errors = new Map<string, CtlError>();
-  for (const id of ids) {
-    const error = await orError(deploy(session, id, isForced));
-    if (error instanceof CtlError) errors.set(id, error);
+  const errors = new Map<NamedServer, CtlError>();
+  for (const server of servers) {
+    const error = await orError(deploy(session, server.id, isForced));
+    if (error instanceof CtlError) errors.set(server, error);
   }
-  const [first] = errors.values();
-  if (first === undefined) return;
-  if (errors.size === ids.length) throw first;
-  await deployAll(session, [...errors.keys()], isForced);
+  const [server, first] = [...errors][0] ?? [];
+  if (server === undefined || first === undefined) return;
+  if (errors.size < servers.length) return deployAll(session, [...errors.keys()], isForced);
+  const advice = oneLine(await adviseInclude(server, session.paths), PROBLEM_MAX / 2);
+  if (advice === "") throw first;
+  throw failed(`${oneLine(first.message, PROBLEM_MAX - advice.length - 1)} ${advice}`);
 }
 
 function deploy(session: Session, id: string, isForced: boolean): Promise<void> {

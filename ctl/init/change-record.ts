@@ -24,6 +24,7 @@ import {
   findTops,
   type Listing,
   listChanged,
+  listDataPlaces,
   listFiles,
   restoreFormer,
 } from "../../site/files/former-files.ts";
@@ -152,7 +153,11 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
   if (mayRestore) {
     // The other host may be gone, and the files that it has brought the last copies.
     const keptFolder = key === BROUGHT ? join(paths.lib, REMOVED_FOLDER) : null;
-    const former = { folder, listing: readListing(folder), tops: entry.files };
+    // After a join that was interrupted, it is not known what the server has written since.
+    const spared = key === BROUGHT && entry.after === "" ? listDataPlaces(paths.lib) : [];
+    const former = { folder, listing: readListing(folder), tops: entry.files, spared };
+    if (spared.length > 0)
+      terminal.out(visibleLine(`Left in place, because it may have data: ${namePaths(spared)}`));
     const { isKept, left } = onFiles(() => restoreFormer(former, keptFolder));
     if (isKept) terminal.out(`The files that the join had brought are in ${keptFolder}`);
     for (const path of left)

@@ -86,12 +86,21 @@ suite("what init finds of a unit", () => {
     assert.deepEqual(findConfig(facts, ["frontd"], root), ["/etc/front/front.yml", "/etc/front"]);
   });
 
+  test("a main file beside its folder of drop-ins, and the folder of its package", () => {
+    for (const path of ["front.conf", "front.d/a", "fro/fro.conf", "config.ini"])
+      write(`/etc/${path}`);
+    assert.deepEqual(findConfig(facts, ["frontd"], root, ["/etc/fro"]), [
+      ...["/etc/front.conf", "/etc/fro/fro.conf", "/etc/front.d", "/etc/fro"],
+    ]);
+  });
+
   test("not the folder of its interpreter, nor that of a built-in server", () => {
     for (const path of ["/etc/python3/a", "/etc/nginx/a.pem", "/opt/app.py"]) write(path);
     const script = { ...facts, id: "app.service", program: "/usr/bin/python3" };
     assert.deepEqual(findConfig(script, ["python3", "app.py", "/etc/nginx"], root), [
       "/opt/app.py",
     ]);
+    assert.deepEqual(findConfig(script, ["python3", "-m", "app"], root), []);
   });
 
   test("of a container, the host's side of its volumes and ports", () => {
@@ -108,7 +117,7 @@ suite("what init finds of a unit", () => {
     await once(server, "listening");
     const { port } = Object(server.address());
     const file = write("/a.conf", "Host(`shop.example`) to app.internal # old.example\n");
-    const pages = await findPages([{ ip: "0.0.0.0", port }], [file], []);
+    const { pages } = await findPages([{ ip: "0.0.0.0", port }], [file], []);
     return pages.map((url) => url.replace(`:${port}`, ""));
   }
   const byName =
@@ -123,6 +132,13 @@ suite("what init finds of a unit", () => {
       assert.deepEqual(await pagesOf(createServer(byName(status))), ["http://shop.example/"]);
     });
   }
+
+  test("a site beside a default one, by its other text", async () => {
+    const both = createServer(({ headers }, response) =>
+      response.end(headers.host?.startsWith("shop.") ? "shop" : "welcome"),
+    );
+    assert.deepEqual(await pagesOf(both), ["http://shop.example/", "http://127.0.0.1/"]);
+  });
 
   test("one page without a name, if all names get the same", async () => {
     const same = createServer((_request, response) => response.end("page"));

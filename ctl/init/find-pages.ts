@@ -2,24 +2,14 @@
  * Finds pages of a server whose configuration cannot be parsed. Each word in its files that looks
  * like a host name is tried on this host, and counts if the server has a page for it.
  */
-import { join } from "node:path";
 import { connect } from "node:tls";
 import { VALUE_LENGTH_MAX } from "../../agent/core/configuration/index.ts";
 import { codeOf } from "../../base/index.ts";
-import {
-  findNamedPaths,
-  isInOwnFolder,
-  readStatements,
-} from "../../resource-agents/external/unit-server/unit-paths.ts";
-import {
-  type ListeningSocket,
-  listFolder,
-  showHostPort,
-} from "../../resource-agents/host-checks/index.ts";
+import { readStatements } from "../../resource-agents/external/unit-server/search-files.ts";
+import { type ListeningSocket, showHostPort } from "../../resource-agents/host-checks/index.ts";
 import { fetchPage } from "../../resource-agents/web-checks/index.ts";
 
-const NAMES_MAX = 40;
-const FILES_MAX = 200;
+const NAMES_MAX = 100;
 const PORTS_MAX = 8;
 const ANSWER_MAX_MS = 2000;
 const HOST_NAME = /^(?:[a-z\d][a-z\d-]{0,62}\.){1,8}[a-z]{2,24}$/;
@@ -32,24 +22,23 @@ const NONE: Readonly<Record<"named" | "bare", readonly string[]>> = { named: [],
 type Page = Awaited<ReturnType<typeof fetchPage>>;
 type Place = Pick<ListeningSocket, "ip" | "port">;
 
-/** URLs for the parameter `pages`. `paths` are the files and folders of the configuration. */
+/** URLs for the parameter `pages`. `isCut`: the server may have more sites than fit into it. */
 export async function findPages(
   sockets: readonly Place[],
-  paths: readonly string[],
+  files: readonly string[],
   words: readonly string[],
-): Promise<readonly string[]> {
-  const named = findNamedPaths(readStatements(paths)).filter(isInOwnFolder);
-  const inner = [...paths, ...named].flatMap((path) => [
-    path,
-    ...listFolder(path).map((name) => join(path, name)),
-  ]);
-  const text = `${readStatements([...new Set(inner)].slice(0, FILES_MAX))} ${words.join(" ")}`;
-  const names = [...new Set(text.toLowerCase().split(/[^\w.-]+/))]
-    .filter((word) => HOST_NAME.test(word) && !FILE_NAME.test(word))
-    .slice(0, NAMES_MAX);
+): Promise<{ readonly pages: readonly string[]; readonly isCut: boolean }> {
+  const text = `${words.join(" ")} ${readStatements(files)}`;
+  const all = [...new Set(text.toLowerCase().split(/[^\w.-]+/))].filter(
+    (word) => HOST_NAME.test(word) && !FILE_NAME.test(word),
+  );
+  const names = all.slice(0, NAMES_MAX);
   const places = [...new Map(sockets.map((one) => [one.port, one])).values()].slice(0, PORTS_MAX);
   const found = (await Promise.all(places.map((place) => findPagesAt(place, names)))).flat();
-  return found.filter((_url, at) => found.slice(0, at + 1).join(" ").length <= VALUE_LENGTH_MAX);
+  const fits = (count: number) => found.slice(0, count).join(" ").length <= VALUE_LENGTH_MAX;
+  const pages = found.filter((_url, at) => fits(at + 1));
+  const hasSites = found.some((url) => !url.includes("//127.0.0.1"));
+  return { pages, isCut: pages.length < found.length || (hasSites && names.length < all.length) };
 }
 
 /** Some servers speak both protocols at every port, so that with named sites is preferred. */
@@ -74,13 +63,26 @@ async function findPagesBy(scheme: "http" | "https", place: Place, names: readon
   }
   const unknown = await ask(NO_SITE);
   const named: string[] = [];
-  for (const name of names) if (isSite(name, await ask(name), unknown)) named.push(pageOf(name));
+  // With a default site, only the text tells the others from it.
+  const again = await ask(`other.${NO_SITE}`);
+  const usual = bodyOf(unknown) === bodyOf(again) ? bodyOf(unknown) : "";
+  for (const name of names) {
+    const page = await ask(name);
+    const isOther = usual !== "" && bodyOf(page) !== "" && bodyOf(page) !== usual;
+    if (isSite(name, page, unknown) || (isOther && scheme === "http")) named.push(pageOf(name));
+  }
   // 400 answers a plain request at a port of TLS. Each host may have made its own certificate.
   const isUseful =
     bare.kind === "answered" &&
     bare.status !== 400 &&
     !bare.certificate?.verify(bare.certificate.publicKey);
-  return { named, bare: isUseful ? [pageOf("127.0.0.1")] : [] };
+  const own = isUseful ? [pageOf("127.0.0.1")] : [];
+  return { named: named.length > 0 && usual !== "" ? [...named, ...own] : named, bare: own };
+}
+
+/** The text of a page that is served; "" for all other answers. */
+function bodyOf(page: Page): string {
+  return page.kind === "answered" && page.status < 300 ? page.body : "";
 }
 
 /** True if the server has a certificate for the name, or answers it unlike an unknown one. */

@@ -2,22 +2,23 @@
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import type { NameValues } from "../../agent/core/model/index.ts";
-import { findBuiltInServer, isLiteralWord, NOT_OF_A_SERVER } from "../../base/index.ts";
+import { findBuiltInServer } from "../../base/index.ts";
 import { fullUnitName } from "../../resource-agents/external/systemd-unit.ts";
 import { locateProgram } from "../../resource-agents/external/unit-server/describe-server.ts";
+import { readStatements } from "../../resource-agents/external/unit-server/search-files.ts";
+import { readSettings } from "../../resource-agents/external/unit-server/settings.ts";
 import {
   askUnit,
   isPublic,
   isRunning,
   listClientSockets,
+  listProcesses,
   type UnitFacts,
 } from "../../resource-agents/external/unit-server/unit-facts.ts";
 import {
   isInOwnFolder,
-  listUnitFiles,
-  readStatements,
+  listSearched,
 } from "../../resource-agents/external/unit-server/unit-paths.ts";
-import { findEdited, findPackages } from "../../resource-agents/find-packages.ts";
 import {
   findSocketOwners,
   listFolder,
@@ -29,22 +30,28 @@ import {
 } from "../../resource-agents/host-checks/index.ts";
 import { runCommand } from "../../resource-agents/index.ts";
 import { refused } from "../ctl-error.ts";
+import {
+  chooseUnitFiles,
+  findOwners,
+  listPackageFolders,
+  NOT_CONFIGURATION,
+} from "./choose-unit-files.ts";
 import { findPages } from "./find-pages.ts";
 import { type Note, WEB_PORTS } from "./plan-steps.ts";
 import type { ServerRecipe } from "./recipe.ts";
+
+type Pages = Awaited<ReturnType<typeof findPages>>;
 
 const RECIPE_PAGE = "docs/recipes/any-server.md";
 export const EXPECTED_SERVER = "expected httpd, nginx, haproxy, a systemd service, or none";
 const ASK_MAX_MS = 30_000;
 /** These hold the published ports of all containers, and are no server themselves. */
 const ENGINES = ["docker", "containerd", "podman", "snap.docker.dockerd"];
-/** Files of the host, and those that servers write, which a command line may name too. */
-const NOT_CONFIGURATION = [
-  /^\/(?:run|tmp|dev|proc|sys|s?bin|lib|usr(?!\/local\/etc)|var(?!\/www))\//,
-  /^\/etc\/(?:hosts|hostname|passwd|group|resolv\.conf|localtime|timezone|machine-id)$/,
-  /^\/etc\/(?:ssl\/certs|pki\/ca-trust)(?:\/ca-|\/extracted|$)/,
-  /\.(?:log|pid|lock|sock|db|sqlite3?)$|\/acme[^/]*\.json$/,
-];
+/** Programs that run the code of others. Their folders in /etc are not the server's. */
+const INTERPRETER =
+  /^(?:python|perl|ruby|php|node|nodejs|java|lua|dotnet|mono|(?:ba|da)?sh|env)[\d.]*$/;
+/** A unit without a main process, as one with an init script, may have several servers. */
+const PROCESSES_MAX = 8;
 
 /** A service without a built-in agent, by its name without `.service`. */
 export interface ListeningUnit {
@@ -84,7 +91,10 @@ export async function readUnit(name: string): Promise<UnitFacts | null> {
  * The parameters of a unit that is to become a server, and the files of the unit that no package
  * brings. Throws unless it serves clients now: nothing else tells its ports.
  */
-export async function describeUnit(name: string, config: string | undefined) {
+export async function describeUnit(
+  name: string,
+  { config, includes }: { config: string | undefined; includes: readonly string[] | null },
+) {
   const facts = await readUnit(name);
   const refuse = (why: string): Error => refused(`--server ${name}: ${why}`);
   if (facts === null) throw refuse(`is no unit of this host; ${EXPECTED_SERVER}`);
@@ -102,15 +112,23 @@ export async function describeUnit(name: string, config: string | undefined) {
   if (ports.length === 0) throw refuse("listens on no TCP port that clients could reach");
   if (config !== undefined && !existsSync(config))
     throw refused(`--config ${config}: no such file`);
-  const paths = [...(config === undefined ? [] : [resolve(config)]), ...findConfig(facts, words)];
-  const pages = await findPages(sockets, paths, words);
-  const quoted = [...new Set(paths)].map((path) => (/\s/.test(path) ? `"${path}"` : path));
+  const given = config === undefined ? [] : [resolve(config)];
+  const paths = [
+    ...new Set([...given, ...findConfig(facts, words, "", listPackageFolders(facts))]),
+  ];
+  const known = { ...readSettings({ parameters: {} }), config: paths };
+  const ownFiles = await chooseUnitFiles(facts, known, includes);
+  const included = [...ownFiles, ...(includes ?? [])];
+  const found = await findPages(sockets, listSearched(facts, { ...known, included }), words);
+  const { pages } = found;
+  const quoted = paths.map((path) => (/\s/.test(path) ? `"${path}"` : path));
   const parameters: NameValues = {
     ports: ports.join(" "),
     ...(paths.length > 0 && { config: quoted.join(" ") }),
     ...(pages.length > 0 && { pages: pages.join(" ") }),
+    deploy_restart: "true",
   };
-  return { parameters, ownFiles: listOwnUnitFiles(facts), notes: noteUnknown(name, facts, pages) };
+  return { parameters, ownFiles, notes: noteUnknown(name, paths, found) };
 }
 
 /** The host's ports in options such as `-p 8080:80`. */
@@ -119,11 +137,15 @@ export function listPublished(words: readonly string[]): readonly number[] {
   return [...options].map(([, port]) => Number(port));
 }
 
-/** The files of its command line, and its folder in /etc. `root` prefixes all paths, for tests. */
+/**
+ * The files of its command line, and those in /etc that have its name. `root` prefixes all paths,
+ * for tests. `packaged`: the folders in /etc that its package has for it.
+ */
 export function findConfig(
   facts: Pick<UnitFacts, "id" | "program" | "workingFolder" | "isContainer">,
   words: readonly string[],
   root = "",
+  packaged: readonly string[] = [],
 ): readonly string[] {
   const given = words
     .slice(1)
@@ -139,46 +161,25 @@ export function findConfig(
     });
   const hasFile = given.some((path) => statOf(root + path)?.isFile());
   // The program may be an interpreter or a container engine, whose folder is not the server's.
-  const program = hasFile || facts.isContainer ? "" : basename(facts.program);
-  const names = [facts.id.replace(/[@.].*/, ""), program];
-  const folders = [...new Set(names.filter(Boolean))]
-    .map((name) => `/etc/${name}`)
-    .filter((path) => isInOwnFolder(path) && statOf(root + path)?.isDirectory());
+  const isOwn = !hasFile && !facts.isContainer && !INTERPRETER.test(basename(facts.program));
+  const own = [facts.id.replace(/[@.].*/, ""), isOwn ? basename(facts.program) : ""].filter(
+    Boolean,
+  );
+  const folders = [
+    ...own.flatMap((name) => [`/etc/${name}`, `/etc/${name}.d`]),
+    ...packaged,
+  ].filter((path) => isInOwnFolder(path) && statOf(root + path)?.isDirectory());
+  const names = [...own, ...packaged.map((path) => basename(path))];
   // Without an option, programs look for a file of their own name.
-  const usual = folders.flatMap((folder) =>
+  const usual = ["/etc", ...folders].flatMap((folder) =>
     listFolder(root + folder)
       .filter((file) => /^[^.]+\.(?:conf|cfg|ini|json|toml|ya?ml)$/.test(file))
-      .filter((file) => [...names, "config"].includes(file.replace(/\..*/, "")))
+      .filter((file) =>
+        (folder === "/etc" ? own : [...names, "config"]).includes(file.replace(/\..*/, "")),
+      )
       .map((file) => join(folder, file)),
   );
   return [...new Set([...given, ...(hasFile ? [] : usual), ...folders])];
-}
-
-/** The folder stands for the drop-ins in it, so that a later one is deployed too. */
-function listOwnUnitFiles(facts: UnitFacts): readonly string[] {
-  const files = listUnitFiles(facts);
-  const owners = findOwners(files);
-  const edited = findEdited([...new Set(Object.values(owners))]);
-  const folder = `/etc/systemd/system/${facts.id}.d`;
-  const own = files
-    .filter((path) => owners[path] === undefined || edited.includes(path))
-    // A drop-in for all services belongs to the host.
-    .filter((path) => !/\/service\.d\//.test(path))
-    .map((path) => (path.startsWith(`${folder}/`) ? folder : path));
-  return [...new Set(own)].filter((path) => isLiteralWord(path) && !NOT_OF_A_SERVER.test(path));
-}
-
-/** dpkg may know a file below /usr by its path from before the merge of /usr, or the reverse. */
-function findOwners(paths: readonly string[]): Record<string, string> {
-  const twinOf = (path: string) => (path.startsWith("/usr/") ? path.slice(4) : `/usr${path}`);
-  const isMerged = (path: string): boolean => /^(?:\/usr)?\/(?:lib|s?bin)\//.test(path);
-  const found = findPackages([...paths, ...paths.filter(isMerged).map(twinOf)]);
-  return Object.fromEntries(
-    paths.flatMap((path) => {
-      const owner = found[path] ?? found[twinOf(path)];
-      return owner === undefined ? [] : [[path, owner]];
-    }),
-  );
 }
 
 /** What another host has to install: the programs, and the unit if a package has it. */
@@ -201,18 +202,24 @@ export async function namesPort(name: string, ports: readonly number[]): Promise
 }
 
 /** The process has the values of the variables, but may have overwritten its command line. */
-function readWords({ mainPid, words }: UnitFacts): readonly string[] {
-  return [...words, ...readText(`/proc/${mainPid}/cmdline`).split("\0").slice(1)];
+function readWords(facts: UnitFacts): readonly string[] {
+  const pids = facts.mainPid === 0 ? listProcesses(facts).slice(0, PROCESSES_MAX) : [facts.mainPid];
+  const lines = pids.map((pid) => readText(`/proc/${pid}/cmdline`).split("\0"));
+  return [...facts.words, ...lines.flatMap((words) => words.slice(1))];
 }
 
-function noteUnknown(name: string, facts: UnitFacts, pages: readonly string[]): readonly Note[] {
+function noteUnknown(name: string, config: readonly string[], found: Pages): readonly Note[] {
   const texts = [
-    `the backends and the log of ${name} are not known, and the data that it writes, such as ` +
-      `its own certificates, is not kept the same on both hosts; see ${RECIPE_PAGE}`,
-    ...(pages.length > 0
-      ? []
-      : [`${name} has answered no page, so a deployment checks only that its ports open`]),
-    ...facts.triggers.map((unit) => `${unit} starts ${name}, and is neither copied nor managed`),
+    `a pair does not replicate the data that ${name} writes, and its backends and its log are ` +
+      `not known; see ${RECIPE_PAGE}`,
+    config.length === 0 &&
+      `no configuration of ${name} was found; if it has any, name it with --config FILE`,
+    found.pages.length === 0 &&
+      `${name} has answered no page, so no answer of the two hosts can be compared. "Ready" ` +
+        "will only mean that it has started with these files, and listens",
+    found.isCut &&
+      `${name} may have more sites than the ${found.pages.length} that are compared; keep the ` +
+        "important ones in the parameter pages",
   ];
-  return texts.map((text) => ({ text, command: "" }));
+  return texts.flatMap((text) => (text ? { text, command: "" } : []));
 }

@@ -46,6 +46,7 @@ import { findOwnLines, isForClients } from "./own-lines.ts";
 import { command, type InitStep, type Note } from "./plan-steps.ts";
 import { type HostNeeds, isUnit, listIncluded } from "./recipe.ts";
 import { listSubjects, noteUnsavedLabels } from "./selinux-needs.ts";
+import { noteUnit } from "./unit-notes.ts";
 
 const HOSTS = "/etc/hosts";
 /** A folder here would be gone after a boot; the server's unit has to create it. */
@@ -97,6 +98,7 @@ export async function readHostNeeds(
         noteSources(sources, [...mainFiles, ...configs], ips),
       ),
       ...all.flatMap(noteUdp),
+      ...all.flatMap((one) => noteUnit(one, all)),
       ...all.flatMap((one) => noteUncovered(one, copied)),
       ...all.flatMap((one) => [...findOwnLines(one, ips).notes, ...noteLeftOut(one, peer)]),
       ...(await noteUnsavedLabels(labelled)),
@@ -110,13 +112,20 @@ export async function readHostNeeds(
   };
 }
 
-function noteUdp({ unit, udpListeners }: FoundServer): readonly Note[] {
+function noteUdp({ unit, udpListeners, server }: FoundServer): readonly Note[] {
   const listeners = udpListeners.filter(isForClients);
   const kinds = new Set(listeners.map(({ isQuic }) => (isQuic ? "HTTP/3" : "UDP")));
   const text =
     `${unit} serves ${[...kinds].join(" and ")}. A planned move keeps TCP connections only, so ` +
     "these clients have to connect again";
-  return kinds.size === 0 ? [] : [{ text, command: "" }];
+  const source =
+    `if ${unit} answers UDP from the host's own address, as some servers do that listen on ` +
+    "0.0.0.0, clients of the virtual IP discard its answers. The cluster cannot see that, so try " +
+    "a client, and look for a setting that answers from the address that was asked";
+  return [
+    ...(kinds.size === 0 ? [] : [text]),
+    ...(kinds.has("UDP") && isUnit(server.name) ? [source] : []),
+  ].map((one) => ({ text: one, command: "" }));
 }
 
 /** The access to these folders and to those above them, outermost first. */
@@ -228,6 +237,7 @@ function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
     return note(paths, `${why}; to copy it`).map((one) => ({ ...one, command }));
   };
   return [
+    ...noteOverLimit(items),
     ...copy(large, "too large for a deployment"),
     ...copy(
       [...left.filter((path) => isIncludable(path) && !large.includes(path)), ...leftOf("linked")],
@@ -268,6 +278,22 @@ function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
         "to be data there. A rollback removes nothing in it",
     ),
   ];
+}
+
+/** Content that is too large is left out. Any other file stops the deployment. */
+function noteOverLimit(items: readonly InventoryItem[]): readonly Note[] {
+  const fixed = items.filter(({ notCopied, kind }) => notCopied === null && kind !== "content");
+  const sum = (unit: "files" | "bytes") => fixed.reduce((all, one) => all + one[unit], 0);
+  const shareOf = ({ files, bytes }: Pick<InventoryItem, "files" | "bytes">): number =>
+    Math.max(files / COPIED_MAX.files, bytes / COPIED_MAX.bytes);
+  const isOver = shareOf({ files: sum("files"), bytes: sum("bytes") }) > 1;
+  const largest = fixed.toSorted((a, b) => shareOf(b) - shareOf(a)).slice(0, isOver ? 1 : 0);
+  return note(
+    largest.map(({ path }) => path),
+    `too large: a deployment takes up to ${COPIED_MAX.files} files and ${COPIED_MAX.bytes / 1e6} ` +
+      "MB, so the join will fail. Leave it out of deploy_include, or name its large parts in " +
+      "deploy_exclude, and copy them by hand",
+  );
 }
 
 /** The first paths, and the number of the others. */

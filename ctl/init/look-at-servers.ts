@@ -114,7 +114,7 @@ export async function explainFailing(server: NamedServer, paths: Paths): Promise
 /** The parameters for a server that no cluster has yet. Throws if it could not be taken over. */
 export async function describeNew(given: NamedServer, request: ServerRequest, paths: Paths) {
   const { name } = given;
-  const unit = isUnit(name) ? await describeUnit(name, request.config) : null;
+  const unit = isUnit(name) ? await describeUnit(name, request) : null;
   if (unit === null && findProgram(name) === undefined && listRunning(name).length === 0) {
     throw refused(
       `--server ${name}: is not installed; to install it: ${installing([packageOf(name)])}`,
@@ -129,7 +129,10 @@ export async function describeNew(given: NamedServer, request: ServerRequest, pa
   });
   const problem = obstacles?.find(({ severity }) => severity === "blocks")?.problem;
   if (problem !== undefined) throw refused(`${name} could not start: ${problem}`);
-  const found = await readServer(plain, paths);
+  // The further files of a unit may name its document roots.
+  const searched = unit === null ? [] : [...unit.ownFiles, ...(request.includes ?? [])];
+  const reading = searched.length === 0 ? known : { ...known, deploy_include: searched.join(" ") };
+  const found = await readServer({ ...given, parameters: reading }, paths);
   if (name !== "httpd" && request.statusPort !== undefined) {
     throw refused(`--status-port ${request.statusPort}: only for httpd, and this is ${name}`);
   }
@@ -139,7 +142,9 @@ export async function describeNew(given: NamedServer, request: ServerRequest, pa
   const isAsked = port === null && pid !== 0;
   const failing = isAsked ? await explainFailing(plain, paths) : "";
   if (failing !== "") throw refused(`${name} runs, and does not answer: ${failing}`);
-  const included = [...chooseIncluded(found.source, request.includes), ...(unit?.ownFiles ?? [])];
+  const chosen = chooseIncluded(found.source, request.includes);
+  const isCovered = (path: string) => chosen.some((top) => isWithin(path, resolve(top)));
+  const included = [...chosen, ...(unit?.ownFiles ?? []).filter((path) => !isCovered(path))];
   const own = findOwnLines(found, request.addresses);
   if (own.isUnreachable)
     throw refused(...own.notes.map(({ text, command }) => `${text}: ${command}`));
@@ -417,7 +422,9 @@ export async function lookAtServer(
     if (!hasStatusPage(await readServer(server, paths), Number(port))) return "missing";
     return pid === 0 ? "fine" : "unread";
   };
-  const touched = isNew && unit !== "" ? await listTouched(server, paths) : [];
+  // `init` restarts no server, so a reload has to do here.
+  const { deploy_restart: _restart, ...parameters } = server.parameters;
+  const touched = isNew && unit !== "" ? await listTouched({ ...server, parameters }, paths) : [];
   const hasPlace = server.statusFile !== "" && existsSync(resolve(server.statusFile, ".."));
   return {
     server,

@@ -2,7 +2,7 @@
 import { realpathSync } from "node:fs";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
-import { isSameAddress, type ServedGroup } from "../../base/index.ts";
+import { isSameAddress, SERVER_UNITS, type ServedGroup } from "../../base/index.ts";
 import type { ServedListener } from "../../resource-agents/contract.ts";
 import {
   isAddressHere,
@@ -142,7 +142,10 @@ function correctListener({ unit, configs }: Configured, listener: ServedListener
     text: `${unit} listens on ${place}, which only this host has`,
     edits: [`s/${LISTENING}${quoted(place)}\\b/\\1${all}/gI`],
     files: having(configs, place),
-    byHand: `listen on ${all}`,
+    byHand: SERVER_UNITS.includes(unit)
+      ? `listen on ${all}`
+      : "listen on all addresses with one socket; a server that only opens one for each address " +
+        "cannot be paired",
     needsRestart: true,
   };
 }

@@ -207,7 +207,8 @@ export function choosePorts(
 
 /** The other host gets the files as they are, so this one has to serve the same. */
 function planReload({ server, unit, unread }: ServerState): readonly InitStep[] {
-  const text = `reload ${server.name}, which has not read ${unread} yet`;
+  const doubt = isUnit(server.name) ? "; restart it first if a reload does not read that file" : "";
+  const text = `reload ${server.name}, which has not read ${unread} yet${doubt}`;
   return unread === ""
     ? []
     : [{ text, run: [command("systemctl", "reload", unit)], awaits: server }];

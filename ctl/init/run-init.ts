@@ -38,6 +38,7 @@ import {
 import { changeRecord, describeFiles, readRecord } from "./change-record.ts";
 import { chooseServers, withBackends } from "./choose-servers.ts";
 import { namePaths, noteUnitFiles, readHostNeeds } from "./host-needs.ts";
+import { applyOptions, refuseOtherAddress } from "./later-options.ts";
 import {
   findLive,
   listAdopted,
@@ -145,18 +146,15 @@ async function findWork(call: Call, { ips, lengths }: ReturnType<typeof parseAdd
     parseWitness(call),
   ];
   const { pair, founding, cib, live, unfinished, isFirstRun } = await findCluster(call, ips);
-  const [servers, present] = [listServers(cib), listAddresses(cib)];
+  const [stored, present] = [listServers(cib), listAddresses(cib)];
   const idOf = (ip: string) => present.find((one) => isSameAddress(one.ip, ip));
   const coming = { ...request, addresses: [...ips, ...present.map(({ ip }) => ip)] };
-  const names = await findNames(call, named, { servers, isFirstRun, coming });
+  const names = await findNames(call, named, { servers: stored, isFirstRun, coming });
+  const { servers, updates } = await updateMain(call, stored, names, coming);
   const taken = new Set(
     [...(cib === null ? [] : listPrimitives(cib)), ...(cib?.resources ?? [])].map(({ id }) => id),
   );
   const known = names.flatMap((name) => servers.find((one) => one.name === name) ?? []);
-  const idle = OF_SERVER.find((option) => call.has(option));
-  if (names.length === 0 && idle !== undefined && !(exists && call.has("peer"))) {
-    throw refused(`${flagOf(idle)}: applies to a server; name one with --server`);
-  }
   const fresh = names
     .filter((name) => known.every((one) => one.name !== name))
     .map((name, at) => {
@@ -164,11 +162,12 @@ async function findWork(call: Call, { ips, lengths }: ReturnType<typeof parseAdd
       return { id: freeId(base, taken), name, parameters: {} };
     });
   const { path, parameters } = parseNetwork(call, ips.length);
+  const nic = call.text("nic");
+  refuseOtherAddress(cib, ips, { ...parameters, ...(nic && { nic }) });
   const placing = Promise.all(
     ips.map(
       (ip) =>
-        (idOf(ip) ?? live.find((one) => one.ip === ip))?.nic ??
-        placeAddress(ip, pair, call.text("nic"), path),
+        (idOf(ip) ?? live.find((one) => one.ip === ip))?.nic ?? placeAddress(ip, pair, nic, path),
     ),
   );
   const describing = Promise.all(
@@ -200,7 +199,7 @@ async function findWork(call: Call, { ips, lengths }: ReturnType<typeof parseAdd
     leader: all[0]?.id ?? "",
   };
   return {
-    ...{ pair, founding, cib, addition, witness, addresses: all, isFirstRun, live },
+    ...{ pair, founding, cib, addition, witness, addresses: all, isFirstRun, live, updates },
     ownFiles: described.flatMap(({ ownFiles }) => ownFiles),
     servers: [...servers, ...created],
     notes: [
@@ -210,6 +209,32 @@ async function findWork(call: Call, { ips, lengths }: ReturnType<typeof parseAdd
       ...(await noteNetwork(pair, ips.length > 0 ? path : null)),
     ],
   };
+}
+
+/** The cluster's servers, of which the main one gets the options of a repeated command. */
+async function updateMain(
+  call: Call,
+  stored: ReturnType<typeof listServers>,
+  names: readonly string[],
+  request: ServerRequest,
+) {
+  const option = OF_SERVER.find((one) => call.has(one));
+  // The first command has made the main server `webserver`.
+  const usual = stored.find(({ id }) => id === "webserver") ?? stored[0];
+  const isNamed = call.has("server") || stored.length === 0;
+  const main = isNamed ? stored.find(({ name }) => name === names[0]) : usual;
+  if (option !== undefined && names.length === 0 && (isNamed || !call.has("peer"))) {
+    throw refused(`${flagOf(option)}: applies to a server; name one with --server`);
+  }
+  if (option === undefined || main === undefined) return { servers: stored, updates: [] };
+  const all = [main.name, ...stored.map(({ name }) => name)];
+  const { server, steps } = await applyOptions(
+    main,
+    requestFor(main.name, all, request),
+    call.paths,
+  );
+  const updates = steps.map((step) => ({ id: main.id, step }));
+  return { servers: stored.map((one) => (one === main ? server : one)), updates };
 }
 
 /** The servers that this run is about, the main one first. A repeated run keeps its choice. */
@@ -344,7 +369,9 @@ async function makePlan(call: Call, work: Work) {
     throw refused(`${pair.peer.name} is offline, and this change needs both hosts`);
   }
   const certbot = await planCertbot(work.servers, paths);
-  const copied = servers.filter(({ id }) => added.includes(id));
+  const isJoined = isWhole && cib !== null && listHolds(cib).length === 0;
+  const updated = isJoined ? work.updates.map(({ id }) => id) : [];
+  const copied = servers.filter(({ id }) => [...added, ...updated].includes(id));
   const steps = [
     ...planHost(look),
     ...planFirewall(look),
@@ -352,6 +379,7 @@ async function makePlan(call: Call, work: Work) {
     ...(work.isFirstRun ? planAgent(agent, isEmpty && !isWhole) : []),
     ...planOwnFiles(work.ownFiles, cib),
     ...(added.length > 0 ? planServers(addition, cib) : []),
+    ...work.updates.map(({ step }) => step),
     ...planBoot(agent, look),
     ...(isWhole ? copied.map((one) => planDeployment(one, pair)) : []),
     ...planAdoption(work.live),
@@ -361,7 +389,6 @@ async function makePlan(call: Call, work: Work) {
   ];
   const title = `Plan for ${pair.local.name}, with ${pair.peer.name} as the other host`;
   const sequel = isWhole ? [] : describeSequel(work);
-  const isJoined = isWhole && cib !== null && listHolds(cib).length === 0;
   const read = await readHostNeeds(
     isJoined && !addsServer ? [] : work.servers,
     ips,
@@ -403,18 +430,23 @@ function planCluster(
       },
     );
   }
-  if (witness === null || pair.config.witness !== undefined) return steps;
+  const hosts = witness?.add.words.flatMap((word) => /^host=(.*)/.exec(word)?.[1] ?? []) ?? [];
+  const known = pair.config.witness?.hosts;
+  const hostOf = (url: string): string => (URL.canParse(url) ? new URL(url).hostname : url);
+  if (known && hosts.some((url) => !known.map(hostOf).includes(hostOf(url)))) {
+    throw refused(`--witness: the witness is ${known.join(", ")}; see: lbctl quorum device --help`);
+  }
+  if (witness === null || known !== undefined) return steps;
   if (isRunning) {
     throw refused("--witness: this cluster runs already; use: lbctl quorum device add --all");
   }
-  const hosts = witness.add.words.flatMap((word) => /^host=(.*)/.exec(word)?.[1] ?? []);
   const ca = planWitnessCa(join(paths.etc, WITNESS_CA), witness.ca);
   return [...steps, ...ca, { text: `use ${hosts.join(", ")} as the witness`, run: [witness.add] }];
 }
 
 function planCopy({ peer }: Pair, servers: Recipe["servers"]): InitStep {
   const copied = namePaths(listCopied(servers));
-  return { text: `copy to ${peer.name} when it joins: ${copied}`, run: [] };
+  return { text: `copy to ${peer.name} when it joins: ${copied || "no file"}`, run: [] };
 }
 
 function planDeployment(server: Recipe["servers"][number], { peer }: Pair): InitStep {

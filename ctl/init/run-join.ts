@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { type ClusterStatus, renderFinding, withoutAdvice } from "../../agent/core/model/index.ts";
 import type { ClusterTexts } from "../../agent/wire/index.ts";
 import { digestText, isSameAddress, visibleLine } from "../../base/index.ts";
+import { setAwaitsFiles } from "../../resource-agents/external/unit-server/awaited-files.ts";
 import { isTooLargeToCopy } from "../../site/files/former-files.ts";
 import { Call, isRoot } from "../commands/call.ts";
 import { hasCommonKey, joinWith } from "../commands/cluster/join-cluster.ts";
@@ -60,7 +61,7 @@ import {
 } from "./plan-steps.ts";
 import { type Pair, pairOf, readPair } from "./read-pair.ts";
 import { ownName, WITNESS_CA } from "./read-request.ts";
-import { type HostNeeds, listCopied, parseJoinLine, type Recipe } from "./recipe.ts";
+import { type HostNeeds, isUnit, listCopied, parseJoinLine, type Recipe } from "./recipe.ts";
 import { planSelinux } from "./selinux-needs.ts";
 
 /** Longest waits: for the agents to meet, for the first host to begin, and for the verdict. */
@@ -149,6 +150,8 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
     const agreed = await greet(pair, texts, () => carryOut(call, preparing));
     await joinWith(new Call(openSession({ ...terminal, out() {} }), {}), agreed);
   }
+  // A member that joins again has had its files, or has the mark already.
+  if (!isMember) holdUnits(call, recipe, true);
   await carryOut(call, starting);
   const status = await awaitMember(call, pair);
   wakeDeployer(paths, recipe.servers);
@@ -157,12 +160,21 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   const reload = reloadRestored(states);
   // Each change of a unit has systemd reload for a second, in which the first host can work.
   await takeFiles(call, status, { files, reload, needs }, () => carryOut(call, atBoot));
-  // The server of this host may have failed with the files that it had.
-  const { failures, localNode } = await call.getStatus();
-  if (!isWhole && failures.some(({ node }) => node === localNode)) {
-    await runStep(command("lbctl", "resource", "cleanup", `node=${localNode}`), call);
-  }
+  holdUnits(call, recipe, false);
+  if (!isWhole) await forgetFailures(call);
   await reportPair(call, first, recipe);
+}
+
+/** Keeps the servers that are units from starting here without their files, or ends that. */
+function holdUnits({ paths }: Call, { servers }: Recipe, isHeld: boolean): void {
+  for (const { id, name } of servers) if (isUnit(name)) setAwaitsFiles(paths.run, id, isHeld);
+}
+
+/** The server of this host may have failed with the files that it had. */
+async function forgetFailures(call: Call): Promise<void> {
+  const { failures, localNode } = await call.getStatus();
+  if (failures.every(({ node }) => node !== localNode)) return;
+  await runStep(command("lbctl", "resource", "cleanup", `node=${localNode}`), call);
 }
 
 function noteLarge(paths: readonly string[]): readonly Note[] {

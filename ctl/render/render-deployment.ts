@@ -97,6 +97,7 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
   ownLine: ({ node, subject, detail }) => [
     `"${subject}" has a host-specific line (${detail}), and would be replaced on ${node}.`,
     "If clients use that address, write * instead.",
+    "If the server finds the name itself, remove the line.",
     "Otherwise keep the line in a file that deploy_exclude names, or use a variable.",
   ],
   badCertificate: ({ subject, detail }) => [`Certificate "${subject}": ${detail}.`],
@@ -154,7 +155,7 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
     subject === ""
       ? `The server on ${node} ${detail ? `failed: ${detail}` : "did not start"}.`
       : `${subject}.`,
-    ...(subject === "" ? [] : ["If this change needs a restart, add --restart."]),
+    ...(subject === "" ? [] : ["If the files are right and need a restart, add --restart."]),
   ],
   cannotLeave: ({ node, subject }) => [
     `${node} cannot move the virtual IP to the other host: ${subject}.`,
@@ -191,6 +192,7 @@ const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
   complains: (errors) => `the server logs: ${errors}`,
   compared: (count) => `pages compared before and after: ${count}`,
   unasked: (count) => `pages that could not be compared here: ${count}`,
+  portsOpen: () => "its ports are open; it has no page, so no answer was compared",
   draining: (count) => `connections left: ${count}`,
   handedOver: () => "has taken the address, and serves the clients",
   stays: (why) => `keeps the address: ${why}`,
@@ -314,6 +316,9 @@ function renderMethod(plan: ShownPlan): string {
     move,
     nodes: [first],
   } = plan;
+  if (needsRestart && plan.isInPlace && move === "none") {
+    return "The server has data, so it is restarted in place, and its open connections are closed.";
+  }
   if (needsRestart) {
     return move !== "none"
       ? "This change needs a restart. The virtual IP moves to the other host before each restart."

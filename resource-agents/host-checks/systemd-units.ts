@@ -15,9 +15,9 @@ export const UNIT_FOLDERS = [
 /** Folders whose links of `systemctl enable` are read; a distribution's own cannot be disabled. */
 const ENABLING_FOLDERS = UNIT_FOLDERS.slice(0, 2);
 const RUN_LEVELS = ["rc2.d", "rc3.d", "rc4.d", "rc5.d"] as const;
-/** A system service in /proc/PID/cgroup. lb-agent.service has a slice of its own. */
+/** A system service in /proc/PID/cgroup. It may have a slice of its own, as lb-agent has. */
 const SERVICE_GROUP =
-  /^\d+:(?:name=systemd)?:\/(?:system|lbcluster)\.slice\/(?:[^/\n]+\.slice\/)*([^/\n]+\.service)/m;
+  /^\d+:(?:name=systemd)?:\/(?!user\.slice|machine\.slice)(?:[^/\n]+\.slice\/)+([^/\n]+\.service)/m;
 
 /** `enabled`: it starts at boot. `absent`: this host has no such unit. */
 export type UnitState = "enabled" | "disabled" | "masked" | "absent";

@@ -32,6 +32,8 @@ export interface ServerWriter {
   readonly open: readonly string[];
   /** Its program, its main files and its working folder. */
   readonly code: readonly string[];
+  /** Its folders of state and its open databases, whether they are included or not. */
+  readonly stores?: readonly string[];
   /** True if it does not run, so that only the user of its unit is known. */
   readonly isStopped?: true;
 }

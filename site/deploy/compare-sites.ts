@@ -121,11 +121,13 @@ export async function compareSites(
   }
   const used = (first.needs?.files ?? []).filter(({ kind }) => /^(?:content|data)$/.test(kind));
   const places = used.flatMap(({ path }) => [path, realOf(path)]);
-  const why = pages.length === 0 ? "proxied" : "unanswered";
+  // An open port is no answer.
+  const pageCount = compared.filter(({ page }) => page.speaks !== "tcp").length;
+  const why = pages.length === 0 ? "proxied" : compared.length > 0 ? "noPages" : "unanswered";
   return {
     sides: [nameOf(first), nameOf(second)],
-    pageCount: compared.length,
-    ...(compared.length === 0 && { unasked: chosen.why ?? { why, side: "" } }),
+    pageCount,
+    ...(pageCount === 0 && { unasked: chosen.why ?? { why, side: "" } }),
     withheld: listUnseen(listWithheld(pages, allowed)).map(({ subject }) => subject),
     failing: failing.map(renderPage),
     pages: found.map(({ page, difference, source }) => {

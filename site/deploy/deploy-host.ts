@@ -126,6 +126,10 @@ export interface Plan {
   readonly hosts: readonly [PlannedHost, PlannedHost];
   readonly first: string;
   readonly needsRestart: boolean;
+  /** True: the server has data, so the host with the virtual IP keeps it during its restart. */
+  readonly isInPlace?: boolean;
+  /** True: only a reload brings a changed configuration, and the server may not read it then. */
+  readonly isOnlyReloaded?: boolean;
   /** True: the leader's server runs the revision already, and is left alone. */
   readonly sparesLeader?: boolean;
   /** Absent if a host runs release 0.4.0 or older: the revision then has the content. */

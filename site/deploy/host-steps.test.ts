@@ -10,6 +10,7 @@ suite("loading the first files of a host", () => {
     const commands: string[] = [];
     const host = {
       node: "ip2",
+      runFolder: "/nowhere",
       store: { readList: () => ({ inForce: 0 }), has: () => false, readFiles: () => [] },
       openServer: async () => ({
         findPid: async () => (busyPolls > 0 ? 7 : 0),
@@ -35,6 +36,7 @@ suite("loading the first files of a host", () => {
     const failure = { resource: "web", node: "ip2", operation: "start", reason: "bad line 3" };
     const host = {
       node: "ip2",
+      runFolder: "/nowhere",
       store: { readList: () => ({ inForce: 1 }) },
       openServer: async () => ({ findPid: async () => 0, readErrors: async () => "" }),
       link: {

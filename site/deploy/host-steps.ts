@@ -15,6 +15,7 @@ import {
   type StepNote,
 } from "../../agent/core/deployment/index.ts";
 import { type Command, renderProblem, withoutNumber } from "../../agent/core/model/index.ts";
+import { setAwaitsFiles } from "../../resource-agents/external/unit-server/awaited-files.ts";
 import { listRestorable } from "../../resource-agents/reload-losses.ts";
 import { withRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates } from "../certificates/review-deployment.ts";
@@ -119,6 +120,7 @@ export async function put(context: StepContext): Promise<readonly LeftPath[]> {
 export async function load(context: StepContext): Promise<void> {
   const { host, plan } = context;
   const { findPid, readErrors } = await serverOf(host, plan.resource);
+  setAwaitsFiles(host.runFolder, plan.resource, false);
   // A new server may still be starting with files that lack its status page. That start will fail.
   if (host.store.readList(plan.resource).inForce === 0 && (await findPid()) !== 0)
     await until(context, ({ isBusy }) => !isBusy);
@@ -171,6 +173,7 @@ export function commit(context: StepContext): void {
   );
   const list = { inForce: revision.number, revisions: marked, scope: ownPart(context).scope };
   unlessFull(() => commitContent(context.host, context.plan, left));
+  setAwaitsFiles(context.host.runFolder, resource, false);
   closeDrafts(context.host, resource, revision);
   context.host.store.writeList(resource, { ...list, ...(content && { site: content.site }) });
 }

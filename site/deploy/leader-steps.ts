@@ -194,6 +194,7 @@ export class Leader {
       isForward: deployment.stop === null,
       hasTwin: plan.hosts.every(({ pid }) => pid !== 0),
       needsRestart: plan.needsRestart,
+      isInPlace: plan.isInPlace === true,
       isForced: plan.wish.isForced,
     };
     // A standby that has passed its trial may take over at any time.
@@ -271,7 +272,9 @@ export class Leader {
       ...pages,
       ...listUntried(added.filter(({ subject }) => !this.#seen.has(subject))),
     ];
-    if (former.length > unseen.length) note("compared", former.length - unseen.length, node);
+    const seen = former.filter(({ page }) => !missed.has(keyOf(page)));
+    const count = seen.filter(({ page }) => page.speaks !== "tcp").length;
+    if (seen.length > 0) note(count > 0 ? "compared" : "portsOpen", count, node);
     if (unseen.length > 0 && fresh !== null) note("unasked", unseen.length, node);
   }
 

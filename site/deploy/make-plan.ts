@@ -26,6 +26,7 @@ import { checkFiles } from "../files/put-files.ts";
 import { isRestartDue, readText } from "../files/read-changes.ts";
 import { openGateLister, openResolver, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
+import { restartsInPlace } from "../inventory/index.ts";
 import { withSharedAcl } from "../plan/choose-acl.ts";
 import { toFileChange } from "../plan/content-changes.ts";
 import { listOutermost, targetOfLink } from "../plan/content-layout.ts";
@@ -94,12 +95,9 @@ export async function makePlan(host: Host, request: DeployRequest) {
     { ...found, request, changes, edited, undefinedNames, patch, configCount: configured.length },
     { node, id: randomUUID(), atWallMs: Date.now() },
   );
-  const needsRestart =
-    request.isRestart === true ||
-    stale.some(({ unread }) => unread?.needsRestart) ||
-    hosts.some((one) => isRestartDue(store, restartFacts(server, one), one.fallback, files));
+  const method = await chooseMethod(host, { ...found, cluster, request, hosts, stale });
   const plan: Plan = {
-    ...{ resource, inForce: found.inForce, gone, hosts, first, needsRestart, ...listed },
+    ...{ resource, inForce: found.inForce, gone, hosts, first, ...method, ...listed },
     sparesLeader: isCopy && first !== node && !request.isRestart && files === here.files,
     ...{ wish: request, wishes: listRequests(request, cluster) },
     ...(content.planned && { content: content.planned }),
@@ -130,6 +128,31 @@ export async function makePlan(host: Host, request: DeployRequest) {
 }
 
 type Found = Awaited<ReturnType<typeof readSites>>;
+
+/** Whether the servers are reloaded or restarted. */
+async function chooseMethod(
+  { store }: Host,
+  given: Found & {
+    readonly cluster: DeployedServer;
+    readonly request: DeployRequest;
+    readonly hosts: Plan["hosts"];
+    readonly stale: readonly Survey[];
+  },
+): Promise<Pick<Plan, "needsRestart" | "isInPlace" | "isOnlyReloaded">> {
+  const { server, cluster, request, hosts, stale, files, lists, site } = given;
+  const isUnit = server.readWriter !== undefined;
+  const needsRestart =
+    request.isRestart === true ||
+    // Only a start shows that a new host's unit runs with these files.
+    (isUnit && lists.some(({ inForce }) => inForce === 0)) ||
+    stale.some(({ unread }) => unread?.needsRestart) ||
+    hosts.some((one) => isRestartDue(store, restartFacts(server, one), one.fallback, files));
+  if (!isUnit) return { needsRestart };
+  const { parameters } = cluster.order;
+  return needsRestart
+    ? { needsRestart, isInPlace: restartsInPlace(await server.readSource(), parameters) }
+    : { needsRestart, isOnlyReloaded: site.changes.length + stale.length > 0 };
+}
 
 /** The sites that need no comparison, if both servers have loaded this configuration before. */
 function listUntouched({ here, there, content, lists }: Found, request: DeployRequest) {
@@ -441,11 +464,12 @@ async function toReviewed({ server, here, there, read, files, inForce }: Found) 
 /** True for a first copy whose files both servers have loaded: it only has to be recorded. */
 export function isRunningAlready({
   sparesLeader,
+  needsRestart,
   revision,
   content,
   hosts: [, other],
 }: Plan): boolean {
-  const isLoaded = other.pid !== 0 && other.unread?.paths.length === 0;
+  const isLoaded = !needsRestart && other.pid !== 0 && other.unread?.paths.length === 0;
   return (
     sparesLeader === true && other.files === revision.files && isLoaded && !content?.nodes.length
   );

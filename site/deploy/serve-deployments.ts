@@ -306,6 +306,7 @@ class DeploymentDriver {
             revision,
             unseen: led.leader.unseen,
             hasStaticSites: hasStaticSites(plan),
+            ...(plan.isOnlyReloaded && { isOnlyReloaded: true }),
           }
         : { kind: "stopped", stop, revision, edit },
     );

@@ -18,12 +18,12 @@ import type { Plan } from "./deploy-host.ts";
 const SHOWN_MAX = 40;
 
 export function showPlan(
-  { resource, revision, revisions, hosts, first, needsRestart, sparesLeader }: Plan,
+  { resource, revision, revisions, hosts, first, needsRestart, sparesLeader, isInPlace }: Plan,
   { holders, handsOver }: DeployedServer,
 ) {
   const isMoving =
     hosts.every(({ pid }) => pid !== 0) &&
-    holders.some((one) => one === first || (needsRestart && !sparesLeader));
+    holders.some((one) => one === first || (needsRestart && !sparesLeader && !isInPlace));
   const order = hosts[0].node === first ? hosts : hosts.toReversed();
   return {
     resource,
@@ -32,6 +32,7 @@ export function showPlan(
     withdrawnBy: revision.restores === 0 ? 0 : findWithdrawal(revisions, revision.restores),
     nodes: order.map((one) => one.node),
     needsRestart,
+    ...(isInPlace && { isInPlace }),
     move: !isMoving ? "none" : handsOver ? "handover" : "stop",
     isTried: order[0]?.pid !== 0,
   } as const;

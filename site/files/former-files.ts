@@ -4,14 +4,16 @@
  */
 
 import { lstatSync, mkdirSync, rmSync } from "node:fs";
-import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
+import { join } from "node:path";
+import { byPath, type FileEntry, REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
 import { compareText, findInnermost, isWithin } from "../../base/index.ts";
-import { COPIED_MAX } from "../inventory/inventory.ts";
+import { COPIED_MAX, takeInventory } from "../inventory/inventory.ts";
 import { listSharedMounts } from "../inventory/shared-mounts.ts";
 import { listOutermost } from "../plan/content-layout.ts";
 import { flush } from "./flush.ts";
 import { kindOf, readEntry, readLabels, runForAll } from "./read-entry.ts";
 import { lstatOf, openLocator, placeOfName, unlessChanged } from "./real-paths.ts";
+import { RevisionStore } from "./revision-store.ts";
 import { walk } from "./walk.ts";
 import { replaceEntries } from "./write-entries.ts";
 
@@ -25,6 +27,8 @@ export interface Former {
   readonly tops: readonly string[];
   readonly listing: Listing;
   readonly folder: string;
+  /** Places that stay as they are. */
+  readonly spared?: readonly string[];
 }
 
 /** The real places of these names. None lies in another, or is reached through a link. */
@@ -130,7 +134,7 @@ function isShared(place: string, mounts: readonly string[]): boolean {
  * there is one. `left`: files that stay, because they were being written when they were copied.
  */
 export function restoreFormer(
-  { tops, listing, folder }: Former,
+  { tops, listing, folder, spared = [] }: Former,
   keptFolder: string | null,
   mounts = listSharedMounts(),
 ): { readonly isKept: boolean; readonly left: readonly string[] } {
@@ -140,6 +144,7 @@ export function restoreFormer(
   // Nothing is restored behind a link that must not be followed.
   const due = listChanged(listing, now).filter((path) => {
     const place = unlessChanged(() => locate(path));
+    if (spared.some((top) => isWithin(place ?? path, top))) return false;
     return place !== null && !isShared(place, mounts);
   });
   const left = due.filter((path) => toEntry(path, listing).some((one) => !hasCopy(folder, one)));
@@ -162,6 +167,16 @@ export function restoreFormer(
     { files: written, written, lost, locate, mayExpose: true, known: [], keptFolder },
   );
   return { isKept, left };
+}
+
+/** The places that have data or may have it, for all servers that were deployed on this host. */
+export function listDataPlaces(stateFolder: string): readonly string[] {
+  const store = new RevisionStore(join(stateFolder, REVISIONS_FOLDER));
+  return store.listResources().flatMap((resource) => {
+    const { site } = store.readList(resource);
+    const { items = [], scope } = site === undefined ? {} : takeInventory(site);
+    return [...items.flatMap(({ path, data }) => (data ? path : [])), ...(scope?.mixed ?? [])];
+  });
 }
 
 function hasCopy(folder: string, { path, kind, content }: FileEntry): boolean {

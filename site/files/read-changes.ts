@@ -6,6 +6,7 @@ import { byPath, type FileEntry, listChanges } from "../../agent/core/deployment
 import { withoutAssignedSecrets } from "../../base/index.ts";
 import { describeCertificate, parseCertificates } from "../../resource-agents/host-checks/index.ts";
 import { joinFiles, type RestartRule } from "../../resource-agents/server-process/restart-rules.ts";
+import { isByProduct } from "../plan/by-products.ts";
 import { readBytes, TEXT_BYTES_MAX } from "./read-entry.ts";
 import type { RevisionStore } from "./revision-store.ts";
 
@@ -32,9 +33,10 @@ export function isRestartDue(
   ...sides: readonly [from: string, to: string]
 ): boolean {
   const [from, to] = [store.readFiles(sides[0]), store.readFiles(sides[1])];
+  const all = listChanges(from, to).map(({ path }) => path);
+  if (all.some((path) => !isByProduct(path) && isReadAtStart?.(path))) return true;
   // Scripts of a site have lines with `export` too.
-  const changed = listChanges(from, to).flatMap(({ path }) => (CONTENT.test(path) ? [] : path));
-  if (changed.some((path) => isReadAtStart?.(path))) return true;
+  const changed = all.filter((path) => !CONTENT.test(path));
   const paths = [...new Set([...configs, ...changed])];
   const textOf = (files: Files): string =>
     joinFiles(paths.map((path) => readText(store, followLinks(files, path))));

@@ -24,13 +24,7 @@ export function chooseIncluded(
   given: readonly string[] | null,
 ): readonly string[] {
   if (given === null) return [];
-  // The slash tells a deployment that the operator has chosen this folder of data.
-  const isWritable = openWriteTest(source.configs);
-  // What a unit can write to outside of its roots is data, and needs no slash to be copied.
-  const roots = pathsOf(source.paths ?? [], "root");
-  const hasPages = (path: string): boolean =>
-    source.writer === undefined || roots.some((one) => isWithin(path, one) || isWithin(one, path));
-  const typed = given.map((path) => (isWritable(path) && hasPages(path) ? `${path}/` : path));
+  const typed = markWritable(source, given);
   const own = listOwnFiles(source).filter(isIncludable);
   const large = listTooLarge({ ...source, included: typed }, own);
   const fitting = own.filter((path) => !large.includes(path));
@@ -48,6 +42,17 @@ export function chooseIncluded(
   for (const word of fits(chosen) ? chosen : toPatterns(chosen, large))
     if (fits([word])) words.push(word);
   return words.sort();
+}
+
+/** The words of `deploy_include` for paths that the operator has named. */
+export function markWritable(source: SiteSource, given: readonly string[]): readonly string[] {
+  // The slash tells a deployment that the operator has chosen this folder of data.
+  const isWritable = openWriteTest(source.configs);
+  // What a unit can write to outside of its roots is data, and needs no slash to be copied.
+  const roots = pathsOf(source.paths ?? [], "root");
+  const hasPages = (path: string): boolean =>
+    source.writer === undefined || roots.some((one) => isWithin(path, one) || isWithin(one, path));
+  return given.map((path) => (isWritable(path) && hasPages(path) ? `${path}/` : path));
 }
 
 /** False for a path that `deploy_include` cannot name, and for a folder that others use too. */

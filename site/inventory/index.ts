@@ -7,3 +7,4 @@ export {
   type SiteKind,
 } from "./inventory-item.ts";
 export { describeSite, findTree, type SiteSource } from "./site-source.ts";
+export { restartsInPlace } from "./stateful-servers.ts";

@@ -263,7 +263,9 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
   const mayBeData = (path: string): boolean =>
     list.inForce === 0 && isMixed(layout, path) && !source.files.has(path);
   const seeded = byPath(listSeeds(survey, scans, added));
-  const carried = survey.isTargetServing ? [] : listCarried(layout, scans, common);
+  const isChosen = (path: string): boolean =>
+    list.inForce !== 0 && added.some((top) => isWithin(path, top));
+  const carried = survey.isTargetServing ? [] : listCarried(layout, scans, common, isChosen);
   const isOfHost = ({ path, from, to }: ContentChange): boolean => {
     if (isGenerated(path) || isChallenge(path)) return true;
     if (from === null || to === null) return false;

@@ -28,12 +28,14 @@ export function openDataFinder({ left }: Pick<ContentLayout, "left">) {
 
 /**
  * The changes of the source's data that the target gets: those of files which the target has not
- * changed since both had the same. A database, a log or a cache is never among them.
+ * changed since both had the same. A database, a log or a cache is never among them. `isChosen`:
+ * the source's file counts if the hosts have never had the same.
  */
 export function listCarried(
   layout: ContentLayout,
   { source, target }: Readonly<Record<"source" | "target", HostData>>,
   common: Files,
+  isChosen: (path: string) => boolean,
 ): readonly ContentChange[] {
   const placeOf = openDataFinder(layout);
   const databases = new Set([source, target].flatMap((one) => one.databases ?? []));
@@ -48,6 +50,7 @@ export function listCarried(
     if (unread.some((top) => isWithin(path, top))) return false;
     // A place that is gone or empty is a fault, such as a missing mount.
     if (to === null ? !filled.has(place) : from !== null && from.kind !== to.kind) return false;
+    if (to !== null && !common.has(path) && isChosen(path)) return true;
     return whoChangedPath(path, { here: to, there: from }, { common }) === "here";
   });
 }

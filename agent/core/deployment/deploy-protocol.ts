@@ -191,6 +191,8 @@ export interface ShownPlan {
   /** The rollback that has withdrawn the files which this one brings; 0: none. */
   readonly withdrawnBy: number;
   readonly needsRestart: boolean;
+  /** True: the server has data, so it keeps the virtual IP during its restart. */
+  readonly isInPlace?: boolean;
   /** True: only certificates change, which HAProxy takes without a reload where it can. */
   readonly isOfCertificates?: boolean;
   /** How an address leaves its host on the way; `stop`: it has no `allow-migrate`. */
@@ -216,6 +218,7 @@ export interface StepNote {
     | "complains"
     | "compared"
     | "unasked"
+    | "portsOpen"
     | "draining"
     | "handedOver"
     | "stays"
@@ -252,6 +255,8 @@ export type DeployNews =
       readonly unseen: readonly Unseen[];
       /** True for many sites without an application: the same files give the same pages. */
       readonly hasStaticSites?: boolean;
+      /** True if nothing has shown that the servers have read the new files. */
+      readonly isOnlyReloaded?: boolean;
     }
   | {
       readonly kind: "stopped";

@@ -15,6 +15,7 @@ suite("a host that is about to load files", () => {
     [{ isHolder: false }, "nothing"],
     [{ isHolder: false, isFirst: true }, "stepAside"],
     [{ needsRestart: true }, "stepAside"],
+    [{ needsRestart: true, isInPlace: true }, "nothing"],
     [{ isFirst: true }, "stepAside"],
     [{ isFirst: true, isForward: false }, "nothing"],
     [{ isFirst: true, isForward: false, needsRestart: true }, "stepAside"],

@@ -38,7 +38,7 @@ export interface SiteComparison {
   readonly pageCount: number;
   /** Why there are none. `side` is the one that it is about. Absent: an older release. */
   readonly unasked?: {
-    readonly why: "notRunning" | "notListening" | "closed" | "proxied" | "unanswered";
+    readonly why: "notRunning" | "notListening" | "closed" | "proxied" | "noPages" | "unanswered";
     readonly side: string;
   };
   /** URLs that were left out because a failed request could eject backends. */

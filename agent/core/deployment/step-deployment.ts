@@ -286,6 +286,8 @@ export interface Leaving {
   /** The server runs on both hosts. */
   readonly hasTwin: boolean;
   readonly needsRestart: boolean;
+  /** Its server has data, which clients would miss on the other host. */
+  readonly isInPlace?: boolean;
   readonly isForced: boolean;
 }
 
@@ -295,9 +297,8 @@ export interface Leaving {
  */
 export function decideLeave(host: Leaving): "nothing" | "stepAside" {
   const isTrial = host.isFirst && (host.isForward || !host.isHolder);
-  return host.hasTwin && (isTrial || (host.isHolder && host.needsRestart))
-    ? "stepAside"
-    : "nothing";
+  const isInterrupted = host.isHolder && host.needsRestart && !host.isInPlace;
+  return host.hasTwin && (isTrial || isInterrupted) ? "stepAside" : "nothing";
 }
 
 /** The cluster has refused to let the host step aside. `isRepeat`: for the second time. */

@@ -21,7 +21,7 @@ import { renderJson } from "../../shown-facts.ts";
 import type { PlannedEffects } from "../../what-if/index.ts";
 import { Call, type Options } from "../call.ts";
 import { confirmingAgent, fileAgent } from "../configuration/file-agent.ts";
-import { rollPlan } from "../resources/rolling-restart.ts";
+import { isInPlace, rollPlan } from "../resources/rolling-restart.ts";
 import { QUERY_LIMITS, type ReadDocument, readCibFile } from "./read-text-file.ts";
 
 /** The call of one command with these options: with `--plan` the first change ends it. */
@@ -61,9 +61,11 @@ function planningAgent(call: Call, agent: AgentClient): AgentClient {
       ]);
       checkCommand(present, command, status);
       const changed = supposeCommand(present, command, status.localNode);
+      const rolls =
+        command.kind === "restartResource" && !(await isInPlace(call, status, command.resource));
       const tell: PlanInQuestion["tell"] = (plan) => {
         const told = { ...plan, effects: tellCommand(plan.effects, command, present) };
-        return command.kind === "restartResource" ? rollPlan(told, status, command) : told;
+        return rolls ? rollPlan(told, status, command) : told;
       };
       return showPlan(call, { present, changed, notes: [], tell });
     },

@@ -299,8 +299,13 @@ async function take(
       terminal.err(`Warning: ${renderCause(news.stop, id)} Trying again.`);
       return null;
     case "done": {
-      const done = `Revision ${news.revision} of ${id} is in force on both hosts.`;
-      terminal.out([done, ...renderUnseen("Not compared", news.unseen)].join(" "));
+      const done = news.isOnlyReloaded
+        ? `Revision ${news.revision} of ${id} is on both hosts, and both servers were reloaded. ` +
+          `If a reload does not apply this change: lbctl resource deploy ${id} --restart`
+        : `Revision ${news.revision} of ${id} is in force on both hosts.`;
+      terminal.out(
+        [done, ...renderUnseen("Not compared", news.unseen)].join(news.isOnlyReloaded ? "\n" : " "),
+      );
       return "end";
     }
     case "stopped":

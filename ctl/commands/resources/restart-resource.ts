@@ -13,7 +13,7 @@ import { expectNodes, expectResources, resourcesOf } from "../../unknown-name.ts
 import type { Call } from "../call.ts";
 import { parseDrain } from "../step-aside.ts";
 import { waitUntilStable } from "../wait-until-stable.ts";
-import { listTurns, roll } from "./rolling-restart.ts";
+import { isInPlace, listTurns, roll } from "./rolling-restart.ts";
 
 const RESTART_LIMIT_MS = 600_000;
 const BUILT_IN = /^ocf:(?:heartbeat|lb):/;
@@ -34,7 +34,10 @@ export function restart(call: Call, words: readonly string[]): Promise<void> {
       throw refused(`--drain: ${resource} is not a server that runs on both nodes`);
     }
     if (turns.length === 0 || call.isPlanned()) await restartNow(call, agent, wanted, before);
-    else {
+    else if (await isInPlace(call, now, resource)) {
+      call.terminal.out(`${resource} has data, so it is restarted in place.`);
+      for (const turn of turns) await restartNow(call, agent, { resource, node: turn }, before);
+    } else {
       await roll(call, agent, turns, (turn) =>
         restartNow(call, agent, { resource, node: turn }, before),
       );

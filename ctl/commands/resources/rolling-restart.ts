@@ -1,12 +1,16 @@
 /** The restart of a server on both nodes: the passive copy, a handover, the other copy. */
 
-import type { ClusterStatus, ResourceStatus } from "../../../agent/core/model/index.ts";
+import {
+  type ClusterStatus,
+  type ResourceStatus,
+  withoutNumber,
+} from "../../../agent/core/model/index.ts";
 import { identifyServer, isAddressName } from "../../../base/index.ts";
 import type { AgentClient } from "../../agent-client/connect.ts";
 import { failed } from "../../ctl-error.ts";
 import { resourcesOf } from "../../unknown-name.ts";
 import type { Effect, PlannedEffects } from "../../what-if/index.ts";
-import type { Call } from "../call.ts";
+import { type Call, isRoot } from "../call.ts";
 import { AsideRefusal, parseDrain, whileAside } from "../step-aside.ts";
 
 /** Refusals that waiting does not help against. The copy is restarted where it is. */
@@ -27,6 +31,18 @@ export function listTurns(status: ClusterStatus, { resource, node }: Restart): r
   const isServer = own.some(identifyServer);
   if (!isServer || !own.every(isOnBoth) || listAddresses(status).length === 0) return [];
   return listPassiveFirst(status).filter((name) => name === (node ?? name));
+}
+
+/** True for a unit with data, which keeps the virtual IP, unless the operator asks for a drain. */
+export async function isInPlace(call: Call, status: ClusterStatus, resource: string) {
+  const units = resourcesOf(status, resource).filter((one) => identifyServer(one)?.kind === "unit");
+  if (units.length === 0 || !isRoot() || parseDrain(call.text("drain")) > 0) return false;
+  const { hasDataInPlace } = await import("../../init/unit-notes.ts");
+  return hasDataInPlace(
+    await call.getCib(),
+    units.map(({ id }) => withoutNumber(id)),
+    call.paths,
+  );
 }
 
 /** Both nodes; one without an address comes first. */

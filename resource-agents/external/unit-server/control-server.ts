@@ -13,7 +13,8 @@ import { showHostPort, unlessStopping } from "../../host-checks/index.ts";
 import { deadlineOf } from "../../server-process/processes/end-server.ts";
 import { isStopped } from "../../server-process/processes/find-processes.ts";
 import { fetchPage } from "../../web-checks/index.ts";
-import { explain, notLoaded, tellSystemd } from "../systemd-unit.ts";
+import { explain, notLoaded, stop as stopUnit, tellSystemd } from "../systemd-unit.ts";
+import { awaitsFiles } from "./awaited-files.ts";
 import { pickComplaint, readJournal } from "./server-words.ts";
 import type { UnitPage, UnitSettings } from "./settings.ts";
 import {
@@ -21,10 +22,12 @@ import {
   findMainPid,
   isRunning,
   listClientSockets,
+  listLoopbackSockets,
   listProcesses,
   recallUnit,
   type UnitFacts,
 } from "./unit-facts.ts";
+import { listSocketUnits } from "./unit-paths.ts";
 
 const POLL_MS = 50;
 /**
@@ -40,6 +43,12 @@ const CLOSED_MAX_MS = 300;
 const STARTING_MAX_MS = 15_000;
 /** A reload by a signal returns at once. A server that its new files end does so in this time. */
 const RELOADED_MS = 500;
+/** Some servers close their ports for as long as a reload takes. */
+const RELOADING_MAX_MS = 30_000;
+/** A start fails after this time if the unit has no process, or has its ports only on loopback. */
+const HOPELESS_MS = 3000;
+/** Without dependencies: lb-handover@ is for the stops of others, and waits for this agent. */
+const STOP_MODE = ["--job-mode=ignore-dependencies"];
 
 /** A unit with its parameters, for one action. */
 export interface UnitServer {
@@ -49,27 +58,43 @@ export interface UnitServer {
 }
 
 export async function start(server: UnitServer): Promise<ResourceAgentResult> {
-  const { context, unit } = server;
+  const { context, unit, settings } = server;
+  if (awaitsFiles(context.runFolder, context.resource)) {
+    return failed(OCF_STATUS.notInstalled, `${unit} waits for its files, which the join brings`);
+  }
   let facts = await askUnit(context, unit);
+  const sockets = listSocketUnits(facts, settings);
   // A deployment may have brought the unit's files.
-  if (facts !== null && (facts.needsDaemonReload || facts.load !== "loaded")) {
+  if (facts && (facts.needsDaemonReload || facts.load !== "loaded" || sockets.length > 0)) {
     await tellSystemd(context, ["daemon-reload"]);
     facts = await askUnit(context, unit);
   }
   if (facts === null) return unanswered(unit);
   if (facts.load !== "loaded") return failed(OCF_STATUS.notInstalled, notLoaded(unit, facts));
   // Recoveries must not add up to systemd's own limit of starts: the cluster counts failures.
-  if (!isRunning(facts)) await tellSystemd(context, ["reset-failed", "--", unit]);
+  if (!isRunning(facts)) await tellSystemd(context, ["reset-failed", "--", unit, ...sockets]);
   const sinceWallMs = Date.now();
-  await tellSystemd(context, ["start", "--", unit]);
+  const refused = await tellSystemd(context, ["start", "--", ...sockets, unit]);
   const problem = await untilServing(server);
-  return problem === null ? SUCCEEDED : withServerWords(server, problem, sinceWallMs);
+  if (problem === null) return SUCCEEDED;
+  // Only systemd can say that a unit which this one requires is missing.
+  const [lacking] = /Unit \S+ (?:not found|is masked)/.exec(refused ?? "") ?? [];
+  if (lacking !== undefined) return failed(OCF_STATUS.error, `${problem}: ${lacking}`);
+  return withServerWords(server, problem, sinceWallMs);
+}
+
+/** Its socket units stop first, because the next client would start the service again. */
+export async function stop({ context, unit, settings }: UnitServer): Promise<ResourceAgentResult> {
+  const sockets = listSocketUnits(await recallUnit(context, unit), settings);
+  if (sockets.length > 0) await tellSystemd(context, ["stop", ...STOP_MODE, "--", ...sockets]);
+  return stopUnit(context, unit, STOP_MODE);
 }
 
 /** Null once it serves, else the reason why it does not. */
 async function untilServing({ context, unit, settings }: UnitServer): Promise<string | null> {
   const endsAtMs = deadlineOf(context);
   let [invocation, warmAtMs] = ["", Number.POSITIVE_INFINITY];
+  let hopeUntilMs = performance.now() + HOPELESS_MS;
   for (;;) {
     const facts = await recallUnit(context, unit);
     if (facts === null) return unanswered(unit).reason;
@@ -82,9 +107,23 @@ async function untilServing({ context, unit, settings }: UnitServer): Promise<st
       if (isOver || performance.now() >= warmAtMs) return null;
       const isOpen = settings.ports.every((port) => sockets.some((one) => one.port === port));
       if (isOpen && (await hasPage(settings.pages[0], endsAtMs))) return null;
-    } else if (isOver) return explainDeaf(unit, settings);
+    } else {
+      const cause = explainHopeless(unit, facts, settings);
+      if (cause === null) hopeUntilMs = performance.now() + HOPELESS_MS;
+      if (isOver || performance.now() > hopeUntilMs) return cause ?? explainDeaf(unit, settings);
+    }
     await context.wait(POLL_MS);
   }
+}
+
+/** The reason why a unit without a port for clients will open none; null: it still may. */
+function explainHopeless(unit: string, facts: UnitFacts, { ports }: UnitSettings): string | null {
+  if (facts.isContainer) return null;
+  if (listProcesses(facts).length === 0) return `unit "${unit}": has started no process`;
+  const [local] = listLoopbackSockets(facts, ports);
+  if (local === undefined) return null;
+  const place = showHostPort(local.ip, local.port);
+  return `unit "${unit}": listens only on ${place}, expected all addresses`;
 }
 
 /** Some servers open their ports before they have read their routes, and answer 404 meanwhile. */
@@ -99,7 +138,7 @@ async function hasPage(page: UnitPage | undefined, endsAtMs: number): Promise<bo
 /** It sends no request: a slow backend is no reason to restart a server. */
 export async function monitor(server: UnitServer): Promise<ResourceAgentResult> {
   const { context, unit, settings } = server;
-  const closedUntilMs = performance.now() + CLOSED_MAX_MS;
+  const [closedUntilMs, deadlineMs] = [performance.now() + CLOSED_MAX_MS, deadlineOf(context)];
   for (;;) {
     const facts = await askUnit(context, unit);
     if (facts === null) return unanswered(unit);
@@ -114,7 +153,11 @@ export async function monitor(server: UnitServer): Promise<ResourceAgentResult> 
       if (problem !== null) return failed(OCF_STATUS.error, problem);
       const listens = listClientSockets(facts, settings.ports).length > 0;
       if (listens || facts.active === "reloading") return SUCCEEDED;
-      if (!isStarting && performance.now() >= closedUntilMs) {
+      const sinceChangeMs = ageOf({ startedAtMs: facts.changedAtMs });
+      const isReloading = facts.hasReloaded && sinceChangeMs < RELOADING_MAX_MS;
+      const mayOpen =
+        (isStarting || (isReloading && performance.now() < deadlineMs)) && !context.signal.aborted;
+      if (!mayOpen && performance.now() >= closedUntilMs) {
         return failed(OCF_STATUS.error, explainDeaf(unit, settings));
       }
     } else if (!isStarting) return failed(OCF_STATUS.error, explain(unit, facts));
@@ -144,10 +187,25 @@ export async function reload(server: UnitServer): Promise<ResourceAgentResult> {
   const refused = await unlessStopping(context, unit, tellSystemd(context, ["reload", "--", unit]));
   if (refused === "stopping") return SUCCEEDED; // The start after that stop reads the files.
   if (refused !== null) return withServerWords(server, `${unit} did not reload`, sinceWallMs);
-  await context.wait(RELOADED_MS);
-  const after = await askUnit(context, unit);
-  if (after?.invocation === facts.invocation && isRunning(after)) return SUCCEEDED;
-  return withServerWords(server, `${unit} ended right after its reload`, sinceWallMs);
+  const problem = await untilReloaded(server, facts);
+  return problem === null ? SUCCEEDED : withServerWords(server, problem, sinceWallMs);
+}
+
+/** Null once the same run of the unit has had a port open for a while, else what has happened. */
+async function untilReloaded({ context, unit, settings }: UnitServer, before: UnitFacts) {
+  const endsAtMs = deadlineOf(context);
+  for (let openMs = 0; openMs < RELOADED_MS; ) {
+    await context.wait(POLL_MS);
+    const facts = await recallUnit(context, unit);
+    if (facts?.invocation !== before.invocation || !isRunning(facts)) {
+      return `${unit} ended right after its reload`;
+    }
+    const isOpen = listClientSockets(facts, settings.ports).length > 0;
+    const isOver = context.signal.aborted || performance.now() >= endsAtMs;
+    if (isOver) return isOpen ? null : explainDeaf(unit, settings);
+    openMs = isOpen ? openMs + POLL_MS : 0;
+  }
+  return null;
 }
 
 async function withServerWords({ context, unit }: UnitServer, problem: string, sinceMs: number) {

@@ -2,7 +2,13 @@
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, realpathSync } from "node:fs";
 import { pipeline } from "node:stream/promises";
-import { groupBy, type ServedListener, type ServedParts, shellWord } from "../../../base/index.ts";
+import {
+  groupBy,
+  isWithin,
+  type ServedListener,
+  type ServedParts,
+  shellWord,
+} from "../../../base/index.ts";
 import {
   blocks,
   type ComparedItem,
@@ -13,9 +19,16 @@ import {
   warns,
 } from "../../contract.ts";
 import { findProgram } from "../../find-program.ts";
-import { checkPorts, type ListeningSocket, readText, stampFile } from "../../host-checks/index.ts";
+import {
+  checkPorts,
+  type ListeningSocket,
+  readText,
+  stampFile,
+  statOf,
+} from "../../host-checks/index.ts";
 import { compareWithLink } from "../../server-process/compared-items.ts";
 import { type ServerFiles, toNeededPaths } from "../../server-process/server-files.ts";
+import { pathsOf } from "../../server-process/site-path.ts";
 import { checkFiles } from "./check-files.ts";
 import { ageOf, type UnitServer } from "./control-server.ts";
 import { pickErrors, readJournal } from "./server-words.ts";
@@ -40,6 +53,9 @@ import { readWriter } from "./unit-writes.ts";
 
 /** The files of units, also those that this host does not have yet. */
 const OF_SYSTEMD = /^\/etc\/(?:containers\/)?systemd\//;
+
+/** The clocks of files and of systemd differ by less than this. */
+const LATE_MS = 50;
 
 /** The digest of each unit's program, which may have hundreds of megabytes. */
 const digests = new Map<string, { readonly stamp: string; readonly value: string }>();
@@ -120,10 +136,16 @@ export async function describeFiles(server: UnitServer): Promise<ServerFiles> {
   const facts = await recallUnit(context, unit);
   const listPaths = async () => listSitePaths(facts, settings);
   const unitFiles = listUnitFiles(facts);
+  let roots: readonly string[] | undefined;
+  const isPage = (path: string): boolean => {
+    roots ??= pathsOf(listSitePaths(facts, settings), "root");
+    return roots.some((root) => isWithin(path, root)) && !settings.config.includes(path);
+  };
   return {
     configs: settings.config.filter(isInOwnFolder),
     needsRestart: () => facts?.canReload !== true,
-    isReadAtStart: (path) => unitFiles.includes(path) || OF_SYSTEMD.test(path),
+    isReadAtStart: (path) =>
+      unitFiles.includes(path) || OF_SYSTEMD.test(path) || (settings.restarts && !isPage(path)),
     readErrors: async (sinceWallMs) => pickErrors(await readJournal(context, unit, sinceWallMs)),
     listPaths,
     readWriter: () => readWriter(facts, settings),
@@ -140,13 +162,17 @@ export async function describeLoaded(server: UnitServer): Promise<LoadedServer |
   const pid = facts === null ? 0 : findMainPid(facts, settings.ports);
   if (facts === null || pid === 0) return null;
   const loadedAtMs = facts.hasReloadFailed ? facts.startedAtMs : facts.changedAtMs;
+  const atWallMs = Date.now() - ageOf({ startedAtMs: loadedAtMs });
+  // Where a reload is not trusted, a file that has changed since is to be read by a restart.
+  const needsStart = (path: string): boolean =>
+    !facts.canReload || (settings.restarts && (statOf(path)?.ctimeMs ?? 0) > atWallMs + LATE_MS);
   return {
     pid,
     generation: `${facts.invocation} ${loadedAtMs}`,
-    atWallMs: Date.now() - ageOf({ startedAtMs: loadedAtMs }),
+    atWallMs,
     startedAtWallMs: Date.now() - ageOf(facts),
     readAtOnce: [],
-    readAtStart: [...listUnitFiles(facts), ...(facts.canReload ? [] : listConfigFiles(settings))],
+    readAtStart: [...listUnitFiles(facts), ...listConfigFiles(settings).filter(needsStart)],
   };
 }
 

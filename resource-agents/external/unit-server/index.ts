@@ -12,9 +12,9 @@ import {
   textParameter,
   type Watch,
 } from "../../contract.ts";
-import { fullUnitName, stop, systemdAgent } from "../systemd-unit.ts";
+import { fullUnitName, systemdAgent } from "../systemd-unit.ts";
 import { checkFiles } from "./check-files.ts";
-import { monitor, reload, start, type UnitServer } from "./control-server.ts";
+import { monitor, reload, start, stop, type UnitServer } from "./control-server.ts";
 import {
   describeFiles,
   describeLoaded,
@@ -28,10 +28,8 @@ import { hasDeployedUnit } from "./unit-paths.ts";
 
 /** systemd's default limit for a stop. How long this server needs is not known. */
 const STOP_MAX_MS = 90_000;
-/** Without dependencies: lb-handover@ is for the stops of others, and waits for this agent. */
-const STOP_MODE = ["--job-mode=ignore-dependencies"];
 /** Parameters that would be ignored in silence on a plain unit. */
-const ONLY_FOR_SERVERS = ["check_command", "pages", "deploy_include"];
+const ONLY_FOR_SERVERS = ["check_command", "pages", "deploy_include", "deploy_restart"];
 
 /** The agent of a service. */
 export function unitServerAgent(name: string): ResourceAgent {
@@ -50,7 +48,7 @@ export function unitServerAgent(name: string): ResourceAgent {
   return {
     metadata: { ...plain.metadata, parameters: SERVER_PARAMETERS },
     start: either(start, plain.start),
-    stop: either(({ context }) => stop(context, unit, STOP_MODE), plain.stop),
+    stop: either(stop, plain.stop),
     monitor: either(monitor, plain.monitor),
     validate: either(
       (server) => validate(server, plain),

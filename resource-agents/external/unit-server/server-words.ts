@@ -14,9 +14,14 @@ const SEVERE = /\b(?:err|error|fatal|ftl|emerg|crit|critical|panic|failed)\b/i;
 /** Some servers print their environment, which may have secrets. */
 const VARIABLE = /^[A-Za-z_][\w.]*=\S*$|^[A-Z_][A-Z\d_]*=/;
 
-/** The end of the output without its routine lines; "": nothing is left. */
+/**
+ * The end of the output without its routine lines; "": nothing is left. Long output ends with its
+ * last error, because a server may say much more while it shuts down.
+ */
 export function pickComplaint(output: string): string {
-  const lines = [...new Set(listUnusual(output))];
+  const all = [...new Set(listUnusual(output))];
+  const isLong = all.join("; ").length > COMPLAINT_MAX && all.some(isSevere);
+  const lines = isLong ? all.slice(0, all.findLastIndex(isSevere) + 1) : all;
   const kept: string[] = [];
   for (const line of lines.toReversed()) {
     if (kept.length > 0 && [line, ...kept].join("; ").length > COMPLAINT_MAX) break;
@@ -27,8 +32,11 @@ export function pickComplaint(output: string): string {
 
 /** The same for a server that goes on running: only the lines that call themselves errors. */
 export function pickErrors(output: string): string {
-  const isSevere = (line: string): boolean => SEVERE.test(line.slice(0, LEVEL_WITHIN));
   return pickComplaint(listUnusual(output).filter(isSevere).join("\n"));
+}
+
+function isSevere(line: string): boolean {
+  return SEVERE.test(line.slice(0, LEVEL_WITHIN));
 }
 
 function listUnusual(output: string): readonly string[] {

@@ -8,6 +8,7 @@ import {
   DEPLOY_PARAMETERS,
   type ParameterSource,
   type Reading,
+  readFlag,
   readWords,
 } from "../../server-process/read-parameters.ts";
 import { portOf } from "../../web-checks/index.ts";
@@ -33,6 +34,12 @@ export const SERVER_PARAMETERS: readonly ResourceAgentParameter[] = [
       "A program and its arguments, run as the unit's user and without a shell. Any exit status " +
       "but 0 stops a deployment or a reload, and makes a standby not ready.",
   }),
+  describeParameter("deploy_restart", "A deployment restarts it", {
+    type: "boolean",
+    longDescription:
+      "True: a changed configuration restarts the server, the standby first. Only a start shows " +
+      "that the files are good and in force. Otherwise it is reloaded, if its unit has a reload.",
+  }),
   ...DEPLOY_PARAMETERS,
 ];
 
@@ -48,6 +55,7 @@ export interface UnitSettings {
   readonly pages: readonly UnitPage[];
   readonly checkCommand: readonly string[];
   readonly included: readonly string[];
+  readonly restarts: boolean;
   /** One line for each word that was left out. A forced typo must not stop a running server. */
   readonly problems: readonly string[];
 }
@@ -55,11 +63,13 @@ export interface UnitSettings {
 export function readSettings(context: ParameterSource): UnitSettings {
   const reading: Reading = { context, problems: [] };
   const read = <Value>(name: string, expected: string, parse: (word: string) => Value | null) =>
-    readWords(reading, name).flatMap((word) => {
-      const value = parse(word);
-      if (value === null) reading.problems.push(`${name} "${word}": expected ${expected}`);
-      return value === null ? [] : [value];
-    });
+    readWords(reading, name)
+      .flatMap((word) => word.split(/,(?=https?:\/\/)/))
+      .flatMap((word) => {
+        const value = parse(word);
+        if (value === null) reading.problems.push(`${name} "${word}": expected ${expected}`);
+        return value === null ? [] : [value];
+      });
   const ports = read("ports", "numbers from 1 to 65535, separated by blanks", parsePort);
   const config = read("config", "a full path", (word) => (isAbsolute(word) ? word : null));
   const pages = read("pages", "an http:// or https:// URL at one of the ports", (word) => {
@@ -72,7 +82,8 @@ export function readSettings(context: ParameterSource): UnitSettings {
   }
   const checkCommand = readWords(reading, "check_command");
   const included = readWords(reading, "deploy_include");
-  return { ports, config, pages, checkCommand, included, problems: reading.problems };
+  const restarts = readFlag(reading, "deploy_restart");
+  return { ports, config, pages, checkCommand, included, restarts, problems: reading.problems };
 }
 
 function parsePort(word: string): number | null {

@@ -18,13 +18,15 @@ import { splitWords } from "../../server-process/read-parameters.ts";
 const PROPERTIES = `Id LoadState ActiveState SubState Result ReloadResult CanReload NeedDaemonReload
   InvocationID MainPID ControlGroup ExecStart ExecReload User Group DynamicUser WorkingDirectory
   Environment EnvironmentFiles FragmentPath SourcePath DropInPaths TriggeredBy
-  InactiveExitTimestampMonotonic StateChangeTimestampMonotonic`.split(/\s+/);
+  StateDirectory  InactiveExitTimestampMonotonic StateChangeTimestampMonotonic`.split(/\s+/);
 /** Where systemd's control groups are mounted: version 2, then version 1. */
 const GROUP_ROOTS = ["/sys/fs/cgroup", "/sys/fs/cgroup/systemd"];
 /** Clients of container engines. The container's processes and ports are outside of their unit. */
 const CONTAINER_CLIENT = /^(?:docker|podman|nerdctl)(?:-compose)?$/;
 /** The kernel chooses ports from here on, so they differ between two hosts. */
 const EPHEMERAL_PORT_MIN = 32_768;
+
+const UNPRINTABLE = "[unprintable]";
 
 export type UnitFacts = ReturnType<typeof parseUnitFacts>;
 type Asking = Pick<ResourceAgentContext, "run">;
@@ -60,6 +62,16 @@ export function parseUnitFacts(text: string) {
   const programOf = (line: string): string => /^\{ path=(.*?) ; argv/.exec(line)?.[1] ?? "";
   const program = programOf(one("ExecStart"));
   const isOwnUser = one("User") !== "" && one("DynamicUser") !== "yes";
+  // systemd 239 has no ReloadResult, but it has the exit status of each command.
+  const reloads = all("ExecReload").filter((line) =>
+    / ; code=(?:exited|killed|dumped) /.test(line),
+  );
+  const isFailed = (line: string): boolean =>
+    line.includes(" ; ignore_errors=no ; ") && !/ ; code=exited ; status=0\b/.test(line);
+  const mainPid = Number(one("MainPID"));
+  // It also hides a variable with a blank.
+  const assigned = splitWords(one("Environment"));
+  const hidden = assigned.includes(UNPRINTABLE) ? readText(`/proc/${mainPid}/environ`) : "";
   return {
     id: one("Id"),
     load: one("LoadState"),
@@ -67,10 +79,11 @@ export function parseUnitFacts(text: string) {
     sub: one("SubState"),
     result: one("Result"),
     canReload: one("CanReload") === "yes",
-    hasReloadFailed: !["", "success"].includes(one("ReloadResult")),
+    hasReloaded: reloads.length > 0,
+    hasReloadFailed: !["", "success"].includes(one("ReloadResult")) || reloads.some(isFailed),
     needsDaemonReload: one("NeedDaemonReload") === "yes",
     invocation: one("InvocationID"),
-    mainPid: Number(one("MainPID")),
+    mainPid,
     controlGroup: one("ControlGroup"),
     /** The program of `ExecStart=`, and those of `ExecReload=`. A name may lack its folder. */
     program,
@@ -82,7 +95,11 @@ export function parseUnitFacts(text: string) {
     user: isOwnUser ? one("User") : "",
     group: isOwnUser ? one("Group") : "",
     workingFolder: /^[!-]?(\/.*)/.exec(one("WorkingDirectory"))?.[1] ?? "/",
-    assignments: splitWords(one("Environment")),
+    stateFolders: splitWords(one("StateDirectory")).map((name) => `/var/lib/${name.split(":")[0]}`),
+    assignments: [
+      ...hidden.split("\0").filter((word) => /\s/.test(word)),
+      ...assigned.filter((word) => word !== UNPRINTABLE),
+    ],
     environmentFiles: all("EnvironmentFiles").map((line) => line.replace(/ \(ignore_.*/, "")),
     /** The file that defines it: for a generated unit, the generator's input. */
     mainFile: one("SourcePath") || one("FragmentPath"),
@@ -130,6 +147,14 @@ export function listClientSockets(
   return sockets.filter(
     ({ inode, port }) => isOwn.get(inode) || (facts.isContainer && ports.includes(port)),
   );
+}
+
+/** The sockets at these ports that a unit has opened on loopback, where no client reaches them. */
+export function listLoopbackSockets(facts: UnitFacts, ports: readonly number[]) {
+  const sockets = readListening().filter((one) => !isPublic(one) && ports.includes(one.port));
+  if (sockets.length === 0) return [];
+  const open = new Set(listProcesses(facts).flatMap((pid) => [...socketsOf(pid)]));
+  return sockets.filter(({ inode }) => open.has(inode));
 }
 
 /** A busy server has thousands of open files, so they are read only for a new socket. */

@@ -1,12 +1,16 @@
-/**
- * The files of a server whose language is not known. Its configuration is searched only for full
- * paths, as a person would do with grep.
- */
+/** The files of a server whose language is not known. */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { isWithin, SERVER_UNITS } from "../../../base/index.ts";
-import { readText, statOf } from "../../host-checks/index.ts";
+import { statOf } from "../../host-checks/index.ts";
 import { type SitePath, uniquePaths, withRole } from "../../server-process/site-path.ts";
+import {
+  expandPattern,
+  findNamedPaths,
+  listTexts,
+  readStatements,
+  searchFiles,
+} from "./search-files.ts";
 import type { UnitSettings } from "./settings.ts";
 import type { UnitFacts } from "./unit-facts.ts";
 
@@ -15,9 +19,6 @@ const SHARED_IN_ETC =
   /^\/etc\/(?:ssl|pki|letsencrypt|default|sysconfig|systemd|containers|opt|lb-cluster)(?:\/|$)/;
 const DOCUMENT_ROOT = /^\/(?:srv|var\/www)\/./;
 const WRITTEN = /^\/var\/(?:log|lib|cache)\/[^/]/;
-const OF_THE_SYSTEM = /^\/(?:run|tmp|dev|proc|sys|s?bin|usr\/s?bin|var\/(?:run|lock|tmp))\//;
-const TEXT_BYTES_MAX = 1_000_000;
-const NAMED_MAX = 2000;
 
 /** True for a path in a folder of /etc that a deployment may take as a whole. */
 export function isInOwnFolder(path: string): boolean {
@@ -46,42 +47,59 @@ export function listConfigFiles({ config }: Pick<UnitSettings, "config">): reado
   return config.filter((path) => statOf(path)?.isDirectory() !== true);
 }
 
-/** The text of configuration files without their comments. */
-export function readStatements(files: readonly string[]): string {
-  const small = files.filter((path) => {
-    const stat = statOf(path);
-    return stat?.isFile() && stat.size <= TEXT_BYTES_MAX;
-  });
-  return small
-    .map(readText)
-    .join("\n")
-    .replace(/(?<!\S)(?:#|\/\/).*/g, "");
+/** The socket units that start it, also those that systemd has not read yet. */
+export function listSocketUnits(facts: UnitFacts | null, { included }: UnitSettings) {
+  const deployed = included.filter((path) => path.startsWith("/etc/systemd/") && existsSync(path));
+  const all = [...(facts?.triggers ?? []), ...deployed.map((path) => basename(path))];
+  return [...new Set(all)].filter((name) => name.endsWith(".socket"));
 }
 
-/** The full paths in a text whose first folder exists. Those of URLs mostly have none. */
-export function findNamedPaths(text: string): readonly string[] {
-  const words = new Set(text.split(/[\s=:,;|(){}[\]<>@"'`]+/));
-  return [...words]
-    .filter((word) => /^\/[^/]+\/[^$%*?\\\0]+$/.test(word))
-    .slice(0, NAMED_MAX)
-    .filter((word) => existsSync(word.slice(0, word.indexOf("/", 1))))
-    .map((word) => resolve(word))
-    .filter((path) => !OF_THE_SYSTEM.test(path));
+/** The paths that its main files and its command line name. */
+function listMainNamed(facts: UnitFacts | null, settings: UnitSettings): readonly string[] {
+  const words = facts?.words.slice(1).join(" ") ?? "";
+  return findNamedPaths(`${readStatements(listConfigFiles(settings))}\n${words}`);
+}
+
+/** The copied files that may be configuration, and name further paths. */
+export function listSearched(facts: UnitFacts | null, settings: UnitSettings): readonly string[] {
+  const folders = settings.config.filter(isInOwnFolder).map((path) => path.split("/", 3).join("/"));
+  const included = settings.included.flatMap(expandPattern).map((path) => resolve(path));
+  const isRead = (path: string) =>
+    !DOCUMENT_ROOT.test(path) || path === facts?.workingFolder || statOf(path)?.isFile();
+  const tops = [...settings.config, ...folders, ...included.filter(isRead)];
+  // What a server of root has written looks like the operator's own files.
+  const mayEnter = (top: string) => Boolean(facts?.user) || settings.config.includes(top);
+  return [...new Set([...listConfigFiles(settings), ...listTexts(tops, mayEnter)])];
 }
 
 export function listSitePaths(facts: UnitFacts | null, settings: UnitSettings): SitePath[] {
-  const files = listConfigFiles(settings);
-  const text = `${readStatements(files)}\n${facts?.words.slice(1).join(" ") ?? ""}`;
-  const named = findNamedPaths(text).filter((path) => !settings.config.includes(path));
   const workingFolder = facts?.workingFolder ?? "/";
+  const searched = [...listSearched(facts, settings), ...(facts?.environmentFiles ?? [])];
+  const further = [
+    ...searchFiles(searched.filter((path) => !path.endsWith(".service"))),
+    ...findNamedPaths(facts?.assignments.join("\n") ?? ""),
+  ];
+  const named = [
+    ...listMainNamed(facts, settings),
+    // An application's own folder is no document root.
+    ...further.filter((path) => !isWithin(workingFolder, path)),
+  ].filter((path) => !settings.config.includes(path));
   return [
     ...uniquePaths([
-      ...withRole("config", files),
+      ...withRole("config", listConfigFiles(settings)),
       ...withRole("unit", listUnitFiles(facts)),
-      ...named.flatMap(guessRole),
+      ...[...new Set(named)].flatMap(guessRole),
       ...withRole("folder", workingFolder === "/" ? [] : [workingFolder]),
     ]),
   ];
+}
+
+/** The folders in /var/lib that the unit or its main files name as a whole, for its state. */
+export function listStateFolders(facts: UnitFacts | null, settings: UnitSettings) {
+  const named = [facts?.workingFolder ?? "", ...listMainNamed(facts, settings)];
+  return [...new Set([...named, ...(facts?.stateFolders ?? [])])].filter(
+    (path) => path.startsWith("/var/lib/") && statOf(path)?.isDirectory(),
+  );
 }
 
 function guessRole(path: string): readonly SitePath[] {
@@ -107,7 +125,11 @@ export function listMissing(resource: string, facts: UnitFacts, settings: UnitSe
     ...settings.config.filter(isInOwnFolder).map((path) => path.split("/", 3).join("/")),
     ...settings.included,
   ];
-  const named = listSitePaths(facts, settings)
+  // A match of a pattern may go at any time.
+  const text = `${readStatements(listConfigFiles(settings))} ${facts.words.join(" ")}`;
+  const named = listMainNamed(facts, settings)
+    .filter((path) => text.includes(path))
+    .flatMap(guessRole)
     .filter(({ role }) => role === "guessed" || role === "root")
     .map(({ path }) => path)
     .filter((path) => tops.some((top) => isWithin(path, resolve(top))));

@@ -1,17 +1,20 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { identifyServer, OCF_STATUS } from "../../../base/index.ts";
 import { exampleQueryContext } from "../../../test/support/query-context.ts";
 import type { CommandResult, ResourceAgentContext } from "../../contract.ts";
+import { pathsOf } from "../../server-process/site-path.ts";
+import { setAwaitsFiles } from "./awaited-files.ts";
 import { asTheUnit } from "./check-files.ts";
 import { toServed } from "./describe-server.ts";
 import { unitServerAgent } from "./index.ts";
+import { findNamedPaths } from "./search-files.ts";
 import { pickComplaint, pickErrors } from "./server-words.ts";
 import { readSettings } from "./settings.ts";
 import { parseUnitFacts } from "./unit-facts.ts";
-import { findNamedPaths, listSitePaths } from "./unit-paths.ts";
+import { listSitePaths } from "./unit-paths.ts";
 
 const SHOWN = `Id=front.service
 LoadState=loaded
@@ -157,6 +160,90 @@ suite("a unit that is a server", () => {
     assert.deepEqual(await rules(`CanReload=yes\n${SHOWN}`), [false, true, false]);
   });
 
+  test("with deploy_restart every file needs a restart, except the pages", async () => {
+    const file = join(folder, "a.conf");
+    writeFileSync(file, "root /srv/shop\n");
+    const parameters = { ports: "80", config: file, deploy_restart: "true" };
+    const { agent, context } = open(parameters, `CanReload=yes\n${SHOWN}`);
+    const { isReadAtStart } = (await agent.describeFiles?.(context)) ?? {};
+    const paths = [file, "/opt/front/lib/a.js", "/srv/shop/index.html"];
+    assert.deepEqual(
+      paths.map((path) => isReadAtStart?.(path)),
+      [true, true, false],
+    );
+  });
+
+  test("it does not start on a joining host before its files have arrived", async () => {
+    const { agent, context, calls } = open({ ports: "80" });
+    setAwaitsFiles(folder, "web:0", true);
+    assert.deepEqual([(await agent.start(context)).status, calls], [OCF_STATUS.notInstalled, []]);
+    setAwaitsFiles(folder, "web", false);
+    await agent.start(context);
+    assert.ok(calls.some((call) => call.startsWith("systemctl start")));
+  });
+
+  test("a start ends early if the unit is active without a process", async () => {
+    const { agent, context } = open({ ports: "80" }, `ActiveState=active\n${SHOWN}`);
+    assert.match((await agent.start(context)).reason, /has started no process/);
+  });
+
+  test("its socket unit starts with it, and stops before it", async () => {
+    const { agent, context, calls } = open({ ports: "80" }, `${SHOWN}TriggeredBy=front.socket\n`);
+    await agent.start(context);
+    await agent.stop(context);
+    assert.deepEqual(
+      calls.flatMap(
+        (call) => /^systemctl (start|stop) .*-- (.*)/.exec(call)?.slice(1).join(" ") ?? [],
+      ),
+      ["start front.socket front.service", "stop front.socket", "stop front.service"],
+    );
+  });
+
+  for (const [end, hasFailed] of [
+    ["ignore_errors=no ; pid=7 ; code=exited ; status=1", true],
+    ["ignore_errors=no ; pid=7 ; code=killed ; status=9/KILL", true],
+    ["ignore_errors=yes ; pid=7 ; code=exited ; status=1", false],
+    ["ignore_errors=no ; pid=7 ; code=exited ; status=0", false],
+    ["ignore_errors=no ; pid=0 ; code=(null) ; status=0/0", false],
+  ] as const) {
+    test(`without ReloadResult, a reload with ${end} has failed: ${hasFailed}`, () => {
+      const line = `ExecReload={ path=/bin/a ; argv[]=/bin/a ; ${end} }`;
+      assert.equal(parseUnitFacts(SHOWN + line).hasReloadFailed, hasFailed);
+    });
+  }
+
+  test("every copied file is searched for paths, except sites that are switched off", () => {
+    const files = {
+      "front/main.conf": "import sites/*",
+      "front/sites/deep/a": "root /srv/shop",
+      "front/conf-available/b.conf": "root /srv/off",
+      "front/sites/a.conf.bak": "root /srv/old",
+      "front.env": "ROOT=/var/www/blog",
+      "more/list": `include ${folder}/none/*.conf /etc/passw*/x ; key /etc/ssl/a.key`,
+    };
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true, mode: 0o755 });
+      writeFileSync(join(folder, name), text, { mode: 0o644 });
+    }
+    writeFileSync(join(folder, "more/upload"), "/srv/secret");
+    chmodSync(join(folder, "more/upload"), 0o666);
+    const config = `${folder}/front/main.conf ${folder}/front`;
+    const parameters = { ports: "80", config, deploy_include: `${folder}/more` };
+    const facts = parseUnitFacts(`${SHOWN}EnvironmentFiles=${folder}/front.env (ignore_errors=no)`);
+    const paths = listSitePaths(facts, readSettings({ parameters }));
+    assert.deepEqual(pathsOf(paths, "root").sort(), ["/srv/shop", "/var/www/blog"]);
+    assert.ok(pathsOf(paths, "guessed").includes("/etc/ssl/a.key"));
+  });
+
+  test("URLs may be separated by commas too", () => {
+    const parameters = { ports: "80", pages: "http://a.example/x,y,http://b.example/" };
+    const { pages } = readSettings({ parameters });
+    assert.deepEqual(
+      pages.map(({ site, path }) => site + path),
+      ["a.example/x,y", "b.example/"],
+    );
+  });
+
   test("its files are those of config and of its unit, without what lies in /run", () => {
     mkdirSync(join(folder, "front"));
     const file = join(folder, "front", "a.conf");
@@ -202,6 +289,11 @@ suite("a unit that is a server", () => {
     ].join("\n");
     assert.equal(pickComplaint(output), "ERR cannot parse, see info; in line 3");
     assert.equal(pickErrors(output), "ERR cannot parse, see info");
+    const farewell = Array.from(
+      { length: 9 },
+      (_, at) => `process ${at} will not be started again, and ends`,
+    );
+    assert.equal(pickComplaint(["FATAL: bad line 3", ...farewell].join("\n")), "FATAL: bad line 3");
     assert.ok(pickComplaint("x".repeat(1_000_000)).length < 400);
   });
 });

@@ -4,7 +4,7 @@ import { readAccounts, readText } from "../../host-checks/index.ts";
 import type { ServerWriter } from "../../server-process/server-files.ts";
 import type { UnitSettings } from "./settings.ts";
 import { listProcesses, type UnitFacts } from "./unit-facts.ts";
-import { listConfigFiles } from "./unit-paths.ts";
+import { listConfigFiles, listStateFolders } from "./unit-paths.ts";
 
 /** A busy server has thousands of sockets. It opens its files early, so they have low numbers. */
 const READ_MAX = { processes: 32, descriptors: 256 };
@@ -31,6 +31,10 @@ export async function readWriter(
     users: [...new Set(users)].sort(),
     open: [...new Set(open)].sort(),
     code: [...program, ...listConfigFiles(settings), ...folders],
+    stores: [
+      ...listStateFolders(facts, settings),
+      ...new Set(open.filter((path) => /\.(?:sqlite3?|db)$/.test(path))),
+    ],
     ...(pids.length === 0 && { isStopped: true }),
   };
 }
