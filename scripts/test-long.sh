@@ -18,6 +18,7 @@
 #   el                    the installation page and the doctor on hosts like Enterprise Linux
 #   init, init-el         `lbctl init`, `join` and the whole life of a pair with each server, on
 #                         Debian 13 and on hosts like Enterprise Linux
+#   servers               the table of servers without a built-in agent, judged by their clients
 #   ansible               the package on Debian 13, and six runs of the playbook
 #   fuzz                  hostile input for the parsers, from a fresh seed or FUZZ_SEED
 #   sites                 the service watch on 30 drawn sites, and its recipes; SITES=FIRST-LAST
@@ -91,7 +92,7 @@ case ${1:-}/$count in
 esac
 shopt -s nullglob
 all=(sim sim-watch sim-rating sim-days sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
-  ansible selinux watchdogs init init-el documents keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults incurable draining programs vagrant vagrant-containers)
+  ansible selinux watchdogs init init-el servers documents keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults incurable draining programs vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then
@@ -125,6 +126,7 @@ for name in "$@"; do
     debian-testing) words=(test:long -- systemd --release testing) ;;
     el) words=(test:long -- systemd --release el) ;;
     init) words=(test:long -- systemd --init) ;;
+    servers) words=(test:long -- systemd --init table) ;;
     init-el) words=(test:long -- systemd --release el --init) ;;
     documents) words=(drill -- systemd --documents) ;;
     ansible) words=(test:long -- systemd --playbook) ;;

@@ -78,7 +78,7 @@ export function ciParts(work) {
     }),
     onSystemd("first-guide", 650, "--release el first-guide unit-agent"),
     onSystemd("life", 290, "--init life-nginx certbot"),
-    onSystemd("any-server", 90, "--init unit-caddy --steps broken,recipe"),
+    onSystemd("any-server", 130, "--init unit-caddy table-caddy --steps recipe"),
     onSystemd("released-caddy", 90, "--init released-caddy"),
     onSystemd("guide", 240, "--guide"),
     part("faults", 270, PAIR, npmRun("drill -- faults --sequences 4 --seed 1")),

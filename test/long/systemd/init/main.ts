@@ -14,6 +14,7 @@ import { INIT_CASES, type InitCase } from "./init-cases.ts";
 import { LIFE_CASES } from "./life-cases.ts";
 import { RELEASED_CASES } from "./released-cases.ts";
 import { RESTORE_CASES } from "./restore-cases.ts";
+import { TABLE_CASES } from "./table-cases.ts";
 import { type Hosts, install, OF_THE_LAB, reset, type } from "./two-hosts.ts";
 import { listUnitCases, UNIT_STEPS } from "./unit-cases.ts";
 
@@ -40,10 +41,15 @@ const CASES = [
   ...LIFE_CASES,
   ...RESTORE_CASES,
   ...HOST_CASES,
-  ...(values.el ? [] : [...CERTBOT_CASES, ...listUnitCases(steps), ...RELEASED_CASES]),
+  ...(values.el
+    ? []
+    : [...CERTBOT_CASES, ...listUnitCases(steps), ...TABLE_CASES, ...RELEASED_CASES]),
 ];
 const names = CASES.map(({ name }) => name);
-const unknown = positionals.find((name) => !names.includes(name));
+const chosen = positionals.flatMap((word) =>
+  word === "table" ? TABLE_CASES.map(({ name }) => name) : word,
+);
+const unknown = chosen.find((name) => !names.includes(name));
 if (unknown !== undefined || values.packages === "") {
   say(
     `--init ${unknown ?? ""}: expected --installed or --release el, and any of ${names.join(" ")}`,
@@ -83,7 +89,7 @@ try {
   await Promise.all(hosts.both.map((machine) => machine.boot()));
   await install(hosts);
   for (const one of CASES) {
-    if (positionals.length > 0 && !positionals.includes(one.name)) continue;
+    if (chosen.length > 0 && !chosen.includes(one.name)) continue;
     if (lines.length > 0) await reset(hosts);
     // A case may add the virtual IP by hand, unannounced, while the client knows its last owner.
     await mustRun(["ip", "neighbour", "flush", "dev", BRIDGE]);

@@ -30,7 +30,7 @@ export interface OtherServer {
   readonly portFile: string;
 }
 
-const installing = (name: string): string =>
+export const installing = (name: string): string =>
   `DEBIAN_FRONTEND=noninteractive dpkg -i /packages/servers/${name}/*.deb >/dev/null`;
 
 const CADDY: OtherServer = {

@@ -156,7 +156,7 @@ async function pair({ hosts, server }: Life): Promise<string> {
   return figures;
 }
 
-async function findRoles({ ip1, ip2 }: Hosts): Promise<readonly [Machine, Machine]> {
+export async function findRoles({ ip1, ip2 }: Hosts): Promise<readonly [Machine, Machine]> {
   return (await holds(ip1)) ? [ip1, ip2] : [ip2, ip1];
 }
 
