@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { decideServers, type HostServers } from "./choose-servers.ts";
 import { findPages } from "./find-pages.ts";
-import { findConfig, listPublished } from "./find-units.ts";
+import { findConfig, listPublished, listRequired } from "./find-units.ts";
 
 suite("the server that init chooses", () => {
   const [cache, ssh] = [
@@ -92,6 +92,15 @@ suite("what init finds of a unit", () => {
     assert.deepEqual(findConfig(facts, ["frontd"], root, ["/etc/fro"]), [
       ...["/etc/front.conf", "/etc/fro/fro.conf", "/etc/front.d", "/etc/fro"],
     ]);
+  });
+
+  test("the file of its daemon, and those that its unit requires", () => {
+    write("/etc/frontd.conf");
+    assert.deepEqual(findConfig({ ...facts, program: "/opt/a" }, ["a"], root), [
+      "/etc/frontd.conf",
+    ]);
+    const text = "ConditionPathExists=/etc/a.conf\nConditionPathExists=!/etc/off\n";
+    assert.deepEqual(listRequired(text), ["/etc/a.conf"]);
   });
 
   test("not the folder of its interpreter, nor that of a built-in server", () => {

@@ -18,6 +18,7 @@ import {
 import {
   isInOwnFolder,
   listSearched,
+  listUnitFiles,
 } from "../../resource-agents/external/unit-server/unit-paths.ts";
 import {
   findSocketOwners,
@@ -113,8 +114,9 @@ export async function describeUnit(
   if (config !== undefined && !existsSync(config))
     throw refused(`--config ${config}: no such file`);
   const given = config === undefined ? [] : [resolve(config)];
+  const named = [...words, ...listRequired(readStatements(listUnitFiles(facts)))];
   const paths = [
-    ...new Set([...given, ...findConfig(facts, words, "", listPackageFolders(facts))]),
+    ...new Set([...given, ...findConfig(facts, named, "", listPackageFolders(facts))]),
   ];
   const known = { ...readSettings({ parameters: {} }), config: paths };
   const ownFiles = await chooseUnitFiles(facts, known, includes);
@@ -129,6 +131,11 @@ export async function describeUnit(
     deploy_restart: "true",
   };
   return { parameters, ownFiles, notes: noteUnknown(name, paths, found) };
+}
+
+/** The paths in /etc without which systemd does not start a unit that has this text. */
+export function listRequired(text: string): readonly string[] {
+  return text.match(/(?<=^(?:Condition|Assert)(?:Path|File|Directory)\w+=\|?)\/etc\/\S+/gm) ?? [];
 }
 
 /** The host's ports in options such as `-p 8080:80`. */
@@ -175,7 +182,10 @@ export function findConfig(
     listFolder(root + folder)
       .filter((file) => /^[^.]+\.(?:conf|cfg|ini|json|toml|ya?ml)$/.test(file))
       .filter((file) =>
-        (folder === "/etc" ? own : [...names, "config"]).includes(file.replace(/\..*/, "")),
+        (folder === "/etc"
+          ? [...own, ...own.map((name) => `${name}d`)]
+          : [...names, "config"]
+        ).includes(file.replace(/\..*/, "")),
       )
       .map((file) => join(folder, file)),
   );

@@ -18,6 +18,7 @@ import { NOT_CONFIGURATION, namesThisHost } from "./choose-unit-files.ts";
 import { type FoundServer, type NamedServer, readServer } from "./look-at-servers.ts";
 import type { Note } from "./plan-steps.ts";
 import { listServers } from "./read-pair.ts";
+import { isUnit } from "./recipe.ts";
 
 const NAMED_MAX = 8;
 /** The folders of packages and of the system. */
@@ -67,7 +68,9 @@ export async function adviseInclude(server: NamedServer, paths: Paths): Promise<
   const left = listUncopied((await readServer(server, paths)).source)
     .filter((path) => isLiteralWord(path) && !path.includes(","))
     .slice(0, NAMED_MAX);
-  if (left.length === 0) return "";
+  const init = `lbctl init --server ${server.name}`;
+  const isUnknown = isUnit(server.name) && server.parameters["config"] === undefined;
+  if (left.length === 0) return isUnknown ? `If it has a main file: ${init} --config FILE` : "";
   const line = commandLine(["lbctl", "init", "--server", server.name, "--include", left.join(",")]);
   return `Its files name paths that are not copied; to add them: ${line}`;
 }

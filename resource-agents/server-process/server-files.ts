@@ -14,6 +14,8 @@ export interface ServerFiles {
    * has this: a start or a reload is its test.
    */
   readonly readErrors?: (sinceWallMs: number) => Promise<string>;
+  /** True if a document root that does not exist is a typo which no other check would find. */
+  readonly needsRoots?: boolean;
   /** Only a server that is known as a unit has this. */
   readonly readWriter?: () => Promise<ServerWriter>;
   /** Lines that must differ between the hosts. */

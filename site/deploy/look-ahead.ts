@@ -34,6 +34,7 @@ export function listObjections(
   given: {
     readonly former: readonly string[];
     readonly isFirstCopy: boolean;
+    readonly isUnchecked: boolean;
     readonly read: (digest: string) => readonly FileEntry[];
   },
 ): readonly DeployStop[] {
@@ -63,6 +64,7 @@ export function listObjections(
     undefinedNames: here.needs?.undefinedNames ?? [],
     wanted: here.wanted ?? [],
     isFirstCopy: given.isFirstCopy,
+    isUnchecked: given.isUnchecked,
     absent: there.absent ?? [],
     former: [
       ...given.former,

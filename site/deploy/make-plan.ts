@@ -10,6 +10,7 @@ import {
   isContent,
   isExcluded,
   isInTree,
+  isMixed,
   joinRevisions,
   listChanges,
   type NewRoot,
@@ -428,6 +429,7 @@ async function check(
       former,
       read: given.read,
       isFirstCopy: given.lists[0].inForce === 0,
+      isUnchecked: given.server.needsRoots === true,
     }),
     ...lone,
     ...nameWays(hosts[0], leftOut),
@@ -477,7 +479,10 @@ export function isRunningAlready({
 
 /** What was edited on the leader since its files served. */
 export function listOwnChanges({ store }: Host, { hosts: [own] }: Plan): Revision["changes"] {
-  return listChanges(store.readFiles(own.fallback), store.readFiles(own.files));
+  const all = listChanges(store.readFiles(own.fallback), store.readFiles(own.files));
+  // New files where the server writes are mostly uploads, and would crowd the edit out.
+  const edits = all.filter(({ path, how }) => how !== "added" || !isMixed(own.scope, path));
+  return edits.length > 0 ? edits : all;
 }
 
 function listRequests(

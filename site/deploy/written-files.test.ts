@@ -164,6 +164,18 @@ suite("the data of a server", () => {
     assert.match((await pair.compare()).warnings.join(), /different data.*shop\.store/);
   });
 
+  test("uploads are no part of the edit that a failed deployment blames", async () => {
+    runAs();
+    pair.put("ip1", { "app/z-code": "good" });
+    await pair.deploy("ip1");
+    pair.put("ip1", { "app/z-code": "bad", "app/uploads/second": "" });
+    const made = await pair.listEdit("ip1");
+    assert.deepEqual(
+      made.map(({ path }) => pair.site.short(path)),
+      ["app/z-code"],
+    );
+  });
+
   test("a file that is open for writing is data, also for root", async () => {
     pair.put("ip1", { "app/state": "1" });
     runAs();

@@ -65,6 +65,17 @@ suite("what new files need", () => {
     });
   }
 
+  test("a new root that does not exist stops a server whose pages are not compared", () => {
+    const wanted = [{ ...FILE, kind: "content", isHere: false } as const];
+    const codesOf = (more: object) =>
+      findUnmet({ ...hosts, wanted, undefinedNames: [], absent: [], former: [], ...more }).map(
+        ({ code }) => code,
+      );
+    assert.deepEqual(codesOf({ isUnchecked: true }), ["noFile"]);
+    for (const more of [{ isUnchecked: false }, { isFirstCopy: true }, { former: ["/a"] }])
+      assert.deepEqual(codesOf({ isUnchecked: true, ...more }), []);
+  });
+
   test("a name that was undefined before stops nothing", () => {
     const names = { undefinedNames: ["backend a", "backend b"], former: ["backend a"] };
     const found = findUnmet({ ...hosts, ...names, wanted: [], absent: [] });

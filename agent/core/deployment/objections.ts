@@ -32,6 +32,8 @@ export interface Needs {
   readonly former: readonly string[];
   /** True: the follower has never had the site, so all is new to it. */
   readonly isFirstCopy?: boolean;
+  /** True: no page is compared, so nothing else would find a typo in the name of a root. */
+  readonly isUnchecked?: boolean;
 }
 
 /** Names and files that would be missed. Only what a host lacks alone counts if it is not new. */
@@ -42,7 +44,8 @@ export function findUnmet(needs: Needs): readonly DeployStop[] {
   const files = needs.wanted.flatMap((one): readonly DeployStop[] => {
     const isNew = !former.has(one.name);
     const stop = (code: DeployStop["code"], node: NodeName) => [{ code, node, subject: one.path }];
-    if (!one.isHere) return one.kind === "data" && isNew ? stop("noFile", leader) : [];
+    const isRoot = one.kind === "content" && needs.isUnchecked && !needs.isFirstCopy;
+    if (!one.isHere) return (one.kind === "data" || isRoot) && isNew ? stop("noFile", leader) : [];
     if (!absent.has(one.path)) return [];
     // Content that the follower has lacked before is a finding, and holds up no other change.
     if (one.kind === "content" && (!isNew || needs.isFirstCopy)) return [];

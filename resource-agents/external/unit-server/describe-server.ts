@@ -148,6 +148,7 @@ export async function describeFiles(server: UnitServer): Promise<ServerFiles> {
       unitFiles.includes(path) || OF_SYSTEMD.test(path) || (settings.restarts && !isPage(path)),
     readErrors: async (sinceWallMs) => pickErrors(await readJournal(context, unit, sinceWallMs)),
     listPaths,
+    needsRoots: settings.restarts && settings.pages.length === 0,
     readWriter: () => readWriter(facts, settings),
     readNeeds: async () => ({
       ...{ undefinedNames: [], plainBackends: [], gapMs: 0, closedPaths: [] },

@@ -17,7 +17,7 @@ import {
 } from "../../../agent/core/deployment/index.ts";
 import { ask, fetchObjects, type Host, type Plan } from "../../../site/deploy/deploy-host.ts";
 import { commit, prepare, put, undo } from "../../../site/deploy/host-steps.ts";
-import { makePlan } from "../../../site/deploy/make-plan.ts";
+import { listOwnChanges, makePlan } from "../../../site/deploy/make-plan.ts";
 import { readScope } from "../../../site/deploy/site-scope.ts";
 import { RevisionStore } from "../../../site/files/revision-store.ts";
 import { Stopped, toStop } from "../../../site/files/stopped.ts";
@@ -26,6 +26,10 @@ import type { ContentLayout } from "../../../site/plan/content-layout.ts";
 import { type Host as Node, SitePair } from "./site-pair.ts";
 
 const RESOURCE = "web";
+const REQUEST: DeployRequest = {
+  ...{ kind: "deploy", resource: RESOURCE, revision: null, checks: [], drainMs: 0 },
+  ...{ isForced: false, by: "test" },
+};
 
 export interface Command extends Partial<DeployRequest> {
   /** Runs while the operator is asked. */
@@ -68,10 +72,7 @@ export class DeployingPair extends SitePair {
   /** `lbctl resource deploy`, or with a `revision` `lbctl resource rollback`. */
   async deploy(node: Node, command: Command = {}): Promise<Ending> {
     const { meanwhile, beforePut: _beforePut, breaksOn: _breaksOn, ...options } = command;
-    const request: DeployRequest = {
-      ...{ kind: "deploy", resource: RESOURCE, revision: null, checks: [], drainMs: 0 },
-      ...{ isForced: false, by: "test", ...options },
-    };
+    const request: DeployRequest = { ...REQUEST, ...options };
     const notes: StepNote[] = [];
     const end = (stop: DeployStop | null, planned: readonly string[] = []): Ending => {
       const left = notes.filter(isUnmetNote);
@@ -90,6 +91,15 @@ export class DeployingPair extends SitePair {
     const stop = await this.#walk(node, made.plan, { ...command, notes });
     const { left } = made.shown;
     return { ...end(stop, left.unmet), isRevision: stop === null, left };
+  }
+
+  /** The changes that a deployment from this host would count as its edit. */
+  listEdit(node: Node) {
+    const host = this.#deployers[node];
+    return this.#during(node, async () => {
+      const made = await makePlan(host, REQUEST);
+      return made.kind === "plan" ? listOwnChanges(host, made.plan) : [];
+    });
   }
 
   store(node: Node): RevisionStore {
