@@ -56,7 +56,9 @@ async function open(hosts: Hosts): Promise<void> {
     await machine.must(["sh", "-ec", `${CADDY.install}; systemctl disable --now caddy`]);
     await must(hosts, machine, `${unpack} ${machine.name} && systemctl daemon-reload`, input);
   }
-  await Promise.all(hosts.both.map((one) => must(hosts, one, "systemctl start lb-agent")));
+  // An earlier case may have disabled the unit.
+  const start = "systemctl enable --now lb-agent";
+  await Promise.all(hosts.both.map((one) => must(hosts, one, start)));
   await untilReady(hosts);
   await expectAnswer("/ping", "200 pong");
 }
