@@ -19,6 +19,7 @@ import {
 import { startEachTestSettled } from "./starting-state.ts";
 
 const AGENT_PORTS = { cutUdpPorts: [5405, 5406] };
+const CLIENT_IP = "192.168.33.1";
 const VIRTUAL_IP6 = "fd33::20";
 /** More than one round of notices names one by one. */
 const MANY = Array.from({ length: 24 }, (_each, index) => `192.168.33.${100 + index}`);
@@ -103,6 +104,8 @@ suite("pair: one owner", function () {
   setup(async () => {
     active = await untilServing(pair);
     standby = pair.lab.peerOf(active);
+    // A takeover that a neighbour has heard wins the tie-break.
+    await must(standby, `ping -c 1 ${CLIENT_IP}`);
   });
   teardown(async () => {
     for (const end of ends.splice(0)) await end();
@@ -136,7 +139,7 @@ suite("pair: one owner", function () {
     await strike(AGENT_PORTS);
     const heal = await strike({ cutHosts: true });
     await standby.boot();
-    await must(standby, "lbctl cluster start");
+    await must(standby, `ping -c 1 ${CLIENT_IP} && lbctl cluster start`);
     await untilCeded(active, heal);
   });
 
