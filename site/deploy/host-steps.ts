@@ -34,7 +34,14 @@ import {
   readSharedAcls,
   undoContent,
 } from "./content-steps.ts";
-import { fetchRevision, type Host, type Plan, serverOf, storeFiles } from "./deploy-host.ts";
+import {
+  fetchObjects,
+  fetchRevision,
+  type Host,
+  type Plan,
+  serverOf,
+  storeFiles,
+} from "./deploy-host.ts";
 import { closeDrafts, keepDraft } from "./drafts.ts";
 
 const POLL_MS = 50;
@@ -66,7 +73,10 @@ export async function prepare(context: StepContext): Promise<void> {
   const fixedOf = (one: FileScope) => ({ ...one, data: one.data?.filter(isFixed) });
   if (!isLatest || !isDeepStrictEqual(fixedOf(scope), fixedOf(own.scope)))
     throw new Stopped("changed");
-  const [before, now] = [own.files, storeFiles(host, scope, own.names).files].map((digest) =>
+  const present = storeFiles(host, scope, own.names).files;
+  // This host may have dropped its survey while it was idle. The leader still has it.
+  if (scope.mixed !== undefined) await fetchObjects(host, [own.files]);
+  const [before, now] = [own.files, present].map((digest) =>
     store.readFiles(store.has(digest) ? digest : "").filter(({ path }) => isFixed(path)),
   );
   if (!isDeepStrictEqual(before, now)) throw new Stopped("changed");

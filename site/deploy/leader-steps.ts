@@ -197,8 +197,10 @@ export class Leader {
       isInPlace: plan.isInPlace === true,
       isForced: plan.wish.isForced,
     };
-    // A standby that has passed its trial may take over at any time.
-    if (decideLeave(facts) === "nothing") return this.release();
+    // A standby that has passed its trial may take over at any time. It stays aside for a restart
+    // in place, which stops the address too: a new plan could otherwise start that on either host.
+    const keepsAside = facts.isInPlace && facts.isHolder;
+    if (decideLeave(facts) === "nothing") return keepsAside ? undefined : this.release();
     const end = await this.#stepAside(context, node);
     if (end?.phase === "aside" && facts.isHolder) note("handedOver", "", this.#other(node));
     if (end === null || end.phase === "aside") return;
