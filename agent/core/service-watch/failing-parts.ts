@@ -251,8 +251,22 @@ function findFailure(one: Watched, around: Surroundings) {
   const used = (isPages ? traffic.pages : traffic.watched).filter(
     (other) => other.resource === one.resource && other.part !== null && wasUsedBeside(other, one),
   );
-  const weight = Math.round((100 * meter.usual) / sumOf(used, (other) => other.meter.usual));
+  const byRate = (100 * meter.usual) / sumOf(used, (other) => other.meter.usual);
+  const weight = Math.round(Math.max(byRate, findFormerShare(one, used)));
   return { ...found, weight, usual: meter.usual };
+}
+
+/** The share of a part until its last success. The rates of the others may have grown since. */
+function findFormerShare({ meter }: Watched, used: readonly Watched[]): number {
+  const untilAt = meter.goodAt ?? 0;
+  const fromAt = Math.max(
+    untilAt - WINDOW.pastMs,
+    ...used.map((one) => one.meter.intervals[0]?.at ?? untilAt),
+  );
+  const goodOf = ({ intervals }: Meter): number =>
+    sumOf(intervals, ({ at, good }) => (at >= fromAt && at <= untilAt ? good : 0));
+  const all = sumOf(used, (one) => goodOf(one.meter));
+  return all < WINDOW.answers ? 0 : (100 * goodOf(meter)) / all;
 }
 
 function wasUsedBeside(other: Watched, one: Watched): boolean {

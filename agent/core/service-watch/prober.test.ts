@@ -698,6 +698,15 @@ suite("what clients get, whatever the cause", () => {
     });
   }
 
+  test("a tenant that fails soon after traffic has grown keeps its share", () => {
+    const host = new Host(contextWith());
+    for (let round = 0; round < 6; round++)
+      host.run(14_000).run(1000, each([1, 0], [1, 0], [1, 0]));
+    host.run(5000, each([2, 0], [2, 0], [2, 0]));
+    host.run(29_000, each([2, 0], [0, 2], [2, 0]), failsAt("/t2/", "serverError"));
+    assert.deepEqual(told(host), ["/t2/"]);
+  });
+
   test("one tenant of two is a part, also if it has the main page", () => {
     const host = new Host(contextWith()).run(30_000, each(GOOD, GOOD));
     host.focus("page", 250).run(30_000, each([0, 5], [3, 0]), failsAt("/t1/", "serverError"));

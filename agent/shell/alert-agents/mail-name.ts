@@ -1,10 +1,10 @@
 /** The name by which this host introduces itself to a mail relay. */
+import { execFile } from "node:child_process";
 import { createSocket } from "node:dgram";
-import { lookup, lookupService, Resolver } from "node:dns/promises";
+import { lookup, Resolver } from "node:dns/promises";
 import { once } from "node:events";
 import { isIP, isIPv6 } from "node:net";
 import { hostname } from "node:os";
-import { setTimeout as sleep } from "node:timers/promises";
 
 const LOOPBACK = "127.0.0.1";
 /** Any port will do: connecting a UDP socket only chooses its address, and sends nothing. */
@@ -22,7 +22,7 @@ export async function findMailName(
   findCanonical = findCanonicalName,
 ): Promise<string> {
   if (isFullName(ownName)) return ownName;
-  const canonical = await findCanonical(ownName);
+  const canonical = await findCanonical();
   if (canonical.startsWith(`${ownName}.`) && isFullName(canonical)) return canonical;
   // If the relay cannot be reached, the attempt to send reports why.
   const address = await findSourceAddress(relay).catch(() => LOOPBACK);
@@ -33,13 +33,15 @@ export async function findMailName(
   return names.find(isFullName) ?? (isIPv6(address) ? `[IPv6:${address}]` : `[${address}]`);
 }
 
-/** What `hostname -f` prints. Debian keeps it only in /etc/hosts. "": it is not known in time. */
-function findCanonicalName(name: string): Promise<string> {
-  const found = lookup(name)
-    .then(({ address }) => lookupService(address, ANY_PORT))
-    .then(({ hostname: full }) => full)
-    .catch(() => "");
-  return Promise.race([found, sleep(REVERSE_LOOKUP.timeout, "", { ref: false })]);
+/**
+ * Debian keeps the full name only in /etc/hosts. "": it is not known in time. A lookup in this
+ * process could not be cancelled, and would keep it from ending.
+ */
+function findCanonicalName(): Promise<string> {
+  return new Promise((resolve) => {
+    const { timeout } = REVERSE_LOOKUP;
+    execFile("hostname", ["-f"], { timeout }, (error, name) => resolve(error ? "" : name.trim()));
+  });
 }
 
 function isFullName(name: string): boolean {

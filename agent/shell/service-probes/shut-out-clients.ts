@@ -4,7 +4,7 @@
  */
 import { runCommand } from "../../../resource-agents/index.ts";
 import { SOURCES_MAX } from "../../../resource-agents/nft/index.ts";
-import { BAN, judgeShutOut, type ShutOut } from "../../core/service-watch/index.ts";
+import { BAN, judgeShutOut, type ShutOut, WITNESSES } from "../../core/service-watch/index.ts";
 
 const COMMAND_MAX_MS = 2000;
 /** Most addresses that are remembered. */
@@ -97,9 +97,11 @@ export class ShutOutClients {
       return isWanted(ip) && !isBlocked;
     });
     const recent = suspects.filter(([ip]) => isRecent(ip)).length;
-    const halfOpen = suspects.filter(([, { isHalfOpen }]) => isHalfOpen);
+    // The SYNs that the table counts now are those of these addresses.
+    const trying = suspects.filter(([, { atMs }]) => this.#readAtMs - atMs < WITNESSES.withinMs);
+    const halfOpen = trying.filter(([, { isHalfOpen }]) => isHalfOpen);
     const verdict = judgeShutOut({
-      unanswered: suspects.length - halfOpen.length,
+      unanswered: trying.length - halfOpen.length,
       halfOpen: halfOpen.length,
       retrying: halfOpen.filter(([, { isRepeated }]) => isRepeated).length,
       servedBefore: suspects.filter(([ip]) => served.has(ip)).length,

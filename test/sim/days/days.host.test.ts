@@ -13,7 +13,7 @@ const HEALTHY: Readonly<Record<string, readonly number[]>> = {
   "guessers at a rate limit or a tarpit": [8, 12],
   "backends that are retired, or no longer used": [9, 11, 15, 25, 58, 5079],
   "long polls and slow reports": [16, 18, 19, 30],
-  "blocked crawlers in a pause": [5135, 7082],
+  "blocked crawlers in a pause": [5135, 7082, 7255],
   "more addresses than the table of the watch holds": [181],
 };
 const WITH_FAULT: readonly number[] = [1002, 1003, 1004, 1005, 1006, 1007, 1008, 1040];

@@ -138,7 +138,9 @@ function logDoubt(state: AgentState, worst: ClientVerdict | undefined, now: Inst
   }
   // The probes need a moment to confirm what the clients have shown.
   const sinceAt = Math.max(fault.probeState.sinceAt, turnedAt, condition.at);
-  if (now - sinceAt < DOUBT.afterMs) return withoutEffects(state);
+  // Clients that meet it are about to be missed, also on a quiet site, and then it is an outage.
+  const isNearOutage = worst.grade === "doubt" && fault.impact === "some";
+  if (now - sinceAt < (isNearOutage ? 2 : 1) * DOUBT.afterMs) return withoutEffects(state);
   // What is left of an outage that has ended may only wait for its next probe.
   const { probeState } = fault;
   const isLeftOver = probeState.sinceAt < condition.at && !isCountOfClients(probeState);
