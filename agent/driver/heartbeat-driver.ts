@@ -442,7 +442,7 @@ export class HeartbeatDriver {
         break;
       case "agentUnwell":
       case "agentWell":
-      case "custodyChanged":
+      case "guardFactsChanged":
         this.#post({ to: "membership", event: effect });
         break;
       case "leave":

@@ -283,7 +283,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a guard without an agent releases what nobody has accepted",
     file: "guard/decide-custody.ts",
-    right: 'peer.stance === "accepts"',
+    right: 'peer.offerState === "accepts"',
     wrong: "true",
     scenario: "both-agents-hang",
   },

@@ -14,7 +14,7 @@ import { andThen, earliest, type Instant, unchanged } from "../../../base/index.
 import {
   type AddressPlace,
   type KeepingTerms,
-  type PeerCustody,
+  type PeerGuardView,
   TWO_OWNERS_MAX_MS,
 } from "../model/index.ts";
 import {
@@ -238,7 +238,7 @@ export function custodyDueAt({ custody, watch }: Guard): Instant | null {
 function tellCustody(state: Guard, now: Instant): GuardStep {
   const { phase, peer, told, undertaking, attempt, isServerDown, cloned } = state.custody;
   const isAttended = phase.name === "attended";
-  const isPeerKeeper = peer.stance === "keeps" || peer.stance === "offers";
+  const isPeerKeeper = peer.offerState === "keeps" || peer.offerState === "offers";
   const namesAll = !isAttended || isPeerKeeper || undertaking !== null;
   const isApart = !state.isPeerHeard && state.holdings.length > 0;
   const isNamed = namesAll || isApart || listUnsettled(state).length > 0;
@@ -262,7 +262,7 @@ function tellCustody(state: Guard, now: Instant): GuardStep {
   if (text === told) return unchanged(state);
   return {
     state: withCustody(state, { told: text }),
-    effects: [{ kind: "custodyChanged", stance, isAway, holds, exclusive, signal }],
+    effects: [{ kind: "guardFactsChanged", stance, isAway, holds, exclusive, signal }],
   };
 }
 
@@ -282,15 +282,19 @@ function listNamed(state: Guard): readonly string[] {
 export function acceptTerms(state: Guard, { unconfirmed, ...terms }: KeepingTerms): GuardStep {
   const { adopted, peer } = state.custody;
   const unwanted = adopted.filter(({ address }) => unconfirmed?.includes(address) === false);
-  const isPeerFenced = terms.isPeerFenced === true && peer.stance === "silent";
+  const isPeerFenced = terms.isPeerFenced === true && peer.offerState === "silent";
   const told = withCustody(state, { ...terms, isPeerFenced });
   return releasePlaces(unwanted.reduce(noteAsked, told), unwanted, null);
 }
 
 /** Takes in the peer's last token. Any token ends the belief that it is fenced. */
-export function notePeer(state: Guard, peer: PeerCustody): Guard {
-  if (peer.stance === "silent") return withCustody(state, { peer });
-  return withCustody(state, { peer, isPeerOlder: peer.stance === "older", isPeerFenced: false });
+export function notePeer(state: Guard, peer: PeerGuardView): Guard {
+  if (peer.offerState === "silent") return withCustody(state, { peer });
+  return withCustody(state, {
+    peer,
+    isPeerOlder: peer.offerState === "older",
+    isPeerFenced: false,
+  });
 }
 
 /** The agent has asked for this address, or for its release. */

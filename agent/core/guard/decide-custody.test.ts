@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import type { PeerCustody } from "../model/index.ts";
+import type { PeerGuardView } from "../model/index.ts";
 import { decideCustody } from "./decide-custody.ts";
 import { adoptRight, isGateOpen, noteEcho, revokeGrant } from "./gate.ts";
 import { type Custody, type Guard, initialGuard, NO_ATTEMPT, withCustody } from "./guard.ts";
@@ -25,17 +25,22 @@ const ADDITION = {
   task: { kind: "add", request, lifetimeSec: 1, isFresh: false },
 } as const;
 const NEW: Guard = { ...initialGuard(SETTINGS, NOW), ring };
-const PEER: PeerCustody = { ...NEW.custody.peer, stance: "idle", isLive: true, holdsBack: true };
+const PEER: PeerGuardView = {
+  ...NEW.custody.peer,
+  offerState: "idle",
+  isLive: true,
+  holdsBack: true,
+};
 
 /** A guard that has lost its address, and has all the evidence to put it back. */
-function released(custody: Partial<Custody> = {}, peer: Partial<PeerCustody> = {}): Guard {
+function released(custody: Partial<Custody> = {}, peer: Partial<PeerGuardView> = {}): Guard {
   return withCustody(NEW, {
     phase: { name: "released", reason: "", hasEnded: true, offersAt: 0, leavesRingAt: 0 },
     mayKeep: true,
     assigned: [{ place, request }],
     restorable: [ip],
     attempt: { ...NO_ATTEMPT, step: "asking", dueAt: NOW + 500, probed: [place.name] },
-    peer: { ...PEER, undertookAt: NOW - 5, ...peer },
+    peer: { ...PEER, holdOffAt: NOW - 5, ...peer },
     ...custody,
   });
 }
@@ -46,8 +51,8 @@ suite("restoring an address", () => {
     ["with all the evidence", released(), "restore undertaken"],
     ["beside a fenced peer", released(fenced), "restore peerFenced"],
     ["without the lease", revokeGrant(released(fenced)), "release witnessExpired"],
-    ["without an undertaking", released({}, { undertookAt: null }), "release noUndertaking"],
-    ["with an old one", released({}, { undertookAt: NOW - 250 }), "release noUndertaking"],
+    ["without an undertaking", released({}, { holdOffAt: null }), "release noUndertaking"],
+    ["with an old one", released({}, { holdOffAt: NOW - 250 }), "release noUndertaking"],
     ["beside a claim", released({}, { holdsBack: false }), "release noUndertaking"],
     ["while it is bound itself", released({ undertaking: "given" }), "release noUndertaking"],
     ["before the ARP check", released({ attempt: NO_ATTEMPT }), "release noUndertaking"],
@@ -95,8 +100,8 @@ test("a guard goes on with the right in a record of release 0.5.0", () => {
 });
 
 suite("an undertaking", () => {
-  const hear = (state: Guard, asks: boolean) =>
-    stepGuard(state, { kind: "peerChanged", peer: { ...PEER, asks } }, NOW).state;
+  const hear = (state: Guard, requestsHoldOff: boolean) =>
+    stepGuard(state, { kind: "peerChanged", peer: { ...PEER, requestsHoldOff } }, NOW).state;
   const mayAdd = (given: Guard, now: number): boolean => {
     const awake = stepGuard(given, { kind: "timePassed" }, now).state;
     const asked = { requestId: 1, place, request, askedIn: ring, askedAt: now };

@@ -114,14 +114,14 @@ function decideHeld(state: Guard, phase: Absence, now: Instant): Verdict {
   const shared = isDue ? listShared(state) : [];
   if (shared.length > 0) return release("outranked", shared);
   if (phase.name === "keeping") return keep("restartAwaited");
-  if (peer.stance === "accepts") return releaseAll(state, "accepted");
+  if (peer.offerState === "accepts") return releaseAll(state, "accepted");
   if (isPeerOlder) return releaseAll(state, "olderPeer");
   if (!mayKeep) return releaseAll(state, "needsAgent");
   if (isRemovalDue(state, now) || isClaimedOnEcho(state, now))
     return releaseAll(state, "witnessExpired");
   const missing = state.custody.attempt.step === "asking" ? decideMissing(state, now) : null;
   if (missing?.action === "restore") return missing;
-  if (peer.stance === "silent") return keep("peerSilent");
+  if (peer.offerState === "silent") return keep("peerSilent");
   return keep(peer.isUnwell ? "peerUnwell" : "notAccepted");
 }
 
@@ -138,7 +138,7 @@ function decideMissing(state: Guard, now: Instant): Verdict {
     if (!isGateOpen(state, now)) return release("witnessExpired", []);
     return { action: "restore", reason: "peerFenced", places };
   }
-  const isFresh = peer.undertookAt !== null && now < peer.undertookAt + UNDERTAKING_FRESH_MS;
+  const isFresh = peer.holdOffAt !== null && now < peer.holdOffAt + UNDERTAKING_FRESH_MS;
   // With a witness, a peer that holds back stands in for the lease, as it does for keeping.
   if (!isFresh || !peer.holdsBack) return release("noUndertaking", []);
   return { action: "restore", reason: "undertaken", places };

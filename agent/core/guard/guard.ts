@@ -8,10 +8,10 @@ import {
 import {
   type AddressPlace,
   type AgentEffect,
-  type CustodyChange,
   type Echo,
   type Grant,
   type GuardDecision,
+  type GuardFactsChange,
   type HeardNotice,
   type HeartbeatReport,
   type HoldNotice,
@@ -23,7 +23,7 @@ import {
   leaseLifetimeSec,
   type OwnershipRecord,
   type OwnersView,
-  type PeerCustody,
+  type PeerGuardView,
   type ProbeAnswer,
   type RingId,
   type WatchdogFeeding,
@@ -112,7 +112,7 @@ export type CustodyEvent =
   | { readonly kind: "restartFollows"; readonly holdForSec: number }
   | { readonly kind: "termsTold"; readonly terms: KeepingTerms }
   | { readonly kind: "recordFound"; readonly record: OwnershipRecord }
-  | { readonly kind: "peerChanged"; readonly peer: PeerCustody }
+  | { readonly kind: "peerChanged"; readonly peer: PeerGuardView }
   /** All ports of this host's servers have closed, or one is open again. */
   | { readonly kind: "serverChanged"; readonly isDown: boolean }
   | {
@@ -180,7 +180,7 @@ export type GuardEffect =
   /** The peer is told that the agent does not answer; `holds`: what could not be removed. */
   | { readonly kind: "agentUnwell"; readonly holds: readonly string[] }
   | { readonly kind: "agentWell" }
-  | CustodyChange
+  | GuardFactsChange
   /** Say goodbye, then end. */
   | {
       readonly kind: "leave";
@@ -367,7 +367,7 @@ export interface Custody extends Required<Omit<KeepingTerms, "unconfirmed">> {
   readonly wasRestored: boolean;
   /** Addresses of the previous guard that this one's agent has not asked for. */
   readonly adopted: readonly AddressPlace[];
-  readonly peer: PeerCustody;
+  readonly peer: PeerGuardView;
   /** By the last token that any guard of this boot has heard. */
   readonly isPeerOlder: boolean;
   readonly isServerDown: boolean;
@@ -377,7 +377,7 @@ export interface Custody extends Required<Omit<KeepingTerms, "unconfirmed">> {
   readonly sharedUntil: Instant | null;
   /** The same for a guard whose agent does not settle it: disputed-addresses.ts. */
   readonly disputedUntil: Instant | null;
-  /** The last `CustodyChange` as text; "": the tokens say nothing of it. */
+  /** The last `GuardFactsChange` as text; "": the tokens say nothing of it. */
   readonly told: string;
 }
 
@@ -433,13 +433,13 @@ const FIRST_CUSTODY: Custody = {
   wasRestored: false,
   adopted: [],
   peer: {
-    stance: "silent",
+    offerState: "silent",
     isLive: false,
     holdsBack: false,
     isUnwell: false,
     holds: [],
-    asks: false,
-    undertookAt: null,
+    requestsHoldOff: false,
+    holdOffAt: null,
     hasNewerCib: false,
   },
   isPeerOlder: false,

@@ -89,7 +89,7 @@ export function cedeDisputed(state: Guard, now: Instant): GuardStep {
   const { disputedUntil, peer } = state.custody;
   if (disputedUntil === null || state.isLeaving) return unchanged(state);
   // It takes a later token: after a new cut, the peer may have given way unheard.
-  if (peer.namedAt === undefined || peer.namedAt < disputedUntil) return unchanged(state);
+  if (peer.listedAt === undefined || peer.listedAt < disputedUntil) return unchanged(state);
   const places = listDisputed(state);
   const ceded = [...state.owning.ceded, ...places.map((place) => ({ place, heardAt: now }))];
   const noted = withOwning(state, { ceded });

@@ -90,7 +90,7 @@ export function restore(state: Guard, { places, reason }: Verdict, now: Instant)
     kind: "leaseAsked",
     requestId: RESTORE_REQUEST_ID,
     askedIn: state.ring,
-    askedAt: peer.undertookAt ?? now,
+    askedAt: peer.holdOffAt ?? now,
   } as const;
   return inTurn(
     next,
@@ -119,7 +119,7 @@ export function withdrawUndertaking(state: Guard, now: Instant): Guard {
 
 function mayUndertake({ custody, holdings, settings }: Guard): boolean {
   const { peer, phase, attempt, isTakeoverDeclined } = custody;
-  if (!peer.asks || !peer.isLive) return false;
+  if (!peer.requestsHoldOff || !peer.isLive) return false;
   if (phase.name === "attended" && !isTakeoverDeclined) return false;
   // If both guards ask, the lower id goes first.
   if (attempt.step === "asking" && settings.localId < settings.peerId) return false;

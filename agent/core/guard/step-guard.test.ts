@@ -529,13 +529,13 @@ suite("guard: an agent that is gone, hangs or leaves", () => {
 
 suite("a guard without its agent", () => {
   const peer = {
-    stance: "idle",
+    offerState: "idle",
     isLive: true,
     holdsBack: true,
     isUnwell: false,
     holds: [],
-    asks: false,
-    undertookAt: null,
+    requestsHoldOff: false,
+    holdOffAt: null,
     hasNewerCib: false,
   } as const;
   const terms = { mayKeep: true, unconfirmed: null } as const;
@@ -548,8 +548,8 @@ suite("a guard without its agent", () => {
     return world.shown.size === 1;
   }
 
-  const says = (stance: "idle" | "accepts" | "older" | "silent"): GuardEvent => {
-    return { kind: "peerChanged", peer: { ...peer, stance } };
+  const says = (offerState: "idle" | "accepts" | "older" | "silent"): GuardEvent => {
+    return { kind: "peerChanged", peer: { ...peer, offerState } };
   };
 
   test("keeps an address until the peer accepts it", () => {

@@ -45,7 +45,7 @@ suite("two guards without agents that hold the same address", () => {
       phase: { name: "offering", reason: "", hasEnded: true, offersAt: 0, leavesRingAt: 0 },
       mayKeep: true,
       sharedUntil: NOW,
-      peer: { ...peer, stance: "idle" },
+      peer: { ...peer, offerState: "idle" },
     });
   }
   const decide = (state: Guard) => decideCustody(state, null, NOW).action;

@@ -10,7 +10,7 @@ import {
   isGuest,
   isSameRing,
   leaseEndMaxMs,
-  type PeerCustody,
+  type PeerGuardView,
   type PeerVoice,
   TOKEN_HOLDS_MAX,
   type Token,
@@ -346,37 +346,47 @@ function isKeeping({ stance }: TokenFacts): boolean {
 const NO_ADDRESSES: readonly string[] = [];
 
 /** The facts about the peer that the guard needs; `known` itself while none has changed. */
-export function viewCustody(state: Membership, known: PeerCustody, now: Instant): PeerCustody {
+export function viewCustody(state: Membership, known: PeerGuardView, now: Instant): PeerGuardView {
   const { lastToken, settings } = state;
   const facts =
     lastToken !== null && now - lastToken.at < hearingMs(settings) ? lastToken.facts : null;
-  const stance = facts === null ? "silent" : (facts.stance ?? "older");
+  const offerState = facts === null ? "silent" : (facts.stance ?? "older");
   const isLive = isPeerLive(state, now);
   const holdsBack = isLive && lastToken?.isClaim === false && lastToken.facts.stance !== undefined;
   const isUnwell = lastToken?.facts.state === "unwell";
-  const asks = facts?.signal === "asks";
+  const requestsHoldOff = facts?.signal === "asks";
   const undertakes =
     facts?.signal === "undertakes" && lastToken?.incarnation === state.peer?.incarnation;
-  const undertookAt = undertakes ? state.heardByPeerAt : null;
+  const holdOffAt = undertakes ? state.heardByPeerAt : null;
   const hasNewerCib =
     isUnwell && compareCibVersion(lastToken.facts.cibVersion, state.facts.cibVersion) > 0;
   const isCounted = facts !== null && (isLive || !isIgnored(state, facts));
   const renews = isCounted && (isRenewing(facts) || undertakes);
   const holds = renews && facts.holds.length > 0 ? facts.holds : NO_ADDRESSES;
-  const namedAt = holds.length > 0 ? lastToken?.at : undefined;
+  const listedAt = holds.length > 0 ? lastToken?.at : undefined;
   const isSame =
-    stance === known.stance &&
+    offerState === known.offerState &&
     isLive === known.isLive &&
     holdsBack === known.holdsBack &&
     isUnwell === known.isUnwell &&
     holds === known.holds &&
-    namedAt === known.namedAt &&
-    asks === known.asks &&
-    undertookAt === known.undertookAt &&
+    listedAt === known.listedAt &&
+    requestsHoldOff === known.requestsHoldOff &&
+    holdOffAt === known.holdOffAt &&
     hasNewerCib === known.hasNewerCib;
   return isSame
     ? known
-    : { stance, isLive, holdsBack, isUnwell, holds, namedAt, asks, undertookAt, hasNewerCib };
+    : {
+        offerState,
+        isLive,
+        holdsBack,
+        isUnwell,
+        holds,
+        listedAt,
+        requestsHoldOff,
+        holdOffAt,
+        hasNewerCib,
+      };
 }
 
 /**

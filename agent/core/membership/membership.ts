@@ -2,8 +2,8 @@ import type { Instant, Step } from "../../../base/index.ts";
 import {
   type AgentEffect,
   type ClusterNode,
-  type CustodyChange,
   compareCibVersion,
+  type GuardFactsChange,
   type HeartbeatReport,
   INSTANT_MS,
   isQuick,
@@ -60,7 +60,7 @@ export type MembershipEvent =
   /** The agent hangs or is gone. `holds`: the addresses that are actually held here. */
   | { readonly kind: "agentUnwell"; readonly holds: readonly string[] }
   | { readonly kind: "agentWell" }
-  | CustodyChange
+  | GuardFactsChange
   /** Nothing answers for the peer's addresses either: it need not be waited for any longer. */
   | { readonly kind: "peerSilent" }
   /** See `HeartbeatCommand`. */
@@ -192,11 +192,11 @@ export interface Membership {
   readonly condition: "well" | "unwell" | "leaving";
   /** Addresses held here, unless two working agents share a ring. */
   readonly holds: readonly string[];
-  /** See `CustodyChange`. */
+  /** See `GuardFactsChange`. */
   readonly exclusive: readonly string[];
-  readonly signal: CustodyChange["signal"];
+  readonly signal: GuardFactsChange["signal"];
   /** The guard's stance while it keeps addresses without an agent; null: it does not. */
-  readonly stance: CustodyChange["stance"];
+  readonly stance: GuardFactsChange["stance"];
   readonly startedAt: Instant;
   /** Before this time the agent is too new, or too recently unwell, to accept an offer. */
   readonly steadyAt: Instant;

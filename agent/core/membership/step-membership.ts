@@ -9,7 +9,7 @@
 import { andThen, assertNever, earlier, type Instant, unchanged } from "../../../base/index.ts";
 import {
   AFTER_PAUSE_MS,
-  type CustodyChange,
+  type GuardFactsChange,
   leaseLifetimeSec,
   type Token,
   type TokenEcho,
@@ -165,7 +165,7 @@ function react(state: Membership, event: MembershipEvent, now: Instant): Members
     }
     case "agentUnwell":
       return noteReleased(state, event.holds, now);
-    case "custodyChanged":
+    case "guardFactsChanged":
       return changeCustody(state, event, now);
     case "peerSilent":
       return giveUpWaiting(state, now);
@@ -206,7 +206,7 @@ function noteReleased(state: Membership, holds: readonly string[], now: Instant)
 
 function changeCustody(
   state: Membership,
-  { stance, isAway, holds, exclusive, signal }: CustodyChange,
+  { stance, isAway, holds, exclusive, signal }: GuardFactsChange,
   now: Instant,
 ): MembershipStep {
   const condition = isAway ? "unwell" : state.condition;

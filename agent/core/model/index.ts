@@ -188,10 +188,10 @@ export type {
 } from "./fence-order.ts";
 export {
   type AddressPlace,
-  type CustodyChange,
   describeDecision,
   FOREVER_SEC,
   type GuardDecision,
+  type GuardFactsChange,
   type HeardNotice,
   type HeartbeatCommand,
   type HeartbeatCounters,
@@ -207,7 +207,7 @@ export {
   type OwnersView,
   type PacketCounters,
   type Pause,
-  type PeerCustody,
+  type PeerGuardView,
   type PeerVoice,
   type ProtocolVersions,
   REQUEST_GAP_MIN_MS,

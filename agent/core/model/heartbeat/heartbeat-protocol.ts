@@ -17,9 +17,12 @@ export interface TokenFacts {
   readonly holds: readonly string[];
   /** Release of the agent, such as `0.1.0`, for `status`. */
   readonly release: string;
-  /** Absent: a release whose guard ends with its agent, and keeps no ownership record. */
-  readonly stance?: Stance;
-  /** Absent: there is none, as always up to release 0.4.0. */
+  /**
+   * The node's offer state. Releases up to 0.3.0 send none: their guard ends with its agent, and
+   * keeps no ownership record.
+   */
+  readonly stance?: OfferState;
+  /** Absent if the guard has nothing to signal. Releases up to 0.4.0 never send a signal. */
   readonly signal?: GuardSignal;
 }
 
@@ -27,9 +30,14 @@ export interface TokenFacts {
 export const TOKEN_HOLDS_MAX = 16;
 
 /**
- * A message from guard to guard. `asks`: it wants to put lost addresses back. `undertakes`: it adds
- * no address for a while, and its agent has to doubt the peer again. `serverDown`: no port is open
- * behind the addresses that it keeps. `isolated`: see `UnheardRank`; releases up to 0.8.0 skip it.
+ * A message from one guard to the other, carried in heartbeat tokens.
+ *
+ * - `asks`: the sender wants to restore lost addresses, and requests a hold-off from the receiver.
+ * - `undertakes`: the sender grants that hold-off. It adds no address for a while, and its agent
+ *   has to gather the evidence for a takeover again.
+ * - `serverDown`: the sender holds addresses without an agent, and all its server ports are closed.
+ * - `isolated`: no machine has answered the sender since it took over (see `UnheardRank`). Releases
+ *   up to 0.8.0 ignore this signal.
  */
 export type GuardSignal = "asks" | "undertakes" | "serverDown" | "isolated";
 
@@ -46,10 +54,14 @@ export function describeDecision({ action, reason }: Record<keyof GuardDecision,
 }
 
 /**
- * A node's part in passing on addresses without an agent. `keeps`: its guard renews them and awaits
- * the next agent. `offers`: it would release them. `accepts`: its agent would start the peer's.
+ * A node's role in moving addresses away from a host whose agent has failed.
+ *
+ * - `keeps`: its guard renews the addresses, and waits for the agent to be restarted.
+ * - `offers`: its guard renews the addresses, and will release them if the peer accepts.
+ * - `accepts`: its agent is ready to start the addresses that the peer offers.
+ * - `idle`: it does none of these.
  */
-export type Stance = "idle" | "keeps" | "offers" | "accepts";
+export type OfferState = "idle" | "keeps" | "offers" | "accepts";
 
 /** What an agent tells its guard in advance. */
 export interface KeepingTerms {
@@ -96,33 +108,41 @@ export interface OwnershipRecord {
   readonly decision?: GuardDecision | null;
 }
 
-/** The peer's last token, as far as it concerns addresses without an agent. */
-export interface PeerCustody {
-  /** `silent`: no token comes. `older`: its tokens have no stance. */
-  readonly stance: Stance | "silent" | "older";
-  /** It hears this node. */
+/** The facts from the peer's last heartbeat token that the local guard needs. */
+export interface PeerGuardView {
+  /** `silent` if no tokens arrive; `older` if the peer runs 0.3.0 or older, which sends none. */
+  readonly offerState: OfferState | "silent" | "older";
+  /** True while the peer's tokens show that it receives this node's tokens. */
   readonly isLive: boolean;
-  /** It hears this node, and takes nothing over while it does. */
+  /** True while the peer receives this node's tokens and claims no takeover. */
   readonly holdsBack: boolean;
+  /** True if the peer's agent hangs or has ended. */
   readonly isUnwell: boolean;
-  /** Addresses that it renews. */
+  /** The addresses that the peer lists as held. */
   readonly holds: readonly string[];
-  /** Arrival of the last token, if it names any. */
-  readonly namedAt?: Instant | undefined;
-  /** See `GuardSignal`. */
-  readonly asks: boolean;
-  /** Its undertaking is no older than this; null: it gives none. */
-  readonly undertookAt: Instant | null;
+  /** Arrival time of the token that `holds` comes from; undefined if `holds` is empty. */
+  readonly listedAt?: Instant | undefined;
+  /** True while the peer requests a hold-off, so that it can restore addresses (`GuardSignal`). */
+  readonly requestsHoldOff: boolean;
+  /**
+   * If the peer grants a hold-off, the time at which this node sent the last token that the peer
+   * has echoed. The hold-off was in force at or after that time. Null if the peer grants none.
+   */
+  readonly holdOffAt: Instant | null;
+  /** True if the peer's agent has failed, and its configuration is newer than this node's. */
   readonly hasNewerCib: boolean;
 }
 
-/** What a guard has its tokens say. `isAway`: the node leaves the ring, for lack of an agent. */
-export interface CustodyChange {
-  readonly kind: "custodyChanged";
+/** The facts that the guard wants membership to send in this node's heartbeat tokens. */
+export interface GuardFactsChange {
+  readonly kind: "guardFactsChanged";
+  /** The offer state for `TokenFacts.stance`; null unless addresses are held without an agent. */
   readonly stance: "keeps" | "offers" | null;
+  /** True if the node has to leave the ring, because it has no working agent. */
   readonly isAway: boolean;
+  /** The addresses to list as held. */
   readonly holds: readonly string[];
-  /** Those of them that are leased, and that the peer must not hold too. */
+  /** The addresses in `holds` that are being renewed here, and that only one host may have. */
   readonly exclusive: readonly string[];
   readonly signal: GuardSignal | null;
 }
