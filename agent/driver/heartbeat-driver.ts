@@ -40,15 +40,16 @@ import {
   viewHoldingBack,
   yieldsAddresses,
 } from "../core/membership/index.ts";
-import type {
-  AddressPlace,
-  HeartbeatCommand,
-  HeartbeatMeasures,
-  HeartbeatReport,
-  LeaseRequest,
-  OwnershipRecord,
-  ProbeAnswer,
-  Token,
+import {
+  type AddressPlace,
+  type HeartbeatCommand,
+  type HeartbeatMeasures,
+  type HeartbeatReport,
+  type LeaseRequest,
+  type OwnershipRecord,
+  type ProbeAnswer,
+  type Token,
+  wasEvicted,
 } from "../core/model/index.ts";
 import type { AheadLink, HoldNotices, KernelAddresses, Watchdog } from "../ports/index.ts";
 
@@ -98,7 +99,7 @@ type Posted =
 
 function isEviction(effect: MembershipEffect): boolean {
   if (effect.kind !== "report" || effect.report.kind !== "ringChanged") return false;
-  return effect.report.reason === "evicted";
+  return wasEvicted(effect.report);
 }
 
 /** Addresses that stay for the next guard remain on record as they were before the farewell. */

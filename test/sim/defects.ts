@@ -553,8 +553,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a peer that stops and still holds an address is free at once",
     file: "arbitration/arbitration.ts",
-    right: 'hasReleased && (reason === "goodbye" || reason === "peerUnwell")',
-    wrong: '(reason === "goodbye" || reason === "peerUnwell")',
+    right: "switch (loss) {",
+    wrong: 'switch ({ goodbye: "leftCleanly", peerUnwell: "released" }[reason] ?? loss) {',
     by: "agent-kill",
   },
   {
@@ -806,8 +806,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a standby with a watchdog claims a takeover during the owner's restart",
     file: "agent/queries/claim.ts",
-    right: 'usesWatchdog(state) && reason === "peerUnwell"',
-    wrong: 'usesWatchdog(state) && reason === "goodbye"',
+    right: "usesWatchdog(state) && isPeerAgentDown(state.arbitration)",
+    wrong: 'usesWatchdog(state) && state.arbitration.reason === "goodbye"',
     scenario: "restart-with-watchdogs-off-a-segment",
   },
   {

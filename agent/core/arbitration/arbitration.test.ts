@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { RingReason } from "../model/index.ts";
+import type { PeerLoss } from "../model/index.ts";
 import {
   type Arbitration,
   decidePresence,
@@ -51,25 +51,25 @@ function probed(
   }, state);
 }
 
-function lost(state: Arbitration, reason: RingReason, now: number): Arbitration {
-  return noteLoss(state, { reason, hasReleased: false, targets: TARGETS, turns: 1 }, now);
+function lost(state: Arbitration, loss: PeerLoss, now: number): Arbitration {
+  return noteLoss(state, { loss, targets: TARGETS, timeoutsToWait: 1 }, now);
 }
 
 suite("arbitration: may this node take over", () => {
   test("after a goodbye with nothing held, at once", () => {
-    const loss = { reason: "goodbye", hasReleased: true, targets: TARGETS, turns: 1 } as const;
+    const loss = { loss: "leftCleanly", targets: TARGETS, timeoutsToWait: 1 } as const;
     assert.equal(decidePresence(noteLoss(member(), loss, 5)), "offline");
   });
 
   test("after a goodbye that still holds an address, not before the address is silent", () => {
-    const loss = { reason: "goodbye", hasReleased: false, targets: TARGETS, turns: 1 } as const;
+    const loss = { loss: "leftWithAddresses", targets: TARGETS, timeoutsToWait: 1 } as const;
     const state = noteLoss(member(), loss, 0);
     assert.equal(decidePresence(stepArbitration(state, 0, NO_VETO).state), "held");
   });
 
   test("requests that outlast the token timeout are about to decide, unless answered", () => {
     const asking = (answer: typeof NOBODY | typeof PEER) =>
-      stepArbitration(probed(lost(member(), "tokenLost", 0), [answer], 0), 200, NO_VETO).state;
+      stepArbitration(probed(lost(member(), "silent", 0), [answer], 0), 200, NO_VETO).state;
     assert.equal(isAboutToDecide(asking(NOBODY), 200), true);
     assert.equal(isAboutToDecide(asking(NOBODY), 400), false, "not for long");
     assert.equal(isAboutToDecide(asking(PEER), 200), false);
@@ -83,7 +83,7 @@ suite("arbitration: may this node take over", () => {
       "online",
       "not before",
     );
-    const after = stepArbitration(lost(silent, "tokenLost", 1000), 1000, NO_VETO).state;
+    const after = stepArbitration(lost(silent, "silent", 1000), 1000, NO_VETO).state;
     assert.equal(decidePresence(after), "offline");
   });
 
@@ -101,14 +101,14 @@ suite("arbitration: may this node take over", () => {
   test("two silent probes are not enough", () => {
     const suspected = noteSuspicion(member(), TARGETS, 500);
     const silent = probed(suspected, [NOBODY, NOBODY], 500);
-    const after = stepArbitration(lost(silent, "tokenLost", 1000), 1000, NO_VETO).state;
+    const after = stepArbitration(lost(silent, "silent", 1000), 1000, NO_VETO).state;
     assert.equal(decidePresence(after), "held");
   });
 
   test("an address that answers holds back, and says so", () => {
     const suspected = noteSuspicion(member(), TARGETS, 500);
     const answered = probed(suspected, [NOBODY, NOBODY, PEER], 500);
-    const held = stepArbitration(lost(answered, "tokenLost", 1000), 1000, NO_VETO).state;
+    const held = stepArbitration(lost(answered, "silent", 1000), 1000, NO_VETO).state;
     assert.equal(decidePresence(held), "held");
     assert.match(
       explainHold(held, 1000)?.reason ?? "",
@@ -120,7 +120,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("silence must be unbroken: an answer starts the count again", () => {
-    const state = lost(noteSuspicion(member(), TARGETS, 500), "tokenLost", 1000);
+    const state = lost(noteSuspicion(member(), TARGETS, 500), "silent", 1000);
     const mixed = probed(state, [NOBODY, NOBODY], 1000);
     const answered = noteProbed(stepArbitration(mixed, 1200, NO_VETO).state, PEER, 1300);
     assert.equal(answered.silentProbes, 0);
@@ -128,7 +128,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("a node whose own service link is down never takes over, and says so", () => {
-    const state = lost(member(), "tokenLost", 1000);
+    const state = lost(member(), "silent", 1000);
     const { state: begun } = stepArbitration(state, 1000, NO_VETO);
     const after = stepArbitration(noteProbed(begun, NO_LINK, 1001), 1001, NO_VETO).state;
     assert.equal(decidePresence(after), "held");
@@ -136,7 +136,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("once its link is back a node waits for a token timeout, in which the peer hears it", () => {
-    const state = lost(member(), "tokenLost", 1000);
+    const state = lost(member(), "silent", 1000);
     const { state: begun } = stepArbitration(state, 1000, NO_VETO);
     const cut = noteProbed(begun, NO_LINK, 1100);
     const silent = probed(
@@ -155,7 +155,7 @@ suite("arbitration: may this node take over", () => {
       [200, 50],
     ] as const) {
       const suspected = noteSuspicion(notePeerJoined(initialArbitration(tokenMs, 0)), TARGETS, 0);
-      const answered = lost(probed(suspected, [PEER], 0), "tokenLost", 100);
+      const answered = lost(probed(suspected, [PEER], 0), "silent", 100);
       const silent = (count: number) =>
         probed(
           answered,
@@ -169,7 +169,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("what was silent before this node stood still is asked for again", () => {
-    const silent = probed(lost(member(), "tokenLost", 1000), [NOBODY, NOBODY], 1000);
+    const silent = probed(lost(member(), "silent", 1000), [NOBODY, NOBODY], 1000);
     const { state, probe } = stepArbitration(silent, 3200, NO_VETO);
     assert.notEqual(probe, null);
     const answered = noteProbed(state, NOBODY, 3300);
@@ -178,7 +178,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("an address that is lost here is asked for, although the peer counted as gone", () => {
-    const silent = probed(lost(member(), "tokenLost", 1000), [NOBODY, NOBODY, NOBODY], 1000);
+    const silent = probed(lost(member(), "silent", 1000), [NOBODY, NOBODY, NOBODY], 1000);
     const gone = stepArbitration(silent, 1300, NO_VETO).state;
     assert.equal(decidePresence(gone), "offline");
     const { state, probe } = stepArbitration(noteElsewhere(gone, TARGETS, 9000), 9000, NO_VETO);
@@ -186,7 +186,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("where something else forbids a takeover, a second passes between two probes", () => {
-    const heard = noteVoice(lost(member(), "tokenLost", 1000), "deaf", 1000);
+    const heard = noteVoice(lost(member(), "silent", 1000), "deaf", 1000);
     const silent = probed(heard, [NOBODY, NOBODY, NOBODY], 1000);
     assert.equal(silent.nextProbeAt, 1300 + 1000);
   });
@@ -199,16 +199,16 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("a claim is made with half of the silence, and the peer has time to let go", () => {
-    const silent = probed(lost(member(), "tokenLost", 1000), [NOBODY, NOBODY], 1000);
+    const silent = probed(lost(member(), "silent", 1000), [NOBODY, NOBODY], 1000);
     assert.equal(isClaiming(silent), true);
-    assert.equal(isClaiming(probed(lost(member(), "tokenLost", 1000), [NOBODY], 1000)), false);
+    assert.equal(isClaiming(probed(lost(member(), "silent", 1000), [NOBODY], 1000)), false);
     const quick = { ...silent, silentProbes: 3, halfSilentAt: 1250 };
     assert.equal(decidePresence(stepArbitration(quick, 1349, NO_VETO).state), "held");
     assert.equal(decidePresence(stepArbitration(quick, 1350, NO_VETO).state), "offline");
   });
 
   test("a peer whose tokens come is not taken over from, whatever its addresses say", () => {
-    const heard = noteVoice(lost(member(), "tokenLost", 1000), "deaf", 1000);
+    const heard = noteVoice(lost(member(), "silent", 1000), "deaf", 1000);
     const silent = probed(heard, [NOBODY, NOBODY, NOBODY], 1000);
     assert.equal(decidePresence(stepArbitration(silent, 2300, NO_VETO).state), "held");
     assert.equal(isClaiming(silent), false);
@@ -217,7 +217,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("a peer that was gone and is heard again is asked for before the next takeover", () => {
-    const gone: Arbitration = { ...lost(member(), "tokenLost", 0), peer: "gone" };
+    const gone: Arbitration = { ...lost(member(), "silent", 0), peer: "gone" };
     const heard = noteVoice(gone, "deaf", 5000);
     assert.equal(decidePresence(heard), "held");
     const fell = noteVoice(heard, "silent", 9000);
@@ -225,7 +225,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("silence from before the own link went down does not count", () => {
-    const state = probed(lost(member(), "tokenLost", 1000), [NOBODY, NOBODY], 1000);
+    const state = probed(lost(member(), "silent", 1000), [NOBODY, NOBODY], 1000);
     const { state: begun } = stepArbitration(state, 1200, NO_VETO);
     const down = noteProbed(begun, NO_LINK, 1200);
     const again = noteProbed(stepArbitration(down, 1300, NO_VETO).state, NOBODY, 1400);
@@ -233,16 +233,16 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("silence of one address proves nothing for another", () => {
-    const silent = probed(lost(member(), "tokenLost", 1000), [NOBODY, NOBODY], 1000);
+    const silent = probed(lost(member(), "silent", 1000), [NOBODY, NOBODY], 1000);
     const more = [...TARGETS, { ip: "192.0.2.21", nic: "eth0" }];
     assert.equal(noteTargets(silent, more).silentProbes, 0);
     assert.equal(noteTargets(silent, TARGETS), silent);
-    const loss = { reason: "tokenLost", hasReleased: false, targets: more, turns: 1 } as const;
+    const loss = { loss: "silent", targets: more, timeoutsToWait: 1 } as const;
     assert.equal(noteLoss(silent, loss, 1200).silentProbes, 0);
   });
 
   test("a request that was open when another address came up proves nothing for that one", () => {
-    const { state: open } = stepArbitration(lost(member(), "tokenLost", 1000), 1000, NO_VETO);
+    const { state: open } = stepArbitration(lost(member(), "silent", 1000), 1000, NO_VETO);
     const more = noteTargets(open, [...TARGETS, { ip: "192.0.2.21", nic: "eth0" }]);
     assert.equal(noteProbed(more, NOBODY, 1100).silentProbes, 0);
     assert.equal(noteProbed(open, NOBODY, 1100).silentProbes, 1);
@@ -255,35 +255,35 @@ suite("arbitration: may this node take over", () => {
     { ...NO_VETO, lacksWitness: true },
   ]) {
     test(`silence is not enough with ${JSON.stringify(veto)}`, () => {
-      const silent = probed(lost(member(), "tokenLost", 1000), [NOBODY, NOBODY, NOBODY], 1000);
+      const silent = probed(lost(member(), "silent", 1000), [NOBODY, NOBODY, NOBODY], 1000);
       assert.equal(decidePresence(stepArbitration(silent, 1300, veto).state), "held");
       assert.equal(decidePresence(stepArbitration(silent, 1300, NO_VETO).state), "offline");
     });
   }
 
   test("two nodes that start alone at once do not decide at the same moment", () => {
-    const loss = { reason: "started", hasReleased: false, targets: [] } as const;
-    const second = noteLoss(member(), { ...loss, turns: 2 }, 0);
+    const loss = { loss: "neverMet", targets: [] } as const;
+    const second = noteLoss(member(), { ...loss, timeoutsToWait: 2 }, 0);
     assert.equal(decidePresence(stepArbitration(second, 1999, NO_VETO).state), "held");
     assert.equal(decidePresence(stepArbitration(second, 2000, NO_VETO).state), "offline");
   });
 
   test("without any address to ask for, the token timeout decides", () => {
-    const loss = { reason: "tokenLost", hasReleased: false, targets: [], turns: 1 } as const;
+    const loss = { loss: "silent", targets: [], timeoutsToWait: 1 } as const;
     const after = stepArbitration(noteLoss(member(), loss, 1000), 1000, NO_VETO).state;
     assert.equal(decidePresence(after), "offline");
   });
 
   test("a peer that restarted its agent gets one token timeout to come back", () => {
-    const loss = { reason: "peerRestarted", hasReleased: false, targets: [], turns: 1 } as const;
+    const loss = { loss: "restarted", targets: [], timeoutsToWait: 1 } as const;
     const state = noteLoss(member(), loss, 0);
     assert.equal(decidePresence(stepArbitration(state, 999, NO_VETO).state), "held");
     assert.equal(decidePresence(stepArbitration(state, 1000, NO_VETO).state), "offline");
   });
 
   test("addresses that an agent left behind are waited for while none of them answers", () => {
-    const left = { reason: "peerUnwell", hasReleased: false, targets: TARGETS, turns: 1 } as const;
-    const state = noteLoss(member(), { ...left, leftForMs: 12_000 }, 0);
+    const left = { loss: "agentDownWithAddresses", targets: TARGETS, timeoutsToWait: 1 } as const;
+    const state = noteLoss(member(), left, 0);
     const silent = probed(state, [NOBODY, NOBODY, NOBODY], 0);
     const after = (now: number) => stepArbitration({ ...silent, probedAt: now }, now, NO_VETO);
     assert.equal(decidePresence(after(11_999).state), "held");
@@ -295,8 +295,8 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("addresses that were left behind and have run out are not waited for again", () => {
-    const left = { reason: "peerUnwell", hasReleased: false, targets: TARGETS, turns: 1 } as const;
-    const state = noteLoss(member(), { ...left, leftForMs: 12_000 }, 0);
+    const left = { loss: "agentDownWithAddresses", targets: TARGETS, timeoutsToWait: 1 } as const;
+    const state = noteLoss(member(), left, 0);
     const ended = probed({ ...state, wasAnswered: true }, Array(10).fill(NOBODY), 0);
     const takenOver = stepArbitration(ended, 1100, NO_VETO).state;
     const deleted = probed(noteElsewhere(takenOver, TARGETS, 2000), [NOBODY, NOBODY, NOBODY], 2000);

@@ -17,17 +17,21 @@
  * (docs/decisions/0022). And silence is evidence only for a host that hears somebody: while none of
  * its neighbours answers, this host is probably the one that is cut off (docs/decisions/0085).
  */
-import { earliest, type Instant } from "../../../base/index.ts";
+import { assertNever, earliest, type Instant } from "../../../base/index.ts";
 import {
+  HELD_FOR_AGENT_MAX_MS,
+  isLostBySilence,
   isQuick,
   leaseLifetimeSec,
   type NeighboursFound,
+  type PeerLoss,
   type PeerVoice,
   type ProbeAnswer,
   type ProbeTarget,
   REQUEST_GAP_MIN_MS,
   type Reach,
   type RingReason,
+  storedReasonOf,
 } from "../model/index.ts";
 
 /** Probes in a row that must stay silent before an address counts as free. */
@@ -238,37 +242,52 @@ export function noteHeard(state: Arbitration): Arbitration {
 }
 
 /** Facts that are known when the peer stops being a member. */
-export interface Loss {
-  readonly reason: RingReason;
-  /** The peer itself said that it holds no address any more. */
-  readonly hasReleased: boolean;
+export interface LossFacts {
+  readonly loss: PeerLoss;
   /** Addresses that the peer may hold. */
   readonly targets: readonly ProbeTarget[];
-  /**
-   * Token timeouts to wait after anything but a lost token. It differs between two nodes that start
-   * alone at the same moment, so that the second one finds the address of the first.
-   */
-  readonly turns: number;
-  /** Time for which addresses left behind by the peer's agent stay; by default it left none. */
-  readonly leftForMs?: number;
+  /** Number of token timeouts that the peer gets to come back. A silent peer gets none. */
+  readonly timeoutsToWait: number;
 }
 
-/** The peer is no longer a member. */
-export function noteLoss(state: Arbitration, loss: Loss, now: Instant): Arbitration {
-  const { reason, hasReleased, targets, turns, leftForMs = 0 } = loss;
-  const isFree = hasReleased && (reason === "goodbye" || reason === "peerUnwell");
-  if (isFree) {
-    const isOffByGoodbye = reason === "goodbye";
-    const off = { offSince: isOffByGoodbye ? now : null, isOffByGoodbye };
-    return { ...stopProbing(state), peer: "gone", reason, ...off, freedAt: now };
+/** Notes that the peer is no longer a member, and decides whether its addresses must be probed. */
+export function noteLoss(state: Arbitration, facts: LossFacts, now: Instant): Arbitration {
+  const { loss, targets, timeoutsToWait } = facts;
+  const reason = storedReasonOf(loss);
+  const gone: Arbitration = { ...stopProbing(state), peer: "gone", reason, freedAt: now };
+  const lost: Arbitration = {
+    ...noteSuspicion(state, targets, now),
+    peer: "lost",
+    reason,
+    lostUntilAt: now + state.tokenTimeoutMs * timeoutsToWait,
+    leftUntilAt: null,
+    offSince: null,
+  };
+  switch (loss) {
+    case "leftCleanly":
+      return { ...gone, offSince: now, isOffByGoodbye: true };
+    case "released":
+      return { ...gone, offSince: null, isOffByGoodbye: false };
+    case "silent":
+      // The token timeout that has just passed was the peer's time to come back.
+      return { ...lost, lostUntilAt: now };
+    case "neverMet":
+    case "evicted":
+      // These losses can arise without any packet from the peer, so a fenced peer may still be off.
+      return { ...lost, offSince: state.offSince };
+    case "agentDownWithAddresses":
+      return { ...lost, leftUntilAt: now + HELD_FOR_AGENT_MAX_MS };
+    case "restarted":
+    case "timedOut":
+    case "ownAgentHung":
+    case "leftWithAddresses":
+    case "agentDownWithServers":
+    case "agentDownUnprobed":
+    case "releasedBeforeFencing":
+      return lost;
+    default:
+      return assertNever(loss);
   }
-  // These two reasons can arise without any packet from the peer, so it may still be off.
-  const offSince = reason === "evicted" || reason === "started" ? state.offSince : null;
-  // After a token timeout the peer has had its time; a new incarnation gets a full one to join.
-  const graceMs = reason === "tokenLost" ? 0 : state.tokenTimeoutMs * turns;
-  const lost = { ...noteSuspicion(state, targets, now), peer: "lost" as const, reason };
-  const leftUntilAt = leftForMs > 0 ? now + leftForMs : null;
-  return { ...lost, lostUntilAt: now + graceMs, leftUntilAt, offSince };
 }
 
 /** The peer was fenced, or an operator says that it is off. That holds until it is heard again. */
@@ -482,8 +501,8 @@ export function isSilentEarly(state: Arbitration, now: Instant): boolean {
  * answer. Requests for many addresses outlast a short token timeout.
  */
 export function isAboutToDecide(state: Arbitration, now: Instant): boolean {
-  const { peer, reason, lostUntilAt, openProbeId, wasAnswered, couldAsk } = state;
-  if (peer !== "lost" || reason !== "tokenLost" || now >= lostUntilAt + SILENCE_COUNTS_MS) {
+  const { peer, lostUntilAt, openProbeId, wasAnswered, couldAsk } = state;
+  if (peer !== "lost" || !isLostBySilence(state) || now >= lostUntilAt + SILENCE_COUNTS_MS) {
     return false;
   }
   return openProbeId !== null && !wasAnswered && couldAsk && !isSilentEnough(state, now);

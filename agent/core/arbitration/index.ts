@@ -12,7 +12,6 @@ export {
   isPeerSilent,
   isSilentEarly,
   isUndecided,
-  type Loss,
   needsNeighbours,
   noteElsewhere,
   noteFenced,

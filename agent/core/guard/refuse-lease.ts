@@ -1,5 +1,6 @@
 import {
   type HeartbeatReport,
+  hasPeerJoined,
   isSameRing,
   PROFILE_TOKEN_MS,
   type RingId,
@@ -111,9 +112,12 @@ export const NO_LEASE_RINGS: LeaseRings = { present: null, before: null };
  */
 export function noteLeaseRing(
   { present }: LeaseRings,
-  { ring, reason, hasPeerReleased }: HeartbeatReport & { readonly kind: "ringChanged" },
+  change: HeartbeatReport & { readonly kind: "ringChanged" },
 ): LeaseRings {
-  return { present: ring, before: reason === "joined" || hasPeerReleased ? present : null };
+  return {
+    present: change.ring,
+    before: hasPeerJoined(change) || change.hasPeerReleased ? present : null,
+  };
 }
 
 /**

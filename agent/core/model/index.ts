@@ -242,6 +242,16 @@ export {
   type Token,
   type TokenEcho,
 } from "./heartbeat/packet.ts";
+export {
+  hasPeerJoined,
+  hasPeerSaidGoodbye,
+  isLostBySilence,
+  isPeerAgentDown,
+  isPeerNeverMet,
+  type PeerLoss,
+  storedReasonOf,
+  wasEvicted,
+} from "./heartbeat/peer-loss.ts";
 export { isSameRing, type RingId, type RingReason, renderRing } from "./heartbeat/ring.ts";
 export type { WatchdogConfig, WatchdogFacts, WatchdogFeeding } from "./heartbeat/watchdog.ts";
 export type {

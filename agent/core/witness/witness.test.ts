@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { canonicalJson } from "../../../base/index.ts";
-import type { RingReason, WitnessRecords } from "../model/index.ts";
+import type { PeerLoss, WitnessRecords } from "../model/index.ts";
 import {
   acceptAnswer,
   hasForeignWriter,
@@ -59,11 +59,10 @@ class Pair {
     this.run(3000);
   }
 
-  part(reason: RingReason): void {
+  part(loss: PeerLoss): void {
     const ring = { representative: 1, seq: 5 };
-    const loss = { ring, reason, hasPeerReleased: reason === "goodbye" };
-    this.change("a", (witness, now) => noteApart(witness, loss, now));
-    this.change("b", (witness, now) => noteApart(witness, loss, now));
+    this.change("a", (witness, now) => noteApart(witness, { ring, loss }, now));
+    this.change("b", (witness, now) => noteApart(witness, { ring, loss }, now));
   }
 
   forget(): void {
@@ -149,7 +148,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
   test("a winner whose lease has run out is passed by a peer that counts rings from 1", () => {
     const pair = whole();
     pair.facts.a = { ...SERVES, ringSeq: 5, isPeerSilent: true };
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.run(10_000);
     assert.deepEqual([pair.takes("a"), pair.rights()], [true, ["lease", "none"]]);
     pair.cut.add("a");
@@ -184,14 +183,14 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     pair.change("a", noteSuspected);
     pair.run(500);
     pair.cut.add("a");
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.run(TIMES.holdMs - 510);
     assert.equal(pair.keeps("a"), true);
   });
 
   test("a node that goes on alone writes nothing, and has no gap when its peer is back", () => {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.cut.add("a");
     pair.facts.b = { ...WANTS, hasOwn: true };
     pair.run(10_000);
@@ -213,7 +212,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     const putBack = pair.backUp();
     pair.run(60_000);
     pair.cut.add("b");
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.facts.a = { ...SERVES, ringSeq: 5, isPeerSilent: true };
     pair.facts.b = WANTS;
     pair.run(10_000);
@@ -228,7 +227,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 
   test("an owner whose clock stood while it was passed, and the data lost, is passed again", () => {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.run(100);
     const paused = pair.nodes.a;
     pair.cut.add("a");
@@ -243,7 +242,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 
   test("a former winner whose lease is over does not pass its successor after such a loss", () => {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.facts.a = { ...WANTS, life: "11", wouldTakeOver: () => false };
     pair.facts.b = { ...WANTS, hasOwn: true };
     pair.run(10_000);
@@ -260,7 +259,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 
   test("after a cut the node that serves goes on, and the other one takes nothing", () => {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.facts.b = WANTS;
     for (let step = 0; step < 600; step++) {
       pair.run(100);
@@ -270,7 +269,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 
   test("an owner that reaches neither has let go for the life of an address before that", () => {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.cut.add("a");
     pair.facts.b = WANTS;
     const partedAt = pair.now;
@@ -284,7 +283,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 
   test("who has won goes on without it once the other one shows no life there", () => {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.cut.add("a");
     pair.facts.b = WANTS;
     pair.run(10_000);
@@ -300,7 +299,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 
   test("a winner whose peer is back at the store renews a lease, so that the peer may win", () => {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.cut.add("a");
     pair.facts.b = { ...WANTS, hasOwn: true };
     pair.run(10_000);
@@ -327,7 +326,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     const pair = whole();
     pair.cut.add("b");
     pair.run(10_000);
-    pair.part("goodbye");
+    pair.part("leftCleanly");
     pair.run(60_000);
     assert.equal(pair.keeps("b"), true);
   });
@@ -337,7 +336,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
       const pair = whole();
       pair.cut.add("b");
       if (!wasHeard) pair.cut.add("a");
-      pair.part("goodbye");
+      pair.part("leftCleanly");
       pair.facts.a = { ...SERVES, ringSeq: 5, isPeerSilent: true };
       pair.run(5000);
       pair.cut.delete("b");
@@ -358,7 +357,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
   test("a node that needs no lease after a goodbye writes none that could run out", () => {
     const pair = whole();
     pair.cut.add("b");
-    pair.part("goodbye");
+    pair.part("leftCleanly");
     pair.facts.a = { ...SERVES, ringSeq: 5 };
     pair.run(5000);
     pair.cut.add("a").delete("b");
@@ -374,7 +373,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
     const pair = whole();
     pair.cut.add("a").add("b");
     pair.run(5000);
-    pair.part("tokenLost");
+    pair.part("silent");
     assert.equal(pair.keeps("a"), true);
     pair.run(TIMES.keepsLostMs);
     assert.deepEqual([pair.keeps("a"), pair.takes("a")], [false, false]);
@@ -384,12 +383,8 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 
   test("by a gateway a node takes over while it reaches it, and lets go when it does not", () => {
     const names = { node: "b", peer: "a", keepsRecords: false };
-    const loss = { ring: { representative: 1, seq: 5 }, reason: "tokenLost" } as const;
-    let witness = noteApart(
-      noteTogether(initialWitness(names, TIMES, 0)),
-      { ...loss, hasPeerReleased: false },
-      0,
-    );
+    const loss = { ring: { representative: 1, seq: 5 }, loss: "silent" } as const;
+    let witness = noteApart(noteTogether(initialWitness(names, TIMES, 0)), loss, 0);
     const peer = { by: "a", life: "", count: 0, ring: 0, right: "lease" } as const;
     const run = (fromMs: number, toMs: number, isReached: boolean): void => {
       for (let now = fromMs; now < toMs; now += 10) {
@@ -415,7 +410,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 
   test("a store that has lost its data lets the owner go on and nobody take over", () => {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.facts.b = WANTS;
     pair.run(5000);
     pair.forget();
@@ -431,7 +426,7 @@ suite("witness: who may serve when the nodes do not hear each other", () => {
 test("a former winner notices the victory of a peer that has lost its ring number", () => {
   const pair = new Pair();
   pair.together();
-  pair.part("tokenLost");
+  pair.part("silent");
   pair.change("a", (witness) => {
     const { separation } = witness;
     return { ...witness, separation: separation && { ...separation, afterRing: 40, won: "lease" } };
@@ -462,7 +457,7 @@ suite("witness: an owner that has let go", () => {
 
   function apart(): Pair {
     const pair = whole();
-    pair.part("tokenLost");
+    pair.part("silent");
     pair.run(1000);
     return pair;
   }
@@ -485,7 +480,7 @@ suite("witness: an owner that has let go", () => {
 test("the store keeps sole until the guard has recorded its end", () => {
   const pair = whole();
   pair.cut.add("b");
-  pair.part("tokenLost");
+  pair.part("silent");
   pair.facts.a = { ...SERVES, ringSeq: 5, isPeerSilent: true };
   pair.run(10_000);
   pair.change("a", (witness) => ({ ...witness, isInheritable: true }));

@@ -15,15 +15,15 @@
  * written when they are wrong. Every write names the records that it replaces, so the store accepts
  * only one of two conflicting writes.
  */
-import type { Instant } from "../../../base/index.ts";
+import { assertNever, type Instant } from "../../../base/index.ts";
 import {
   GUEST_MS,
   isGuest,
   leaseEndMaxMs,
   type NodeName,
+  type PeerLoss,
   RESTART_GRACE_MS,
   type RingId,
-  type RingReason,
   type StoredPromises,
   shortEchoMs,
   type WitnessQuery,
@@ -40,10 +40,9 @@ import { initialPromises, type Promises } from "./promises.ts";
 export type PeerGone = "started" | "lost" | "restarted" | "released" | "goodbye";
 
 /** Facts from the heartbeat process about a ring of this node alone. */
-interface Loss {
+interface LossFacts {
   readonly ring: RingId;
-  readonly reason: RingReason;
-  readonly hasPeerReleased: boolean;
+  readonly loss: PeerLoss;
   /** The peer may put its addresses back, so what this node has won no longer counts. */
   readonly mayPeerRestore?: boolean;
   /** Extra time for which both nodes keep what they have, so that a fence device can act first. */
@@ -232,37 +231,30 @@ export function noteSuspected(state: Witness): Witness {
 }
 
 /** The peer is no longer a member, or has said more since then. */
-export function noteApart(state: Witness, loss: Loss, now: Instant): Witness {
-  const {
-    ring,
-    reason,
-    hasPeerReleased,
-    graceMs = 0,
-    isUnconfirmed = false,
-    mayPeerRestore,
-  } = loss;
-  const how = howGone(state, reason, hasPeerReleased);
+export function noteApart(state: Witness, facts: LossFacts, now: Instant): Witness {
+  const { ring, loss, graceMs = 0, isUnconfirmed = false, mayPeerRestore } = facts;
+  const how = howGone(state, loss);
   // An owner that gives up all it has ends the promise made to it, and both nodes know that.
   const freed = how === "goodbye" || how === "released" ? liftPromise(state) : state;
   const noted =
-    reason === "evicted" ? stopRelying(freed) : mayPeerRestore ? forgetVictory(freed) : freed;
-  const staysReleased = reason === "evicted" && isReleaseBinding(state);
+    loss === "evicted" ? stopRelying(freed) : mayPeerRestore ? forgetVictory(freed) : freed;
+  const staysReleased = loss === "evicted" && isReleaseBinding(state);
   // Its own ring of one has a higher number than the last ring of two.
   const apart = staysReleased
     ? { ...noted, askedAt: null }
     : part(noted, { how, afterRing: ring.seq - 1, graceMs }, now);
   // The peer may take this for a restart of the agent here, and then keeps what it has for longer.
-  const mayBeAwaited = reason === "evicted" || reason === "agentAway" || isUnconfirmed;
+  const mayBeAwaited = loss === "evicted" || loss === "ownAgentHung" || isUnconfirmed;
   const waiting = mayBeAwaited
     ? passLater(apart, state.times.passesStartedMs, now)
-    : passSooner(apart, loss);
+    : passSooner(apart, facts);
   // A peer that this agent has never met may have won long ago, and only the store can undo that.
   const isUnmet = state.keepsRecords && state.separation?.afterRing === NO_RING;
   if (how === "released" && isUnmet) return endGrace(waiting, now);
-  return reason === "evicted" ? suspendVictory(waiting, now) : waiting;
+  return loss === "evicted" ? suspendVictory(waiting, now) : waiting;
 }
 
-function passSooner(state: Witness, { shortSince }: Loss): Witness {
+function passSooner(state: Witness, { shortSince }: LossFacts): Witness {
   const { separation, times } = state;
   if (separation === null || shortSince === undefined) return state;
   const passesAt = Math.min(separation.passesAt, shortSince + times.passesShortMs);
@@ -294,14 +286,31 @@ function forgetVictory(state: Witness): Witness {
   return { ...state, separation: separation && { ...separation, won: null, isOverruled: false } };
 }
 
-function howGone(state: Witness, reason: RingReason, hasReleased: boolean): PeerGone {
-  if (reason === "goodbye") {
-    // Only a member notes its goodbye on disk. Any other peer may come back and outwait the lease.
-    const wasMember = state.separation === null || state.separation.how === "goodbye";
-    return wasMember || !state.keepsRecords ? "goodbye" : "released";
+function howGone(state: Witness, loss: PeerLoss): PeerGone {
+  switch (loss) {
+    case "leftCleanly":
+    case "leftWithAddresses": {
+      // Only a member notes its goodbye on disk. Another peer may return and outwait the lease.
+      const wasMember = state.separation === null || state.separation.how === "goodbye";
+      return wasMember || !state.keepsRecords ? "goodbye" : "released";
+    }
+    case "released":
+    case "releasedBeforeFencing":
+      return "released";
+    case "restarted":
+    case "agentDownWithAddresses":
+    case "agentDownWithServers":
+    case "agentDownUnprobed":
+      return "restarted";
+    case "neverMet":
+    case "silent":
+    case "timedOut":
+    case "ownAgentHung":
+    case "evicted":
+      return "lost";
+    default:
+      return assertNever(loss);
   }
-  if (reason === "peerUnwell") return hasReleased ? "released" : "restarted";
-  return reason === "peerRestarted" ? "restarted" : "lost";
 }
 
 function part(

@@ -6,9 +6,10 @@ import {
   type Action,
   type AgentEvent,
   type HeartbeatReport,
+  isPeerNeverMet,
   isSameRing,
-  type RingReason,
   renderRing,
+  wasEvicted,
 } from "../../model/index.ts";
 import { type PeerMessage, unpackBatch } from "../../replication/index.ts";
 import { noteConnections } from "../aside/older-peer-drain.ts";
@@ -504,12 +505,12 @@ function changeRing(state: AgentState, change: RingChange, now: Instant): AgentS
   const fields = {
     ...entered,
     ...(silentForMs === undefined ? {} : { silentForMs }),
-    ...(isAlone && reason !== "started" ? nameLost(state) : {}),
+    ...(isAlone && !isPeerNeverMet(change) ? nameLost(state) : {}),
   };
   return inTurn(leaveRing(state, change, now), [
     (next) =>
       perform(next, log("info", "ringChanged", fields), { kind: "writeRingSeq", seq: ring.seq }),
-    (next) => (isAlone ? goOnAlone(next, reason, now) : withoutEffects(next)),
+    (next) => (isAlone ? goOnAlone(next, change, now) : withoutEffects(next)),
   ]);
 }
 
@@ -523,10 +524,10 @@ function nameLost({ identity, peerHistory, cib }: AgentState): Readonly<Record<s
 }
 
 /** Ends what waited for the peer, and gives up what the peer may have taken over. */
-function goOnAlone(state: AgentState, reason: RingReason, now: Instant): AgentStep {
-  const isGone = reason !== "started" && decidePresence(state.arbitration) === "offline";
+function goOnAlone(state: AgentState, change: RingChange, now: Instant): AgentStep {
+  const isGone = !isPeerNeverMet(change) && decidePresence(state.arbitration) === "offline";
   // A node that has said goodbye runs only what it leaves running on purpose.
-  const mustDrop = reason === "evicted" && state.stopping?.hasLeft !== true;
+  const mustDrop = wasEvicted(change) && state.stopping?.hasLeft !== true;
   const exclusive = listActiveExclusive(state).filter((id) => !state.kept.ids.includes(id));
   // Only the peer knows how far a handover got, so that address is dropped and asked for.
   const open = listInHandover(state).filter((id) => exclusive.includes(id));

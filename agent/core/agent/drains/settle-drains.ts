@@ -6,6 +6,8 @@ import {
   type DrainOrder,
   type DrainPackets,
   type DrainReport,
+  hasPeerSaidGoodbye,
+  isLostBySilence,
   type PacketCount,
   type ResourceId,
   readProperty,
@@ -251,7 +253,7 @@ function stopForwarding(state: AgentState, now: Instant): AgentStep {
   const inHandover = listUnreleasedIds(state, "peer").filter((resource) => held.has(resource));
   const needed = new Set([...draining, ...inHandover]);
   // The clients of a host that has gone would wait for nothing.
-  const isGone = state.ring?.reason === "tokenLost" || state.ring?.reason === "goodbye";
+  const isGone = isLostBySilence(state.ring) || hasPeerSaidGoodbye(state.ring);
   const isOver = (resource: ResourceId): boolean =>
     aloneAt === null ? !needed.has(resource) : isGone || now >= aloneAt + ABSENCE_MS;
   const busy = new Set([...listChanging(state), ...stopped]);

@@ -23,7 +23,10 @@ import {
   type ApiRequest,
   type FenceOutcome,
   type FencingRecord,
+  isLostBySilence,
+  isPeerNeverMet,
   readProperty,
+  wasEvicted,
 } from "../../model/index.ts";
 import { forgetGone } from "../operations/histories.ts";
 import { endAction, setAttributes, shareAttributes } from "../operations/local-operations.ts";
@@ -145,8 +148,8 @@ export function fencingAfterRing(
   const { selfFencing } = state;
   if (!isRingOfTwo(change)) {
     // A pause of this node is no sign of life from a peer that is off.
-    const isStillOff = change.reason === "evicted" && state.arbitration.offSince !== null;
-    if (change.reason === "started" || isStillOff) return {};
+    const isStillOff = wasEvicted(change) && state.arbitration.offSince !== null;
+    if (isPeerNeverMet(change) || isStillOff) return {};
     return { selfFencing: { ...selfFencing, heardUntil: now } };
   }
   const { fencing, fencingWaiters } = forgetFencing(state);
@@ -278,7 +281,7 @@ function levelsOf(state: AgentState, now: Instant): readonly FencingLevel[] {
 
 /** Two nodes that lose each other both try to fence. The serving node should win. */
 function isPeerToWin(state: AgentState): boolean {
-  if (hasPeer(state) || state.arbitration.reason !== "tokenLost") return false;
+  if (hasPeer(state) || !isLostBySilence(state.arbitration)) return false;
   const serves = isServing(state, "local");
   const peerServes = isServing(state, "peer");
   return serves === peerServes ? state.identity.local.id > state.identity.peer.id : peerServes;

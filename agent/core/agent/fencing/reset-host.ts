@@ -2,7 +2,12 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
-import type { WatchdogFacts, WatchdogFeeding } from "../../model/index.ts";
+import {
+  isPeerNeverMet,
+  type WatchdogFacts,
+  type WatchdogFeeding,
+  wasEvicted,
+} from "../../model/index.ts";
 import { mayKeep } from "../../witness/index.ts";
 import { noticeMs, resetWaitMs, usesWatchdog, witnessInForce } from "../queries/fencing-due.ts";
 import { listLeftHere } from "../queries/left-at-loss.ts";
@@ -34,7 +39,7 @@ export function letGoDeadline(state: AgentState, now: Instant): Instant | null {
   const signedAt = lastSignAt(state, now);
   if (signedAt === null || hasLetGo(state, now)) return null;
   // After a restart it is unknown what the earlier agent wrote to the witness, and when.
-  const hasStarted = state.arbitration.reason === "started";
+  const hasStarted = isPeerNeverMet(state.arbitration);
   return signedAt + (hasStarted ? apartMs : spareMs(state) - apartMs);
 }
 
@@ -42,7 +47,7 @@ export function letGoDeadline(state: AgentState, now: Instant): Instant | null {
 function lastSignAt(state: AgentState, now: Instant): Instant | null {
   const { arbitration, identity } = state;
   // Its own link is down, or the peer went on without it: it began to give everything up at once.
-  if (arbitration.peer === "lost" && arbitration.reason === "evicted") {
+  if (arbitration.peer === "lost" && wasEvicted(arbitration)) {
     return arbitration.lostUntilAt - identity.config.tokenTimeoutMs;
   }
   const witness = witnessInForce(state);

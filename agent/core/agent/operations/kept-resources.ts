@@ -4,7 +4,7 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import type { ResourceId } from "../../model/index.ts";
+import { hasPeerSaidGoodbye, type ResourceId } from "../../model/index.ts";
 import { listAddresses } from "../queries/addresses-elsewhere.ts";
 import { findUnmanaged } from "../queries/ask-scheduler.ts";
 import { cloneOf, isForEveryNode, viewOf } from "../queries/effective-values.ts";
@@ -58,5 +58,5 @@ function listOnBoth(state: AgentState, unmanaged: readonly ResourceId[]): readon
  * A peer that lacks this configuration might take over a resource that it believes to be managed.
  */
 function isKnownToPeer(state: AgentState): boolean {
-  return hasPeer(state) ? isMeetingOver(state) : state.ring?.reason === "goodbye";
+  return hasPeer(state) ? isMeetingOver(state) : hasPeerSaidGoodbye(state.ring);
 }

@@ -7,6 +7,8 @@ import {
   type Decision,
   INFINITY_SCORE,
   isAddressAgent,
+  isPeerAgentDown,
+  isPeerNeverMet,
   planCauseFields,
   type ResourceId,
   type ResourceState,
@@ -227,8 +229,8 @@ export function planAfterRing(
   now: Instant,
 ): Partial<PlanPart> {
   // A guard that has outlived its agent reports the same end again when it releases.
-  const isKnown = state.ring?.reason === "peerUnwell" && state.peerFacts?.stance !== undefined;
-  const hasAgentEnded = !isRingOfTwo(change) && !isKnown && change.reason === "peerUnwell";
+  const isKnown = isPeerAgentDown(state.ring) && state.peerFacts?.stance !== undefined;
+  const hasAgentEnded = !isRingOfTwo(change) && !isKnown && isPeerAgentDown(change);
   const peerEnds = hasAgentEnded ? [...state.peerEnds, now].slice(-ENDS) : state.peerEnds;
   // The peer keeps its own list.
   const owedPosts = listOwedPosts(state)
@@ -416,9 +418,9 @@ function isStartOf({ task }: Action, id: ResourceId): boolean {
  * silence: then it has claimed nothing yet, and a peer that only hears has had no time to let go.
  */
 function isTakeover(state: AgentState, now: Instant): boolean {
-  const { freedAt, reason } = state.arbitration;
+  const { freedAt } = state.arbitration;
   if (now - freedAt >= TAKEOVER_MS) return false;
-  if (reason === "peerUnwell") return true;
+  if (isPeerAgentDown(state.arbitration)) return true;
   if (now - freedAt >= PINGED_TAKEOVER_MS && lacksArpEvidence(state, now)) return false;
   // An isolated host claims nothing on purpose.
   if (decideClaim(state, now) || isIsolated(state, now)) return true;
@@ -428,8 +430,8 @@ function isTakeover(state: AgentState, now: Instant): boolean {
 
 /** True when the peer is off, or cannot start anything without this node's knowledge. */
 function hasFirmEvidence(state: AgentState): boolean {
-  const { offSince, reason } = state.arbitration;
-  const isOff = offSince !== null || (reason === "started" && state.wasUnblocked);
+  const { offSince } = state.arbitration;
+  const isOff = offSince !== null || (isPeerNeverMet(state.arbitration) && state.wasUnblocked);
   return isOff || mustFencePeer(state) || state.witness?.keepsRecords === true;
 }
 

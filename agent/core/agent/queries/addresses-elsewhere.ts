@@ -2,6 +2,7 @@ import { type Instant, rememberFor } from "../../../../base/index.ts";
 import { decidePresence } from "../../arbitration/index.ts";
 import {
   type Cib,
+  hasPeerSaidGoodbye,
   INFINITY_SCORE,
   isAddressAgent,
   type LocationConstraint,
@@ -119,7 +120,7 @@ function banDoubted(cib: Cib, resource: ResourceId, node: NodeName): LocationCon
 export function mayRepairHere(state: AgentState): boolean {
   if (!isMeetingOver(state)) return false;
   const { arbitration } = state;
-  const hasLeft = arbitration.reason === "goodbye" && decidePresence(arbitration) === "offline";
+  const hasLeft = hasPeerSaidGoodbye(arbitration) && decidePresence(arbitration) === "offline";
   return hasPeer(state) || hasLeft;
 }
 

@@ -6,6 +6,7 @@ import { keepFormerLocks, keepLocks } from "../../history/index.ts";
 import {
   type Cib,
   emptyHistory,
+  hasPeerSaidGoodbye,
   type NodeHistory,
   type OperationRecord,
   type ResourceId,
@@ -91,7 +92,7 @@ export function findUnmanaged(
  * that are kept for it, after a crash only those that were kept for it before.
  */
 export function historyOfGone(state: AgentState): NodeHistory {
-  const hasSaidGoodbye = state.arbitration.reason === "goodbye";
+  const hasSaidGoodbye = hasPeerSaidGoodbye(state.arbitration);
   return hasSaidGoodbye ? keepLocks(state.peerHistory) : keepFormerLocks(state.peerHistory);
 }
 

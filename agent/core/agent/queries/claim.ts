@@ -5,7 +5,12 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { isClaiming } from "../../arbitration/index.ts";
-import { listPrimitives, type Transition, withoutNumber } from "../../model/index.ts";
+import {
+  isPeerAgentDown,
+  listPrimitives,
+  type Transition,
+  withoutNumber,
+} from "../../model/index.ts";
 import { assignPlacements, schedulePlacements } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
@@ -55,9 +60,9 @@ function isTakeoverBarred(state: AgentState, now: Instant): boolean {
  */
 function isPeerKeeping(state: AgentState): boolean {
   if (!hasArbiter(state)) return false;
-  const { peerVoice, reason } = state.arbitration;
+  const { peerVoice } = state.arbitration;
   // With watchdogs the guard ends together with its agent, and leaves the addresses in the kernel.
-  if (usesWatchdog(state) && reason === "peerUnwell") return true;
+  if (usesWatchdog(state) && isPeerAgentDown(state.arbitration)) return true;
   const stance = peerVoice === "heard" && state.peerFacts?.stance;
   return stance === "keeps" || stance === "offers";
 }

@@ -5,10 +5,14 @@ import { listDevices } from "../../fencing/index.ts";
 import {
   type Cib,
   HELD_FOR_AGENT_MAX_MS,
+  isLostBySilence,
+  isPeerAgentDown,
+  isPeerNeverMet,
   type PeerMark,
   type ProbeAnswer,
   type ProbeTarget,
   readProperty,
+  wasEvicted,
 } from "../../model/index.ts";
 import { FENCING_FIRST_MS, isPeerGone, mayKeep, type Witness } from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -30,7 +34,7 @@ import { countVotes, hasOtherFiles, hasPeer } from "./ring-members.ts";
  */
 export function mustFencePeer({ cib, arbitration }: AgentState): boolean {
   if (!hasFencing(cib)) return false;
-  return arbitration.reason !== "started" || readProperty(cib.properties, "startup-fencing");
+  return !isPeerNeverMet(arbitration) || readProperty(cib.properties, "startup-fencing");
 }
 
 /** True when a takeover waits for a fence device: no other evidence has replaced it. */
@@ -97,7 +101,7 @@ export function lacksDevice(state: AgentState): boolean {
  * decides (`quorum unblock`).
  */
 export function isPeerUnseen({ arbitration, wasUnblocked }: AgentState): boolean {
-  return arbitration.reason === "started" && !wasUnblocked;
+  return isPeerNeverMet(arbitration) && !wasUnblocked;
 }
 
 /**
@@ -120,7 +124,7 @@ export function findFencingDue(state: AgentState, now: Instant): boolean {
 function isOnlyResetAwaited(state: AgentState): boolean {
   const { arbitration, witness } = state;
   if (!usesWatchdog(state) || witness?.keepsRecords === true) return false;
-  const isSilent = arbitration.peer === "member" || arbitration.reason === "tokenLost";
+  const isSilent = arbitration.peer === "member" || isLostBySilence(arbitration);
   return isSilent && isServing(state, "peer") && !hasPeerAddress(state);
 }
 
@@ -145,9 +149,9 @@ function mayFencingWait(state: AgentState, now: Instant): boolean {
 
 /** True while the agent of a standby may be restarting. Without one it fences nobody. */
 function awaitsStandby(state: AgentState, now: Instant): boolean {
-  const { reason, lostUntilAt, tokenTimeoutMs } = state.arbitration;
+  const { lostUntilAt, tokenTimeoutMs } = state.arbitration;
   const isRecent = now < lostUntilAt - tokenTimeoutMs + HELD_FOR_AGENT_MAX_MS;
-  if (reason !== "peerUnwell" || !isRecent) return false;
+  if (!isPeerAgentDown(state.arbitration) || !isRecent) return false;
   return isServing(state, "local") && mayFencingWait(state, now);
 }
 
@@ -229,8 +233,7 @@ export function findLeftRing(state: AgentState): number | null {
  */
 export function isStartDoubtful(state: AgentState, now: Instant): boolean {
   if (hasPeer(state)) return false;
-  const { reason } = state.arbitration;
-  const isUnsure = reason === "started" || reason === "evicted";
+  const isUnsure = isPeerNeverMet(state.arbitration) || wasEvicted(state.arbitration);
   const isHeld = decidePresence(state.arbitration) === "held";
   const mayBeElsewhere = isUnsure && isHeld;
   const witness = witnessInForce(state);
@@ -322,7 +325,7 @@ export function selfFencingDeadline(state: AgentState, now: Instant): Instant | 
 
 /** True for a peer that is known to be off, and has given no sign of life since. */
 function isKnownOff({ arbitration, selfFencing, wasUnblocked }: AgentState): boolean {
-  const { offSince, reason } = arbitration;
+  const { offSince } = arbitration;
   if (offSince !== null && selfFencing.heardUntil <= offSince) return true;
-  return reason === "started" && wasUnblocked;
+  return isPeerNeverMet(arbitration) && wasUnblocked;
 }

@@ -2,7 +2,7 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { readBoolean } from "../../configuration/index.ts";
-import type { ResourceId } from "../../model/index.ts";
+import { isPeerNeverMet, type ResourceId } from "../../model/index.ts";
 import { listActiveIds, sortLeft } from "../queries/active.ts";
 import { drainReportOf } from "../queries/drains.ts";
 import { nodeAttributes } from "../queries/effective-values.ts";
@@ -25,7 +25,7 @@ export function isSettled(state: AgentState, now: Instant): boolean {
   if (ageMs >= START_MAX_MS) return true;
   if (state.survey !== "done") return false;
   if (hasPeer(state)) return isMeetingOver(state) || state.meeting.problem !== null;
-  return state.ring.reason !== "started" || ageMs >= config.tokenTimeoutMs;
+  return !isPeerNeverMet(state.ring) || ageMs >= config.tokenTimeoutMs;
 }
 
 /**

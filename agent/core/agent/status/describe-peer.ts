@@ -7,6 +7,8 @@ import {
   type Finding,
   findingOf,
   inSentences,
+  isLostBySilence,
+  isPeerNeverMet,
   type NodeName,
   type Pause,
 } from "../../model/index.ts";
@@ -31,7 +33,7 @@ export function findPeerFencing({
   fencing,
   identity,
 }: AgentState): FencingRecord | null {
-  const wasLost = arbitration.reason === "tokenLost" || arbitration.reason === "started";
+  const wasLost = isLostBySilence(arbitration) || isPeerNeverMet(arbitration);
   const isFenced = arbitration.peer === "gone" && wasLost;
   const last = fencing.records.find(({ target }) => target === identity.peer.name);
   return isFenced && last?.isOk === true ? last : null;

@@ -27,6 +27,7 @@ import {
   type Finding,
   INFINITY_SCORE,
   isAboutClients,
+  isPeerNeverMet,
   type LinkStatus,
   listPrimitives,
   type NodeHistory,
@@ -307,7 +308,7 @@ function describeNode(state: AgentState, name: string, now: Instant): NodeStatus
 
 function absentState(state: AgentState, now: Instant): string {
   if (decidePresence(state.arbitration) !== "held") return "OFFLINE";
-  const isUnseen = state.arbitration.reason === "started";
+  const isUnseen = isPeerNeverMet(state.arbitration);
   if (isStonithEnabled(state.cib)) return isUnseen ? "OFFLINE" : "UNCLEAN";
   // Until the wait for it is over, its addresses have not been probed.
   return isUnseen && countVotes(state, now).isWaiting ? "OFFLINE" : "held";

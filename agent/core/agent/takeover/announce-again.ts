@@ -7,7 +7,12 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { isAddressAgent, type ResourceHistory, type ResourceId } from "../../model/index.ts";
+import {
+  hasPeerSaidGoodbye,
+  isAddressAgent,
+  type ResourceHistory,
+  type ResourceId,
+} from "../../model/index.ts";
 import { hasSucceeded } from "../queries/active.ts";
 import { isReleased, listContestable } from "../queries/ownership.ts";
 import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
@@ -74,7 +79,7 @@ export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
     return announceHeld({ ...state, announcing: null }, now);
   }
   // A peer that said goodbye holds nothing.
-  if (state.ring === null || state.ring.reason === "goodbye") {
+  if (state.ring === null || hasPeerSaidGoodbye(state.ring)) {
     return withoutEffects(announcing === null ? state : { ...state, announcing: null });
   }
   if (announcing === null) {

@@ -5,40 +5,13 @@
  */
 
 import { assertNever, type Instant } from "../../../../base/index.ts";
-import { listPrimitives, type RingReason } from "../../model/index.ts";
+import { listPrimitives, type PeerLoss, type RingReason } from "../../model/index.ts";
 import { listAddressIds } from "../queries/addresses-elsewhere.ts";
 import { cloneOf } from "../queries/effective-values.ts";
 import { mustFencePeer, usesWatchdog } from "../queries/fencing-due.ts";
 import { isService } from "../queries/ownership.ts";
 import { findResultOnPeer } from "../queries/recent-results.ts";
 import type { AgentState } from "../state/agent-state.ts";
-
-/** The ways in which a node ends up without its peer. */
-export type PeerLoss =
-  /** This node has just started, and has not met the peer yet. */
-  | "neverMet"
-  /** The peer's tokens stopped. It may have crashed, or it may be serving behind a network cut. */
-  | "silent"
-  /** The peer has restarted or timed out, but has taken nothing over. It is expected to rejoin. */
-  | "rejoining"
-  /** This node's own agent hung, while its guard kept the addresses. */
-  | "ownAgentHung"
-  /** The peer may have taken over, so this node has to give up its resources. */
-  | "evicted"
-  /** The peer stopped its resources and said goodbye. */
-  | "leftCleanly"
-  /** The peer said goodbye, but still holds addresses, as it does in maintenance mode. */
-  | "leftWithAddresses"
-  /** The peer's agent is down, and addresses remain on that host. */
-  | "agentDownWithAddresses"
-  /** The peer's agent is down. The host has no address, but may still run a server. */
-  | "agentDownWithServers"
-  /** The peer's agent is down, and its guard may not know of addresses that are still there. */
-  | "agentDownUnprobed"
-  /** The peer's guard has released all addresses, but the host must be fenced or reset first. */
-  | "releasedBeforeFencing"
-  /** The peer's guard has released all addresses, and they may be taken over at once. */
-  | "released";
 
 /** The end of a ring, as membership reports it. */
 export interface RingEnd {
@@ -52,10 +25,11 @@ export function classifyLoss(state: AgentState, end: RingEnd, now: Instant): Pee
   switch (end.reason) {
     case "started":
       return "neverMet";
-    case "joined": // Membership never reports this for a ring of one. If it did, nothing is known.
     case "peerRestarted":
+      return "restarted";
+    case "joined": // Membership never reports this for a ring of one. If it did, nothing is known.
     case "peerTimedOut":
-      return "rejoining";
+      return "timedOut";
     case "tokenLost":
       return "silent";
     case "agentAway":

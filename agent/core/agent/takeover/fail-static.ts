@@ -4,7 +4,7 @@
  */
 
 import { type Instant, isSameAddress } from "../../../../base/index.ts";
-import { compareCibVersion, type TokenFacts } from "../../model/index.ts";
+import { compareCibVersion, isPeerNeverMet, type TokenFacts } from "../../model/index.ts";
 import { listAddresses } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { listBarred } from "../queries/barred-resources.ts";
@@ -118,8 +118,7 @@ function findWait(state: AgentState, now: Instant): string | null {
  * that, because a busy host spends much of it before its first token. Null: there is no such wait.
  */
 function jointStartEndsAt(state: AgentState, now: Instant): Instant | null {
-  if (state.ring?.reason !== "started" || state.wasUnblocked || isOfferedFailing(state))
-    return null;
+  if (!isPeerNeverMet(state.ring) || state.wasUnblocked || isOfferedFailing(state)) return null;
   const endsAt = state.meeting.beganAt + JOINT_START_MS;
   return now < endsAt ? endsAt : null;
 }

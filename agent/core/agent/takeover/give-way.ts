@@ -10,6 +10,7 @@ import {
   type ResourceId,
   readProperty,
   type TookOver,
+  wasEvicted,
 } from "../../model/index.ts";
 import { listPrimitivesFor, planOperationOn } from "../../scheduler/index.ts";
 import { giveUpResources } from "../operations/drop-resources.ts";
@@ -229,7 +230,7 @@ export function ownLinkDeadline(state: AgentState, now: Instant): Instant | null
   const dead = listDeadNics(state, now);
   if (dead.length === 0 || hasPeer(state) || isDropping || survey !== "done") return null;
   // An evicted node has given everything up already.
-  if (arbitration.reason === "evicted" && arbitration.peer === "lost") return null;
+  if (wasEvicted(arbitration) && arbitration.peer === "lost") return null;
   const used = dead.map((one) => ({ ...one, ids: listAddressesOn(state, one.nic, now) }));
   if (used.every(({ ids }) => ids.length === 0)) return null;
   const unmanaged = listUnmanaged(state, now);

@@ -13,7 +13,6 @@ import {
   isClaiming,
   isForbidden,
   isSilentEarly,
-  type Loss,
   needsNeighbours,
   noteHeard,
   noteLoss,
@@ -34,11 +33,13 @@ import {
   HELD_FOR_AGENT_MAX_MS,
   isAddressAgent,
   isInstant,
+  isPeerAgentDown,
+  isPeerNeverMet,
   type LeftToOthers,
   listPrimitives,
+  type PeerLoss,
   type PeerVoice,
   type ProbeTarget,
-  type RingReason,
 } from "../../model/index.ts";
 import {
   endOverruling,
@@ -102,7 +103,6 @@ import {
   classifyLoss,
   keepsOwnershipRecord,
   mayRunServersAlone,
-  type PeerLoss,
 } from "./classify-loss.ts";
 import { markAfterRelease, markAtLoss, markAtStart } from "./peer-mark.ts";
 import {
@@ -162,8 +162,8 @@ export function takeoverAfterRing(
   if (loss === "neverMet") return { peerMark: markAtStart(state), ...own };
   const lost: Partial<TakeoverPart> = {
     ...own,
-    faultAtLoss: change.reason === "peerUnwell" ? judgeStandby(state, true).fault : null,
-    arbitration: arbitrationAfterLoss(state, change.reason, loss, now),
+    faultAtLoss: isPeerAgentDown(change) ? judgeStandby(state, true).fault : null,
+    arbitration: arbitrationAfterLoss(state, loss, now),
     witness: witnessAfterLoss(state, change, loss, now),
     lastRelease: null,
   };
@@ -187,22 +187,16 @@ export function takeoverAfterRing(
 /** Starts to probe whether the peer still holds its addresses, or has taken over this node's. */
 export function doubtPeer(
   state: AgentState,
-  reason: "started" | "evicted",
+  loss: "neverMet" | "evicted",
   now: Instant,
 ): AgentState {
-  const loss = classifyLoss(state, { reason, hasPeerReleased: false }, now);
-  return { ...state, arbitration: arbitrationAfterLoss(state, reason, loss, now) };
+  return { ...state, arbitration: arbitrationAfterLoss(state, loss, now) };
 }
 
-function arbitrationAfterLoss(state: AgentState, reason: RingReason, loss: PeerLoss, now: Instant) {
-  const facts: Loss = {
-    reason,
-    hasReleased: loss === "leftCleanly" || loss === "released",
-    targets: listEvidence(state, now),
-    turns: countTimeoutsToWait(state, loss),
-    leftForMs: loss === "agentDownWithAddresses" ? HELD_FOR_AGENT_MAX_MS : 0,
-  };
-  return noteLoss(state.arbitration, facts, now);
+function arbitrationAfterLoss(state: AgentState, loss: PeerLoss, now: Instant) {
+  const targets = listEvidence(state, now);
+  const timeoutsToWait = countTimeoutsToWait(state, loss);
+  return noteLoss(state.arbitration, { loss, targets, timeoutsToWait }, now);
 }
 
 /** Number of token timeouts that the peer gets to come back before a takeover may begin. */
@@ -234,7 +228,7 @@ function witnessAfterLoss(state: AgentState, change: RingChange, loss: PeerLoss,
   const isPeerOn = loss === "evicted" && arbitration.peerVoice !== "silent";
   const facts = {
     ...change,
-    hasPeerReleased: areAddressesReleased(loss),
+    loss,
     graceMs: isFencingBacked(state) ? FENCING_FIRST_MS : 0,
     // Only the peer's hello proves that its agent has seen the ring that has just ended.
     isUnconfirmed: hasPeer(state) && meeting.peerHello === null,
@@ -308,9 +302,9 @@ export function settleQuorum(state: AgentState, now: Instant): AgentStep {
   if (quorum.isQuorate === state.wasQuorate) return withoutEffects(state);
   const changed = withPlanDue({ ...state, wasQuorate: quorum.isQuorate }, "quorum");
   const line = log("info", "quorumChanged", { isQuorate: quorum.isQuorate });
-  const startsAlone = quorum.isQuorate && !hasPeer(state) && state.arbitration.reason === "started";
+  const startsAlone = quorum.isQuorate && !hasPeer(state) && isPeerNeverMet(state.arbitration);
   if (!startsAlone) return perform(changed, line);
-  return perform(doubtPeer(changed, "started", now), line);
+  return perform(doubtPeer(changed, "neverMet", now), line);
 }
 
 /** Notes whether this host has another address in the place of its node's. */

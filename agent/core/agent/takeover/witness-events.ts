@@ -2,7 +2,7 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent, noteElsewhere } from "../../arbitration/index.ts";
-import type { WitnessAnswer } from "../../model/index.ts";
+import { type WitnessAnswer, wasEvicted } from "../../model/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import {
   acceptAnswer,
@@ -195,8 +195,8 @@ function isActing({ walk, isFencingDue }: AgentState): boolean {
  */
 function isAboutToTake({ witness, arbitration }: AgentState, now: Instant): boolean {
   if ((witness?.separation?.won ?? null) === null) return false;
-  const { reason, peerVoice, lostUntilAt } = arbitration;
-  const isListening = reason === "evicted" && peerVoice === "silent" && now < lostUntilAt;
+  const { peerVoice, lostUntilAt } = arbitration;
+  const isListening = wasEvicted(arbitration) && peerVoice === "silent" && now < lostUntilAt;
   return isListening || isPeerSilent(arbitration, now);
 }
 
