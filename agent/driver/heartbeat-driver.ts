@@ -35,9 +35,9 @@ import {
   nextJudgement,
   stepMembership,
   tokenOverdueAt,
-  viewCustody,
   viewEcho,
   viewHoldingBack,
+  viewPeer,
   yieldsAddresses,
 } from "../core/membership/index.ts";
 import {
@@ -355,7 +355,7 @@ export class HeartbeatDriver {
     if (isPeerLate !== this.#guard.owning.isPeerLate) {
       this.#stepGuard({ kind: "latenessChanged", isPeerLate });
     }
-    const peer = viewCustody(state, this.#guard.custody.peer, this.#ports.now());
+    const peer = viewPeer(state, this.#guard.custody.peer, this.#ports.now());
     if (peer !== this.#guard.custody.peer) this.#stepGuard({ kind: "peerChanged", peer });
     const holdingBack = hasOverdueLease(this.#guard) ? viewHoldingBack(state) : null;
     if (holdingBack !== null) this.#stepGuard({ kind: "peerHoldsBack", ...holdingBack });

@@ -61,8 +61,8 @@ export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
   },
   {
     name: "an owner gives way to the tokens of an isolated host",
-    file: "membership/judge-peer.ts",
-    right: "if (isIgnored(state, facts)) return false;",
+    file: "membership/judge-reception.ts",
+    right: "if (isOnlyPeerIsolated(state, facts)) return false;",
     wrong: "",
     scenario: "deaf-standby-boots",
   },
@@ -75,9 +75,9 @@ export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
   },
   {
     name: "a guard without an agent gives way to an isolated host",
-    file: "membership/judge-peer.ts",
-    right: "(isLive || !isIgnored(state, facts))",
-    wrong: "true",
+    file: "membership/view-peer.ts",
+    right: "!isLive && isOnlyPeerIsolated(state, facts)",
+    wrong: "false",
     scenario: "deaf-standby-spares-a-guard",
   },
   {

@@ -205,15 +205,15 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a claim outlives its agent",
-    file: "membership/step-membership.ts",
+    file: "membership/send-tokens.ts",
     right: '(claims && state.condition === "well")',
     wrong: "claims",
     scenario: "claim-ends-with-agent",
   },
   {
     name: "the addresses in a deaf peer's tokens are ignored",
-    file: "membership/judge-peer.ts",
-    right: "isHeldByBoth(state, state.lastToken) &&",
+    file: "membership/judge-reception.ts",
+    right: "isHeldByBoth(state, lastToken) &&",
     wrong: "false &&",
     scenario: "tokens-name-addresses",
   },
@@ -524,7 +524,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a node that stood still does not notice",
     file: "membership/step-membership.ts",
-    right: "if (gapMs <= toldFromMs) return unchanged(awake);",
+    right: "if (gapMs <= harmlessMs) return unchanged(awake);",
     wrong: "if (gapMs >= 0) return unchanged(awake);",
     scenario: "pause-ends-unheard",
   },
@@ -581,8 +581,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a node relies on the peer's release after its own",
     file: "membership/step-membership.ts",
-    right: 'state.stance !== null || state.lastToken?.facts.state === "unwell"',
-    wrong: "state.stance !== null",
+    right: 'state.offerState !== null || state.lastToken?.facts.state === "unwell"',
+    wrong: "state.offerState !== null",
     scenario: "both-agents-release",
   },
   {
@@ -658,15 +658,15 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a node gives way too late to a peer that does not hear it",
-    file: "membership/membership.ts",
+    file: "membership/token-timing.ts",
     right: "(3 * tokenTimeoutMs) / 4);",
     wrong: "3 * tokenTimeoutMs);",
     by: "one-way",
   },
   {
     name: "an owner that is not heard ignores the claim of its peer",
-    file: "membership/judge-peer.ts",
-    right: "if (!state.lastToken.isClaim) return false;",
+    file: "membership/judge-reception.ts",
+    right: "if (!lastToken.isClaim) return false;",
     wrong: "return false;",
     scenario: "cut-turns-one-way",
   },
@@ -841,9 +841,9 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "two owners take a full cut for a deaf peer",
-    file: "membership/judge-peer.ts",
-    right: "2 * unheardAtLastMs >= hearingMs(state.settings)",
-    wrong: "unheardAtLastMs >= 0",
+    file: "membership/judge-reception.ts",
+    right: "2 * withoutEchoMs >= receptionTimeoutMs(state.settings)",
+    wrong: "withoutEchoMs >= 0",
     scenario: "cut-amid-a-dispute",
   },
   {
@@ -934,7 +934,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "the node that times out second is evicted",
     file: "membership/judge-peer.ts",
-    right: 'claimsOurs(state) ? "evicted" : "peerTimedOut"',
+    right: 'isPeerTakingOver(state) ? "evicted" : "peerTimedOut"',
     wrong: '"evicted"',
     scenario: "lost-heartbeats-evict-nobody",
   },

@@ -25,7 +25,7 @@ import {
   leaseLifetimeSec,
   type NeighboursFound,
   type PeerLoss,
-  type PeerVoice,
+  type PeerReception,
   type ProbeAnswer,
   type ProbeTarget,
   REQUEST_GAP_MIN_MS,
@@ -119,7 +119,7 @@ export interface Arbitration {
   /** A host has answered since the peer fell silent. */
   readonly wasAnswered: boolean;
   /** Whether tokens arrive from a peer that is not a member, and whether it hears this node. */
-  readonly peerVoice: PeerVoice;
+  readonly peerVoice: PeerReception;
   /** The addresses that answered last, with the hardware address. */
   readonly answers: readonly ProbeAnswer[];
   /** False when the last probe could not ask for every address. */
@@ -204,7 +204,7 @@ export function notePeerJoined(state: Arbitration): Arbitration {
  * Tokens from a peer that is not a member have begun or stopped. A peer that counted as gone but is
  * only deaf is there after all: when it falls silent, its addresses have to be probed.
  */
-export function noteVoice(state: Arbitration, voice: PeerVoice, now: Instant): Arbitration {
+export function noteVoice(state: Arbitration, voice: PeerReception, now: Instant): Arbitration {
   const offSince = voice === "silent" ? state.offSince : null;
   const heard = { ...state, peerVoice: voice, offSince };
   if (voice !== "deaf" || state.peer !== "gone") return heard;

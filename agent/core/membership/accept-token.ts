@@ -1,78 +1,115 @@
+/** Records what an incoming heartbeat token shows. judge-peer.ts then draws the conclusions. */
 import { andThen, type Instant, unchanged } from "../../../base/index.ts";
 import type { Token, TokenEcho } from "../model/index.ts";
 import { standAlone } from "./change-ring.ts";
-import { noteHeardByPeer, noteLastToken } from "./judge-peer.ts";
+import {
+  isPaired,
+  isPeerLive,
+  isSameFacts,
+  type LinkState,
+  type Membership,
+  type MembershipStep,
+  type Peer,
+  type ReceivedToken,
+  withReport,
+} from "./membership.ts";
 import {
   CALM_AFTER_TIMEOUTS,
   calmIntervalMs,
-  type Heard,
   hurryToken,
-  isPaired,
-  isSameFacts,
-  type LinkLife,
-  type Membership,
-  type MembershipStep,
-  missedMs,
-  PAST_INCARNATIONS_MAX,
-  type Peer,
-  reporting,
+  missedTokenMs,
+  receptionTimeoutMs,
   suspicionMs,
   tokenIntervalMs,
-} from "./membership.ts";
+} from "./token-timing.ts";
+
+/** How many earlier runs of the peer's process are remembered, to refuse their replayed tokens. */
+const PAST_INCARNATIONS_MAX = 16;
+
+/** A token which proves that packets passed in both directions at the time `aliveAt`. */
+interface SignOfLife {
+  readonly token: Token;
+  readonly aliveAt: Instant;
+}
 
 /**
- * Takes in one token. It proves life of the peer only if it echoes this incarnation and a round
- * sent within the last token timeout; otherwise it is only noted, to be echoed.
+ * Handles one token. It is a sign of life only if it echoes a token that this process sent within
+ * the token timeout. Any other token of the peer shows only that this node can hear the peer.
  */
 export function acceptToken(state: Membership, token: Token, now: Instant): MembershipStep {
   const link = state.links[token.link];
-  const isPeer = state.settings.nodes.some(({ id }) => id === token.from);
-  if (link === undefined || !isPeer || token.from === state.settings.localId) {
+  const isKnownNode = state.settings.nodes.some(({ id }) => id === token.from);
+  if (link === undefined || !isKnownNode || token.from === state.settings.localId) {
     return { state, effects: [{ kind: "tokenRefused", cause: "malformed" }] };
   }
   if (state.pastIncarnations.includes(token.incarnation)) {
     return { state, effects: [{ kind: "tokenRefused", cause: "stale" }] };
   }
-  const noted = noteHeard(noteLastToken(state, token, now), token, now);
+  const received = noteArrivalOnLink(noteLastToken(state, token, now), token, now);
   const echo = token.echoes.find(({ incarnation }) => incarnation === state.settings.incarnation);
-  const lifeAt = echo === undefined ? null : dateLife(noted, echo, now);
-  if (echo === undefined || lifeAt === null) return unchanged(noted);
-  const heard = noteHeardByPeer(noted, echo.sequence);
-  return noteLife(answerMissed(heard, echo, now), { token, lifeAt }, now);
+  const aliveAt = echo === undefined ? null : provenAliveAt(received, echo, now);
+  if (echo === undefined || aliveAt === null) return unchanged(received);
+  const echoed = noteEchoedRound(received, echo.sequence);
+  return noteSignOfLife(hurryIfPeerMissedToken(echoed, echo, now), { token, aliveAt }, now);
 }
 
-/** A peer that has waited too long for a token gets the next one at once, and more of them. */
-function answerMissed(state: Membership, { agoMs }: TokenEcho, now: Instant): Membership {
-  if (state.wellSince === null || agoMs <= missedMs(state.settings)) return state;
-  return hurryToken({ ...state, wellSince: null }, now);
+/** Stores the token as `lastToken`, unless it is out of date or a replay. */
+function noteLastToken(state: Membership, token: Token, now: Instant): Membership {
+  // While the known incarnation of the peer is alive, a token of another one is taken for a replay.
+  // After a silence, such a token may come from a restarted peer that cannot hear this node.
+  const isKnownPeerAlive = isPeerLive(state, now) && !state.isSuspected;
+  if (token.incarnation !== state.peer?.incarnation && isKnownPeerAlive) return state;
+  const { lastToken, settings } = state;
+  if (token.incarnation === lastToken?.incarnation && token.sequence <= lastToken.sequence)
+    return state;
+  const isAfterSilence = lastToken === null || now - lastToken.at >= receptionTimeoutMs(settings);
+  const arrivingSince = isAfterSilence ? now : lastToken.arrivingSince;
+  const { incarnation, sequence, facts } = token;
+  const isClaim = claimsTakeover(state, token);
+  return { ...state, lastToken: { incarnation, sequence, at: now, arrivingSince, facts, isClaim } };
 }
 
-function noteHeard(state: Membership, token: Token, now: Instant): Membership {
+/**
+ * True if the token announces a takeover. Older releases have no flag for that, so such a peer is
+ * assumed to take over whenever it has lost this node and formed a ring without it.
+ */
+function claimsTakeover({ ring, settings }: Membership, token: Token): boolean {
+  if (token.claims !== null) return token.claims;
+  const isApart = !token.memberIds.includes(settings.localId);
+  return isApart && !token.hasWithdrawn && token.ring.seq >= ring.seq;
+}
+
+/** Records the token on its link, so that this node's next token on that link echoes it. */
+function noteArrivalOnLink(state: Membership, token: Token, now: Instant): Membership {
   const { incarnation, sequence } = token;
   const links = state.links.map((link, index) =>
     index === token.link
-      ? { ...link, heard: noteSequence(link, { incarnation, sequence, at: now }, state.peer) }
+      ? { ...link, received: addReceived(link, { incarnation, sequence, at: now }, state.peer) }
       : link,
   );
-  const before = state.links[token.link]?.heard.find((heard) => heard.incarnation === incarnation);
-  // After a silence, an immediate answer lets the ring form within a few round trips.
-  const isNews = before === undefined || now - before.at >= suspicionMs(state.settings);
+  const before = state.links[token.link]?.received.find((one) => one.incarnation === incarnation);
   const isAfterGap = before !== undefined && sequence > before.sequence + 1;
   const noted = { ...(isAfterGap ? noteLostToken(state, now) : state), links };
-  return isNews ? hurryToken(noted, now) : noted;
+  // After a silence, an immediate reply lets the ring form within a few round trips.
+  const isAfterSilence = before === undefined || now - before.at >= suspicionMs(state.settings);
+  return isAfterSilence ? hurryToken(noted, now) : noted;
 }
 
-/** A gap in the peer's sequence numbers shows a loss. Late tokens are no such sign. */
+/** Only a gap in the sequence numbers marks the network as lossy. A late token does not. */
 function noteLostToken(state: Membership, now: Instant): Membership {
   return { ...state, lossyUntilAt: now + CALM_AFTER_TIMEOUTS * state.settings.tokenTimeoutMs };
 }
 
-function noteSequence(link: LinkLife, fresh: Heard, peer: Peer | null): readonly Heard[] {
-  const old = link.heard.find(({ incarnation }) => incarnation === fresh.incarnation);
+function addReceived(
+  link: LinkState,
+  fresh: ReceivedToken,
+  peer: Peer | null,
+): readonly ReceivedToken[] {
+  const old = link.received.find(({ incarnation }) => incarnation === fresh.incarnation);
   const newest = old !== undefined && old.sequence >= fresh.sequence ? old : fresh;
   const isPeer = fresh.incarnation === peer?.incarnation;
-  // A replayed token of an old incarnation must not push out the peer that is being echoed.
-  const others = link.heard.filter(
+  // The entry of the known peer always stays, or a replayed token could stop the echoes to it.
+  const others = link.received.filter(
     ({ incarnation }) =>
       incarnation !== fresh.incarnation && (isPeer || incarnation === peer?.incarnation),
   );
@@ -80,71 +117,85 @@ function noteSequence(link: LinkLife, fresh: Heard, peer: Peer | null): readonly
 }
 
 /**
- * The moment at which the peer and this link worked both ways, as this token proves. It is the time
- * of the echoed round, or up to one interval later, because an echo may wait that long for its
- * token. So both ends notice at the same time when a link works one way only.
+ * The time at which this echo proves that the link worked both ways, or null if the echo is too
+ * old. That is when the echoed token was sent, plus up to one interval that the echo may have
+ * waited on the peer. Counting from there makes both nodes time out together if one direction
+ * fails.
  */
-function dateLife(state: Membership, echo: TokenEcho, now: Instant): Instant | null {
+function provenAliveAt(state: Membership, echo: TokenEcho, now: Instant): Instant | null {
   const round = state.sent.find(({ sequence }) => sequence === echo.sequence);
   if (round === undefined || now - round.at >= state.settings.tokenTimeoutMs) return null;
   return Math.min(now, round.at + calmIntervalMs(state.settings));
 }
 
-interface Life {
-  readonly token: Token;
-  readonly lifeAt: Instant;
+function noteEchoedRound(state: Membership, sequence: number): Membership {
+  const round = state.sent.find((each) => each.sequence === sequence);
+  if (round === undefined || round.at <= (state.echoedRoundAt ?? round.at - 1)) return state;
+  return { ...state, echoedRoundAt: round.at };
 }
 
-function noteLife(state: Membership, life: Life, now: Instant): MembershipStep {
-  const { token } = life;
-  const linked = noteLinkLife(answerSoon(state, now), life);
+/** An old echo shows that the peer has missed a token. Sends one now, and raises the rate. */
+function hurryIfPeerMissedToken(state: Membership, { agoMs }: TokenEcho, now: Instant): Membership {
+  if (state.healthySince === null || agoMs <= missedTokenMs(state.settings)) return state;
+  return hurryToken({ ...state, healthySince: null }, now);
+}
+
+function noteSignOfLife(state: Membership, sign: SignOfLife, now: Instant): MembershipStep {
+  const { token } = sign;
+  const linked = noteLinkAlive(hurryIfDueSoon(state, now), sign);
   return andThen(linked, (known) => {
-    if (known.peer?.incarnation !== token.incarnation) return meetIncarnation(known, life, now);
-    const lifeAt = Math.max(known.peer.lifeAt, life.lifeAt);
-    const peer = { ...known.peer, lifeAt };
-    // Tokens overtake each other: an old one proves life, but what it says is out of date.
+    if (known.peer?.incarnation !== token.incarnation) return noteNewIncarnation(known, sign, now);
+    const aliveAt = Math.max(known.peer.aliveAt, sign.aliveAt);
+    const peer = { ...known.peer, aliveAt };
+    // A token that arrives out of order is still a sign of life, but its contents are out of date.
     if (token.sequence <= peer.sequence) return unchanged({ ...known, peer });
-    return notePeer(known, peerOf(token, lifeAt));
+    return notePeer(known, peerOf(token, aliveAt));
   });
 }
 
 /**
- * Sends the next round now if it is due before long: so the nodes fall into step, an echo is fresh
- * when it arrives, and a quiet node wakes half as often.
+ * Sends the next round now if it is almost due. That aligns the schedules of the two nodes, so that
+ * echoes are fresh and an idle node wakes up once per interval instead of twice.
  */
-function answerSoon(state: Membership, now: Instant): Membership {
+function hurryIfDueSoon(state: Membership, now: Instant): Membership {
   const isDueSoon = state.nextTokenAt - now <= Math.floor(tokenIntervalMs(state, now) / 4);
   return isDueSoon ? hurryToken(state, now) : state;
 }
 
-function noteLinkLife(state: Membership, { token, lifeAt }: Life): MembershipStep {
+function noteLinkAlive(state: Membership, { token, aliveAt }: SignOfLife): MembershipStep {
   const links = state.links.map((link, index) =>
     index === token.link
-      ? { ...link, isUp: true, lifeAt: Math.max(link.lifeAt ?? lifeAt, lifeAt) }
+      ? { ...link, isUp: true, aliveAt: Math.max(link.aliveAt ?? aliveAt, aliveAt) }
       : link,
   );
   const wasUp = state.links[token.link]?.isUp === true;
   if (wasUp) return unchanged({ ...state, links });
-  return reporting({ ...state, links }, { kind: "linkChanged", link: token.link, isUp: true });
+  return withReport({ ...state, links }, { kind: "linkChanged", link: token.link, isUp: true });
 }
 
-function meetIncarnation(state: Membership, { token, lifeAt }: Life, now: Instant): MembershipStep {
+/** Handles the first sign of life of a new peer process. A ring with the previous process ends. */
+function noteNewIncarnation(
+  state: Membership,
+  { token, aliveAt }: SignOfLife,
+  now: Instant,
+): MembershipStep {
   const old = state.peer?.incarnation;
   const past = old === undefined ? [] : [old, ...state.pastIncarnations];
   const links = state.links.map((link) => ({
     ...link,
-    heard: link.heard.filter(({ incarnation }) => incarnation !== old),
+    received: link.received.filter(({ incarnation }) => incarnation !== old),
   }));
   const met: Membership = {
     ...state,
     links,
-    proposal: null, // It was made to the other incarnation, which may have installed it.
+    // An open proposal cannot be reused, because the previous process may have installed that ring.
+    proposal: null,
     pastIncarnations: past.slice(0, PAST_INCARNATIONS_MAX),
   };
   const apart = isPaired(met)
     ? standAlone(met, { reason: "peerRestarted", hasPeerReleased: false }, now)
     : unchanged(met);
-  return andThen(apart, (alone) => notePeer(hurryToken(alone, now), peerOf(token, lifeAt)));
+  return andThen(apart, (alone) => notePeer(hurryToken(alone, now), peerOf(token, aliveAt)));
 }
 
 function notePeer(state: Membership, peer: Peer): MembershipStep {
@@ -152,34 +203,10 @@ function notePeer(state: Membership, peer: Peer): MembershipStep {
   const next = { ...state, peer, seqSeen };
   const before = state.peer?.incarnation === peer.incarnation ? state.peer.facts : null;
   if (before !== null && isSameFacts(before, peer.facts)) return unchanged(next);
-  return reporting(next, { kind: "peerFacts", facts: peer.facts });
+  return withReport(next, { kind: "peerFacts", facts: peer.facts });
 }
 
-function peerOf(token: Token, lifeAt: Instant): Peer {
+function peerOf(token: Token, aliveAt: Instant): Peer {
   const { incarnation, sequence, ring, memberIds, hasWithdrawn, proposal, facts } = token;
-  return { incarnation, sequence, lifeAt, ring, memberIds, hasWithdrawn, proposal, facts };
-}
-
-/** Measurements of the path between the nodes, taken from one token. */
-export interface TokenMeasure {
-  /** Tokens that were sent before it on this link, and have not come. */
-  readonly lostCount: number;
-  /**
-   * Time to the peer and back, without the time that the peer took; null: the token has no usable
-   * echo.
-   */
-  readonly roundTripMs: number | null;
-}
-
-/** Measures a token that has just come; `state` has not taken it in yet. */
-export function measureToken(state: Membership, token: Token, now: Instant): TokenMeasure {
-  const heard = state.links[token.link]?.heard.find(
-    ({ incarnation }) => incarnation === token.incarnation,
-  );
-  const lostCount = heard === undefined ? 0 : Math.max(0, token.sequence - heard.sequence - 1);
-  const echo = token.echoes.find(({ incarnation }) => incarnation === state.settings.incarnation);
-  const round = state.sent.find(({ sequence }) => sequence === echo?.sequence);
-  if (echo === undefined || round === undefined) return { lostCount, roundTripMs: null };
-  // Both clocks drop fractions of a millisecond, so the difference may be negative.
-  return { lostCount, roundTripMs: Math.max(0, now - round.at - echo.agoMs) };
+  return { incarnation, sequence, aliveAt, ring, memberIds, hasWithdrawn, proposal, facts };
 }

@@ -1,37 +1,43 @@
+/** Installs a new ring, of this node alone or of both nodes, and reports it to the agent. */
 import { assert, type Instant } from "../../../base/index.ts";
 import type { RingId, RingReason } from "../model/index.ts";
-import {
-  hearingMs,
-  hurryToken,
-  type Membership,
-  type MembershipStep,
-  reporting,
-} from "./membership.ts";
+import { type Membership, type MembershipStep, withReport } from "./membership.ts";
+import { hurryToken, receptionTimeoutMs } from "./token-timing.ts";
 
-/** Reason why this node stands alone, and whether the peer has released its addresses. */
-export interface Separation {
+/** Why this node forms a ring alone, and what it knows about the peer's addresses. */
+export interface AloneCause {
   readonly reason: Exclude<RingReason, "joined">;
   readonly hasPeerReleased: boolean;
+  /** Set if the peer's guard may put back addresses that it has released. */
   readonly mayPeerRestore?: true;
 }
 
-/** Reasons caused by this node itself; the peer must not take them for its own eviction. */
-const OWN_REASONS: readonly RingReason[] = ["started", "peerTimedOut", "evicted", "agentAway"];
+/**
+ * With these reasons, this node leaves the ring without having declared the peer lost. Its
+ * heartbeat tokens then carry `hasWithdrawn`, so that the peer does not think that it has been
+ * evicted.
+ */
+const WITHDRAWAL_REASONS: readonly RingReason[] = [
+  "started",
+  "peerTimedOut",
+  "evicted",
+  "agentAway",
+];
 
 /**
- * Forms a ring of this node alone, under a number above all rings that it was in, and above its own
- * proposal: a peer that stood still may install that one much later, and must find itself left out.
+ * Forms a ring of this node alone. Its number also exceeds this node's last proposal: a paused peer
+ * may install that proposal much later, and must then see that this node is in a newer ring.
  */
 export function standAlone(
   state: Membership,
-  { reason, ...facts }: Separation,
+  { reason, ...facts }: AloneCause,
   now: Instant,
 ): MembershipStep {
   const seq = Math.max(state.ring.seq, state.seqProposed) + 1;
   const ring = { representative: state.settings.localId, seq };
   const alone: Membership = {
     ...install(state, ring, [state.settings.localId]),
-    hasWithdrawn: OWN_REASONS.includes(reason),
+    hasWithdrawn: WITHDRAWAL_REASONS.includes(reason),
   };
   const { lastToken } = state;
   const silentFor =
@@ -39,26 +45,32 @@ export function standAlone(
   return reportRing(hurryToken(alone, now), { reason, ...facts, ...silentFor });
 }
 
-/** Ends the wait for a silent peer before the token timeout, as if that had passed. */
-export function giveUpOnPeer(state: Membership, now: Instant): MembershipStep {
+/**
+ * Declares a silent peer lost before the token timeout has passed. The peer's timestamps are moved
+ * back as if it had, so that no ring is proposed to the peer until it shows a new sign of life.
+ */
+export function timeOutPeerEarly(state: Membership, now: Instant): MembershipStep {
   const { peer, lastToken, settings } = state;
-  // No ring is proposed to it before it shows life again.
-  const past = peer && { ...peer, lifeAt: now - settings.tokenTimeoutMs };
-  const alone = { reason: "tokenLost", hasPeerReleased: false } as const;
-  const parted = standAlone({ ...state, peer: past }, alone, now);
-  const unheard = lastToken && {
+  const expiredPeer = peer && { ...peer, aliveAt: now - settings.tokenTimeoutMs };
+  const cause = { reason: "tokenLost", hasPeerReleased: false } as const;
+  const alone = standAlone({ ...state, peer: expiredPeer }, cause, now);
+  const expiredToken = lastToken && {
     ...lastToken,
-    at: Math.min(lastToken.at, now - hearingMs(settings)),
+    at: Math.min(lastToken.at, now - receptionTimeoutMs(settings)),
   };
-  return { ...parted, state: { ...parted.state, lastToken: unheard } };
+  return { ...alone, state: { ...alone.state, lastToken: expiredToken } };
 }
 
 /** Installs a ring of both nodes. */
 export function joinPeer(state: Membership, ring: RingId, now: Instant): MembershipStep {
   const both = state.settings.nodes.map(({ id }) => id).sort((a, b) => a - b);
-  const peerVoice = "silent" as const; // The agent knows that a member is heard.
-  const hearing = { peerVoice, hasGivenWay: false };
-  const joined = { ...install(state, ring, both), ...hearing, hasWithdrawn: false };
+  const joined: Membership = {
+    ...install(state, ring, both),
+    // Reception is reported only for a peer outside the ring. The agent resets its copy here too.
+    reportedReception: "silent",
+    hasGivenWay: false,
+    hasWithdrawn: false,
+  };
   return reportRing(hurryToken(joined, now), { reason: "joined", hasPeerReleased: false });
 }
 
@@ -87,7 +99,7 @@ function reportRing(
     .filter(({ id }) => memberIds.includes(id))
     .sort((a, b) => a.id - b.id)
     .map(({ name }) => name);
-  return reporting(state, {
+  return withReport(state, {
     kind: "ringChanged",
     ring,
     members,

@@ -1,12 +1,4 @@
-export { measureToken } from "./accept-token.ts";
-export {
-  isPeerMissed,
-  tokenOverdueAt,
-  viewCustody,
-  viewEcho,
-  viewHoldingBack,
-  yieldsAddresses,
-} from "./judge-peer.ts";
+export { measureToken } from "./measure-token.ts";
 export type {
   Membership,
   MembershipEffect,
@@ -21,3 +13,11 @@ export {
   nextJudgement,
   stepMembership,
 } from "./step-membership.ts";
+export {
+  isPeerMissed,
+  tokenOverdueAt,
+  viewEcho,
+  viewHoldingBack,
+  viewPeer,
+  yieldsAddresses,
+} from "./view-peer.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { MembershipWorld, TIMEOUT_MS } from "../../../test/support/agent/membership-world.ts";
-import { measureToken } from "./accept-token.ts";
+import { measureToken } from "./measure-token.ts";
 
 suite("what a token shows of the way between the nodes", () => {
   const world = new MembershipWorld(1);
@@ -10,7 +10,7 @@ suite("what a token shows of the way between the nodes", () => {
   world.run(6 * TIMEOUT_MS);
   const { state } = world.node(1);
   const round = state.sent.at(-1) ?? assert.fail("nothing sent");
-  const heard = state.links[0]?.heard[0] ?? assert.fail("nothing heard");
+  const heard = state.links[0]?.received[0] ?? assert.fail("nothing heard");
   const last = world.sent.findLast(({ from }) => from === 2) ?? assert.fail("nothing sent");
   const echo = { incarnation: state.settings.incarnation, sequence: round.sequence, agoMs: 5 };
 

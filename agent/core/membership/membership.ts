@@ -1,3 +1,4 @@
+/** The state, events and effects of membership. README.md explains the terms and the states. */
 import type { Instant, Step } from "../../../base/index.ts";
 import {
   type AgentEffect,
@@ -5,65 +6,51 @@ import {
   compareCibVersion,
   type GuardFactsChange,
   type HeartbeatReport,
-  INSTANT_MS,
-  isQuick,
   type LeaseRequest,
-  type PeerVoice,
+  type PeerReception,
   type ProbeAnswer,
   type RingId,
-  TOKEN_TIMEOUT_MIN_MS,
-  TOKENS_PER_TIMEOUT,
   type Token,
   type TokenFacts,
 } from "../model/index.ts";
 
-/** Shortest time between two rounds of tokens, however much changes. */
-export const TOKEN_GAP_MIN_MS = 5;
-
-/** Rounds of tokens that say goodbye; one that arrives is enough. */
-export const FAREWELL_ROUNDS = 5;
-
-/** After this many token timeouts in which all was well, fewer tokens are enough. */
-export const CALM_AFTER_TIMEOUTS = 3;
-
-/** Incarnations of the peer that are remembered as over. */
-export const PAST_INCARNATIONS_MAX = 16;
-
-/** Settings that stay the same for one life of the heartbeat process. */
+/** Settings that do not change while the heartbeat process runs. */
 export interface MembershipSettings {
   readonly localId: number;
-  /** Both nodes, as configured. */
+  /** Both nodes of the cluster, including this one. */
   readonly nodes: readonly ClusterNode[];
   readonly linkCount: number;
   readonly tokenTimeoutMs: number;
-  /** The profile `instant` is in force. Absent: it is not. */
+  /** True if the cluster uses the timing profile `instant`. The default is false. */
   readonly isInstant?: boolean;
-  /** Absent: the cluster has no witness. */
+  /** True if the cluster has a witness. The default is false. */
   readonly hasWitness?: boolean;
-  /** Random, 16 hexadecimal digits. */
+  /** A random id for this run of the heartbeat process, as 16 hexadecimal digits. */
   readonly incarnation: string;
-  /** Rings of this life are numbered above it. */
+  /** The highest ring number that this host has seen before. New rings get higher numbers. */
   readonly ringSeqFloor: number;
+  /** What the heartbeat tokens report about this node until the agent sends an update. */
   readonly facts: TokenFacts;
 }
 
-/** Everything that membership reacts to. */
+/** The inputs of membership. They come from the network, the timer, the agent and the guard. */
 export type MembershipEvent =
   | { readonly kind: "tokenReceived"; readonly token: Token }
   | { readonly kind: "timePassed" }
+  /** The agent has updated what this node's tokens report to the peer. */
   | {
       readonly kind: "factsAdvertised";
       readonly facts: TokenFacts;
-      /** See `Token.claims`. */
+      /** True if the agent is taking over the peer's resources, or has done so. */
       readonly claims: boolean;
     }
-  /** The agent hangs or is gone. `holds`: the addresses that are actually held here. */
+  /** The agent hangs or has exited. `holds` lists the addresses that are still on this host. */
   | { readonly kind: "agentUnwell"; readonly holds: readonly string[] }
   | { readonly kind: "agentWell" }
   | GuardFactsChange
-  /** Nothing answers for the peer's addresses either: it need not be waited for any longer. */
+  /** The agent's probes for the suspected peer's addresses got no answer, so the wait may end. */
   | { readonly kind: "peerSilent" }
-  /** See `HeartbeatCommand`. */
+  /** The agent lists the addresses to add at once if the peer of this ring falls silent. */
   | {
       readonly kind: "takeoverPrepared";
       readonly ring: RingId;
@@ -74,14 +61,14 @@ export type MembershipEvent =
       readonly probeId: number;
       readonly answers: readonly ProbeAnswer[];
     }
-  /** Announce it in a few last tokens, then `finished`. */
+  /** The process is about to exit. Membership announces that in a few last tokens. */
   | {
       readonly kind: "leave";
       readonly as: "leaving" | "unwell";
       readonly holds: readonly string[];
     };
 
-/** The reports that come from membership alone. */
+/** The reports to the agent that membership produces. The guard produces most of the others. */
 export type MembershipReport = Extract<
   HeartbeatReport,
   {
@@ -96,44 +83,45 @@ export type MembershipReport = Extract<
   }
 >;
 
-/** Something for the caller to do; the effects of a step are carried out in order. */
+/** An action for the driver, which performs the effects of a step in order. */
 export type MembershipEffect =
   | { readonly kind: "sendToken"; readonly token: Token }
   | { readonly kind: "report"; readonly report: MembershipReport }
   /**
-   * A correctly sealed token that is not a sign of life: from an incarnation that is over, or not
-   * from the peer.
+   * An authenticated token was dropped. It is `stale` if the peer's process that sent it has been
+   * replaced, and `malformed` if it has the wrong sender or an unknown link.
    */
   | { readonly kind: "tokenRefused"; readonly cause: "stale" | "malformed" }
   | (AgentEffect & { readonly kind: "probeAddresses" })
-  /** Hold these addresses although the agent has not asked yet. */
+  /** The guard must add these addresses now, without waiting for the agent to request them. */
   | { readonly kind: "holdAhead"; readonly requests: readonly LeaseRequest[] }
-  /** Release those that it has still not asked for. */
+  /** The guard must remove the addresses of `holdAhead` that the agent has not requested since. */
   | { readonly kind: "aheadEnded" }
-  /** The last farewell was sent: the process may end. */
+  /** The last farewell token has been sent, so the process may exit. */
   | { readonly kind: "finished" };
 
-/** One incarnation heard on one link, to be echoed there. */
-export interface Heard {
+/** The newest token that a link has received from one incarnation. Replies on the link echo it. */
+export interface ReceivedToken {
   readonly incarnation: string;
   readonly sequence: number;
   readonly at: Instant;
 }
 
-/** One link as seen from here. */
-export interface LinkLife {
-  /** Date of the latest proof of life over this link; null: there was none. */
-  readonly lifeAt: Instant | null;
+/** The state of one network link between the nodes. */
+export interface LinkState {
+  /** The last time at which the link is known to have worked both ways, or null if it never has. */
+  readonly aliveAt: Instant | null;
   readonly isUp: boolean;
-  /** At most two: the known peer, and an incarnation that appears instead of it. */
-  readonly heard: readonly Heard[];
+  /** At most two entries: the peer's known incarnation, and a new one that may be replacing it. */
+  readonly received: readonly ReceivedToken[];
 }
 
-/** The newest token contents from the live incarnation of the peer. */
+/** The peer as described by its newest token that echoed a recent token of this node. */
 export interface Peer {
   readonly incarnation: string;
   readonly sequence: number;
-  readonly lifeAt: Instant;
+  /** The last time at which tokens are known to have passed both ways, on any link. */
+  readonly aliveAt: Instant;
   readonly ring: RingId;
   readonly memberIds: readonly number[];
   readonly hasWithdrawn: boolean;
@@ -141,105 +129,112 @@ export interface Peer {
   readonly facts: TokenFacts;
 }
 
-/** The newest token of the peer, whether or not the peer hears this node. */
+/** The newest token of the peer, whether or not it echoed a token of this node. */
 export interface LastToken {
   readonly incarnation: string;
   readonly sequence: number;
   readonly at: Instant;
-  /** Time since which its tokens have come without a silence. */
-  readonly since: Instant;
+  /** The time since which the peer's tokens have arrived without a gap of `receptionTimeoutMs`. */
+  readonly arrivingSince: Instant;
   readonly facts: TokenFacts;
-  /** The peer is taking over, or has taken over, this node's resources. */
+  /** True if the peer is taking over this node's resources, or has done so. */
   readonly isClaim: boolean;
 }
 
-/** The takeover ahead of the agent; see take-ahead.ts for its arrows. */
-export interface Ahead {
+/** The state of a takeover that begins without waiting for the agent (see take-ahead.ts). */
+export interface TakeoverAhead {
   /** The addresses that the agent would start first if the peer were lost now. */
   readonly requests: readonly LeaseRequest[];
-  /** All of them have answered a probe in the short time that it gives. */
+  /** True if all of these addresses answered a test probe in time, so silence is meaningful. */
   readonly isProven: boolean;
-  /** A silence after an earlier token gets the wait of `fast`. */
+  /** If the peer's last token is older than this time, the takeover is left to the agent. */
   readonly trustedFromAt: Instant;
   readonly silence: Silence | null;
   readonly openProbeId: number | null;
   readonly nextProbeId: number;
-  /** Time until which the addresses are held without the agent; null: they are not. */
+  /** The deadline for the agent to request the added addresses, or null if none were added. */
   readonly takenUntilAt: Instant | null;
 }
 
-/** A silence of the peer's tokens and addresses. */
+/** A period in which the peer sends no tokens and its addresses answer no probes. */
 export interface Silence {
-  /** Time of the last token before it. */
-  readonly heardAt: Instant;
-  /** False in its first stage; in the second this node's tokens claim the takeover. */
+  /** The arrival time of the peer's last token before the silence. */
+  readonly lastTokenAt: Instant;
+  /** False in the first stage. True in the second, when this node's tokens claim the takeover. */
   readonly isClaim: boolean;
-  /** Beginning and unanswered probes of the stage. */
-  readonly sinceAt: Instant;
+  readonly stageBeganAt: Instant;
+  /** The number of unanswered probes in the current stage. */
   readonly probes: number;
 }
 
-/** A round of tokens that may still be echoed. */
+/** A round of tokens (one on each link) that this node has sent, and that the peer may echo. */
 export interface SentRound {
   readonly sequence: number;
   readonly at: Instant;
 }
 
-/** State of the machine; see step-membership.ts for its arrows. */
+/** The whole state of membership on one node. */
 export interface Membership {
   readonly settings: MembershipSettings;
+  /** What the agent last asked this node's tokens to report. */
   readonly facts: TokenFacts;
+  /** `unwell` means that the local agent hangs or has exited. Only a `well` node joins the peer. */
   readonly condition: "well" | "unwell" | "leaving";
-  /** Addresses held here, unless two working agents share a ring. */
+  /** The addresses that tokens list as held here. Empty while both agents agree on the owners. */
   readonly holds: readonly string[];
-  /** See `GuardFactsChange`. */
+  /** The leased addresses in `holds` that the peer must not hold at the same time. */
   readonly exclusive: readonly string[];
+  /** The message that the local guard sends to the peer's guard in every token, if any. */
   readonly signal: GuardFactsChange["signal"];
-  /** The guard's stance while it keeps addresses without an agent; null: it does not. */
-  readonly stance: GuardFactsChange["stance"];
+  /** Whether a guard without an agent keeps or offers its addresses. Null if it does neither. */
+  readonly offerState: GuardFactsChange["stance"];
   readonly startedAt: Instant;
-  /** Before this time the agent is too new, or too recently unwell, to accept an offer. */
-  readonly steadyAt: Instant;
-  /** Rounds of farewell still to send; null: not leaving. */
+  /** The time from which the agent has worked long enough to accept addresses from the peer. */
+  readonly agentStableAt: Instant;
+  /** The number of farewell rounds still to send, or null if the process is not exiting. */
   readonly farewellsLeft: number | null;
   readonly ring: RingId;
   readonly memberIds: readonly number[];
+  /** True if this node is alone for a reason in `WITHDRAWAL_REASONS`, such as its own start. */
   readonly hasWithdrawn: boolean;
+  /** The ring of both nodes that this node is proposing to the peer, if any. */
   readonly proposal: RingId | null;
-  /** Sequence number of the last proposal, even if it is withdrawn: it may still be on its way. */
+  /** The ring number of the last proposal. A cancelled proposal may still reach the peer. */
   readonly seqProposed: number;
-  /** Highest sequence number of all rings and proposals, made here or shown by live tokens. */
+  /** The highest ring number that either node is known to have installed or proposed. */
   readonly seqSeen: number;
+  /** True if the peer is still a member, but has shown no sign of life for `suspicionMs`. */
   readonly isSuspected: boolean;
-  /** End of a pause that has ended the ring, until the peer's reaction is known; else null. */
+  /** When this node resumed from a long pause. Null once it knows whether the peer took over. */
   readonly resumedAt: Instant | null;
-  /** Until then the link counts as lossy, because a token of the peer was lost. */
+  /** The network counts as lossy until this time, because a token of the peer was lost. */
   readonly lossyUntilAt: Instant;
-  readonly ahead: Ahead;
+  readonly ahead: TakeoverAhead;
   readonly peer: Peer | null;
+  /** Earlier runs of the peer's heartbeat process. Their tokens are refused as stale. */
   readonly pastIncarnations: readonly string[];
   readonly lastToken: LastToken | null;
-  /** Date of the latest round of tokens that the peer has echoed; null: none. */
-  readonly heardByPeerAt: Instant | null;
-  /** The voice of a peer that is not a member, as last reported to the agent. */
-  readonly peerVoice: PeerVoice;
-  /** The peer is taking over: every address here must go at once, and none may be added. */
+  /** When this node sent the newest round that the peer has echoed. Null before the first echo. */
+  readonly echoedRoundAt: Instant | null;
+  /** The reception last reported to the agent. It is reset to `silent` when the peer joins. */
+  readonly reportedReception: PeerReception;
+  /** True if this node has yielded its addresses to a peer that cannot hear it. */
   readonly hasGivenWay: boolean;
-  /** The claim in this node's own tokens; see `Token.claims`. */
+  /** True if the local agent is taking over the peer's resources, or has done so. */
   readonly claims: boolean;
-  readonly links: readonly LinkLife[];
+  readonly links: readonly LinkState[];
+  /** The sequence number of the last round of tokens that this node sent. */
   readonly sequence: number;
   readonly sent: readonly SentRound[];
   readonly nextTokenAt: Instant;
-  /** Time since which all has been well, with every token in time; null: it is not. */
-  readonly wellSince: Instant | null;
+  /** Since when the nodes have shared a ring without a late token. Null if they do not now. */
+  readonly healthySince: Instant | null;
   readonly lastStepAt: Instant;
 }
 
 /**
- * The state at the time of a step. Every member is listed, because Node.js 20 is forty times slower
- * at spreading an object that was itself made by spreading: so each step starts from a fresh
- * object.
+ * Copies the state and sets the time of the current step. The members are listed one by one because
+ * Node.js 20 is forty times slower at spreading an object that was itself made by spreading.
  */
 export function atStep(state: Membership, lastStepAt: Instant): Membership {
   return {
@@ -249,9 +244,9 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     holds: state.holds,
     exclusive: state.exclusive,
     signal: state.signal,
-    stance: state.stance,
+    offerState: state.offerState,
     startedAt: state.startedAt,
-    steadyAt: state.steadyAt,
+    agentStableAt: state.agentStableAt,
     farewellsLeft: state.farewellsLeft,
     ring: state.ring,
     memberIds: state.memberIds,
@@ -266,115 +261,36 @@ export function atStep(state: Membership, lastStepAt: Instant): Membership {
     peer: state.peer,
     pastIncarnations: state.pastIncarnations,
     lastToken: state.lastToken,
-    heardByPeerAt: state.heardByPeerAt,
-    peerVoice: state.peerVoice,
+    echoedRoundAt: state.echoedRoundAt,
+    reportedReception: state.reportedReception,
     hasGivenWay: state.hasGivenWay,
     claims: state.claims,
     links: state.links,
     sequence: state.sequence,
     sent: state.sent,
     nextTokenAt: state.nextTokenAt,
-    wellSince: state.wellSince,
+    healthySince: state.healthySince,
     lastStepAt,
   };
 }
 
-/** A state with the effects so far. */
+/** The result of a step: the next state, and the effects for the driver to perform. */
 export type MembershipStep = Step<Membership, MembershipEffect>;
 
-export function reporting(state: Membership, report: MembershipReport): MembershipStep {
+export function withReport(state: Membership, report: MembershipReport): MembershipStep {
   return { state, effects: [{ kind: "report", report }] };
-}
-
-/**
- * Time between two rounds of tokens when nothing changes: longer after a time without trouble. A
- * peer with a different cluster file may have any token timeout, so it gets enough tokens for the
- * shortest one.
- */
-export function tokenIntervalMs(state: Membership, now: Instant): number {
-  const { settings, facts, peer } = state;
-  if (isClaimNews(state, now)) {
-    return Math.max(TOKEN_GAP_MIN_MS, intervalMs(settings, TOKENS_PER_TIMEOUT.claiming));
-  }
-  const ownMs = isCalm(state, now)
-    ? calmIntervalMs(settings)
-    : intervalMs(settings, TOKENS_PER_TIMEOUT.restless);
-  const hasOtherFile = peer !== null && peer.facts.configHash !== facts.configHash;
-  return hasOtherFile ? Math.min(ownMs, TOKEN_TIMEOUT_MIN_MS / TOKENS_PER_TIMEOUT.calm) : ownMs;
-}
-
-/**
- * True while a claim may still have to reach the peer: a peer that hears it releases its addresses
- * before this node takes over, and a bad network may lose most tokens.
- */
-function isClaimNews({ claims, condition, peer, settings }: Membership, now: Instant): boolean {
-  if (condition !== "well") return false;
-  return claims && peer !== null && now - peer.lifeAt < 2 * settings.tokenTimeoutMs;
-}
-
-/** True when all has been well for so long that fewer tokens are sent. */
-export function isCalm({ settings, wellSince }: Membership, now: Instant): boolean {
-  return wellSince !== null && now - wellSince >= CALM_AFTER_TIMEOUTS * settings.tokenTimeoutMs;
-}
-
-/** The longest time between two rounds of tokens of the peer. */
-export function calmIntervalMs(settings: MembershipSettings): number {
-  return intervalMs(settings, TOKENS_PER_TIMEOUT.calm);
-}
-
-function intervalMs(settings: MembershipSettings, tokensPerTimeout: number): number {
-  const { isInstant, tokenTimeoutMs } = settings;
-  const spanMs = isInstant === true ? INSTANT_MS.token * TOKENS_PER_TIMEOUT.calm : tokenTimeoutMs;
-  return Math.max(1, Math.floor(spanMs / tokensPerTimeout));
-}
-
-/** A peer that has waited this long for a token of this node has missed one. */
-export function missedMs(settings: MembershipSettings): number {
-  return Math.floor((5 * calmIntervalMs(settings)) / 4);
-}
-
-/**
- * A link without life for this long has lost a token. A round is sent before that, so the timer of
- * a calm node never runs out for it: it would wake the process even after the token has come.
- */
-export function latenessMs(settings: MembershipSettings): number {
-  return Math.ceil((9 * calmIntervalMs(settings)) / 4);
-}
-
-/**
- * Silence for this long is worth probing the addresses: half of the token timeout or, if that is
- * short, the time in which a missed token has been asked for and has not come.
- */
-export function suspicionMs({ tokenTimeoutMs }: MembershipSettings): number {
-  return Math.floor(isQuick(tokenTimeoutMs) ? (3 * tokenTimeoutMs) / 10 : tokenTimeoutMs / 2);
-}
-
-/**
- * Silence for this long means that the peer cannot be heard. It is shorter than the wait for a lost
- * peer, which may end before a short token timeout does: a crashed peer's last tokens must not hold
- * back the takeover.
- */
-export function hearingMs({ tokenTimeoutMs }: MembershipSettings): number {
-  return Math.floor(isQuick(tokenTimeoutMs) ? tokenTimeoutMs / 2 : (3 * tokenTimeoutMs) / 4);
 }
 
 export function isPaired(state: Membership): boolean {
   return state.memberIds.length === 2;
 }
 
-/** True while the peer has shown life within the token timeout. */
+/** True if tokens have passed in both directions within the token timeout. */
 export function isPeerLive(state: Membership, now: Instant): boolean {
-  return state.peer !== null && now - state.peer.lifeAt < state.settings.tokenTimeoutMs;
+  return state.peer !== null && now - state.peer.aliveAt < state.settings.tokenTimeoutMs;
 }
 
-/** The state with a round of tokens due as soon as the bounded rate allows. */
-export function hurryToken(state: Membership, now: Instant): Membership {
-  const last = state.sent.at(-1);
-  const soonest = last === undefined ? now : Math.max(now, last.at + TOKEN_GAP_MIN_MS);
-  return { ...state, nextTokenAt: Math.min(state.nextTokenAt, soonest) };
-}
-
-/** True when both say the same. Asked for every token, so it avoids converting them to text. */
+/** Compares field by field, because serializing the facts of every token would be too slow. */
 export function isSameFacts(a: TokenFacts, b: TokenFacts): boolean {
   return (
     a === b ||

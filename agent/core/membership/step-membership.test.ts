@@ -77,10 +77,10 @@ suite("membership of two machines", () => {
     world.run(33);
     world.post(1, { kind: "factsAdvertised", facts: { ...WELL, holds: [] }, claims: false });
     const { state, clockMs } = world.node(1);
-    const lifeAt = (state.peer?.lifeAt ?? 0) - clockMs;
+    const aliveAt = (state.peer?.aliveAt ?? 0) - clockMs;
     world.run(2 * TIMEOUT_MS);
-    assert.equal(world.saidAt(1, "peerSuspected") - lifeAt, TIMEOUT_MS / 2);
-    assert.equal(world.saidAt(1, "tokenLost n1") - lifeAt, TIMEOUT_MS);
+    assert.equal(world.saidAt(1, "peerSuspected") - aliveAt, TIMEOUT_MS / 2);
+    assert.equal(world.saidAt(1, "tokenLost n1") - aliveAt, TIMEOUT_MS);
   });
 
   test("a peer that is heard again in time ends the suspicion and nothing else", () => {
@@ -376,7 +376,7 @@ suite("what counts as life", () => {
       const step = stepMembership(state, { kind: "tokenReceived", token }, at);
       state = step.state;
       sent += step.effects.filter(({ kind }) => kind === "sendToken").length;
-      assert.ok((state.links[0]?.heard.length ?? 0) <= 2);
+      assert.ok((state.links[0]?.received.length ?? 0) <= 2);
     }
     assert.equal(sent, 20);
     assert.ok((nextDeadline(state) ?? 0) <= 100);

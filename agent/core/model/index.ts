@@ -208,7 +208,7 @@ export {
   type PacketCounters,
   type Pause,
   type PeerGuardView,
-  type PeerVoice,
+  type PeerReception,
   type ProtocolVersions,
   REQUEST_GAP_MIN_MS,
   type RefusedPackets,

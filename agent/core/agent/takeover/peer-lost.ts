@@ -38,7 +38,7 @@ import {
   type LeftToOthers,
   listPrimitives,
   type PeerLoss,
-  type PeerVoice,
+  type PeerReception,
   type ProbeTarget,
 } from "../../model/index.ts";
 import {
@@ -324,7 +324,7 @@ export function unblockQuorum(state: AgentState): AgentState {
  * Notes that tokens of a lost peer have started or stopped arriving. If the peer had counted as
  * gone, each node keeps what it has from now on.
  */
-export function notePeerVoice(state: AgentState, voice: PeerVoice, now: Instant): AgentState {
+export function notePeerVoice(state: AgentState, voice: PeerReception, now: Instant): AgentState {
   const wasGone = decidePresence(state.arbitration) === "offline";
   const ownAtLoss = voice === "deaf" && wasGone ? listOwn(state) : state.ownAtLoss;
   const arbitration = noteVoice(state.arbitration, voice, now);

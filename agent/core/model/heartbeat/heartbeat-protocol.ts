@@ -296,8 +296,11 @@ export interface HeartbeatMeasures {
 /** Everything that the heartbeat process counts and measures. */
 export type HeartbeatCounters = PacketCounters & Partial<HeartbeatMeasures>;
 
-/** Signs of life of a peer that is not a member: nothing, its tokens, or tokens without an echo. */
-export type PeerVoice = "silent" | "heard" | "deaf";
+/**
+ * What this node receives from a peer that is not a member. It is `silent` if no heartbeat tokens
+ * arrive, `heard` if they do, and `deaf` if they keep arriving without echoing this node's tokens.
+ */
+export type PeerReception = "silent" | "heard" | "deaf";
 
 /** Packets of one sender that were refused for one cause, since the peer was last heard. */
 export interface RefusedPackets {
@@ -362,10 +365,10 @@ export type HeartbeatReport =
     }
   | { readonly kind: "peerHeard" } // Ends a suspicion without a ring change.
   /**
-   * The peer is not a member, but its tokens come; `deaf`: it has not heard this node for most of
-   * the token timeout. Reported on each change.
+   * The reception of a peer that is not a member has changed: whether its tokens arrive, and
+   * whether they echo this node's tokens.
    */
-  | { readonly kind: "peerVoice"; readonly voice: PeerVoice }
+  | { readonly kind: "peerVoice"; readonly voice: PeerReception }
   // Reported on each change.
   | { readonly kind: "peerFacts"; readonly facts: TokenFacts }
   | { readonly kind: "linkChanged"; readonly link: number; readonly isUp: boolean }
