@@ -6,7 +6,7 @@
  *                                                         └──────────none is──────────▶ dropped
  */
 import { type InheritedRight, isInheritedRight } from "../model/index.ts";
-import { findUnlimited, type Witness } from "./witness.ts";
+import { findUnlimitedRight, type Witness } from "./witness.ts";
 
 /** The guard has adopted addresses together with this right. */
 export function inheritRight(state: Witness, right: InheritedRight): Witness {
@@ -34,5 +34,5 @@ export function confirmInherited(state: Witness, hasFoundAddress: boolean): Witn
  * the peer yet: after a crash, the next agent would inherit a right that binds nobody.
  */
 export function awaitsGuard(state: Witness): boolean {
-  return state.isInheritable === true && !isInheritedRight(findUnlimited(state));
+  return state.isInheritable === true && !isInheritedRight(findUnlimitedRight(state));
 }

@@ -10,11 +10,11 @@ import type {
 import { isRefuted, noteForeignWrites } from "./foreign-records.ts";
 import { awaitsGuard } from "./inherit-right.ts";
 import {
-  isPeerGone,
+  isPeerAbsentFromStore,
   keepsUntil,
   liftPromise,
   mayKeep,
-  peerPassesAt,
+  peerRightEndsAt,
   type Separation,
   stopRelying,
   type Witness,
@@ -198,7 +198,7 @@ function askDueAt(state: Witness, facts: WitnessFacts): Instant | null {
   const isCalm = separation === null ? !isNews : isAlone;
   const regularAt = askedAt + (isCalm ? times.calmMs : times.apartMs);
   const mayWin = separation !== null && separation.won === null && facts.isPeerSilent;
-  const passesAt = mayWin ? peerPassesAt(state) : null;
+  const passesAt = mayWin ? peerRightEndsAt(state) : null;
   return passesAt !== null && passesAt > askedAt ? Math.min(regularAt, passesAt) : regularAt;
 }
 
@@ -213,7 +213,7 @@ function decideQuery(
   if (records === null || isAhead(state, facts)) return { expected: {}, write: {} };
   if (facts.mayBeCopy === true) return { expected: {}, write: {} };
   if (canTake(state, facts, now)) {
-    const right = state.keepsRecords && isPeerGone(state, now) ? "sole" : "lease";
+    const right = state.keepsRecords && isPeerAbsentFromStore(state, now) ? "sole" : "lease";
     return { expected: records, write: { own: write(right), peer: write("none") } };
   }
   const { how, won = null, afterRing = 0 } = state.separation ?? {};
@@ -302,9 +302,9 @@ function canTake(state: Witness, facts: WitnessFacts, now: Instant): boolean {
   const { separation } = state;
   if (separation === null || separation.won === "sole" || !facts.isPeerSilent) return false;
   if (isOutOfSight(state, now)) return false;
-  const isFinal = state.keepsRecords && isPeerGone(state, now);
+  const isFinal = state.keepsRecords && isPeerAbsentFromStore(state, now);
   if (separation.won === "lease" && !isFinal) return false;
-  const passesAt = peerPassesAt(state);
+  const passesAt = peerRightEndsAt(state);
   return passesAt !== null && now >= passesAt && facts.wouldTakeOver();
 }
 

@@ -389,7 +389,7 @@ export function noteProbing(state: Witness, now: Instant): Witness {
 }
 
 /** The probes have ended, and need no more of their time. */
-export function noteFound(state: Witness, now: Instant): Witness {
+export function noteProbingEnded(state: Witness, now: Instant): Witness {
   const { separation, times } = state;
   if (separation?.how !== "started") return state;
   const keepsUntilAt = Math.min(separation.keepsUntilAt, now + times.holdMs);
@@ -439,14 +439,14 @@ export function mayKeep(state: Witness, now: Instant): boolean {
 /** Time until which `mayKeep` holds, as far as is known now; null: it has no end. */
 export function keepsUntil(state: Witness): Instant | null {
   const { separation, heldUntilAt } = state;
-  if (separation === null || findUnlimited(state) !== null) return null;
+  if (separation === null || findUnlimitedRight(state) !== null) return null;
   const { isPassed, keepsUntilAt, beganAt } = separation;
   if (isPassed) return beganAt;
   return Math.max(keepsUntilAt, heldUntilAt ?? keepsUntilAt);
 }
 
 /** The record that frees this node from the lease; null: there is none. */
-export function findUnlimited({ separation, promises }: Witness) {
+export function findUnlimitedRight({ separation, promises }: Witness) {
   if (separation?.isPassed === true) return null;
   if (promises.isHeld) return "promise";
   if (separation?.won === "sole") return "sole";
@@ -467,7 +467,7 @@ export function mayTakeOver(state: Witness, now: Instant): boolean {
 }
 
 /** Time from which the peer has surely let go of everything; null: that is not known. */
-export function peerPassesAt(state: Witness): Instant | null {
+export function peerRightEndsAt(state: Witness): Instant | null {
   const passesAt = leaseEndsAt(state);
   if (passesAt === null || !isPeerUnleased(state)) return passesAt;
   const endsAt = promiseEndsAt(state);
@@ -514,7 +514,7 @@ export function hasMissedGoodbye({ keepsRecords, records, leftRing = null }: Wit
 }
 
 /** True when the peer shows no life at the store: it is down, or cut off from that as well. */
-export function isPeerGone(state: Witness, now: Instant): boolean {
+export function isPeerAbsentFromStore(state: Witness, now: Instant): boolean {
   const { records, separation, node, peerSeenAt, times } = state;
   if (separation?.how === "goodbye" && separation.won === null) return true;
   return records?.peer?.by === node || now - peerSeenAt >= times.leaseMs;

@@ -1,6 +1,6 @@
 /** Maintenance that begins while the nodes are apart does not free a node from the witness. */
 import type { ResourceId } from "../../model/index.ts";
-import { findUnlimited } from "../../witness/index.ts";
+import { findUnlimitedRight } from "../../witness/index.ts";
 import { witnessInForce } from "../queries/fencing-due.ts";
 import { listLeased } from "../queries/ownership.ts";
 import { hasPeer } from "../queries/ring-members.ts";
@@ -12,7 +12,7 @@ export function warnOfLoneMaintenance(
   unmanaged: readonly ResourceId[],
 ): readonly string[] {
   const witness = witnessInForce(state);
-  if (witness === null || hasPeer(state) || findUnlimited(witness) !== null) return [];
+  if (witness === null || hasPeer(state) || findUnlimitedRight(witness) !== null) return [];
   const ids = listLeased(state, "local").filter(
     (id) => unmanaged.includes(id) && !state.kept.unmanaged?.includes(id),
   );

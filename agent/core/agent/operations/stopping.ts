@@ -12,7 +12,7 @@ import type {
 } from "../../model/index.ts";
 import { describePresent } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
-import { findUnlimited } from "../../witness/index.ts";
+import { findUnlimitedRight } from "../../witness/index.ts";
 import { listActiveIds, sortLeft } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
 import { findLeftRing, isStartDoubtful } from "../queries/fencing-due.ts";
@@ -115,7 +115,7 @@ function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: I
 /** Lists the unmanaged resources that the peer could start once this node has stopped. */
 function listUnbound(state: AgentState): readonly ResourceId[] {
   const { witness } = state;
-  if (witness === null || hasPeer(state) || findUnlimited(witness) === null) {
+  if (witness === null || hasPeer(state) || findUnlimitedRight(witness) === null) {
     return listUnmarked(state);
   }
   const isAboutToBind = witness.trouble === null && witness.records?.own?.canExpire === true;

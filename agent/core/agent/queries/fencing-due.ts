@@ -14,7 +14,12 @@ import {
   readProperty,
   wasEvicted,
 } from "../../model/index.ts";
-import { FENCING_FIRST_MS, isPeerGone, mayKeep, type Witness } from "../../witness/index.ts";
+import {
+  FENCING_FIRST_MS,
+  isPeerAbsentFromStore,
+  mayKeep,
+  type Witness,
+} from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { addressesElsewhere, lacksArpEvidence, listPeerHosts } from "./addresses-elsewhere.ts";
 import { isServing } from "./ownership.ts";
@@ -75,7 +80,7 @@ export function isFencingFirst(state: AgentState, now: Instant): boolean {
 export function hasWitnessDecided(state: AgentState, now: Instant): boolean {
   const witness = witnessInForce(state);
   if (witness === null || !mustFencePeer(state)) return false;
-  const hasLost = witness.separation?.isPassed === true && !isPeerGone(witness, now);
+  const hasLost = witness.separation?.isPassed === true && !isPeerAbsentFromStore(witness, now);
   return hasLost || hasWonHere(state, now);
 }
 

@@ -21,7 +21,7 @@ import {
   hasMissedGoodbye,
   mayKeep,
   mayTakeOver,
-  peerPassesAt,
+  peerRightEndsAt,
   promiseEndsAt,
   reliesOnPromise,
   takeoverMaxMs,
@@ -155,7 +155,7 @@ function explainRight(witness: Witness, now: Instant): TakeoverHold {
   if (hasMissedGoodbye(witness)) {
     return hold("peerAlone", `has heard nothing of ${peer} since this node was stopped`);
   }
-  const passesAt = peerPassesAt(witness);
+  const passesAt = peerRightEndsAt(witness);
   if (separation?.isPassed === true || (passesAt !== null && now < passesAt)) {
     return hold("peerLease", `says that ${peer} may still run resources`);
   }

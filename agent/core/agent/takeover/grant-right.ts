@@ -9,7 +9,7 @@ import {
 } from "../../model/index.ts";
 import {
   FENCING_FIRST_MS,
-  findUnlimited,
+  findUnlimitedRight,
   inheritRight,
   isUntried,
   type Witness,
@@ -61,7 +61,7 @@ export function noteRightRecorded(state: AgentState): AgentStep {
 }
 
 function findGranted(state: AgentState, witness: Witness): Pick<ToldGrant, "reason" | "endsAt"> {
-  const unlimited = findUnlimited(witness);
+  const unlimited = findUnlimitedRight(witness);
   if (unlimited === "promise") return { reason: unlimited, endsAt: null };
   if (witnessInForce(state) === null) {
     const isOff = !hasPeer(state) && isFencingBacked(state);

@@ -7,7 +7,7 @@ import { isWalkBusy } from "../../transition/index.ts";
 import {
   acceptAnswer,
   endGrace,
-  isPeerGone,
+  isPeerAbsentFromStore,
   mayKeep,
   noteAgentHung,
   noteLetGo,
@@ -215,7 +215,7 @@ function wouldTakeOver(state: AgentState, now: Instant): boolean {
   const { arbitration, witness } = state;
   if (decidePresence(arbitration) === "offline") {
     // A node in standby that won again and again would lock out a peer that can serve.
-    const hasRival = witness?.keepsRecords === true && !isPeerGone(witness, now);
+    const hasRival = witness?.keepsRecords === true && !isPeerAbsentFromStore(witness, now);
     return !hasRival || findWhetherTakesOver(state, now);
   }
   // It was computed when the peer's addresses fell silent, but a standby may have ended since.

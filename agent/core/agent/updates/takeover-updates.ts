@@ -6,8 +6,8 @@ import { listPrimitives, type ResourceId } from "../../model/index.ts";
 import {
   confirmInherited,
   forgetGoodbye,
-  noteFound,
   noteProbing,
+  noteProbingEnded,
   overrule,
   stopRelying,
 } from "../../witness/index.ts";
@@ -67,7 +67,7 @@ export function noteOwnFound(state: AgentState, now: Instant): AgentState {
   );
   const peerMark = hasPeer(state) ? stored : { ...stored, ids };
   const hasAddress = hasFoundAddress(state);
-  const found = state.witness && noteFound(confirmInherited(state.witness, hasAddress), now);
+  const found = state.witness && noteProbingEnded(confirmInherited(state.witness, hasAddress), now);
   // If the addresses are gone, this host may have released them or been fenced since the promise.
   const witness = found && (hasAddress ? found : stopRelying(found));
   return { ...state, peerMark, witness, hasForeignAddress: state.hasForeignAddress && !hasAddress };
