@@ -1,22 +1,24 @@
 /**
- * Notices records that neither node has written. A copy of a host has the keys of the original, and
- * differs from it only in `life` (docs/decisions/0076).
+ * Detects records that neither node has written. A clone of a host has the name and credentials of
+ * the original, so its records differ only in `life`: the random id, or incarnation, of the
+ * writer's heartbeat process (docs/decisions/0076).
  */
 import { type Instant, isSameContent } from "../../../base/index.ts";
 import type { WitnessRecord, WitnessRecords } from "../model/index.ts";
 import type { Witness, WitnessFacts } from "./witness.ts";
 
-/** A foreign write counts for this long, in milliseconds. A copy writes every few seconds. */
+/** A foreign write is remembered for this long. A running clone writes every few seconds. */
 const REMEMBERED_MS = 60_000;
-/** One is no proof: a write of an earlier agent may arrive after the nodes have met. */
+/** A single foreign write proves nothing, because it may be a late write of an earlier agent. */
 const WRITES_NEEDED = 2;
 
-/** The latest times at which an answer showed a foreign write, this answer included. */
+/** Returns the times of the most recent foreign writes, including one that `records` shows. */
 export function noteForeignWrites(
   { records: known, open, separation, foreignWritesAt = [] }: Witness,
   records: WitnessRecords,
   now: Instant,
 ): readonly Instant[] {
+  // During a split the peer may have restarted, so an unknown incarnation is no evidence.
   const lives = separation === null ? open?.lives : undefined;
   const isForeign = (side: keyof WitnessRecords): boolean => {
     const record = records[side];
@@ -27,16 +29,17 @@ export function noteForeignWrites(
   return isForeign("own") || isForeign("peer") ? [...recent, now].slice(-WRITES_NEEDED) : recent;
 }
 
-/** True when a third agent has been writing the records of this pair. */
+/** True if a third agent has been writing the records of this pair. */
 export function hasForeignWriter({ foreignWritesAt = [] }: Witness): boolean {
   return foreignWritesAt.length >= WRITES_NEEDED;
 }
 
 /**
- * True when the peer has not written this record, although it has the peer's name. A victory
- * replaces both records, so the peer has written its own since, and as a member of this ring.
+ * True if `record` shows a victory in the peer's name that the real peer cannot have won. The
+ * record is from another incarnation, and the peer has written its own record as a member of the
+ * current ring. A real victory would have replaced both records.
  */
-export function isRefuted(
+export function isForeignVictory(
   record: WitnessRecord,
   { records }: Witness,
   { peerLife, ringSeq }: WitnessFacts,

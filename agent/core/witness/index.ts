@@ -1,22 +1,12 @@
+export { acceptAnswer } from "./accept-answer.ts";
 export { hasForeignWriter } from "./foreign-records.ts";
 export { confirmInherited, inheritRight } from "./inherit-right.ts";
 export { exchangePromises, notePromisesWritten, type Promises, storePromises } from "./promises.ts";
-export { acceptAnswer, stepWitness, witnessDeadline } from "./step-witness.ts";
 export {
   endGrace,
   endOverruling,
-  FENCING_FIRST_MS,
-  findUnlimitedRight,
   forgetGoodbye,
-  hasMissedGoodbye,
   initialWitness,
-  isPeerAbsentFromStore,
-  isPeerUnleased,
-  isReleaseBinding,
-  isUntried,
-  keepsUntil,
-  mayKeep,
-  mayTakeOver,
   noteAgentHung,
   noteApart,
   noteLetGo,
@@ -26,12 +16,21 @@ export {
   noteSuspected,
   noteTogether,
   overrule,
+} from "./separation.ts";
+export { stepWitness, witnessDeadline } from "./step-witness.ts";
+export { stopRelying, type Witness, type WitnessFacts } from "./witness.ts";
+export {
+  findUnlimitedRight,
+  hasMissedGoodbye,
+  isPeerAbsentFromStore,
+  isPeerUnleased,
+  isReleaseBinding,
+  isUntried,
+  keepsUntil,
+  mayKeep,
+  mayTakeOver,
   peerRightEndsAt,
   promiseEndsAt,
   reliesOnPromise,
-  stopRelying,
-  takeoverMaxMs,
-  type Witness,
-  type WitnessFacts,
-  witnessTimes,
-} from "./witness.ts";
+} from "./witness-rights.ts";
+export { FENCING_FIRST_MS, takeoverMaxMs, witnessTimes } from "./witness-times.ts";

@@ -1,14 +1,16 @@
 /**
- * `sole` and a goodbye bind the peer until this node writes otherwise to the store, so a new agent
- * goes on with them (docs/decisions/0075, test/host/model/witness-resume.pml).
+ * Two rights need no lease: the record `sole`, and the peer's goodbye. Both keep the peer from
+ * taking over until this node writes something else to the store, so a restarted agent inherits
+ * them (docs/decisions/0075; the model is test/host/model/witness-resume.pml).
  *
- *   the guard's record names the right ──new agent──▶ inherited ──an address is found──▶ kept
- *                                                         └──────────none is──────────▶ dropped
+ *   the guard's record lists the right ──new agent──▶ inherited ──an address is found──▶ kept
+ *                                                         └──────no address is found───▶ dropped
  */
 import { type InheritedRight, isInheritedRight } from "../model/index.ts";
-import { findUnlimitedRight, type Witness } from "./witness.ts";
+import type { Witness } from "./witness.ts";
+import { findUnlimitedRight } from "./witness-rights.ts";
 
-/** The guard has adopted addresses together with this right. */
+/** Gives a new agent the right by which its predecessor held the addresses that are still here. */
 export function inheritRight(state: Witness, right: InheritedRight): Witness {
   const { separation, keepsRecords } = state;
   if (!keepsRecords || separation?.how !== "started") return state;
@@ -18,8 +20,9 @@ export function inheritRight(state: Witness, right: InheritedRight): Witness {
 }
 
 /**
- * The probes have ended. If no address has stayed in place, the peer may have heard this host
- * release everything, or outwaited `witness-promise-timeout`.
+ * Keeps the inherited right only if the new agent's probes have found an address. Otherwise the
+ * peer may have seen this host release everything, or `witness-promise-timeout` may have ended the
+ * right.
  */
 export function confirmInherited(state: Witness, hasFoundAddress: boolean): Witness {
   const { separation } = state;
@@ -30,8 +33,9 @@ export function confirmInherited(state: Witness, hasFoundAddress: boolean): Witn
 }
 
 /**
- * True while a right has ended here, and the guard has not confirmed that. The store must not free
- * the peer yet: after a crash, the next agent would inherit a right that binds nobody.
+ * True while this node has given up an inheritable right, but the guard has not yet removed it from
+ * its record. No query may be sent until it has: if the store freed the peer and this agent then
+ * crashed, the next agent would inherit a right that the peer no longer respects.
  */
 export function awaitsGuard(state: Witness): boolean {
   return state.isInheritable === true && !isInheritedRight(findUnlimitedRight(state));

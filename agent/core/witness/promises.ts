@@ -1,6 +1,7 @@
 /**
- * While the witness answers neither node, the standby promises not to take over by it. The owner
- * then needs no lease (docs/decisions/0028; the model is test/host/model/witness-promise.pml).
+ * While the witness answers neither node, the standby promises that it will not use the witness to
+ * take over. The owner of the resources then needs no witness lease, and keeps serving even if the
+ * standby fails too (docs/decisions/0028; the model is test/host/model/witness-promise.pml).
  *
  *   owner:    requests ───────────────────▶ relies ──▶ stops relying ──stored──▶ releases
  *                 │                           ▲                                     │
@@ -11,6 +12,7 @@
 import { type Instant, isSameContent } from "../../../base/index.ts";
 import type { PromiseReport, StoredPromises } from "../model/index.ts";
 
+/** A failed write of the promises to disk is retried after this time. */
 const WRITE_AGAIN_MS = 5000;
 
 const NO_PROMISES: StoredPromises = { isGiven: false, isHeld: false };
@@ -21,32 +23,37 @@ const EMPTY_REPORT: PromiseReport = {
   granted: null,
 };
 
-/** The promises in force on this node, and how far the disk and the peer know of them. */
+/** The promises in force on this node, and what has been stored and exchanged about them. */
 export interface Promises extends StoredPromises {
-  /** Content of the disk; null: unknown, because a write has failed. */
+  /** What the file on disk contains, or null if that is unknown because a write has failed. */
   readonly stored: StoredPromises | null;
+  /** What is being written to disk, or null if no write is in progress. */
   readonly writing: StoredPromises | null;
-  /** Time before which a failed write is not repeated. */
+  /** The earliest time at which a failed write is retried. */
   readonly retryAt: Instant | null;
-  /** Requests are numbered, because a grant may cross a release on its way. */
+  /**
+   * The number of this node's request for a promise, or null if it requests none. The number keeps
+   * a late grant of a cancelled request from being taken for a grant of the current one.
+   */
   readonly request: number | null;
   readonly nextRequest: number;
-  /** The last reports in this ring; null: there was none. */
+  /** The last report sent to the peer in the current ring, or null if none was sent. */
   readonly sent: PromiseReport | null;
+  /** The last report received from the peer in the current ring, or null if none has arrived. */
   readonly received: PromiseReport | null;
 }
 
-/** Facts about two nodes that have met. */
+/** The facts that decide about promises. They are exchanged only while both nodes share a ring. */
 export interface PromiseFacts {
-  /** Promises are enabled, and the witness does not answer this node. */
+  /** True if promises are enabled and the witness does not answer this node. */
   readonly isSilent: boolean;
-  /** This node runs something that would need a lease. */
+  /** True if this node runs a resource that would need a witness lease during a split. */
   readonly isOwner: boolean;
-  /** False for a release that neither keeps a promise nor relies on one. */
+  /** False if the peer runs an older release that does not support promises. */
   readonly isPeerAble: boolean;
 }
 
-/** The promises that an earlier agent left on the disk. */
+/** The initial state, with any promises that the previous agent left on disk. */
 export function initialPromises(stored: StoredPromises = NO_PROMISES): Promises {
   const exchange = {
     request: stored.isHeld ? 0 : null,
@@ -57,48 +64,81 @@ export function initialPromises(stored: StoredPromises = NO_PROMISES): Promises 
   return { ...stored, stored, writing: null, retryAt: null, ...exchange };
 }
 
-/** Requests, grants and releases promises. `report` is for the peer; null: nothing is new. */
+/**
+ * Requests, grants and releases promises. Returns a report for the peer, or null if none is due.
+ */
 export function exchangePromises(
   state: Promises,
-  { isSilent, isOwner, isPeerAble }: PromiseFacts,
+  facts: PromiseFacts,
 ): { readonly state: Promises; readonly report: PromiseReport | null } {
-  const peer = isPeerAble ? state.received : EMPTY_REPORT;
+  const peer = facts.isPeerAble ? state.received : EMPTY_REPORT;
+  const next = updatePromises(state, facts, peer);
+  const report = buildReport(next, facts, peer);
+  if (facts.isPeerAble && !isSameContent(report, reportKnownToPeer(next, peer))) {
+    return { state: { ...next, sent: report }, report };
+  }
+  const isSame =
+    next.isHeld === state.isHeld &&
+    next.isGiven === state.isGiven &&
+    next.request === state.request;
+  return { state: isSame ? state : next, report: null };
+}
+
+/** `peer` is null until the peer has reported in this ring. Existing promises stand until then. */
+function updatePromises(
+  state: Promises,
+  { isSilent, isOwner }: PromiseFacts,
+  peer: PromiseReport | null,
+): Promises {
   const isWanted = isSilent && isOwner && (peer?.isSilent ?? state.isHeld);
   const isGiven = peer === null ? state.isGiven : peer.request !== null;
-  const next = { ...(isWanted ? requestPromise(state, peer) : releasePromise(state)), isGiven };
-  const isBound = isGiven && isDurable(next, "isGiven");
+  return { ...(isWanted ? requestPromise(state, peer) : releasePromise(state)), isGiven };
+}
+
+/** A promise is granted only once it is on disk, so that it still binds this node after a crash. */
+function buildReport(
+  state: Promises,
+  { isSilent }: PromiseFacts,
+  peer: PromiseReport | null,
+): PromiseReport {
+  const isBound = state.isGiven && isDurable(state, "isGiven");
   const granted = isBound ? (peer?.request ?? null) : null;
-  const report = { isSilent, request: next.request, isBound, granted };
-  // A healthy pair exchanges nothing. But any report gets a reply, and a promise needs one to end.
-  const known = state.sent ?? (peer === null && !isGiven ? EMPTY_REPORT : null);
-  if (!isPeerAble || isSameContent(report, known)) {
-    const isSame = next.isHeld === state.isHeld && isGiven === state.isGiven;
-    return { state: isSame && next.request === state.request ? state : next, report: null };
-  }
-  return { state: { ...next, sent: report }, report };
+  return { isSilent, request: state.request, isBound, granted };
+}
+
+/**
+ * The report that need not be sent again, or null if any report must be sent. A healthy pair
+ * exchanges no reports at all. But a node replies to the peer's first report, and a node that has
+ * given a promise always reports, because only the peer's reply can release it.
+ */
+function reportKnownToPeer(state: Promises, peer: PromiseReport | null): PromiseReport | null {
+  return state.sent ?? (peer === null && !state.isGiven ? EMPTY_REPORT : null);
 }
 
 function requestPromise(state: Promises, peer: PromiseReport | null): Promises {
   const { request, nextRequest } = state;
   if (request === null) return { ...state, request: nextRequest, nextRequest: nextRequest + 1 };
-  // A promise outlasts its ring, unless the peer comes back without it.
+  // A promise stays valid in a new ring, unless the peer reports that it is no longer bound.
   const isKept = state.isHeld && (peer?.isBound ?? true);
   return { ...state, isHeld: isKept || peer?.granted === request };
 }
 
-/** The peer is released only when no later agent of this node could rely on its promise. */
+/**
+ * Stops relying on the peer's promise. The peer is released only once that is on disk, because
+ * otherwise the next agent of this node could still rely on the promise.
+ */
 function releasePromise(state: Promises): Promises {
   const next = { ...state, isHeld: false };
   return isDurable(next, "isHeld") ? { ...next, request: null } : next;
 }
 
-/** True when a crash at this moment would leave that value on the disk. */
+/** True if a crash at this moment would leave the current value of this flag on disk. */
 function isDurable(state: Promises, name: keyof StoredPromises): boolean {
   const { stored, writing } = state;
   return stored?.[name] === state[name] && (writing ?? stored)[name] === state[name];
 }
 
-/** Begins a write if the disk is out of date. One write is open at a time. */
+/** Returns the promises to write if the file is out of date. Only one write runs at a time. */
 export function storePromises(
   state: Promises,
   now: Instant,
@@ -111,7 +151,7 @@ export function storePromises(
   return { state: { ...state, writing: write, retryAt: null }, write };
 }
 
-/** The open write has ended; `problem` is null if it succeeded. */
+/** Records the result of the write to disk. `problem` is null if the write succeeded. */
 export function notePromisesWritten(
   state: Promises,
   problem: string | null,

@@ -1,5 +1,5 @@
 /*
- * The end of a promise by time (`witness-promise-timeout`, agent/core/witness/witness.ts). It
+ * The end of a promise by time (`witness-promise-timeout`, agent/core/witness). It
  * extends witness-promise.pml, and begins where the owner relies on the promise and the ring has
  * ended. Every path may fail and heal at any moment, and the owner may crash.
  *

@@ -14,9 +14,9 @@ export interface WitnessConfig {
    * Addresses of one store, such as `https://192.0.2.30:2379`, or of gateways; at least one.
    */
   readonly hosts: readonly string[];
-  /** CA certificates that must have signed the store's certificate; null: those of the system. */
+  /** CA certificates that must have signed the store's certificate, or null for the system's. */
   readonly caFile: string | null;
-  /** Client certificate of this host; null: none. */
+  /** The client certificate of this host, or null if it uses none. */
   readonly certFile: string | null;
   readonly keyFile: string | null;
   readonly user: string | null;
@@ -32,19 +32,23 @@ export type WitnessRight = "none" | "lease" | "sole";
 
 /** The store's record of one node. Each write differs from the one before. */
 export interface WitnessRecord {
-  /** The node that wrote it: the peer, when it has taken over. */
+  /** The node that wrote the record. A node that takes over also writes its peer's record. */
   readonly by: NodeName;
-  /** The incarnation of that node's heartbeat process, and a number that grows in it. */
+  /** The incarnation (random id) of the writer's heartbeat process. */
   readonly life: string;
+  /** A number that grows with each query of the writer, so that a renewal changes the record. */
   readonly count: number;
   /** Sequence number of the ring that the writer was in. */
   readonly ring: number;
   readonly right: WitnessRight;
-  /** With `sole`: its node accepts that `witness-promise-timeout` ends it. Never up to 0.5.0. */
+  /**
+   * Set if the node accepts that `witness-promise-timeout` ends its right `sole`. Releases up to
+   * 0.5.0 never set it.
+   */
   readonly canExpire?: true;
 }
 
-/** The records of both nodes in one answer of the store; null: the node has no record. */
+/** The records of both nodes in one answer of the store. A missing record is null. */
 export interface WitnessRecords {
   readonly own: WitnessRecord | null;
   readonly peer: WitnessRecord | null;
@@ -75,7 +79,7 @@ export type WitnessAnswer =
       readonly kind: "answered";
       readonly wasWritten: boolean;
       readonly records: WitnessRecords;
-      /** Absent: not known. */
+      /** Absent if the store's size and quota are unknown. */
       readonly space?: WitnessSpace;
     }
   | { readonly kind: "failed"; readonly problem: string };
@@ -96,7 +100,7 @@ export interface PromiseReport {
   readonly request: number | null;
   /** The sender's promise is on its disk. */
   readonly isBound: boolean;
-  /** The receiver's request that this promise answers; null: none. */
+  /** The number of the receiver's request that this promise grants, or null if there is none. */
   readonly granted: number | null;
 }
 
