@@ -17,7 +17,7 @@ import type {
   MessagePacket,
   OperationReport,
   OperationRequest,
-  PeerMark,
+  PeerExemptions,
   ResourceId,
   StoredPromises,
   UnsharedChange,
@@ -175,7 +175,7 @@ export interface Disk {
   /** Stores the promises about the witness durably. Storing none needs no free space. */
   writePromises(promises: StoredPromises, done: (problem: string | null) => void): void;
   /** Stores what the peer may hold without a lease. Storing nothing needs no free space. */
-  writePeerMark(mark: PeerMark, done: (problem: string | null) => void): void;
+  writePeerMark(mark: PeerExemptions, done: (problem: string | null) => void): void;
   /** Stores the ring that this node leaves with a goodbye. */
   writeLeftRing(ring: number, done: (problem: string | null) => void): void;
   /** Remembers the highest ring sequence number seen. */

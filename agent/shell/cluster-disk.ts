@@ -15,7 +15,7 @@ import { statOf } from "../../resource-agents/host-checks/read-files.ts";
 import {
   type CibNotes,
   NO_NOTES,
-  type PeerMark,
+  type PeerExemptions,
   renderCibVersion,
   type SetAsideCopy,
   type StoredPromises,
@@ -162,7 +162,7 @@ export class ClusterDisk implements Disk {
   }
 
   /** Null: none is stored. An unreadable file may have named anything. */
-  readPeerMark(): PeerMark | null {
+  readPeerMark(): PeerExemptions | null {
     const path = join(this.#folder, LEFT_FILE);
     if (!existsSync(path)) return null;
     const list = readOptional(path, LEFT_KIND);
@@ -179,7 +179,7 @@ export class ClusterDisk implements Disk {
   }
 
   /** Release 0.5.0 reads the file as a list of ids, and ignores an entry that names no resource. */
-  writePeerMark({ ids, fencing }: PeerMark, done: (problem: string | null) => void): void {
+  writePeerMark({ ids, fencing }: PeerExemptions, done: (problem: string | null) => void): void {
     const list = fencing === "off" ? ids : [...ids, { fencing }];
     this.#writeList({ file: LEFT_FILE, kind: LEFT_KIND }, list, done);
   }

@@ -5,14 +5,14 @@ import type { Defect } from "./defect.ts";
 export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
   {
     name: "silence counts for a host that hears nobody",
-    file: "arbitration/arbitration.ts",
+    file: "arbitration/probe-results.ts",
     right: "state.silentProbes + Number(isEvidence)",
     wrong: "state.silentProbes + 1",
     scenario: "cut-off-standby-waits",
   },
   {
     name: "a host that hears nobody waits without a bound",
-    file: "arbitration/arbitration.ts",
+    file: "arbitration/probe-results.ts",
     right: " || now - isolatedSince >= ISOLATED_WAIT_MS",
     wrong: "",
     scenario: "crash-with-the-gateway",

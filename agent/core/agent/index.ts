@@ -31,12 +31,13 @@ export {
   pathsDeadline,
   stepPaths,
 } from "./keepers/step-paths.ts";
+export { isUnblocked } from "./queries/acting-alone.ts";
 export { isUncontested, mayRepairHere } from "./queries/addresses-elsewhere.ts";
 export { awaitsRepair } from "./queries/awaited-repairs.ts";
 export { listPeerAddresses } from "./queries/connection-duties.ts";
 export { runsEverywhere } from "./queries/effective-values.ts";
 export { isPartOff } from "./queries/failed-parts.ts";
-export { isPeerFenced, isUnblocked, needsPing } from "./queries/fencing-due.ts";
+export { isPeerFenced } from "./queries/fencing-due.ts";
 export {
   compareNodes,
   inspectedResources,
@@ -65,6 +66,7 @@ export {
   planUnitStop,
   withServerDefaults,
 } from "./queries/servers.ts";
+export { needsPing } from "./queries/takeover-evidence.ts";
 export { listProviderPaths } from "./queries/tended-paths.ts";
 export {
   describeWatched,
@@ -81,4 +83,4 @@ export { looksTheSame } from "./status/describe-peer.ts";
 export { lacksWayBack } from "./status/describe-routing.ts";
 export { describeStatus } from "./status/describe-status.ts";
 export { agentDeadline, stepAgent } from "./step-agent.ts";
-export { foreseeLoss } from "./takeover/peer-lost.ts";
+export { foreseeLoss } from "./takeover/prepare-takeover.ts";

@@ -33,24 +33,23 @@ import { settleStopping } from "./operations/stopping.ts";
 import { expireDeclines } from "./plan/roll-back-moves.ts";
 import { planDeadline, settlePlan } from "./plan/settle-plan.ts";
 import { isPartOff } from "./queries/failed-parts.ts";
-import { selfFencingDeadline } from "./queries/fencing-due.ts";
 import { countVotes, hasManyResources, isMeetingOver } from "./queries/ring-members.ts";
+import { selfFencingDeadline } from "./queries/watchdog-wait.ts";
 import { greet, meetingDeadline, settleChannel, settleFacts, settleMeeting } from "./ring/meet.ts";
 import { settlePauses } from "./ring/node-pauses.ts";
 import type { AgentState, AgentStep } from "./state/agent-state.ts";
 import { announcingDeadline, settleAnnouncing } from "./takeover/announce-again.ts";
-import { offerDeadline, settleOffer } from "./takeover/fail-static.ts";
-import { ownLinkDeadline, settleOwners, settleOwnLink } from "./takeover/give-way.ts";
+import { offerDeadline, settleOffer } from "./takeover/answer-offer.ts";
+import { settleArbitration } from "./takeover/decide-takeover.ts";
+import { pingMember } from "./takeover/gather-evidence.ts";
 import { settleGrant } from "./takeover/grant-right.ts";
 import { settleTerms } from "./takeover/guard-terms.ts";
-import {
-  pingMember,
-  settleArbitration,
-  settlePrepared,
-  settleQuorum,
-  settleWithheld,
-} from "./takeover/peer-lost.ts";
-import { settlePeerMark } from "./takeover/peer-mark.ts";
+import { settleWithheld } from "./takeover/log-withheld.ts";
+import { ownLinkDeadline, settleOwnLink } from "./takeover/own-link.ts";
+import { settleExemptions } from "./takeover/peer-exemptions.ts";
+import { settlePrepared } from "./takeover/prepare-takeover.ts";
+import { settleOwners } from "./takeover/report-owners.ts";
+import { settleQuorum } from "./takeover/settle-quorum.ts";
 import { settleUnheard, unheardDeadline } from "./takeover/unheard-takeover.ts";
 import { settleWitness, settleWitnessAt } from "./takeover/witness-events.ts";
 import { settlePromises } from "./takeover/witness-promises.ts";
@@ -115,7 +114,7 @@ const REPORT: readonly Pass[] = [
   keepUnshared,
   settleLosses,
   shareFencings,
-  settlePeerMark,
+  settleExemptions,
   settlePauses,
   optional("status", settleWithheld),
   pingMember,

@@ -3,22 +3,20 @@ import type { PeerLoss } from "../model/index.ts";
 import {
   type Arbitration,
   decidePresence,
-  explainHold,
   initialArbitration,
-  isAboutToDecide,
-  isClaiming,
-  isSilentEarly,
   noteElsewhere,
   noteHeard,
   noteLoss,
   notePeerJoined,
-  noteProbed,
+  noteReception,
   noteSuspicion,
   noteTargets,
-  noteVoice,
-  requestsOfProbe,
-  stepArbitration,
 } from "./arbitration.ts";
+import { explainHold } from "./explain-hold.ts";
+import { isAboutToDecide, isClaiming, isSilentEarly } from "./judge-silence.ts";
+import { noteProbed } from "./probe-results.ts";
+import { requestsOfProbe } from "./probe-timing.ts";
+import { stepArbitration } from "./step-arbitration.ts";
 
 const TOKEN_MS = 1000;
 const TARGETS = [{ ip: "192.0.2.20", nic: "eth0" }];
@@ -186,7 +184,7 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("where something else forbids a takeover, a second passes between two probes", () => {
-    const heard = noteVoice(lost(member(), "silent", 1000), "deaf", 1000);
+    const heard = noteReception(lost(member(), "silent", 1000), "deaf", 1000);
     const silent = probed(heard, [NOBODY, NOBODY, NOBODY], 1000);
     assert.equal(silent.nextProbeAt, 1300 + 1000);
   });
@@ -208,19 +206,19 @@ suite("arbitration: may this node take over", () => {
   });
 
   test("a peer whose tokens come is not taken over from, whatever its addresses say", () => {
-    const heard = noteVoice(lost(member(), "silent", 1000), "deaf", 1000);
+    const heard = noteReception(lost(member(), "silent", 1000), "deaf", 1000);
     const silent = probed(heard, [NOBODY, NOBODY, NOBODY], 1000);
     assert.equal(decidePresence(stepArbitration(silent, 2300, NO_VETO).state), "held");
     assert.equal(isClaiming(silent), false);
-    const fell = noteVoice(silent, "silent", 2300);
+    const fell = noteReception(silent, "silent", 2300);
     assert.equal(decidePresence(stepArbitration(fell, 2300, NO_VETO).state), "offline");
   });
 
   test("a peer that was gone and is heard again is asked for before the next takeover", () => {
     const gone: Arbitration = { ...lost(member(), "silent", 0), peer: "gone" };
-    const heard = noteVoice(gone, "deaf", 5000);
+    const heard = noteReception(gone, "deaf", 5000);
     assert.equal(decidePresence(heard), "held");
-    const fell = noteVoice(heard, "silent", 9000);
+    const fell = noteReception(heard, "silent", 9000);
     assert.equal(decidePresence(stepArbitration(fell, 9000, NO_VETO).state), "held");
   });
 

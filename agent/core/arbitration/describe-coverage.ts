@@ -1,6 +1,7 @@
 /**
- * Describes what is done about each kind of failure with the settings in force, and the worst
- * outcome. test/sim/coverage.host.test.ts holds every row against the simulator.
+ * Builds the table that shows an operator, for each kind of failure, how the cluster handles it
+ * with the current settings, and the worst outcome. test/sim/coverage.host.test.ts checks every row
+ * against the simulator.
  */
 import {
   type Coverage,
@@ -19,64 +20,67 @@ import {
   headStartMs,
   probeWaitMs,
   SILENT_PROBES_NEEDED,
-} from "./arbitration.ts";
+} from "./probe-timing.ts";
 
-/** The settings, and the state of the protections, from which the rows follow. */
+/** The settings, and the health of fencing and the witness, from which the table is computed. */
 export interface CoverageFacts {
   readonly tokenTimeoutMs: number;
-  /** True when a lost node is fenced before any of its resources starts elsewhere. */
+  /** True if a lost node is fenced before any of its resources starts elsewhere. */
   readonly isFenced: boolean;
-  /**
-   * Nodes for which no fence device works: their resources would never be taken over. Absent: none.
-   */
+  /** Nodes for which no fence device works, so that their resources would never be taken over. */
   readonly unfenceable?: readonly NodeName[];
-  /** True when each node can be fenced by a second level. Absent: it cannot. */
+  /** True if each node has a second fencing level, which is tried when the first one fails. */
   readonly hasSpareLevels?: boolean;
-  /** Time that a dead first level costs, in milliseconds. */
+  /** Time that is lost on a dead first fencing level before the next level is tried. */
   readonly earlyLevelMs?: number;
   /**
-   * Time after which a node that starts alone goes on without its peer, in milliseconds; null:
-   * never.
+   * Time after which a node that starts alone stops waiting for its peer; null if it never does.
    */
   readonly aloneAfterMs: number | null;
-  /** Longest waits with a witness: for a lost node, and for one never heard; null: no witness. */
+  /** Null if no witness is configured. */
   readonly witness: {
+    /** Longest wait for the witness's consent to take over from a lost peer. */
     readonly takeoverMaxMs: number;
+    /** Longest wait for the witness's consent if the peer has not been heard since the start. */
     readonly startsAfterMs: number;
-    /** False: both nodes may serve where both reach it. */
+    /** True for etcd. A gateway keeps no records, so both nodes may serve if both reach it. */
     readonly keepsRecords: boolean;
-    /** It does not answer this node now. Absent: it does. */
+    /** True if the witness does not answer this node at the moment. */
     readonly isSilent?: boolean;
-    /** The active node needs no lease: the standby has promised not to take over. */
+    /** True if the standby has promised not to take over, so the owner needs no witness lease. */
     readonly isPromised?: boolean;
-    /** It has no record of the peer. Absent: it has one. */
+    /** True if etcd has no record of the peer, which forbids a takeover. */
     readonly lacksRecord?: boolean;
-    /** The longest wait if fencing fails, and the device's share of it. Absent: it has no say. */
+    /**
+     * Present if the witness decides when fencing fails: the longest wait for a takeover in that
+     * case, and how much of that wait the fence device gets.
+     */
     readonly behindFencing?: { readonly takeoverMaxMs: number; readonly deviceMs: number };
   } | null;
   /**
-   * Time that a lost node has to be reset by its watchdog, in milliseconds; -1: without end,
-   * because one does not work; null: watchdogs are not used.
+   * Time that a takeover waits for a lost node's watchdog. It is `WITHOUT_END_MS` if a watchdog
+   * does not work, and null if watchdogs are not used.
    */
   readonly resetWaitMs: number | null;
   /**
-   * With a second heartbeat link, tokens do not show that the service network is dead. `isWatched`:
-   * the service watch may move, and both hosts have a gateway to ask. Absent: one link.
+   * Present if there is a second heartbeat link, so that heartbeats go on when the service network
+   * is dead. `isWatched` is true if the service watch may then move the service, and both hosts
+   * have a gateway to probe.
    */
   readonly secondLink?: { readonly isWatched: boolean };
-  /** The standby's promise ends after this time. Null or absent: never, or none is made. */
+  /** Time after which the standby's promise not to take over expires; null if it never does. */
   readonly promiseTimeoutMs?: number | null;
-  /** Nobody can ask for an address by ARP, or hear of it. Absent: that works for all. */
+  /** True if ARP or NDP cannot show whether the other host holds an address. */
   readonly lacksArp?: boolean;
-  /** An address is on `lo`, and nothing watches how clients get to it. Absent: none is. */
+  /** True if an address is on `lo`, and nothing watches the link by which clients reach it. */
   readonly hasAddressOnLo?: boolean;
-  /** An agent of a provider moves an address, and no address is a lease. Absent: not so. */
+  /** True if a provider's resource agent moves the address, and no address expires by itself. */
   readonly lacksLease?: boolean;
-  /** Time that the network takes to follow a takeover, in milliseconds. Absent: none. */
+  /** Time that the network needs after a takeover until it sends clients to the new owner. */
   readonly settleMs?: number;
-  /** Something that is no node answers for an address, and hides the owner. Absent: no. */
+  /** True if another machine answers ARP for an address, so that the address is never silent. */
   readonly isOwnerHidden?: boolean;
-  /** A host lacks nft, by which it would hear that the other one holds an address. Absent: none. */
+  /** True if a host lacks `nft`, which it needs to hear that the other host holds an address. */
   readonly lacksNft?: boolean;
 }
 
@@ -88,10 +92,10 @@ const SURVEY_MS = 1000;
 /** Time for which a hanging agent keeps its addresses, unless two token timeouts are longer. */
 const HANG_NOTICED_MS = 2500;
 
-/** Time for the next probe of the service watch, its verdict, and the handover. */
+/** Time that the service watch needs to probe, to decide, and to hand the service over. */
 const WATCH_MOVES_MS = 5000;
 
-/** One entry for each kind of failure, the likeliest first. */
+/** Returns one row for each kind of failure, the likeliest first. */
 export function describeCoverage(facts: CoverageFacts): readonly Coverage[] {
   const losses = describeLosses(facts).map((one) => byEvidence(one, facts));
   const rows = [
@@ -106,44 +110,55 @@ export function describeCoverage(facts: CoverageFacts): readonly Coverage[] {
   );
 }
 
-/** Every takeover needs the address to be silent when its host is, and to answer otherwise. */
+/** Adjusts a row for networks on which probes cannot show whether the peer holds an address. */
 function byEvidence(one: Coverage, facts: CoverageFacts): Coverage {
-  const { lacksArp, hasAddressOnLo, lacksLease, isOwnerHidden, isFenced } = facts;
-  if (isOwnerHidden === true && one.outageMs > 0) {
-    return openWithout("a network without proxy ARP for the address", one);
+  if (facts.isOwnerHidden === true && one.outageMs > 0) {
+    return outageWithout("a network without proxy ARP for the address", one);
   }
-  if (lacksArp !== true) return one;
+  return facts.lacksArp === true ? withoutArp(one, facts) : one;
+}
+
+/** Adjusts a row for hosts that cannot probe each other's addresses by ARP or NDP. */
+function withoutArp(one: Coverage, facts: CoverageFacts): Coverage {
+  const { hasAddressOnLo, lacksLease, isFenced } = facts;
   const { failure } = one;
-  // A host does not notice that the link of its clients is down.
+  // A host whose address is on `lo` does not notice that the link to its clients is down.
   if (failure === LINK_DOWN && hasAddressOnLo === true) {
     return twoOwnersWithout("an address on that link", one);
   }
   if (isFenced) {
     if (failure !== HEARTBEAT_CUT) return one;
+    // Without ARP, a cut of the heartbeat path looks the same as a cut of all paths.
     const cut = describeLosses(facts).find((row) => row.failure === FULL_CUT);
     return { ...one, ...cut, failure };
   }
   if (lacksLease === true && NEEDS_LEASE.has(failure)) {
     return twoOwnersWithout("an IPaddr2 for the address, or fencing", one);
   }
-  return hasArbiter(facts) ? one : byHostAlone(one);
+  return hasArbiter(facts) ? one : byPingAlone(one);
 }
 
 function hasArbiter({ isFenced, witness }: CoverageFacts): boolean {
   return isFenced || witness?.keepsRecords === true;
 }
 
-/** Only a ping is left. A firewall may drop it, and a host answers without its agent. */
-function byHostAlone(one: Coverage): Coverage {
+/**
+ * Adjusts a row for a pair whose only evidence is a ping to the peer's host. A firewall may drop
+ * the ping, and a host answers it even if its agent has crashed.
+ */
+function byPingAlone(one: Coverage): Coverage {
   const arbiter = "fencing or an etcd witness, because ARP cannot be used";
   if (one.failure === HOST_CRASH && one.isCovered)
     return { ...one, by: "failover when it stops answering pings" };
-  if (one.failure === AGENT_CRASH) return openWithout(arbiter, one);
+  if (one.failure === AGENT_CRASH) return outageWithout(arbiter, one);
   const isOpen = [HEARTBEAT_CUT, LINK_DOWN, FULL_CUT].includes(one.failure);
   return isOpen ? twoOwnersWithout(arbiter, one) : one;
 }
 
-/** While tokens pass on the other link no node is lost: only the service watch moves anything. */
+/**
+ * Adjusts the table for a second heartbeat link. No node is lost while heartbeats pass on that
+ * link, so only the service watch can move the service away from a dead service network.
+ */
 function bySecondLink(
   all: readonly Coverage[],
   { secondLink }: CoverageFacts,
@@ -151,21 +166,27 @@ function bySecondLink(
   if (secondLink === undefined) return all;
   const describe = (failure: string): Coverage => {
     const watched = covered(failure, "the service watch moves it", { outageMs: WATCH_MOVES_MS });
-    const open = openWithout("service-watch=move and a gateway, or ocf:pacemaker:ping", watched);
+    const open = outageWithout("service-watch=move and a gateway, or ocf:pacemaker:ping", watched);
     return secondLink.isWatched ? watched : open;
   };
   const rows = all.map((one) => (one.failure === LINK_DOWN ? describe(LINK_DOWN) : one));
   return [...rows, describe("service network dead, heartbeat alive")];
 }
 
-/** Without etcd the peer's wait counts from the cut, but the watchdog from the agent's failure. */
+/**
+ * Adds the row for a watchdog that fires too late. Without etcd, the standby counts its wait from
+ * the network cut, but the owner's watchdog counts from the later failure of its agent.
+ */
 function describeLateReset(facts: CoverageFacts): readonly Coverage[] {
   if (facts.resetWaitMs === null || hasArbiter(facts)) return [];
   const row = covered("agent fails on a host that is cut off", "", { outageMs: facts.resetWaitMs });
   return [twoOwnersWithout("an etcd witness, or the watchdog may fire after the takeover", row)];
 }
 
-/** The price of a failover without an operator: an owner that is cut off looks like a dead one. */
+/**
+ * Adds the row for `witness-promise-timeout`. It allows a failover while the witness is down, but
+ * an owner that is only cut off then looks like a dead one.
+ */
 function describePromiseEnd({
   witness,
   promiseTimeoutMs = null,
@@ -175,7 +196,7 @@ function describePromiseEnd({
   return [twoOwnersWithout("fencing, or witness-promise-timeout=0", row)];
 }
 
-/** The guard ends two owners whatever has caused them, if it can hear the peer. */
+/** The row for combined failures. The guards end any split brain if they can hear each other. */
 function describeSeveral(facts: CoverageFacts): Coverage {
   const { lacksArp, hasAddressOnLo, lacksNft } = facts;
   const by = "one host releases the address as soon as it hears the other";
@@ -187,6 +208,7 @@ function describeSeveral(facts: CoverageFacts): Coverage {
   return lacksNft === true ? twoOwnersWithout("nft on both hosts", row) : row;
 }
 
+/** Marks a row as not covered: split brain can last until the cluster gets `what`. */
 function twoOwnersWithout(what: string, one: Coverage): Coverage {
   return { ...one, isCovered: false, by: `needs ${what}`, twoOwnersMs: WITHOUT_END_MS };
 }
@@ -194,7 +216,7 @@ function twoOwnersWithout(what: string, one: Coverage): Coverage {
 function describeLosses(facts: CoverageFacts): readonly Coverage[] {
   if (facts.isFenced) return withDevices(facts);
   const { witness, resetWaitMs } = facts;
-  const all = witness === null ? withoutFencing(facts) : withAnswers(facts, witness);
+  const all = witness === null ? withoutFencing(facts) : withWitnessHealth(facts, witness);
   return resetWaitMs === null ? all : all.map((one) => withWatchdogs(one, resetWaitMs));
 }
 
@@ -208,13 +230,13 @@ const AGENT_CRASH = "agent crash";
 const WITH_DEVICE = "host dies with its fence device";
 const FIRST_WAITS = "the first host to boot waits for the other, counted from its agent's start";
 
-/** Failures after which a host that lives has to lose its address by itself. */
+/** Failures that leave the host running, so that its address has to expire by itself. */
 const NEEDS_LEASE: ReadonlySet<string> = new Set([AGENT_CRASH, "agent hang", PAUSE]);
 
 /** Failures that end without a takeover, and so do not wait for a watchdog. */
 const WITHOUT_TAKEOVER: ReadonlySet<string> = new Set([HEARTBEAT_CUT, FULL_CUT]);
 
-/** Nothing is taken over before a lost host has surely been reset, if it had to be. */
+/** Adjusts a row for self-fencing, which delays every takeover by the wait for the watchdog. */
 function withWatchdogs(one: Coverage, waitMs: number): Coverage {
   const { failure, outageMs } = one;
   if (failure === FULL_CUT && one.twoOwnersMs === WITHOUT_END_MS) {
@@ -233,42 +255,47 @@ function withWatchdogs(one: Coverage, waitMs: number): Coverage {
   return outageMs === WITHOUT_END_MS ? one : { ...one, outageMs: outageMs + waitMs };
 }
 
-/** Anything that waits for an impossible fencing waits forever, unless a witness decides. */
+/**
+ * The table with fencing. If no device works, a takeover waits forever unless a witness decides.
+ */
 function withDevices(facts: CoverageFacts): readonly Coverage[] {
   const { unfenceable = [], hasSpareLevels = false } = facts;
   const working = `a fence device that is known to work for ${unfenceable.join(" and ")}`;
   return withFencing(facts).map((one) => {
     const isLastLevel = one.failure === WITH_DEVICE && !hasSpareLevels;
     if (!isLastLevel && unfenceable.length === 0) return one;
-    if (!one.waitsForDevice) return whileApart(one, facts, working);
+    if (!one.waitsForDevice) return withBrokenDevice(one, facts, working);
     const backed = behindFencing(one, facts);
-    return backed ?? openWithout(isLastLevel ? nameSecondWay(facts) : working, one);
+    return backed ?? outageWithout(isLastLevel ? describeFallback(facts) : working, one);
   });
 }
 
-/** A node that follows its witness, and can neither reach it nor fence, runs nothing. */
-function whileApart(one: Coverage, { witness }: CoverageFacts, working: string): Coverage {
+/**
+ * Adjusts a row without a takeover for a fence device that does not work. A node that obeys a
+ * witness has to stop its resources if it can neither reach that witness nor fence its peer.
+ */
+function withBrokenDevice(one: Coverage, { witness }: CoverageFacts, working: string): Coverage {
   const mustLetGo =
     witness?.behindFencing !== undefined && witness.isSilent === true && !witness.isPromised;
   if (one.outageMs === WITHOUT_END_MS) return one;
-  if (mustLetGo) return openWithout("a witness that answers", one);
+  if (mustLetGo) return outageWithout("a witness that answers", one);
   if (one.failure !== FULL_CUT) return one;
-  if (witness?.behindFencing === undefined) return openWithout(working, one);
+  if (witness?.behindFencing === undefined) return outageWithout(working, one);
   return { ...one, by: "the witness picks one host" };
 }
 
-function nameSecondWay({ witness }: CoverageFacts): string {
+function describeFallback({ witness }: CoverageFacts): string {
   const isOff = witness?.keepsRecords === true && witness.behindFencing === undefined;
   const other = isOff ? "witness-backs-fencing=true with both nodes updated" : "an etcd witness";
   return `a second level of fencing, or ${other}`;
 }
 
-/** The row if the device fails and the witness decides; null: it does not. */
+/** The row if fencing fails and the witness decides; null if the witness cannot stand in. */
 function behindFencing(one: Coverage, facts: CoverageFacts): Coverage | null {
   const { witness, tokenTimeoutMs } = facts;
   if (witness?.behindFencing === undefined || one.failure === STUCK) return null;
-  const lacking = nameLacking(witness);
-  if (lacking !== null) return openWithout(lacking, one);
+  const lacking = describeLackingWitness(witness);
+  if (lacking !== null) return outageWithout(lacking, one);
   const { takeoverMaxMs, deviceMs } = witness.behindFencing;
   const outageMs = Math.max(takeoverMaxMs, one.outageMs + deviceMs);
   // A host whose clock stood still holds its address until it hears of the takeover.
@@ -276,33 +303,37 @@ function behindFencing(one: Coverage, facts: CoverageFacts): Coverage | null {
   return covered(one.failure, "fencing fails, and the witness decides", { twoOwnersMs, outageMs });
 }
 
-/** The witness that a takeover needs, if this one is not; null: it is. */
-function nameLacking({ isSilent, lacksRecord }: WitnessFacts): string | null {
+/** Says what kind of witness a takeover would need; null if this witness is good enough. */
+function describeLackingWitness({ isSilent, lacksRecord }: WitnessFacts): string | null {
   if (isSilent === true) return "a witness that answers";
   return lacksRecord === true ? "a witness with a record of both nodes" : null;
 }
 
-function openWithout(what: string, { failure, twoOwnersMs }: Coverage): Coverage {
+/** Marks a row as not covered: the outage can last until the cluster gets `what`. */
+function outageWithout(what: string, { failure, twoOwnersMs }: Coverage): Coverage {
   const worst = { twoOwnersMs, outageMs: WITHOUT_END_MS };
   return { ...covered(failure, `needs ${what}`, worst), isCovered: false };
 }
 
-/** A node that hears neither the other one nor the witness runs nothing. */
-function withAnswers(facts: CoverageFacts, witness: WitnessFacts): readonly Coverage[] {
-  const lacking = nameLacking(witness);
+/** The table with a witness, adjusted for one that is down or has no record of the peer. */
+function withWitnessHealth(facts: CoverageFacts, witness: WitnessFacts): readonly Coverage[] {
+  const lacking = describeLackingWitness(witness);
   return withWitness(facts, witness).map((one) => {
-    // A missing record only forbids a takeover, and a node that is heard stops in an orderly way.
+    // A missing record only forbids a takeover, so rows without an outage are not affected.
     const isSpared = witness.isSilent !== true && one.outageMs === 0;
     if (witness.isPromised === true && one.isCovered && one.outageMs === 0) {
       return { ...one, by: "the standby has promised not to take over" };
     }
     return lacking === null || isSpared || one.outageMs === WITHOUT_END_MS
       ? one
-      : openWithout(lacking, one);
+      : outageWithout(lacking, one);
   });
 }
 
-/** A crash and a cut look the same, so each takeover waits until the peer has surely let go. */
+/**
+ * The table with a healthy witness. A crash and a network cut look the same, so each takeover waits
+ * until the peer has certainly released its addresses.
+ */
 function withWitness(
   { tokenTimeoutMs, aloneAfterMs }: CoverageFacts,
   { takeoverMaxMs, startsAfterMs, keepsRecords }: WitnessFacts,
@@ -328,8 +359,8 @@ function withWitness(
     covered(ONE_WAY, "the node that cannot send releases the address", after(times.givesWayMs)),
     keepsRecords
       ? covered(FULL_CUT, "the witness picks one host", {})
-      : cutOpen("needs fencing or an etcd witness"),
-    openWithout("fencing", covered(STUCK, "", {})),
+      : uncoveredCut("needs fencing or an etcd witness"),
+    outageWithout("fencing", covered(STUCK, "", {})),
     covered("power cut of both hosts", FIRST_WAITS, { outageMs: startsMs }),
   ];
 }
@@ -352,8 +383,8 @@ function withoutFencing({ tokenTimeoutMs, aloneAfterMs }: CoverageFacts): readon
     covered(ONE_WAY, "the node that cannot send releases the address", {
       outageMs: times.givesWayMs,
     }),
-    cutOpen("needs fencing or a witness"),
-    openWithout("fencing", covered(STUCK, "", {})),
+    uncoveredCut("needs fencing or a witness"),
+    outageWithout("fencing", covered(STUCK, "", {})),
     covered("power cut of both hosts", FIRST_WAITS, { outageMs: startsMs }),
   ];
 }
@@ -388,12 +419,12 @@ function withFencing(facts: CoverageFacts): readonly Coverage[] {
   ];
 }
 
-function cutOpen(by: string): Coverage {
+function uncoveredCut(by: string): Coverage {
   const worst = { twoOwnersMs: WITHOUT_END_MS };
   return { ...covered(FULL_CUT, by, worst), isCovered: false };
 }
 
-/** Longest times until the other node knows that it may take over, without any protection. */
+/** Longest times from each kind of failure until a takeover, without fencing or a witness. */
 function noticeTimes(tokenTimeoutMs: number) {
   const probeMs = probeWaitMs(tokenTimeoutMs);
   const probesMs = (SILENT_PROBES_NEEDED + 1) * probeMs;
@@ -402,11 +433,11 @@ function noticeTimes(tokenTimeoutMs: number) {
   const afterAnswerMs = silenceMs + HELD_PROBE_GAP_MS + probesMs;
   return {
     crashMs: tokenTimeoutMs,
-    /** The host lives, so its address ends by itself. */
+    /** The host is still running, so its address stays until its lifetime in the kernel ends. */
     expiryMs: leaseEndMaxMs(tokenTimeoutMs) + afterAnswerMs,
     hangMs: Math.max(HANG_NOTICED_MS, 2 * tokenTimeoutMs) + probeMs,
     givesWayMs: tokenTimeoutMs,
-    /** Two nodes that start alone take turns. */
+    /** Of two nodes that start alone, the one with the higher id waits two token timeouts. */
     aloneMs: SURVEY_MS + 2 * tokenTimeoutMs + probesMs,
   };
 }

@@ -1,33 +1,33 @@
 export {
   type Arbitration,
-  arbitrationDeadline,
   decidePresence,
-  explainHold,
-  headStartMs,
   initialArbitration,
-  isAboutToDecide,
-  isClaiming,
-  isForbidden,
-  isHeldByVoice,
-  isPeerSilent,
-  isSilentEarly,
-  isUndecided,
-  needsNeighbours,
+  isLostPeerHeard,
   noteElsewhere,
   noteFenced,
   noteHeard,
   noteLoss,
   noteLossyLink,
   notePeerJoined,
-  noteProbed,
+  noteReception,
   noteSuspicion,
   noteTargets,
-  noteVoice,
-  PROBE_WAIT_MAX_MS,
-  SILENT_PROBES_NEEDED,
-  stepArbitration,
-  type TakeoverHold,
-  type Veto,
 } from "./arbitration.ts";
 export { type CoverageFacts, describeCoverage } from "./describe-coverage.ts";
+export { explainHold, type TakeoverHold } from "./explain-hold.ts";
+export {
+  isAboutToDecide,
+  isClaiming,
+  isPeerSilent,
+  isSilentEarly,
+  isUndecided,
+} from "./judge-silence.ts";
+export { needsNeighbours, noteProbed } from "./probe-results.ts";
+export { headStartMs, PROBE_WAIT_MAX_MS, SILENT_PROBES_NEEDED } from "./probe-timing.ts";
+export {
+  arbitrationDeadline,
+  isForbidden,
+  stepArbitration,
+  type Veto,
+} from "./step-arbitration.ts";
 export { type ProtectionOptions, warnOfWeakProtection } from "./weak-protection.ts";

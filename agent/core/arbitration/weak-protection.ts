@@ -1,4 +1,4 @@
-/** Combinations of options that cannot keep their promise. They are accepted, with a warning. */
+/** Warns of combinations of options that are accepted, but cannot rule out split brain. */
 
 /** The options that decide whether a resource can become active on both hosts. */
 export interface ProtectionOptions {
@@ -9,7 +9,7 @@ export interface ProtectionOptions {
   readonly offSegment: readonly string[];
 }
 
-/** One warning for each weakness that `after` has and `before` did not have. */
+/** Returns one warning for each weakness that a change of the configuration introduces. */
 export function warnOfWeakProtection({
   before,
   after,

@@ -14,7 +14,7 @@ import type { MessagePacket } from "./heartbeat/packet.ts";
 import type { RingId } from "./heartbeat/ring.ts";
 import type { WatchdogFeeding } from "./heartbeat/watchdog.ts";
 import type {
-  PeerMark,
+  PeerExemptions,
   StoredPromises,
   WitnessAnswer,
   WitnessQuery,
@@ -255,7 +255,7 @@ export type AgentEffect =
   /** Delete a copy that was set aside, once none of its changes is missing. */
   | { readonly kind: "dropSetAside"; readonly name: string }
   | { readonly kind: "writePromises"; readonly promises: StoredPromises }
-  | { readonly kind: "writePeerMark"; readonly mark: PeerMark }
+  | { readonly kind: "writePeerMark"; readonly mark: PeerExemptions }
   /** Stores that this node leaves this ring with a goodbye. */
   | { readonly kind: "writeLeftRing"; readonly ring: number }
   | { readonly kind: "writeRingSeq"; readonly seq: number }

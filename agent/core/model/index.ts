@@ -255,7 +255,7 @@ export {
 export { isSameRing, type RingId, type RingReason, renderRing } from "./heartbeat/ring.ts";
 export type { WatchdogConfig, WatchdogFacts, WatchdogFeeding } from "./heartbeat/watchdog.ts";
 export type {
-  PeerMark,
+  PeerExemptions,
   PromiseReport,
   StoredPromises,
   WitnessAnswer,

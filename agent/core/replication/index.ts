@@ -26,7 +26,7 @@ import {
   type OperationRecord,
   type PartFailure,
   type Pause,
-  type PeerMark,
+  type PeerExemptions,
   type PromiseReport,
   type ResourceHistory,
   type ResourceId,
@@ -365,7 +365,7 @@ export interface Holding {
 /** What a node with a witness binds itself to, should it lose its peer. */
 export interface PeerTerms {
   /** What is surely on the sender's disk, about the receiver. */
-  readonly stored: PeerMark;
+  readonly stored: PeerExemptions;
   /** The sender's guard keeps to the short wait in this ring. */
   readonly isShort: boolean;
 }

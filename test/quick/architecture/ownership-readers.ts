@@ -13,11 +13,14 @@ const SAFETY = [
   "takeover/",
   "operations/drop-resources.ts",
   "operations/kept-resources.ts",
+  "queries/acting-alone.ts",
   "queries/addresses-elsewhere.ts",
   "queries/claim.ts",
   "queries/fencing-due.ts",
   "queries/left-at-loss.ts",
   "queries/promise-timeout.ts",
+  "queries/takeover-evidence.ts",
+  "queries/watchdog-wait.ts",
   "updates/takeover-updates.ts",
 ];
 

@@ -2,7 +2,7 @@ import {
   type Cib,
   type CibNotes,
   NO_NOTES,
-  type PeerMark,
+  type PeerExemptions,
   type ResourceId,
   renderCibVersion,
   type StoredPromises,
@@ -27,7 +27,7 @@ export interface DiskContent {
   readonly setAside: Cib[];
   unshared: readonly UnsharedChange[];
   /** Absent: there is no file. */
-  peerMark?: PeerMark;
+  peerMark?: PeerExemptions;
   /** The same file as release 0.5.0 has it. */
   leftOnPeer: readonly ResourceId[];
   ringSeq: number;

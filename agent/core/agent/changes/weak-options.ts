@@ -4,8 +4,9 @@ import { type ProtectionOptions, warnOfWeakProtection } from "../../arbitration/
 import type { Cib } from "../../model/index.ts";
 import { listAddresses } from "../queries/addresses-elsewhere.ts";
 import { viewOf } from "../queries/effective-values.ts";
-import { hasFencing, usesWatchdog } from "../queries/fencing-due.ts";
+import { hasFencing } from "../queries/fencing-due.ts";
 import { listPathResources, traitsIn } from "../queries/network-paths.ts";
+import { usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 export function warnOfWeakOptions(state: AgentState, cib: Cib, now: Instant): readonly string[] {

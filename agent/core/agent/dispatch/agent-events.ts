@@ -88,19 +88,14 @@ import { acceptAddress } from "../ring/stray-address.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { type RingChange, SYNC_COMMIT_ID } from "../state/ring-part.ts";
 import { announceRemaining, repeatAnnouncements } from "../takeover/announce-again.ts";
-import { acceptOwners, reprobeAfterFailure } from "../takeover/give-way.ts";
+import { acceptProbe, notePeerReception, pingAgain } from "../takeover/gather-evidence.ts";
+import { acceptOwners } from "../takeover/give-way.ts";
 import { noteRightInherited, noteRightRecorded } from "../takeover/grant-right.ts";
-import {
-  acceptProbe,
-  noteOwnAddress,
-  notePeerHeard,
-  notePeerSuspected,
-  notePeerVoice,
-  pingAgain,
-  takeoverAfterRing,
-} from "../takeover/peer-lost.ts";
-import { acceptMarkWritten, acceptPeerTerms } from "../takeover/peer-mark.ts";
+import { acceptExemptionsWritten, acceptPeerTerms } from "../takeover/peer-exemptions.ts";
+import { notePeerHeard, notePeerSuspected, takeoverAfterRing } from "../takeover/peer-lost.ts";
 import { acceptOfferedProbe } from "../takeover/probe-offered.ts";
+import { reprobeAfterFailure } from "../takeover/reprobe-address.ts";
+import { noteOwnAddress } from "../takeover/settle-quorum.ts";
 import { inheritUnheard } from "../takeover/unheard-takeover.ts";
 import {
   acceptPeerWitness,
@@ -229,7 +224,7 @@ function acceptRecorded(
     case "promisesWritten":
       return acceptPromisesWritten(state, event.problem, now);
     case "peerMarkWritten":
-      return acceptMarkWritten(state, event.problem, now);
+      return acceptExemptionsWritten(state, event.problem, now);
     case "leftRingWritten":
       return acceptLeftRingWritten(state, event);
   }
@@ -305,7 +300,7 @@ export function acceptHeartbeat(
     case "peerHeard":
       return withoutEffects(notePeerHeard(state));
     case "peerVoice":
-      return withoutEffects(notePeerVoice(state, report.voice, now));
+      return withoutEffects(notePeerReception(state, report.voice, now));
     case "ready":
     case "peerFacts":
     case "linkChanged":

@@ -34,7 +34,7 @@ import { hasPeer, isDcHere, refuseForPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
 import type { Purpose } from "../state/operations-part.ts";
-import { unblockQuorum } from "../takeover/peer-lost.ts";
+import { unblockQuorum } from "../takeover/settle-quorum.ts";
 import { answer } from "../updates/answer.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { planAgain } from "../updates/plan-updates.ts";

@@ -30,16 +30,11 @@ import {
 } from "../../model/index.ts";
 import { forgetGone } from "../operations/histories.ts";
 import { endAction, setAttributes, shareAttributes } from "../operations/local-operations.ts";
-import {
-  findFencingDue,
-  hasWitnessDecided,
-  leastWaitMs,
-  resetWaitMs,
-  usesWatchdog,
-} from "../queries/fencing-due.ts";
+import { findFencingDue, hasWitnessDecided } from "../queries/fencing-due.ts";
 import { isServing } from "../queries/ownership.ts";
 import { hasPeer, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
 import { isLying, usableLevels } from "../queries/usable-devices.ts";
+import { leastWaitMs, resetWaitMs, usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState, AgentStep, Part } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
 import type { FencingPart, FencingWaiter } from "../state/fencing-part.ts";

@@ -9,10 +9,11 @@ import {
   wasEvicted,
 } from "../../model/index.ts";
 import { mayKeep } from "../../witness/index.ts";
-import { noticeMs, resetWaitMs, usesWatchdog, witnessInForce } from "../queries/fencing-due.ts";
+import { witnessInForce } from "../queries/fencing-due.ts";
 import { listLeftHere } from "../queries/left-at-loss.ts";
 import { listActiveExclusive } from "../queries/ownership.ts";
 import { hasPeer } from "../queries/ring-members.ts";
+import { noticeSkewMs, resetWaitMs, usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
@@ -35,7 +36,7 @@ export function letGoDeadline(state: AgentState, now: Instant): Instant | null {
   const { selfFencing, survey, identity } = state;
   if (!usesWatchdog(state) || hasPeer(state) || selfFencing.isResetting) return null;
   if (survey !== "done") return null;
-  const apartMs = noticeMs(identity.config.tokenTimeoutMs);
+  const apartMs = noticeSkewMs(identity.config.tokenTimeoutMs);
   const signedAt = lastSignAt(state, now);
   if (signedAt === null || hasLetGo(state, now)) return null;
   // After a restart it is unknown what the earlier agent wrote to the witness, and when.

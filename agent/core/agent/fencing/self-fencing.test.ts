@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { type Cib, type WatchdogFacts, WITHOUT_END_MS } from "../../model/index.ts";
-import { leastWaitMs, resetWaitMs, usesWatchdog } from "../queries/fencing-due.ts";
+import { leastWaitMs, resetWaitMs, usesWatchdog } from "../queries/watchdog-wait.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { describeStatus } from "../status/describe-status.ts";
 

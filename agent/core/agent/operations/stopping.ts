@@ -13,9 +13,9 @@ import type {
 import { describePresent } from "../../scheduler/index.ts";
 import { isWalkBusy } from "../../transition/index.ts";
 import { findUnlimitedRight } from "../../witness/index.ts";
+import { findLeftRing, isStartDoubtful } from "../queries/acting-alone.ts";
 import { listActiveIds, sortLeft } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
-import { findLeftRing, isStartDoubtful } from "../queries/fencing-due.ts";
 import { listUnmarked } from "../queries/left-at-loss.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";

@@ -1,6 +1,6 @@
 /** The DC's plan: when it is made again, and which starts are held back or passed by. */
 import { earliest, type Instant } from "../../../../base/index.ts";
-import { isAboutToDecide, isHeldByVoice } from "../../arbitration/index.ts";
+import { isAboutToDecide, isLostPeerHeard } from "../../arbitration/index.ts";
 import { findWhole } from "../../configuration/index.ts";
 import {
   type Action,
@@ -27,6 +27,7 @@ import {
   readyActions,
   type Walk,
 } from "../../transition/index.ts";
+import { isStartDoubtful } from "../queries/acting-alone.ts";
 import { listActiveIds } from "../queries/active.ts";
 import { lacksArpEvidence } from "../queries/addresses-elsewhere.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
@@ -38,7 +39,7 @@ import {
   isAutoRecovering,
   isForEveryNode,
 } from "../queries/effective-values.ts";
-import { isStartDoubtful, listEvidence, mustFencePeer } from "../queries/fencing-due.ts";
+import { mustFencePeer } from "../queries/fencing-due.ts";
 import { hasJustFailed, isWell } from "../queries/hanging-copies.ts";
 import { listHeldBack } from "../queries/held-stops.ts";
 import { isIsolated } from "../queries/isolation.ts";
@@ -53,6 +54,7 @@ import {
   isMeetingOver,
   isRingOfTwo,
 } from "../queries/ring-members.ts";
+import { listProbeTargets } from "../queries/takeover-evidence.ts";
 import { listWatchedIds } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { PlanPart } from "../state/plan-part.ts";
@@ -374,7 +376,7 @@ const PINGED_TAKEOVER_MS = 100;
 /** Lists the addresses that `next` brings to this node without recent evidence. */
 function listLateStarts(state: AgentState, next: Transition, now: Instant): readonly ResourceId[] {
   if (hasPeer(state) || hasFirmEvidence(state)) return [];
-  if (isHeldByVoice(state.arbitration)) return [];
+  if (isLostPeerHeard(state.arbitration)) return [];
   const isGone = state.arbitration.peer === "gone";
   const { name } = state.identity.local;
   const active = new Set(listActiveIds(state.localHistory));
@@ -425,7 +427,7 @@ function isTakeover(state: AgentState, now: Instant): boolean {
   // An isolated host claims nothing on purpose.
   if (decideClaim(state, now) || isIsolated(state, now)) return true;
   // Asking again is of use only if it ends in a claim.
-  return listEvidence(state, now).length === 0 || !findWhetherTakesOver(state, now);
+  return listProbeTargets(state, now).length === 0 || !findWhetherTakesOver(state, now);
 }
 
 /** True when the peer is off, or cannot start anything without this node's knowledge. */

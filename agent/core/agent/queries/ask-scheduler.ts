@@ -19,9 +19,9 @@ import { listOpenHandovers } from "./active.ts";
 import { withoutDoubted } from "./addresses-elsewhere.ts";
 import { withAvoided } from "./avoided-hosts.ts";
 import { withDeclinedMoves } from "./declined-moves.ts";
-import { lacksDevice, usesWatchdog } from "./fencing-due.ts";
 import { withoutHandoversBehindStops } from "./hanging-copies.ts";
 import { countVotes, hasPeer, isDcHere } from "./ring-members.ts";
+import { lacksDevice, usesWatchdog } from "./watchdog-wait.ts";
 
 export function schedulerInput(state: AgentState, now: Instant): SchedulerInput {
   const { local, peer } = state.identity;

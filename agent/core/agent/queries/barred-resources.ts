@@ -13,6 +13,7 @@ import {
 } from "../../model/index.ts";
 import { planOnce, planOperationOn } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { isStartDoubtful } from "./acting-alone.ts";
 import { isActive, newestRecord } from "./active.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
 import { inputWithoutPeer } from "./claim.ts";
@@ -23,7 +24,6 @@ import {
   migrationThreshold,
   viewOf,
 } from "./effective-values.ts";
-import { isStartDoubtful } from "./fencing-due.ts";
 import { hasPeer } from "./ring-members.ts";
 
 /** Statuses after which the scheduler bans a node, or both, whatever the count of failures. */

@@ -1,6 +1,6 @@
 /**
- * A node that does not hear its peer claims the takeover in its tokens. If the peer hears them, it
- * releases its resources first (docs/decisions/0021).
+ * Decides whether this node claims a takeover in its heartbeat tokens. A peer that can hear but not
+ * send sees the claim, and releases its resources before they start here (docs/decisions/0021).
  */
 
 import type { Instant } from "../../../../base/index.ts";
@@ -20,32 +20,56 @@ import {
   hasArbiter,
   isFencingOffAlone,
   isPeerUnseen,
-  usesWatchdog,
   witnessInForce,
 } from "./fencing-due.ts";
 import { isIsolated } from "./isolation.ts";
 import { isWellHere } from "./recent-results.ts";
 import { countVotes, hasOtherFiles } from "./ring-members.ts";
+import { usesWatchdog } from "./watchdog-wait.ts";
 import { listWatchedIds } from "./watched-service.ts";
 
-function asIfAlone(state: AgentState): AgentState {
-  return { ...state, ring: state.ring && { ...state.ring, hasPeer: false } };
-}
-
+/** True if the tokens should claim a takeover: it is allowed, and something would run here. */
 export function decideClaim(state: AgentState, now: Instant): boolean {
   if (!isClaiming(state.arbitration) || hasOtherFiles(state)) return false;
   if (countVotes(state, now).isWaiting || isIsolated(state, now)) return false;
-  // Beside a claim, a guard with a witness could not keep what this node has just left to it.
+  // This node has declined the peer's addresses. With a witness, a claim would make the peer's
+  // guard release them anyway, and no host would have them.
   if ((state.offer?.refusal ?? null) !== null) return false;
-  const isGone = state.arbitration.peer === "gone";
-  if (!isGone && (isTakeoverBarred(state, now) || isPeerKeeping(state))) return false;
-  if (state.wouldTakeOver || !isGone) return state.wouldTakeOver;
-  return hasPlaceHere(state, state.plan?.placements ?? {}) || servesUntilFenced(state);
+  if (state.arbitration.peer === "gone") return state.wouldTakeOver || isServingByPlan(state);
+  return !isTakeoverBarred(state, now) && !isPeerGuardHolding(state) && state.wouldTakeOver;
 }
 
 /**
- * True while a takeover waits for an operator or for etcd, so the peer would give way to nobody.
- * Fencing or the lease protects a later takeover, which therefore needs no claim in advance.
+ * True if any resource that must run on only one node would run here without the peer. A node in
+ * standby mode must not claim a takeover: its peer would release, and neither node would serve.
+ */
+export function findWhetherTakesOver(state: AgentState, now: Instant): boolean {
+  const input = inputWithoutPeer(state, now);
+  // Clients are waiting, so the slower full schedule runs only if a clone's instances matter.
+  const hasExclusiveClone = listPrimitives(state.cib).some(({ id }) => {
+    const clone = cloneOf(state.cib, id);
+    return clone !== null && isExclusiveClone(clone);
+  });
+  const place = hasExclusiveClone ? schedulePlacements : assignPlacements;
+  return placesExclusiveHere(state, place(input));
+}
+
+/** The node on which each resource would run if the peer were gone. */
+export function placeWithoutPeer(state: AgentState, now: Instant): Transition["placements"] {
+  return schedulePlacements(inputWithoutPeer(state, now));
+}
+
+/** The input that the scheduler would get if the peer were gone. */
+export function inputWithoutPeer(state: AgentState, now: Instant) {
+  const ring = state.ring && { ...state.ring, hasPeer: false };
+  const arbitration = { ...state.arbitration, peer: "gone" as const };
+  return schedulerInput({ ...state, ring, arbitration }, now);
+}
+
+/**
+ * True while a takeover waits for an operator or for etcd. A claim would make the peer release
+ * addresses that nobody then starts. The later takeover needs no claim in advance, because fencing
+ * or the witness lease protects it.
  */
 function isTakeoverBarred(state: AgentState, now: Instant): boolean {
   if (awaitsFencing(state, now)) return isPeerUnseen(state);
@@ -55,60 +79,39 @@ function isTakeoverBarred(state: AgentState, now: Instant): boolean {
 }
 
 /**
- * True while the peer keeps its addresses without an agent. Its guard, or the next one, would give
- * them up for a claim. Off a segment no answer withholds one: pings do not count there.
+ * True if fencing or etcd decides, and the peer's host still holds addresses without an agent. A
+ * claim would make its guard release them too early. Where ARP cannot be used, only this check
+ * prevents the claim, because answers to pings are ignored there.
  */
-function isPeerKeeping(state: AgentState): boolean {
+function isPeerGuardHolding(state: AgentState): boolean {
   if (!hasArbiter(state)) return false;
-  const { peerVoice } = state.arbitration;
-  // With watchdogs the guard ends together with its agent, and leaves the addresses in the kernel.
+  // With watchdogs the guard exits together with its agent, and leaves the addresses in the kernel.
   if (usesWatchdog(state) && isPeerAgentDown(state.arbitration)) return true;
-  const stance = peerVoice === "heard" && state.peerFacts?.stance;
-  return stance === "keeps" || stance === "offers";
+  const offerState = state.arbitration.peerVoice === "heard" && state.peerFacts?.stance;
+  return offerState === "keeps" || offerState === "offers";
 }
 
-/** A node that waits to be fenced has no place for its addresses, and yet it does not stop them. */
+function isServingByPlan(state: AgentState): boolean {
+  return placesExclusiveHere(state, state.plan?.placements ?? {}) || servesUntilFenced(state);
+}
+
+/** The plan places nothing on a node that waits to be fenced, but its addresses stay up. */
 function servesUntilFenced(state: AgentState): boolean {
   const { name } = state.identity.local;
   const isDue = state.plan?.decisions.some(({ what, from }) => what === "fence" && from === name);
   return isDue === true && [...listWatchedIds(state)].some((id) => isWellHere(state, id));
 }
 
-/**
- * True when anything that runs once would run here without the peer. A node in standby must not
- * claim: its peer would let go, and neither node would serve.
- */
-export function findWhetherTakesOver(state: AgentState, now: Instant): boolean {
-  const input = inputWithoutPeer(state, now);
-  // Clients are waiting, so the whole plan is made only if the place of a clone's instance matters.
-  const hasCountingClone = listPrimitives(state.cib).some(({ id }) => {
-    const clone = cloneOf(state.cib, id);
-    return clone !== null && runsOnce(clone);
-  });
-  return hasPlaceHere(state, (hasCountingClone ? schedulePlacements : assignPlacements)(input));
-}
-
-/** Where each resource would run if the peer were gone. */
-export function placeWithoutPeer(state: AgentState, now: Instant): Transition["placements"] {
-  return schedulePlacements(inputWithoutPeer(state, now));
-}
-
-/** The input of the scheduler as if the peer were gone. */
-export function inputWithoutPeer(state: AgentState, now: Instant) {
-  const arbitration = { ...state.arbitration, peer: "gone" as const };
-  return schedulerInput({ ...asIfAlone(state), arbitration }, now);
-}
-
-function hasPlaceHere(state: AgentState, placements: Transition["placements"]): boolean {
+function placesExclusiveHere(state: AgentState, placements: Transition["placements"]): boolean {
   const { cib, identity } = state;
   return Object.entries(placements).some(([resource, node]) => {
     if (node !== identity.local.name) return false;
     const clone = cloneOf(cib, withoutNumber(resource));
-    return clone === null || runsOnce(clone);
+    return clone === null || isExclusiveClone(clone);
   });
 }
 
-/** True when an instance, or its role, must not be on both nodes. */
-function runsOnce({ isUnique, isPromotable }: CloneFacts): boolean {
+/** True if an instance of the clone, or its promoted role, must not be on both nodes. */
+function isExclusiveClone({ isUnique, isPromotable }: CloneFacts): boolean {
   return isUnique || isPromotable;
 }

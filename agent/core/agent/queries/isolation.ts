@@ -1,6 +1,7 @@
 /**
  * A host is isolated if it takes over while no machine on the service network answers it. It is
- * probably deaf or cut off, so it must not make a working owner let go (docs/decisions/0085).
+ * probably the one that is cut off, so it must not make a working owner release its addresses
+ * (docs/decisions/0085).
  */
 
 import type { Instant } from "../../../../base/index.ts";
@@ -8,30 +9,35 @@ import { isAddressAgent, type TookOver } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { cloneOf, isForEveryNode, metaOf, viewOf } from "./effective-values.ts";
-import { mustFencePeer, usesWatchdog } from "./fencing-due.ts";
+import { mustFencePeer } from "./fencing-due.ts";
 import { traitsIn } from "./network-paths.ts";
+import { usesWatchdog } from "./watchdog-wait.ts";
 
-/** True if this host has taken over in isolation, or would do so now. */
+/** True if this host has taken over while isolated, or would be isolated if it took over now. */
 export function isIsolated(state: AgentState, now: Instant): boolean {
   if (state.unheard !== null) return state.unheard.rank === "isolated";
   const isCutOff = state.arbitration.reach === "nobody" && mayRankLowest(state);
   return isCutOff && isSecondOwnerHarmless(state, now);
 }
 
-/** True if a takeover may still count as unheard. */
+/**
+ * True if a takeover may get a low rank in the tie-break between two owners. That needs a peer
+ * whose release knows such ranks, and no earlier takeover of ordinary rank by this host.
+ */
 export function mayRankLowest({ peerKnowsUnheard, ownersView }: AgentState): boolean {
-  // A rank must never fall, because the peer may be giving way to it at this moment.
+  // A rank must never fall, because the peer may be releasing its addresses because of it.
   return peerKnowsUnheard && ownersView.tookOver !== true;
 }
 
-/** The rank that an address gets if this host starts it now. */
+/** The tie-break rank of an address that this host starts now. `true` is the ordinary rank. */
 export function rankOfTakeover({ unheard }: AgentState): TookOver {
   return unheard?.rank ?? true;
 }
 
 /**
- * True if a takeover starts nothing but addresses on a shared segment. A second copy of those does
- * no harm while no client reaches it. Fencing and a witness promise that there is no second copy.
+ * True if a takeover would start nothing but addresses on a shared segment. A second copy of such
+ * an address does no harm while no client reaches it. Always false with fencing, watchdogs or a
+ * witness, because users configure those to rule out any second copy.
  */
 function isSecondOwnerHarmless(state: AgentState, now: Instant): boolean {
   const { cib, witness } = state;

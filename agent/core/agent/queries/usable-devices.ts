@@ -13,7 +13,8 @@ import { listPrimitivesFor, planOnce } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { schedulerInput } from "./ask-scheduler.ts";
 import { nodeAttributes, viewOf } from "./effective-values.ts";
-import { isStonithEnabled, usesWatchdog } from "./fencing-due.ts";
+import { isStonithEnabled } from "./fencing-due.ts";
+import { usesWatchdog } from "./watchdog-wait.ts";
 
 /** One such node. `noDevice`: no device covers it; `noAnswer`: those that do are not working. */
 export interface Unfenceable {

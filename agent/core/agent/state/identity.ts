@@ -7,7 +7,7 @@ import type {
   ClusterConfig,
   ClusterNode,
   NodeName,
-  PeerMark,
+  PeerExemptions,
   ResourceId,
   SetAsideCopy,
   StoredPromises,
@@ -50,7 +50,7 @@ export interface AgentStart {
   /** The `unmanagedOnBoth` of the previous agent since the boot; null or absent: unknown. */
   readonly unmanagedOnBoth?: readonly ResourceId[] | null;
   /** Absent: none is stored. */
-  readonly peerMark?: PeerMark;
+  readonly peerMark?: PeerExemptions;
   /** The last `findLeftRing` of an agent on this host; null or absent: there was none. */
   readonly leftRing?: number | null;
   /** Absent: the disk has none. */

@@ -7,7 +7,7 @@ import {
   type FailureStatus,
   type NodeHistory,
   type OperationRequest,
-  type PeerMark,
+  type PeerExemptions,
   type ResourceId,
 } from "../../model/index.ts";
 import type { Holding } from "../../replication/index.ts";
@@ -67,7 +67,7 @@ export interface KeptResources {
   readonly ids: readonly ResourceId[];
   /** All that is unmanaged, and the peer's mark of this node that was applied. */
   readonly unmanaged?: readonly ResourceId[];
-  readonly marked?: PeerMark | undefined;
+  readonly marked?: PeerExemptions | undefined;
 }
 
 /** A series of failures that keep one resource off this node, and of attempts to end it. */

@@ -8,7 +8,7 @@ import type {
   KeepingTerms,
   LeftToOthers,
   OwnersView,
-  PeerMark,
+  PeerExemptions,
   Reach,
   ResourceId,
   RingId,
@@ -22,16 +22,16 @@ import type { AgentStart, Identity } from "./identity.ts";
 /** The evidence, and what follows from it for both nodes. */
 export interface TakeoverPart {
   readonly arbitration: Arbitration;
-  /** Null: none is configured. */
+  /** Null if no witness is configured. */
   readonly witness: Witness | null;
-  /** True if the lost peer lets go without a lease although fencing is on; known at its loss. */
+  /** True if the lost peer, despite fencing, stops its resources when it has no witness lease. */
   readonly isPeerBound: boolean;
   /** True if the peer answered the last ping that it got as a member. */
   readonly answersPings: boolean;
-  /** The epoch of the configuration at that ping; null: another one is due. */
+  /** The epoch of the configuration at that ping; null if another ping is due. */
   readonly pingedAtEpoch: number | null;
-  /** What the guard was told of its right; null: nothing yet. */
-  readonly toldGrant: ToldGrant | null;
+  /** The right to hold addresses that was last sent to the guard; null if none was sent yet. */
+  readonly toldGrant: SentGrant | null;
   /**
    * True when something would run here without the peer; computed when its addresses fell silent.
    */
@@ -43,17 +43,19 @@ export interface TakeoverPart {
    * is held.
    */
   readonly ownAtLoss: LeftToOthers;
-  /** The mark beside the ownership record. Without a witness it is set only at a loss. */
-  readonly peerMark: PeerMark;
-  readonly markOnDisk: MarkOnDisk;
+  /** The peer's exemptions (takeover/peer-exemptions.ts). Without a witness, set only at a loss. */
+  readonly peerMark: PeerExemptions;
+  /** How far the exemptions have been written to disk. */
+  readonly markOnDisk: ExemptionsOnDisk;
+  /** What the nodes have reported to each other about exemptions and the short wait. */
   readonly terms: Terms;
-  /** The takeover that is worked out beforehand: when that is due, and whether one stands. */
+  /** When a takeover is next prepared in advance, and whether the heartbeat process has one. */
   readonly prepared: { readonly dueAt: Instant | null; readonly isTold: boolean };
   /** Null: this node has not taken over before its gateway answered, or that has been settled. */
   readonly unheard: UnheardTakeover | null;
   /** False if the peer's last hello showed a release that knows no such rank. */
   readonly peerKnowsUnheard: boolean;
-  /** What the guard was told last. */
+  /** The last report to the guard on who owns the addresses. */
   readonly ownersView: OwnersView;
   readonly keepingTerms: {
     readonly terms: KeepingTerms;
@@ -94,19 +96,19 @@ export interface TakeoverPart {
   readonly wasQuorate: boolean;
 }
 
-/** A grant, with its end on this agent's clock and the ring in which it was told. */
-export interface ToldGrant extends Omit<Grant, "forMs"> {
+/** A grant, with its end on this agent's clock and the ring in which it was sent. */
+export interface SentGrant extends Omit<Grant, "forMs"> {
   readonly endsAt: Instant | null;
   readonly ring: RingId;
 }
 
-interface MarkOnDisk {
-  /** The mark of the last write. */
-  readonly wanted: PeerMark;
+interface ExemptionsOnDisk {
+  /** The exemptions that the last write was to store. */
+  readonly wanted: PeerExemptions;
   /** What a crash at this moment would leave at least. The peer may rely on nothing more. */
-  readonly sure: PeerMark;
+  readonly sure: PeerExemptions;
   readonly openWrites: number;
-  /** Null: the last write has not failed. */
+  /** When a failed write is repeated; null if the last write has not failed. */
   readonly retryAt: Instant | null;
 }
 
@@ -121,7 +123,7 @@ interface Terms {
 /** The terms at the beginning of a ring. */
 export const NO_TERMS: Terms = { sent: null, sentFor: null, received: null, receivedAt: 0 };
 
-const NO_MARK: PeerMark = { ids: [], fencing: "off" };
+const NO_EXEMPTIONS: PeerExemptions = { ids: [], fencing: "off" };
 
 interface OfferAnswer {
   /** Null: it is worked out again at each step. */
@@ -162,7 +164,7 @@ interface Withheld {
 export function initialTakeover(identity: Identity, now: Instant, start: AgentStart): TakeoverPart {
   const { isPeerFenced = false, wasUnblocked = false } = start;
   const witness = witnessOf(identity, start, now);
-  const stored = (witness && start.peerMark) ?? NO_MARK;
+  const stored = (witness && start.peerMark) ?? NO_EXEMPTIONS;
   const arbitration = initialArbitration(identity.config.tokenTimeoutMs, now);
   return {
     arbitration: { ...arbitration, offSince: isPeerFenced ? now : null },

@@ -29,17 +29,10 @@ import {
 } from "../../witness/index.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
 import {
-  askedWaitMs,
   isFencingBacked,
   isFencingOffAlone,
   isStonithEnabled,
-  lacksDevice,
-  mayPeerStillRun,
   mustFencePeer,
-  peerRunsUntilAt,
-  resetWaitMs,
-  usesWatchdog,
-  WAIT_PROPERTY,
   witnessInForce,
 } from "../queries/fencing-due.ts";
 import { isServing } from "../queries/ownership.ts";
@@ -47,6 +40,15 @@ import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
 import { hasOtherFiles, hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import { usesShortWait } from "../queries/short-wait.ts";
 import { listUnfenceable, type Unfenceable } from "../queries/usable-devices.ts";
+import {
+  configuredWaitMs,
+  lacksDevice,
+  mayPeerStillRun,
+  peerRunsUntilAt,
+  resetWaitMs,
+  usesWatchdog,
+  WAIT_PROPERTY,
+} from "../queries/watchdog-wait.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 // Status and findings about the witness.
@@ -367,7 +369,7 @@ export function findWatchdogTrouble(state: AgentState, node: string): readonly F
     const text = `resources of ${other.node} would not be taken over: ${facts.problem}`;
     return [findingOf("watchdog-trouble", { ...about, severity: "blocks", text, lookAt: REMEDY })];
   }
-  const askedMs = askedWaitMs(state.cib);
+  const askedMs = configuredWaitMs(state.cib);
   const waitMs = longestWaitMs(state);
   if (askedMs === 0 || askedMs >= waitMs) return [];
   const text =

@@ -58,11 +58,12 @@ import {
   propertiesOf,
   viewOf,
 } from "../queries/effective-values.ts";
-import { isStonithEnabled, usesWatchdog } from "../queries/fencing-due.ts";
+import { isStonithEnabled } from "../queries/fencing-due.ts";
 import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
 import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import { listFailures, listOperations } from "../queries/shown-history.ts";
 import { hasSpareLevels, listUnfenceable } from "../queries/usable-devices.ts";
+import { usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { describeClients } from "./describe-clients.ts";
 import { explainUnmonitored } from "./describe-configuration.ts";

@@ -19,12 +19,7 @@ import {
 import { listDeadNics } from "../queries/dead-nics.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
 import { explainFailedParts } from "../queries/failed-parts.ts";
-import {
-  isPeerUnseen,
-  mustFencePeer,
-  usesWatchdog,
-  wantsWatchdog,
-} from "../queries/fencing-due.ts";
+import { isPeerUnseen, mustFencePeer } from "../queries/fencing-due.ts";
 import { listOnlyMarked } from "../queries/ownership.ts";
 import { hasPeerAddress } from "../queries/recent-results.ts";
 import {
@@ -35,6 +30,7 @@ import {
   mayBeCopy,
 } from "../queries/ring-members.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";
+import { usesWatchdog, wantsWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { explainPresented } from "./describe-certificates.ts";
 import {

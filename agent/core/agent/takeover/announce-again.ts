@@ -1,9 +1,10 @@
 /**
- * Switches and neighbours follow the last announcement of an address. A lost peer may have taken
- * over, announced the address and then gone down. Only the node that still holds the address can
- * correct that (docs/decisions/0024).
+ * Repeats the announcements (gratuitous ARP, or its IPv6 equivalent) of this node's addresses.
+ * Switches and neighbours follow the last announcement. A lost peer may have taken an address over,
+ * announced it and then gone down, and only the node that still holds the address can correct that
+ * (docs/decisions/0024).
  *
- *   together ──the peer is lost──▶ apart, announcing now and then ──meeting over──▶ together
+ *   together ──the peer is lost──▶ apart, announcing at intervals ──the nodes have met──▶ together
  */
 
 import type { Instant } from "../../../../base/index.ts";
@@ -19,16 +20,18 @@ import { hasPeer, isMeetingOver } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { perform, withoutEffects } from "../updates/effects.ts";
 
-/** Bounds of the time between two announcements while apart, in milliseconds. */
+/** Bounds of the time between two announcements while the nodes are apart. */
 const GAP_MIN_MS = 3000;
 const GAP_MAX_MS = 60_000;
-/** The gap to the next one is the time apart, divided by this. */
+/** The gap between announcements grows: it is the time since the loss, divided by this number. */
 const GAP_SHARE = 3;
 
-/** Times after a move at which it is announced once more, for those who missed the first second. */
+/**
+ * Times after a move at which the address is announced again, for machines that missed the move.
+ */
 const REPEATS_MS = [2000, 4000, 8000, 16_000];
 
-/** Repeats the announcement of the addresses that have come here in the last seconds. */
+/** Repeats the announcement of the addresses that have moved here in the last seconds. */
 export function repeatAnnouncements(state: AgentState, now: Instant): AgentStep {
   const { localHistory, repeatedAt, isDropping } = state;
   const due = localHistory.resources.filter((entry) => {
@@ -43,7 +46,10 @@ export function repeatAnnouncements(state: AgentState, now: Instant): AgentStep 
   );
 }
 
-/** Null also once it has begun to leave: in a handover it is still here, and must keep silent. */
+/**
+ * When an address was started or moved here. Null if it is not here, or has begun to move away:
+ * during a handover this node still has the address, but must not announce it.
+ */
 function arrivedAt({ records, lastCall }: ResourceHistory): Instant | null {
   if (lastCall === undefined || !isAddressAgent(lastCall.agent)) return null;
   const changes = records.filter(({ operation }) => operation !== "monitor");
@@ -53,8 +59,9 @@ function arrivedAt({ records, lastCall }: ResourceHistory): Instant | null {
 }
 
 /**
- * Announces an address that both nodes had, once the peer has released it. After a handover that
- * went wrong, clients would stay with the peer. One that has arrived here was announced then.
+ * Announces an address that both nodes had, once the peer has released it. Otherwise clients would
+ * stay with the peer after a failed handover. An address that has moved here needs no announcement,
+ * because the move included one.
  */
 export function announceRemaining(
   state: AgentState,
@@ -70,7 +77,9 @@ export function announceRemaining(
   return perform(state, { kind: "announceAgain", resources: [id] });
 }
 
-/** Announces this node's addresses when another host may have announced them since. */
+/**
+ * Announces this node's addresses at intervals while the peer is lost, and once after it is back.
+ */
 export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
   const { announcing } = state;
   if (hasPeer(state)) {
@@ -78,7 +87,7 @@ export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
       return withoutEffects(state);
     return announceHeld({ ...state, announcing: null }, now);
   }
-  // A peer that said goodbye holds nothing.
+  // A peer that has said goodbye takes nothing over, so there is no announcement to correct.
   if (state.ring === null || hasPeerSaidGoodbye(state.ring)) {
     return withoutEffects(announcing === null ? state : { ...state, announcing: null });
   }
@@ -95,12 +104,15 @@ export function settleAnnouncing(state: AgentState, now: Instant): AgentStep {
   return announceHeld({ ...state, announcing: { apartSinceAt, nextAt: now + gapMs } }, now);
 }
 
-/** Time of the next announcement; null: the peer is there, or has left. */
+/** Time of the next announcement; null if the peer is a member, or has said goodbye. */
 export function announcingDeadline(state: AgentState): Instant | null {
   return hasPeer(state) ? null : (state.announcing?.nextAt ?? null);
 }
 
-/** Announces all addresses of this node, unless that could draw clients from the real owner. */
+/**
+ * Announces all addresses of this node. A host that has taken over while no neighbour answered
+ * stays quiet, because it could draw clients away from a peer that is still serving.
+ */
 export function announceHeld(state: AgentState, now: Instant): AgentStep {
   if (state.unheard?.isQuiet && !hasPeer(state)) return withoutEffects(state);
   const active = listContestable(state, now);

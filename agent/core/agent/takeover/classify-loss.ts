@@ -1,22 +1,23 @@
 /**
- * Classifies the loss of the peer. Membership reports why the ring ended and what the peer's last
- * token said. This file adds what the agent knows, and returns one named case. The rest of the
- * takeover switches on that case (docs/develop/ownership.md).
+ * Classifies the loss of the peer. Membership reports why the ring ended, and whether the peer's
+ * last heartbeat token listed any address. This file adds what the agent knows, and returns one
+ * named case. Arbitration, the witness and the rest of the takeover switch on that case.
  */
 
 import { assertNever, type Instant } from "../../../../base/index.ts";
 import { listPrimitives, type PeerLoss, type RingReason } from "../../model/index.ts";
 import { listAddressIds } from "../queries/addresses-elsewhere.ts";
 import { cloneOf } from "../queries/effective-values.ts";
-import { mustFencePeer, usesWatchdog } from "../queries/fencing-due.ts";
+import { mustFencePeer } from "../queries/fencing-due.ts";
 import { isService } from "../queries/ownership.ts";
 import { findResultOnPeer } from "../queries/recent-results.ts";
+import { usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /** The end of a ring, as membership reports it. */
 export interface RingEnd {
   readonly reason: RingReason;
-  /** True if the peer's last token said that it holds no address. */
+  /** True if the peer's last token reported that it holds no address. */
   readonly hasPeerReleased: boolean;
 }
 
@@ -27,7 +28,7 @@ export function classifyLoss(state: AgentState, end: RingEnd, now: Instant): Pee
       return "neverMet";
     case "peerRestarted":
       return "restarted";
-    case "joined": // Membership never reports this for a ring of one. If it did, nothing is known.
+    case "joined": // Membership never reports this for a ring without the peer.
     case "peerTimedOut":
       return "timedOut";
     case "tokenLost":
@@ -39,13 +40,18 @@ export function classifyLoss(state: AgentState, end: RingEnd, now: Instant): Pee
     case "goodbye":
       return end.hasPeerReleased ? "leftCleanly" : "leftWithAddresses";
     case "peerUnwell":
-      if (!end.hasPeerReleased) return "agentDownWithAddresses";
-      if (mayRunServersAlone(state)) return "agentDownWithServers";
-      if (mayHoldUnknownAddresses(state, now)) return "agentDownUnprobed";
-      return mustFencePeer(state) || usesWatchdog(state) ? "releasedBeforeFencing" : "released";
+      return classifyAgentDown(state, end, now);
     default:
       return assertNever(end.reason);
   }
+}
+
+/** Classifies a peer whose agent has ended or hangs, by what may remain on its host. */
+function classifyAgentDown(state: AgentState, end: RingEnd, now: Instant): PeerLoss {
+  if (!end.hasPeerReleased) return "agentDownWithAddresses";
+  if (mayRunServersAlone(state)) return "agentDownWithServers";
+  if (mayHoldUnknownAddresses(state, now)) return "agentDownUnprobed";
+  return mustFencePeer(state) || usesWatchdog(state) ? "releasedBeforeFencing" : "released";
 }
 
 /** True if the peer certainly holds no address any more. */
@@ -55,7 +61,7 @@ export function areAddressesReleased(loss: PeerLoss): boolean {
 
 /**
  * True if the peer may run a server or a promoted role without holding an address. A guard releases
- * only addresses, so its release says nothing about such a peer.
+ * only addresses, so its release does not show that such a peer has stopped serving.
  */
 export function mayRunServersAlone(state: AgentState): boolean {
   const addresses = new Set(listAddressIds(state.cib));
@@ -77,8 +83,9 @@ function mayServeWithoutAddress({ cib }: AgentState): boolean {
 }
 
 /**
- * Concerns peers up to 0.3.0, also during their upgrade. Without an ownership record, a new guard
- * learns of the addresses that its predecessor left behind only when its agent has probed them.
+ * True if the peer's new guard may be unaware of addresses that the previous guard left behind.
+ * Guards up to release 0.3.0 write no ownership record, so their successor learns of those
+ * addresses only when its agent has probed them.
  */
 function mayHoldUnknownAddresses(state: AgentState, now: Instant): boolean {
   if (now >= (state.peerLeftUntilAt ?? now)) return false;

@@ -3,7 +3,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { acceptProbe, pingMember } from "./peer-lost.ts";
+import { acceptProbe, pingMember } from "./gather-evidence.ts";
 
 const agent = { standard: "stonith", provider: null, type: "fence_apc" };
 const resources = [EXAMPLE_ADDRESS, { ...EXAMPLE_ADDRESS, id: "power", agent, parameters: {} }];

@@ -1,18 +1,22 @@
-/** Tells the guard in advance on which terms it may keep and restore addresses without an agent. */
+/**
+ * Sends the guard, in advance, the terms on which it may keep and restore addresses if this agent
+ * fails. The guard does not have the configuration, so it cannot work them out by itself.
+ */
 
 import { canonicalAddress, type Instant, isSameContent } from "../../../../base/index.ts";
 import type { KeepingTerms, Primitive } from "../../model/index.ts";
 import { listAddresses } from "../queries/addresses-elsewhere.ts";
 import { cloneOf, viewOf } from "../queries/effective-values.ts";
-import { isPeerFenced, usesWatchdog } from "../queries/fencing-due.ts";
+import { isPeerFenced } from "../queries/fencing-due.ts";
 import { traitsIn } from "../queries/network-paths.ts";
 import { listUnreleased } from "../queries/ownership.ts";
+import { usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { perform, withoutEffects } from "../updates/effects.ts";
 
-/** Tells the guard its terms when they change. */
+/** Sends the guard its terms whenever they change. */
 export function settleTerms(state: AgentState, now: Instant): AgentStep {
-  const { ring, cib, offer, keepingTerms: told } = state;
+  const { ring, cib, offer, keepingTerms: sent } = state;
   if (ring === null) return withoutEffects(state);
   const facts = {
     mayKeep: state.stopping === null && !usesWatchdog(state),
@@ -20,21 +24,26 @@ export function settleTerms(state: AgentState, now: Instant): AgentStep {
     isPeerFenced: isPeerFenced(state),
     isTakeoverDeclined: offer !== null && offer.refusal !== null,
   };
-  const isSameCib = told?.cibVersion === cib.version;
-  const isSame =
-    isSameCib &&
-    facts.mayKeep === told.terms.mayKeep &&
-    facts.unconfirmed?.length === told.terms.unconfirmed?.length &&
-    facts.isPeerFenced === told.terms.isPeerFenced &&
-    facts.isTakeoverDeclined === told.terms.isTakeoverDeclined;
-  if (isSame) return withoutEffects(state);
-  const terms: KeepingTerms = { ...(isSameCib ? told.terms : sortAddresses(state, now)), ...facts };
+  const isSameCib = sent?.cibVersion === cib.version;
+  if (isSameCib && hasSameFacts(facts, sent.terms)) return withoutEffects(state);
+  const addresses = isSameCib ? sent.terms : classifyAddresses(state, now);
+  const terms: KeepingTerms = { ...addresses, ...facts };
   const next = { ...state, keepingTerms: { terms, cibVersion: cib.version } };
-  if (isSameContent(terms, told?.terms ?? null)) return withoutEffects(next);
+  if (isSameContent(terms, sent?.terms ?? null)) return withoutEffects(next);
   return perform(next, { kind: "keepOnTerms", terms });
 }
 
-function sortAddresses(state: AgentState, now: Instant) {
+/** A cheap comparison for every step. `unconfirmed` only shrinks, so its length is enough. */
+function hasSameFacts(one: KeepingTerms, other: KeepingTerms): boolean {
+  return (
+    one.mayKeep === other.mayKeep &&
+    one.unconfirmed?.length === other.unconfirmed?.length &&
+    one.isPeerFenced === other.isPeerFenced &&
+    one.isTakeoverDeclined === other.isTakeoverDeclined
+  );
+}
+
+function classifyAddresses(state: AgentState, now: Instant) {
   const all = listAddresses(viewOf(state, now));
   const traitsOf = traitsIn(state, now);
   const isCloned = ({ id }: Primitive): boolean => cloneOf(state.cib, id) !== null;
@@ -45,7 +54,10 @@ function sortAddresses(state: AgentState, now: Instant) {
   };
 }
 
-/** The addresses that have been neither found nor ruled out since the start; it only shrinks. */
+/**
+ * Lists the addresses of which this agent has not yet found out, since its start, whether they are
+ * on this host. Null until the probes at start-up have ended.
+ */
 function listUnconfirmed(state: AgentState): readonly string[] | null {
   const before = state.keepingTerms?.terms.unconfirmed ?? null;
   if (state.survey !== "done" || before?.length === 0) return before;

@@ -9,7 +9,7 @@ import {
 } from "../../model/index.ts";
 import { beginWalk } from "../../transition/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { listOwn } from "./peer-lost.ts";
+import { listOwnResources } from "./peer-lost.ts";
 
 const OUTCOMES: Readonly<Record<string, OperationOutcome>> = {
   pending: { kind: "pending" },
@@ -88,13 +88,13 @@ suite("what a node may start again while its peer is held", () => {
   ];
   for (const [texts, isOwn] of rows) {
     test(`after ${texts.join(", ") || "nothing"}: ${isOwn ? "its own" : "not its own"}`, () => {
-      assert.deepEqual(listOwn(stateWith(texts)).started, isOwn ? ["web"] : []);
+      assert.deepEqual(listOwnResources(stateWith(texts)).started, isOwn ? ["web"] : []);
     });
   }
 
   test("a promoted copy is its own in that role", () => {
-    assert.deepEqual(listOwn(stateWith(["start 0", "promote 0"])).promoted, ["web"]);
-    assert.deepEqual(listOwn(stateWith(["promote 0", "demote 0"])).promoted, []);
+    assert.deepEqual(listOwnResources(stateWith(["start 0", "promote 0"])).promoted, ["web"]);
+    assert.deepEqual(listOwnResources(stateWith(["promote 0", "demote 0"])).promoted, []);
   });
 
   for (const [dc, nodes, isOwn] of [
@@ -108,7 +108,7 @@ suite("what a node may start again while its peer is held", () => {
       const plan = { actions, decisions: [], states: [], placements: {}, scores: {} };
       const walk = beginWalk(1, { ...plan, recheckAt: null });
       const state = { ...stateWith(["start 0", "stop 0"]), dc, walk };
-      assert.deepEqual(listOwn(state).started, isOwn ? ["web"] : []);
+      assert.deepEqual(listOwnResources(state).started, isOwn ? ["web"] : []);
     });
   }
 });

@@ -1,4 +1,7 @@
-/** Finds out whether the peer serves the addresses that its guard offers. */
+/**
+ * Probes the service at the addresses that the peer's guard offers. A standby that is itself unfit
+ * accepts the offer only if these probes show that clients fail on the peer too.
+ */
 
 import type { Instant } from "../../../../base/index.ts";
 import { lacksArpEvidence } from "../queries/addresses-elsewhere.ts";
@@ -6,23 +9,24 @@ import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { dropEvent, perform, withoutEffects } from "../updates/effects.ts";
 
 const PROBE_GAP_MS = 900;
-/** A probe that has no result by then is given up. */
+/** If a probe has no result after this time, the next one is sent anyway. */
 const PROBE_MAX_MS = 30_000;
-/** Failures in a row before a host that is known to fail clients is worth a try. */
+/** Number of consecutive failed probes after which the peer counts as failing its clients. */
 const FAILURES_NEEDED = 3;
 
-/** Sends the next probe when it is due. */
+/** Sends the next probe of the offered addresses when it is due. */
 export function probeOffered(state: AgentState, now: Instant): AgentStep {
   const { offeredService: known, peerFacts, identity } = state;
   if (now < (known?.nextAt ?? now)) return withoutEffects(state);
   const offeredService = { failures: 0, isServed: false, ...known, nextAt: now + PROBE_MAX_MS };
-  // Off a segment this host may have no route to the address.
+  // If the hosts share no segment, this host may have no route to the offered addresses, so the
+  // probe also gets the peer's own addresses.
   const hosts = lacksArpEvidence(state, now) ? identity.peer.addresses : [];
   const order = { kind: "probeOffered", ips: peerFacts?.holds ?? [], hosts } as const;
   return perform({ ...state, offeredService }, order);
 }
 
-/** Takes in the result of a probe; null: there was nothing to probe. */
+/** Notes the result of a probe. `isServed` is null if there was no service to probe. */
 export function acceptOfferedProbe(
   state: AgentState,
   isServed: boolean | null,
@@ -34,7 +38,7 @@ export function acceptOfferedProbe(
   return withoutEffects({ ...state, offeredService });
 }
 
-/** True when clients fail on the peer, by this node's probes or by its guard's own word. */
+/** True if this node's probes of the peer keep failing, or its guard reports its server down. */
 export function isOfferedFailing({ offeredService, peerFacts }: AgentState): boolean {
   return peerFacts?.signal === "serverDown" || (offeredService?.failures ?? 0) >= FAILURES_NEEDED;
 }

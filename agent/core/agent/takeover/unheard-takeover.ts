@@ -1,13 +1,13 @@
 /**
- * A takeover by a host that does not know whether it reaches the clients (docs/decisions/0085).
- * This host may be the one that is cut off, while the peer is still serving. So it loses the
- * tie-break between two owners, and keeps probing its neighbours.
+ * A takeover is "unheard" if the gateway has not answered this host, so that the host does not know
+ * whether clients reach it (docs/decisions/0085). It may be the one that is cut off, while the peer
+ * is still serving. So it loses the tie-break between two owners, and keeps probing its neighbours.
  *
  *   isolated ──another neighbour answers for 1 s──▶ unheard
- *   either ──the gateway answers for 1 s──▶ an ordinary takeover
- *   either ──the nodes agree on the owners, or the peer is known to be off──▶ over
+ *   isolated or unheard ──the gateway answers for 1 s──▶ an ordinary takeover
  *
- * While no machine at all has answered, the host repeats no announcement either.
+ * Both ranks also end when the nodes agree on the owners, or the peer is known to be off. While no
+ * machine at all has answered, the host does not repeat the announcements of its addresses.
  */
 
 import type { Instant } from "../../../../base/index.ts";
@@ -22,37 +22,43 @@ import type { UnheardTakeover } from "../state/takeover-part.ts";
 import { dropEvent, log, perform, withoutEffects } from "../updates/effects.ts";
 import { announceHeld } from "./announce-again.ts";
 
-/** Id of the probes of this file. Those of `arbitration` count from 1. */
+/** Id of the probes of the neighbours. The ids of arbitration's probes begin at 1. */
 export const NEIGHBOUR_PROBE_ID = -1;
 
 const PROBE_GAP_MS = 500;
 /**
  * Time for which neighbours must answer before this host announces or claims an address. When a cut
- * heals, a peer that holds the address is heard within this time, by its tokens or by its notices.
+ * heals, a peer that holds the address is heard within this time, by its heartbeats or ARP notices.
  */
 const HEARD_FOR_MS = 950;
 
-/** Classifies a takeover. `state` is the last one before the peer's resources were freed. */
-export function noteTakeover(state: AgentState, now: Instant): UnheardTakeover | null {
+/**
+ * Returns the state of an unheard takeover, or null for an ordinary one. `state` is the last state
+ * before the peer counted as gone.
+ */
+export function classifyTakeover(state: AgentState, now: Instant): UnheardTakeover | null {
   const { reach } = state.arbitration;
   if (state.unheard !== null || reach === null || reach === "clients") return state.unheard;
-  if (hasArbiter(state) || isPeerSaidOff(state) || !mayRankLowest(state)) return null;
+  if (hasArbiter(state) || isPeerKnownOff(state) || !mayRankLowest(state)) return null;
   const rank = isIsolated(state, now) ? "isolated" : "unheard";
   return { rank, isQuiet: reach === "nobody", probeAt: now + PROBE_GAP_MS, heard: null };
 }
 
-/** The guard has inherited the addresses of such a takeover from before the agent's restart. */
+/** Continues an unheard takeover whose addresses the guard has kept over a restart of the agent. */
 export function inheritUnheard(state: AgentState, rank: UnheardRank, now: Instant): AgentState {
   const unheard = { rank, isQuiet: true, probeAt: now, heard: null };
   return { ...state, unheard, ownersView: { ...state.ownersView, tookOver: rank } };
 }
 
-/** Keeps probing the neighbours. The rank stays as it is while the nodes meet, as both use it. */
+/**
+ * Probes the neighbours for as long as the takeover is unheard. The rank does not change while the
+ * nodes are meeting, because both of them use it to decide which host keeps the addresses.
+ */
 export function settleUnheard(state: AgentState, now: Instant): AgentStep {
   const { unheard } = state;
   if (unheard === null) return withoutEffects(state);
   if (hasPeer(state)) return withoutEffects(isSettled(state) ? { ...state, unheard: null } : state);
-  if (isPeerSaidOff(state)) return announceHeard(state, null, now);
+  if (isPeerKnownOff(state)) return announceHeard(state, null, now);
   if (now < unheard.probeAt) return withoutEffects(state);
   return perform(
     { ...state, unheard: { ...unheard, probeAt: now + PROBE_GAP_MS } },
@@ -68,12 +74,14 @@ export function settleUnheard(state: AgentState, now: Instant): AgentStep {
   );
 }
 
-/** Time of the next probe; null: none is planned. */
+/** Time of the next probe of the neighbours; null if none is planned. */
 export function unheardDeadline(state: AgentState): Instant | null {
   return hasPeer(state) ? null : (state.unheard?.probeAt ?? null);
 }
 
-/** Takes in the result of a probe of the neighbours. */
+/**
+ * Notes which neighbours have answered a probe, and raises the rank of the takeover accordingly.
+ */
 export function acceptReach(state: AgentState, reach: Reach, now: Instant): AgentStep {
   const { unheard } = state;
   if (unheard === null || hasPeer(state)) return dropEvent(state);
@@ -87,21 +95,21 @@ export function acceptReach(state: AgentState, reach: Reach, now: Instant): Agen
   return announceHeard(state, { ...unheard, rank: "unheard", isQuiet: false, heard }, now);
 }
 
-/** The machines that answer now have missed the announcement of the takeover. */
+/** True if the peer was fenced, has said goodbye, or was confirmed to be off by an operator. */
+export function isPeerKnownOff({ arbitration, wasUnblocked }: AgentState): boolean {
+  return arbitration.offSince !== null || wasUnblocked;
+}
+
+/** Announces the addresses again, because the machines that answer now have missed the takeover. */
 function announceHeard(state: AgentState, unheard: UnheardTakeover | null, now: Instant) {
   const announced = announceHeld({ ...state, unheard }, now);
-  // A host that has given way meanwhile has nothing to announce, and has ended no outage.
+  // A host that has lost its addresses meanwhile must not log that its takeover ended an outage.
   if (state.unheard?.isQuiet !== true || announced.effects.length === 0) return announced;
   const line = log("info", "takeoverHeard", { peer: state.identity.peer.name });
   return perform(announced.state, ...announced.effects, line);
 }
 
-/** True once the nodes have agreed, or the peer turns out to know no such rank (up to 0.7.0). */
+/** True once the nodes agree on the owners, or the peer's release (up to 0.7.0) knows no ranks. */
 function isSettled({ ownersView, ring, meeting: { peerHello } }: AgentState): boolean {
   return ownersView.agreedIn === ring?.ring || (peerHello !== null && !("isUnheard" in peerHello));
-}
-
-/** True if the peer was fenced, has said goodbye, or is off by an operator's word. */
-export function isPeerSaidOff({ arbitration, wasUnblocked }: AgentState): boolean {
-  return arbitration.offSince !== null || wasUnblocked;
 }

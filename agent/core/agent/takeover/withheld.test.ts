@@ -4,7 +4,7 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import type { AgentEffect } from "../../model/index.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
-import { settleWithheld } from "./peer-lost.ts";
+import { settleWithheld } from "./log-withheld.ts";
 
 const LOST_AT = 10_000;
 

@@ -1,4 +1,7 @@
-/** Asks and tells the witness, and draws the conclusions from its answers. */
+/**
+ * Connects the witness module to the agent. It sends the queries to the witness (etcd or a
+ * gateway), handles the answers, and stops this node's resources if it lacks the witness's consent.
+ */
 
 import type { Instant } from "../../../../base/index.ts";
 import { decidePresence, isPeerSilent, noteElsewhere } from "../../arbitration/index.ts";
@@ -33,46 +36,45 @@ import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
 import { settleGrant } from "./grant-right.ts";
 
-/** Time before the next attempt to let go of everything, in milliseconds. */
-const LET_GO_AGAIN_MS = 2000;
+/** Time between two attempts to stop the resources for which the witness's consent is missing. */
+const GIVE_UP_AGAIN_MS = 2000;
 
-/** The store has answered, or has not in time. */
+/** Handles the witness's answer to the open query, or the timeout of that query. */
 export function acceptWitness(
   state: AgentState,
   answered: { readonly askId: number; readonly answer: WitnessAnswer },
   now: Instant,
 ): AgentStep {
   const before = state.witness;
-  if (before?.open?.askId !== answered.askId) {
-    return dropEvent(state);
-  }
+  if (before?.open?.askId !== answered.askId) return dropEvent(state);
   const witness = acceptAnswer(before, answered, now);
-  const is = describeChange(before, witness);
-  const isSign = isSignOfLife(before, witness);
-  const signed = isSign && !hasPeer(state) ? notePeerSign(state, now) : state;
-  // A peer that has won may run anything, even if it counted as gone.
+  const change = describeChange(before, witness);
+  const isAlive = isSignOfLife(before, witness) && !hasPeer(state);
+  // If the witness has decided for the peer, the peer may run anything, even if it counted as gone.
   const arbitration =
-    is === "lost"
+    change === "lost"
       ? noteElsewhere(state.arbitration, addressesElsewhere(state, now), now)
       : state.arbitration;
-  const changed = { ...signed, witness, arbitration };
-  if (is === null) return withoutEffects(changed);
+  const changed = { ...(isAlive ? notePeerSign(state, now) : state), witness, arbitration };
+  if (change === null) return withoutEffects(changed);
   const problem = witness.trouble === null ? {} : { problem: witness.trouble.problem };
-  const isWell = witness.trouble === null;
-  return perform(changed, log(isWell ? "info" : "warning", "witnessChanged", { is, ...problem }));
+  const level = witness.trouble === null ? "info" : "warning";
+  return perform(changed, log(level, "witnessChanged", { is: change, ...problem }));
 }
 
 /**
- * True when the peer has renewed a right, or a new agent of it has written. A node without a
- * right goes on writing, and counts the time for its watchdog from its last renewal.
+ * True if the peer's record in etcd shows that it has renewed a right, or has restarted. Its other
+ * writes do not restart the wait for its watchdog: a node without a right goes on writing, but
+ * counts the time until its reset from its last renewal.
  */
 function isSignOfLife(before: Witness, { peerSeenAt, records, peer }: Witness): boolean {
   const record = records?.peer;
-  // A node that takes over also writes the record of the other one.
+  // A node that takes over writes its peer's record too, so the record's author must be checked.
   if (peerSeenAt === before.peerSeenAt || record?.by !== peer) return false;
   return record.right !== "none" || record.life !== before.records?.peer?.life;
 }
 
+/** The word for the log line `witnessChanged`; null if the answer changed nothing worth a line. */
 function describeChange(before: Witness, after: Witness): string | null {
   const won = after.separation?.won ?? null;
   if (won !== null && before.separation?.won === null) return "won";
@@ -82,35 +84,35 @@ function describeChange(before: Witness, after: Witness): string | null {
   return isWell ? "answers" : before.trouble === null ? "silent" : null;
 }
 
-/** An operator confirms that the other node is off, so the witness's consent is not needed. */
+/** Lets this node act without the witness, because an operator confirms that the peer is off. */
 export function overruleWitness(state: AgentState): AgentState {
   return { ...state, witness: state.witness && overrule(state.witness) };
 }
 
-/** By the guard's clock, the time without a lease ran out while this agent hung. */
+/** Notes the guard's report that the grace period without a witness lease ended during a hang. */
 export function noteRightExpired(state: AgentState, now: Instant): AgentStep {
   return withoutEffects({ ...state, witness: state.witness && endGrace(state.witness, now) });
 }
 
-/** This agent answers its guard again. */
+/** Notes that this agent has recovered from a hang, so that it waits longer before a takeover. */
 export function noteHangOver(state: AgentState, now: Instant): AgentState {
   return { ...state, witness: state.witness && noteAgentHung(state.witness, now) };
 }
 
-/** Asks the witness when that is due, and gives up the resources if its consent is missing. */
+/** Queries the witness when that is due, and gives up the resources if its consent is missing. */
 export function settleWitness(state: AgentState, now: Instant): AgentStep {
   if (state.witness === null) return withoutEffects(state);
   const { state: witness, order } = stepWitness(state.witness, factsOf(state, now), now);
   return inTurn({ ...state, witness }, [
     (next) => perform(next, ...(order === null ? [] : [order])),
-    (next) => letGo(next, witness, now),
+    (next) => giveUpWithoutConsent(next, witness, now),
     (next) => settleGrant(next, now),
-    (next) => tellPeer(next, now),
+    (next) => reportEtcdReach(next, now),
   ]);
 }
 
-/** Records that stay the same do not show who reaches the store, so each node says it. */
-function tellPeer(state: AgentState, now: Instant): AgentStep {
+/** Reports to the peer whether etcd answers this node. The records in etcd do not show that. */
+function reportEtcdReach(state: AgentState, now: Instant): AgentStep {
   const { witness } = state;
   if (witness?.keepsRecords !== true || !hasPeer(state) || !isMeetingOver(state)) {
     return withoutEffects(state);
@@ -121,36 +123,41 @@ function tellPeer(state: AgentState, now: Instant): AgentStep {
   return send(told, { kind: "witness", isAnswered }, now);
 }
 
-/** The peer says whether the store answers it. */
+/** Notes the peer's report of whether etcd answers it. */
 export function acceptPeerWitness(state: AgentState, isPeerAnswered: boolean): AgentState {
   return { ...state, witness: state.witness && { ...state.witness, isPeerAnswered } };
 }
 
-/** Time at which the witness is due without an event; null: never. */
+/** The next time at which `settleWitness` has something to do; null if there is none. */
 export function settleWitnessAt(state: AgentState, now: Instant): Instant | null {
   return state.witness && witnessDeadline(state.witness, factsOf(state, now), now);
 }
 
-function letGo(state: AgentState, witness: Witness, now: Instant): AgentStep {
-  const { separation } = witness;
-  if (separation === null || mayKeep(witness, now)) return withoutEffects(state);
-  if (witnessInForce(state) === null) return withoutEffects(state);
-  const isDone = separation.letGoAt !== null && now < separation.letGoAt + LET_GO_AGAIN_MS;
-  if (isDone || state.isDropping || state.survey !== "done") return withoutEffects(state);
+/** Stops the resources that need the witness's consent, if this node no longer has it. */
+function giveUpWithoutConsent(state: AgentState, witness: Witness, now: Instant): AgentStep {
+  if (!isGivingUpDue(state, witness, now)) return withoutEffects(state);
   const active = listLeased(state, "local");
   if (active.length === 0) return withoutEffects(state);
-  // Nothing would start unmanaged resources again, and no peer takes them over.
-  const left = listLeftHere(state, now);
-  const given = active.filter((id) => !left.has(id));
+  // Unmanaged resources keep running, because neither node would start them again.
+  const exempt = listLeftHere(state, now);
+  const given = active.filter((id) => !exempt.has(id));
   if (given.length === 0) return withoutEffects(state);
   const arbitration = noteElsewhere(state.arbitration, addressesElsewhere(state, now), now);
-  // A store refuses the next renewal if the peer has taken over meanwhile. A gateway cannot.
+  // With etcd this node may later restart what it had, because etcd refuses its next renewal if the
+  // peer has taken over meanwhile. A gateway cannot refuse, so nothing counts as this node's own.
   const ownAtLoss = witness.keepsRecords ? state.ownAtLoss : NOTHING_OWN;
   const freed = withPlanDue(
     { ...state, arbitration, ownAtLoss, witness: noteLetGo(witness, now) },
     "dropped",
   );
   return giveUpResources(freed, given, now);
+}
+
+function isGivingUpDue(state: AgentState, witness: Witness, now: Instant): boolean {
+  const { separation } = witness;
+  if (separation === null || mayKeep(witness, now) || witnessInForce(state) === null) return false;
+  const wasJustTried = separation.letGoAt !== null && now < separation.letGoAt + GIVE_UP_AGAIN_MS;
+  return !wasJustTried && !state.isDropping && state.survey === "done";
 }
 
 function factsOf(state: AgentState, now: Instant): WitnessFacts {
@@ -169,29 +176,37 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
   };
 }
 
-/** After an eviction, or a lost link, nothing is surely this node's own. */
+/**
+ * True if this node has stopped resources for lack of a witness lease, and would start them again
+ * with one. After an eviction or a dead link it would not, unless the witness has decided for it.
+ */
 function wouldResume({ witness, ownAtLoss }: AgentState): boolean {
   const { letGoAt = null, won = null } = witness?.separation ?? {};
   return letGoAt !== null && (won !== null || ownAtLoss.started.length > 0);
 }
 
-/** This node decides that, because the peer's configuration may be out of date. */
+/**
+ * True if this node agrees that its unlimited right (`sole`) ends after `witness-promise-timeout`.
+ * The holder of the right decides that, because the peer's configuration may be out of date.
+ */
 function canSoleExpire(state: AgentState, now: Instant): boolean {
   const hasUnmanaged = listLeased(state, "local").some((id) => state.kept.unmanaged?.includes(id));
   return !hasUnmanaged && promiseTimeoutMs(state, now) !== null;
 }
 
 /**
- * A resource that is restarted in place also belongs to this node between stop and start. A plan
- * that only waits for a fence device holds nothing, or neither node could win.
+ * True while a transition runs, so that a resource counts as this node's even between the stop and
+ * the start of a restart. A transition that only waits for a fence device does not count: both
+ * nodes could have one, and then the witness could decide for neither.
  */
 function isActing({ walk, isFencingDue }: AgentState): boolean {
   return walk !== null && (!isFencingDue || isWalkBusy(walk));
 }
 
 /**
- * A winner keeps its right while it waits for the peer's watchdog, or listens for the peer after an
- * eviction. Otherwise the wait for a victory would begin again.
+ * True if the witness has decided for this node, but the takeover still waits: for the peer's
+ * watchdog, or for the peer's tokens after an eviction. The node renews its witness lease
+ * meanwhile, or it would have to wait for a new decision.
  */
 function isAboutToTake({ witness, arbitration }: AgentState, now: Instant): boolean {
   if ((witness?.separation?.won ?? null) === null) return false;
@@ -200,7 +215,7 @@ function isAboutToTake({ witness, arbitration }: AgentState, now: Instant): bool
   return isListening || isPeerSilent(arbitration, now);
 }
 
-/** Everything except the witness allows this node to take over. */
+/** True if everything except the witness allows this node to take over. */
 function isTakeoverReady(state: AgentState, now: Instant): boolean {
   const { arbitration, ring, isDropping, survey } = state;
   if (ring === null || isDropping || survey !== "done" || countVotes(state, now).isWaiting) {
@@ -210,15 +225,17 @@ function isTakeoverReady(state: AgentState, now: Instant): boolean {
   return isPeerSilent(arbitration, now) && !isFencingFirst(state, now) && !isFencingOffAlone(state);
 }
 
-/** True when this node would run anything without the peer, or the peer is gone for good. */
+/** True if this node would run anything without the peer, or no peer competes for the witness. */
 function wouldTakeOver(state: AgentState, now: Instant): boolean {
   const { arbitration, witness } = state;
   if (decidePresence(arbitration) === "offline") {
-    // A node in standby that won again and again would lock out a peer that can serve.
+    // If a node in standby mode kept winning at the witness, it would lock out a peer that can
+    // serve.
     const hasRival = witness?.keepsRecords === true && !isPeerAbsentFromStore(witness, now);
     return !hasRival || findWhetherTakesOver(state, now);
   }
-  // It was computed when the peer's addresses fell silent, but a standby may have ended since.
+  // `state.wouldTakeOver` dates from when the peer's addresses fell silent. A negative value is
+  // checked again, because this node may have left standby mode since.
   return (
     (arbitration.targets.length > 0 && state.wouldTakeOver) || findWhetherTakesOver(state, now)
   );

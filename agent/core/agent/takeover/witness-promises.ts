@@ -1,4 +1,8 @@
-/** Connects the promises of `witness/promises.ts` to the peer, the disk and the log. */
+/**
+ * While the witness is down, the standby promises not to take over, so that the owner can serve
+ * without a witness lease. The witness module has that protocol. This file connects it to the
+ * peer, the disk and the log.
+ */
 
 import type { Instant } from "../../../../base/index.ts";
 import { knowsProperty, type PromiseReport, readProperty } from "../../model/index.ts";
@@ -19,6 +23,7 @@ import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { dropEvent, inTurn, log, perform, withoutEffects } from "../updates/effects.ts";
 import { send } from "../updates/ring-updates.ts";
 
+/** Exchanges promises with the peer, and writes them to disk when they change. */
 export function settlePromises(state: AgentState, now: Instant): AgentStep {
   if (state.witness === null) return withoutEffects(state);
   return inTurn(timePromise(state, now), [
@@ -27,7 +32,10 @@ export function settlePromises(state: AgentState, now: Instant): AgentStep {
   ]);
 }
 
-/** Times the silence of a lost owner in tokens and ARP. The witness times its own part. */
+/**
+ * Measures, for `witness-promise-timeout`, how long a lost owner has sent no heartbeat and answered
+ * no probe. The witness module separately measures how long that owner has not written to etcd.
+ */
 function timePromise(state: AgentState, now: Instant): AgentState {
   const { witness, arbitration } = state;
   if (witness === null) return state;
@@ -41,7 +49,10 @@ function timePromise(state: AgentState, now: Instant): AgentState {
   return { ...state, witness: { ...witness, promiseTimeout } };
 }
 
-/** The addresses that this agent will find had been released, which lifted the peer's promise. */
+/**
+ * Stops relying on the peer's promise. Before this agent started, the guard had released the
+ * addresses, and that freed the peer from its promise.
+ */
 export function noteRightsLost(state: AgentState): AgentStep {
   return withoutEffects({ ...state, witness: state.witness && stopRelying(state.witness) });
 }
@@ -64,12 +75,12 @@ function exchange(state: AgentState, now: Instant): AgentStep {
     : send(next, { kind: "witnessPromise", report }, now);
 }
 
-/** A new agent that finds a promise assumes that the witness is still down, until it answers. */
+/** A new agent that finds a stored promise assumes that the witness is down until it answers. */
 function isWitnessSilent({ trouble, answeredAt, promises }: Witness): boolean {
   return trouble !== null || (answeredAt === null && (promises.isGiven || promises.isHeld));
 }
 
-/** A node stays the owner between the stop and the start of a restart. */
+/** True if this node serves. It stays the owner between the stop and the start of a restart. */
 function isOwner(state: AgentState, { promises }: Witness): boolean {
   if (state.stopping !== null) return false;
   if (isServing(state, "local")) return true;
@@ -88,6 +99,7 @@ export function acceptPromiseReport(state: AgentState, received: PromiseReport):
   return withoutEffects(withPromises(state, { ...state.witness.promises, received }));
 }
 
+/** Notes the end of a write of the promises, and logs if this node's promise began or ended. */
 export function acceptPromisesWritten(
   state: AgentState,
   problem: string | null,
@@ -104,7 +116,7 @@ export function acceptPromisesWritten(
 }
 
 function withPromises(state: AgentState, promises: Promises): AgentState {
-  // A new object would wake every client that watches the status.
+  // Unchanged promises keep the same state object, or every client of the status would be woken.
   if (promises === state.witness?.promises) return state;
   return { ...state, witness: state.witness && { ...state.witness, promises } };
 }

@@ -14,10 +14,11 @@ import {
 import { listAddressIds } from "../queries/addresses-elsewhere.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { cloneOf, isForEveryNode, metaOf } from "../queries/effective-values.ts";
-import { isFencingBacked, listEvidence, reliedFencing } from "../queries/fencing-due.ts";
+import { fencingRoleOnPeer, isFencingBacked } from "../queries/fencing-due.ts";
 import { listActiveExclusive, listUnreleasedIds } from "../queries/ownership.ts";
 import { hasFoundAddress } from "../queries/recent-results.ts";
 import { hasPeer } from "../queries/ring-members.ts";
+import { listProbeTargets } from "../queries/takeover-evidence.ts";
 import type { AgentState } from "../state/agent-state.ts";
 
 /**
@@ -25,7 +26,7 @@ import type { AgentState } from "../state/agent-state.ts";
  * disk binds it after its boot, or if an operator has said it.
  */
 export function notePeerFenced(state: AgentState, isConfirmed: boolean, now: Instant): AgentState {
-  const relied = reliedFencing(state);
+  const relied = fencingRoleOnPeer(state);
   const isFreed = relied === "off" ? isConfirmed : relied === "backed" || isFencingBacked(state);
   return {
     ...state,
@@ -93,7 +94,7 @@ export function askAgain(state: AgentState, resource: ResourceId, now: Instant):
   return {
     ...state,
     ownAtLoss: { started: started.filter((id) => id !== resource), promoted },
-    arbitration: noteElsewhere(state.arbitration, listEvidence(state, now), now),
+    arbitration: noteElsewhere(state.arbitration, listProbeTargets(state, now), now),
   };
 }
 

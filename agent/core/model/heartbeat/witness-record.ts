@@ -104,12 +104,18 @@ export interface PromiseReport {
   readonly granted: number | null;
 }
 
-/** What the peer may hold without a lease, by the last configuration that both nodes had. */
-export interface PeerMark {
-  /** Unmanaged resources that it holds. */
+/**
+ * What a lost peer may keep without a witness lease, according to the last configuration that both
+ * nodes had. The agent's state and its effects call this `peerMark`.
+ */
+export interface PeerExemptions {
+  /** The unmanaged resources that the peer holds. */
   readonly ids: readonly ResourceId[];
-  /** `alone`: everything, because only fencing decides. `backed`: everything once it has fenced. */
+  /**
+   * `off`: fencing exempts nothing. `alone`: the peer may keep everything, because only fencing
+   * decides. `backed`: the peer may keep everything once it has fenced this node.
+   */
   readonly fencing: "off" | "backed" | "alone";
-  /** The stored mark was unreadable, so it counts as naming every resource. */
+  /** True if the stored file was unreadable. Every resource then counts as exempt. */
   readonly isDamaged?: true;
 }
