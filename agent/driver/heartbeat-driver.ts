@@ -107,9 +107,9 @@ function changesRecord(before: Guard, after: Guard): boolean {
   if (after.isLeaving) return (after.farewell ?? before.farewell)?.keepsAddresses === false;
   return (
     before.holdings !== after.holdings ||
-    before.custody !== after.custody ||
+    before.fallback !== after.fallback ||
     before.gate.granted !== after.gate.granted ||
-    before.kept !== after.kept ||
+    before.unmanaged !== after.unmanaged ||
     before.owning !== after.owning
   );
 }
@@ -192,12 +192,12 @@ export class HeartbeatDriver {
 
   /** The agent is gone, somebody ends this process alone, or the next guard needs its ports. */
   end(how: "inputEnded" | "terminated" | "replaced"): void {
-    this.#tellGuard({ kind: how });
+    this.#postToGuard({ kind: how });
   }
 
   /** All ports of this host's servers have closed, or one is open again. */
   noteServer(isDown: boolean): void {
-    this.#tellGuard({ kind: "serverChanged", isDown });
+    this.#postToGuard({ kind: "serverChanged", isDown });
   }
 
   perform(command: Exclude<HeartbeatCommand, { readonly kind: "serverPorts" }>): void {
@@ -209,7 +209,7 @@ export class HeartbeatDriver {
         });
         break;
       case "alive":
-        this.#tellGuard({ kind: "agentAnswered", ping: command.ping });
+        this.#postToGuard({ kind: "agentAnswered", ping: command.ping });
         break;
       case "advertise":
         this.#post({ to: "membership", event: { ...command, kind: "factsAdvertised" } });
@@ -229,17 +229,17 @@ export class HeartbeatDriver {
         break;
       case "keepAddresses": {
         const addresses = command.ips.map((ip) => this.#ports.placeOf(ip, "").address);
-        this.#tellGuard({ kind: "keptChanged", addresses });
+        this.#postToGuard({ kind: "unmanagedChanged", addresses });
         break;
       }
       case "keepOnTerms":
-        this.#tellGuard({ kind: "termsTold", terms: command.terms });
+        this.#postToGuard({ kind: "termsReceived", terms: command.terms });
         break;
       case "grantRight": {
         const { grant, writtenAtMs } = command;
         const at =
           writtenAtMs === undefined ? this.#ports.now() : this.#ports.instantOf(writtenAtMs);
-        this.#tellGuard({ kind: "granted", grant, at });
+        this.#postToGuard({ kind: "granted", grant, at });
         break;
       }
       case "viewOwners": {
@@ -247,11 +247,11 @@ export class HeartbeatDriver {
           ips.map((ip) => this.#ports.placeOf(ip, "").address);
         const { handed, doubted, yielded } = command.view;
         const spelt = { handed: spell(handed), doubted: spell(doubted), yielded: spell(yielded) };
-        this.#tellGuard({ kind: "ownersViewed", view: { ...command.view, ...spelt } });
+        this.#postToGuard({ kind: "ownersViewed", view: { ...command.view, ...spelt } });
         break;
       }
       case "watchdog":
-        this.#tellGuard({ kind: "watchdogTold", feeding: command.feeding });
+        this.#postToGuard({ kind: "feedingChanged", feeding: command.feeding });
         break;
       case "muteTokens":
         this.#mutedUntil = this.#ports.now() + command.forMs;
@@ -260,10 +260,10 @@ export class HeartbeatDriver {
         this.#ports.relay(command.link, command.sealed);
         break;
       case "leave":
-        this.#tellGuard({ kind: "toldToLeave", isUnbound: command.isUnbound === true });
+        this.#postToGuard({ kind: "leaveRequested", isUnbound: command.isUnbound === true });
         break;
       case "leaveHolding":
-        this.#tellGuard({ kind: "restartFollows", holdForSec: command.holdForSec });
+        this.#postToGuard({ kind: "restartFollows", holdForSec: command.holdForSec });
         break;
       default:
         assertNever(command);
@@ -282,21 +282,27 @@ export class HeartbeatDriver {
     const { requestId } = command;
     if (command.kind === "releaseLease") {
       return {
-        kind: "releaseAsked",
+        kind: "releaseRequested",
         requestId,
         place: this.#ports.placeOf(command.ip, command.nic),
       };
     }
-    const { request, ring: askedIn, writtenAtMs } = command;
+    const { request, ring: requestedIn, writtenAtMs } = command;
     const place = this.#ports.placeOf(request.ip, request.nic);
-    const askedAt = this.#ports.instantOf(writtenAtMs);
-    return { kind: "leaseAsked", requestId, place, request, askedIn, askedAt };
+    const requestedAt = this.#ports.instantOf(writtenAtMs);
+    return { kind: "leaseRequested", requestId, place, request, requestedIn, requestedAt };
   }
 
-  #askAhead(request: LeaseRequest): void {
+  #requestAhead(request: LeaseRequest): void {
     const place = this.#ports.placeOf(request.ip, request.nic);
-    const asked = { askedIn: this.#membership.ring, askedAt: this.#ports.now() };
-    this.#tellGuard({ kind: "leaseAsked", requestId: AHEAD_REQUEST_ID, place, request, ...asked });
+    const origin = { requestedIn: this.#membership.ring, requestedAt: this.#ports.now() };
+    this.#postToGuard({
+      kind: "leaseRequested",
+      requestId: AHEAD_REQUEST_ID,
+      place,
+      request,
+      ...origin,
+    });
   }
 
   #isMuted(): boolean {
@@ -307,7 +313,7 @@ export class HeartbeatDriver {
     this.#post({ to: "membership", event: { kind: "timePassed" } });
   }
 
-  #tellGuard(event: GuardEvent): void {
+  #postToGuard(event: GuardEvent): void {
     this.#post({ to: "guard", event });
   }
 
@@ -355,8 +361,8 @@ export class HeartbeatDriver {
     if (isPeerLate !== this.#guard.owning.isPeerLate) {
       this.#stepGuard({ kind: "latenessChanged", isPeerLate });
     }
-    const peer = viewPeer(state, this.#guard.custody.peer, this.#ports.now());
-    if (peer !== this.#guard.custody.peer) this.#stepGuard({ kind: "peerChanged", peer });
+    const peer = viewPeer(state, this.#guard.fallback.peer, this.#ports.now());
+    if (peer !== this.#guard.fallback.peer) this.#stepGuard({ kind: "peerChanged", peer });
     const holdingBack = hasOverdueLease(this.#guard) ? viewHoldingBack(state) : null;
     if (holdingBack !== null) this.#stepGuard({ kind: "peerHoldsBack", ...holdingBack });
     // Work that may be a little late is done in a wake-up that happens anyway.
@@ -366,10 +372,10 @@ export class HeartbeatDriver {
   #stepGuard(event: GuardEvent): void {
     const { state, effects } = stepGuard(this.#guard, event, this.#ports.now());
     if (changesRecord(this.#guard, state)) this.#ports.record.store(() => recordOf(state));
-    const { phase } = state.custody;
-    if (phase !== this.#guard.custody.phase) {
+    const { mode } = state.fallback;
+    if (mode !== this.#guard.fallback.mode) {
       this.#ports.noteAgent(
-        phase.name === "attended" ? "working" : phase.hasEnded ? "ended" : "hung",
+        mode.name === "attended" ? "working" : mode.hasEnded ? "ended" : "hung",
       );
     }
     this.#guard = state;
@@ -391,10 +397,10 @@ export class HeartbeatDriver {
         this.#ports.link.probe(effect);
         break;
       case "holdAhead":
-        for (const request of effect.requests) this.#askAhead(request);
+        for (const request of effect.requests) this.#requestAhead(request);
         break;
       case "aheadEnded":
-        this.#tellGuard(effect);
+        this.#postToGuard(effect);
         break;
       case "finished":
         this.#ports.finish();
@@ -406,17 +412,17 @@ export class HeartbeatDriver {
 
   #performGuard(effect: GuardEffect): void {
     switch (effect.kind) {
-      case "tellKernel":
-        this.#tellKernel(effect);
+      case "runKernelTask":
+        this.#runKernelTask(effect);
         break;
       case "report":
         this.#report(effect.report);
         break;
       case "exchangeNotices": {
-        const askedAt = this.#ports.now();
-        this.#ports.notices.say(effect.say);
+        const queriedAt = this.#ports.now();
+        this.#ports.notices.say(effect.send);
         this.#ports.notices.listen(effect.listenFor, (heard) =>
-          this.#tellGuard({ kind: "noticesHeard", heard, askedAt }),
+          this.#postToGuard({ kind: "noticesHeard", heard, queriedAt }),
         );
         break;
       }
@@ -439,7 +445,7 @@ export class HeartbeatDriver {
         this.#ports.watchdog.stop();
         break;
       case "readAll":
-        this.#ports.afterInput(() => this.#tellGuard({ kind: "allRead" }));
+        this.#ports.afterInput(() => this.#postToGuard({ kind: "allRead" }));
         break;
       case "agentUnwell":
       case "agentWell":
@@ -461,12 +467,12 @@ export class HeartbeatDriver {
     this.#ports.report(report);
   }
 
-  #tellKernel(effect: GuardEffect & { readonly kind: "tellKernel" }): void {
+  #runKernelTask(effect: GuardEffect & { readonly kind: "runKernelTask" }): void {
     const { taskId, task } = effect;
     this.#ports.kernel.tell(task, {
       refuse: () => refuseTask(this.#guard, effect, this.#ports.now()),
       answer: (writtenAt, answer) =>
-        this.#tellGuard({ kind: "kernelAnswered", taskId, writtenAt, answer }),
+        this.#postToGuard({ kind: "kernelAnswered", taskId, writtenAt, answer }),
     });
   }
 

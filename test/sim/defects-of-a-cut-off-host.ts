@@ -26,7 +26,7 @@ export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
   },
   {
     name: "an unheard takeover wins by its notices",
-    file: "guard/one-owner.ts",
+    file: "guard/judge-notices.ts",
     right: 'isUnheard: typeof tookOver === "string"',
     wrong: "isUnheard: false",
     scenario: "unheard-takeover-cedes-to-notice",
@@ -68,7 +68,7 @@ export const DEFECTS_OF_A_CUT_OFF_HOST: readonly Defect[] = [
   },
   {
     name: "an owner gives way to the notices of an isolated host",
-    file: "guard/one-owner.ts",
+    file: "guard/judge-notices.ts",
     right: 'notice.tookOver === "isolated" &&',
     wrong: "notice.tookOver === false &&",
     scenario: "deaf-standby-boots",

@@ -8,14 +8,14 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "one owner: a host says nothing of what it holds",
     file: "guard/one-owner.ts",
-    right: "listSaid(state, named, now)",
-    wrong: "listSaid(state, [], now)",
+    right: "listOwnNotices(state, candidates, now)",
+    wrong: "listOwnNotices(state, [], now)",
     in: "nothing",
     by: "cut-in-cut",
   },
   {
     name: "one owner: the host that stays first does so although it is not heard",
-    file: "guard/one-owner.ts",
+    file: "guard/judge-notices.ts",
     right: "if (isUnheard || hasRestarted)",
     wrong: "if (hasRestarted)",
     in: "nothing",
@@ -23,8 +23,8 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "one owner: each host gives way at once",
-    file: "guard/one-owner.ts",
-    right: "const isUnheard = notice.at - namedAt > UNHEARD_MS;",
+    file: "guard/judge-notices.ts",
+    right: "const isUnheard = notice.at - sentAt > UNHEARD_MS;",
     wrong: "const isUnheard = true;",
     in: "nothing",
     by: "cut-in-cut",
@@ -38,7 +38,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "leases are renewed after they have run out",
-    file: "guard/take-turns.ts",
+    file: "guard/address-jobs.ts",
     right: "export const RENEW_AFTER_MS = 390;",
     wrong: "export const RENEW_AFTER_MS = 3900;",
   },
@@ -51,8 +51,8 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "one owner: a notice from before a standstill counts as unheard",
-    file: "guard/one-owner.ts",
-    right: " || (isSilent && owning.hearsManyAt === null)",
+    file: "guard/judge-notices.ts",
+    right: " || (isSilent && owning.peerHasManyAt === null)",
     wrong: "",
     scenario: "two-owners-one-stands-still",
   },
@@ -65,15 +65,15 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "one owner: the notice of a restart is ignored",
-    file: "guard/one-owner.ts",
+    file: "guard/judge-notices.ts",
     right: "isUnheard || hasRestarted",
     wrong: "isUnheard",
     scenario: "deaf-owner-restarts-address",
   },
   {
     name: "two owners count from the last failure of an agent",
-    file: "guard/custody.ts",
-    right: "(sharedSince ?? now)",
+    file: "guard/duplicate-addresses.ts",
+    right: "(duplicateSince ?? now)",
     wrong: "now",
     scenario: "agents-fail-in-turn-amid-handover",
   },
@@ -191,7 +191,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a hung agent is not told that its grace is over",
-    file: "guard/custody.ts",
+    file: "guard/guard-modes.ts",
     right: "isExpired = !isGateOpen(state, now);",
     wrong: "isExpired = false;",
     scenario: "hung-agent-reads-of-the-loss-late-without-an-address",
@@ -276,13 +276,13 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "a new guard does not adopt the addresses of the previous one",
     file: "guard/step-guard.ts",
-    right: "return adopt(state, event.record, now);",
+    right: "return adoptRecord(state, event.record, now);",
     wrong: "return unchanged(state);",
     scenario: "restart-probe-hangs-one-way",
   },
   {
     name: "a guard without an agent releases what nobody has accepted",
-    file: "guard/decide-custody.ts",
+    file: "guard/decide-addresses.ts",
     right: 'peer.offerState === "accepts"',
     wrong: "true",
     scenario: "both-agents-hang",
@@ -303,9 +303,9 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a guard without an agent ignores the witness",
-    file: "guard/decide-custody.ts",
-    right: "if (isRemovalDue(state, now) || isClaimedOnEcho(state, now))",
-    wrong: "if (isClaimedOnEcho(state, now))",
+    file: "guard/decide-addresses.ts",
+    right: "if (isRemovalDue(state, now) || isEchoVoided(state, now))",
+    wrong: "if (isEchoVoided(state, now))",
     scenario: "witness-both-agents-down",
   },
   {
@@ -516,7 +516,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a node that leaves says that it holds nothing",
-    file: "guard/guard.ts",
+    file: "guard/guard-queries.ts",
     right: "return holdings.filter(mayBeHere).map(({ place }) => place.ip);",
     wrong: 'return holdings.length < 0 ? [""] : [];',
     scenario: "agent-kill",
@@ -735,7 +735,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a guard without an agent releases when its peer is silent",
-    file: "guard/decide-custody.ts",
+    file: "guard/decide-addresses.ts",
     right: 'keep("peerSilent")',
     wrong: 'releaseAll(state, "peerSilent")',
     scenario: "lease-outlasts-dead-guard",
@@ -798,7 +798,7 @@ export const DEFECTS: readonly Defect[] = [
   },
   {
     name: "a guard without an agent gives up addresses that its deaf peer lacks",
-    file: "guard/decide-custody.ts",
+    file: "guard/decide-addresses.ts",
     right: "peerOnlyHolds.length > 0 &&",
     wrong: "peerOnlyHolds.length < 0 &&",
     scenario: "deaf-peer-holds-one-of-two",

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import { type AgentWatch, lookAtAgent, noteAnswer, startWatch } from "./agent-watch.ts";
+import { type AgentWatch, checkAgent, noteAnswer, startWatch } from "./agent-watch.ts";
 
 /** A second after its start, when the first ping is written. */
 function asked(): AgentWatch {
-  const half = lookAtAgent(startWatch(1000, 0), 500).watch;
-  const { watch, due } = lookAtAgent(half, 1000);
+  const half = checkAgent(startWatch(1000, 0), 500).watch;
+  const { watch, due } = checkAgent(half, 1000);
   assert.equal(due, "ping");
   return watch;
 }
@@ -15,9 +15,9 @@ function asked(): AgentWatch {
 function judgedAt(first: AgentWatch, until: number, answers: (ping: number) => boolean) {
   let watch = first;
   for (let now = 0; now <= until; now += 100) {
-    const look = lookAtAgent(watch, now);
+    const look = checkAgent(watch, now);
     watch = look.watch;
-    if (look.due === "judgement") return now;
+    if (look.due === "timeout") return now;
     if (look.due === "ping" && answers(watch.ping)) watch = noteAnswer(watch, watch.ping);
   }
   return null;
@@ -38,7 +38,7 @@ suite("guard: does the agent work", () => {
   });
 
   test("a process that stood still itself gives the agent its time again", () => {
-    assert.equal(lookAtAgent(asked(), 9000).due, "nothing");
+    assert.equal(checkAgent(asked(), 9000).due, "nothing");
   });
 
   test("work counts as an answer, unless the agent is unwell already", () => {

@@ -1,40 +1,51 @@
 /**
- * Two owners off a segment, where no notice passes. Agents that meet settle that at once, unless a
- * probe or a stop of the address hangs or fails. Then their guards settle it by their tokens.
+ * Ends split brain for addresses that are not on a shared network segment, where hold notices
+ * cannot reach the peer. The agents normally resolve it as soon as they meet. If a probe or a stop
+ * hangs or fails, the guards resolve it instead, from the addresses listed in heartbeat tokens.
  */
 import type { Instant } from "../../../base/index.ts";
 import { type AddressPlace, isSameRing } from "../model/index.ts";
-import { type Guard, isUnseen, listLeased, withCustody } from "./guard.ts";
+import { type Guard, withFallback } from "./guard.ts";
+import { isUnverified, listLeased } from "./guard-queries.ts";
 
-/** Time that the agents get. */
+/** How long the agents get to end a split brain before the guards step in. */
 const AGENTS_MS = 1000;
-/** Time for a host to hear that the other one has given way. */
-const TURN_MS = 300;
+/** The gap between the two hosts' deadlines: enough to learn that the other host has given way. */
+const STAGGER_MS = 300;
 
-/** The addresses off a segment that are held here, until the agents of this ring have agreed. */
+/**
+ * The addresses held here that are not on a shared segment, and so may be on the peer unnoticed.
+ * The list is empty unless the nodes share a ring in which their agents have yet to agree on
+ * owners.
+ */
 export function listUnsettled(state: Guard): readonly AddressPlace[] {
-  const { custody, owning, ring, isPeerHeard } = state;
-  if (!isPeerHeard || ring === null || custody.phase.name !== "attended") return [];
-  // A later doubt is no split brain: a refresh may have erased the history of a handover.
+  const { fallback, owning, ring, isPeerHeard } = state;
+  if (!isPeerHeard || ring === null || fallback.mode.name !== "attended") return [];
+  // Once the agents have agreed in this ring, an address on both hosts is not taken for split
+  // brain. It may be in a handover whose history was erased by `lbctl resource refresh`.
   if (owning.lastAgreedIn !== null && isSameRing(owning.lastAgreedIn, ring)) return [];
-  const others = new Set([...custody.restorable, ...custody.cloned, ...owning.handed]);
+  const excluded = new Set([...fallback.restorable, ...fallback.cloned, ...owning.handed]);
   return listLeased(state)
-    .filter((one) => !isUnseen(state, one) && !others.has(one.place.address))
+    .filter((one) => !isUnverified(state, one) && !excluded.has(one.place.address))
     .map(({ place }) => place);
 }
 
-/** Those of them that the peer's tokens name too. */
+/** The addresses from `listUnsettled` that the peer also lists as held in its tokens. */
 export function listDisputed(state: Guard): readonly AddressPlace[] {
-  const { holds } = state.custody.peer;
+  const { holds } = state.fallback.peer;
   return holds.length === 0 ? [] : listUnsettled(state).filter(({ ip }) => holds.includes(ip));
 }
 
-/** Tokens do not say who took over, so the host that would win the tie-break waits longer. */
-export function timeDispute(state: Guard, now: Instant): Guard {
-  const { custody, owning, settings } = state;
+/**
+ * Sets or clears the deadline at which this host gives up addresses that both hosts hold. Tokens do
+ * not carry the facts for the tie-break, so each host waits longer the higher it ranks itself. The
+ * loser then gives way first.
+ */
+export function updateDisputeTimer(state: Guard, now: Instant): Guard {
+  const { fallback, owning, settings } = state;
   const isDisputed = listDisputed(state).length > 0;
-  if (isDisputed === (custody.disputedUntil !== null)) return state;
-  const turns = (owning.tookOver === true ? 2 : 0) + (settings.localId < settings.peerId ? 1 : 0);
-  const disputedUntil = isDisputed ? now + AGENTS_MS + turns * TURN_MS : null;
-  return withCustody(state, { disputedUntil });
+  if (isDisputed === (fallback.disputedUntil !== null)) return state;
+  const rank = (owning.tookOver === true ? 2 : 0) + (settings.localId < settings.peerId ? 1 : 0);
+  const disputedUntil = isDisputed ? now + AGENTS_MS + rank * STAGGER_MS : null;
+  return withFallback(state, { disputedUntil });
 }

@@ -51,7 +51,7 @@ class World {
 
 function fed(): World {
   const world = new World();
-  world.post({ kind: "watchdogTold", feeding: "fed" });
+  world.post({ kind: "feedingChanged", feeding: "fed" });
   assert.deepEqual(world.taken(), ["feedWatchdog 0"]);
   return world;
 }
@@ -60,8 +60,8 @@ suite("guard: the watchdog of the host", () => {
   test("nobody touches it before the agent asks for it", () => {
     const world = new World();
     world.run(5000);
-    world.post({ kind: "watchdogTold", feeding: "off" });
-    world.post({ kind: "toldToLeave" });
+    world.post({ kind: "feedingChanged", feeding: "off" });
+    world.post({ kind: "leaveRequested" });
     assert.deepEqual(world.taken(), []);
   });
 
@@ -88,9 +88,9 @@ suite("guard: the watchdog of the host", () => {
 
   test("a host that is to be reset is reset, also when its agent leaves", () => {
     const world = fed();
-    world.post({ kind: "watchdogTold", feeding: "starved" });
+    world.post({ kind: "feedingChanged", feeding: "starved" });
     world.run(5000);
-    world.post({ kind: "toldToLeave" });
+    world.post({ kind: "leaveRequested" });
     assert.deepEqual(world.taken(), ["starveWatchdog 0"]);
   });
 
@@ -99,16 +99,16 @@ suite("guard: the watchdog of the host", () => {
     world.answers = false;
     world.run(5000);
     world.taken();
-    world.post({ kind: "watchdogTold", feeding: "fed" });
-    world.post({ kind: "watchdogTold", feeding: "starved" });
+    world.post({ kind: "feedingChanged", feeding: "fed" });
+    world.post({ kind: "feedingChanged", feeding: "starved" });
     assert.deepEqual(world.taken(), []);
   });
 
   test("it is stopped when nobody wants it any more, or when the agent leaves", () => {
     const unwanted = fed();
-    unwanted.post({ kind: "watchdogTold", feeding: "off" });
+    unwanted.post({ kind: "feedingChanged", feeding: "off" });
     const leaving = fed();
-    leaving.post({ kind: "toldToLeave" });
+    leaving.post({ kind: "leaveRequested" });
     for (const world of [unwanted, leaving]) {
       world.run(5000);
       assert.deepEqual(world.taken(), ["stopWatchdog 0"]);

@@ -1,51 +1,57 @@
 /**
- * The watchdog of the host is fed while the agent works and does not say otherwise. A process that
- * ends without a goodbye leaves it running: the next agent of this host feeds it again, or the host
- * is reset (docs/decisions/0030).
+ * Feeds the host's watchdog for as long as the agent works and wants it fed. If this process ends
+ * without a clean shutdown, the watchdog keeps running. It then resets the host, unless a restarted
+ * agent has it fed again in time (docs/decisions/0030).
  */
 import { type Instant, unchanged } from "../../../base/index.ts";
 import type { WatchdogFeeding } from "../model/index.ts";
 import type { Guard, GuardStep } from "./guard.ts";
 
-/** This long after a feeding the next one comes as soon as anything wakes the process. */
+/** The watchdog is fed at the first wake-up that comes this long after the last feeding. */
 const FEED_AFTER_MS = 1000;
-/** Longest wait for that; then a timer wakes it. */
+/** If nothing else wakes the process within this time after a feeding is due, a timer does. */
 const FEED_SLACK_MS = 1000;
 
-/** Applies the agent's new instruction for the watchdog. */
+/** Applies the agent's new instruction to feed, starve or stop the watchdog. */
 export function changeFeeding(state: Guard, feeding: WatchdogFeeding, now: Instant): GuardStep {
   const changed = { ...state, feeding };
   if (feeding === "fed") return isFed(changed) ? feed(changed, now) : unchanged(changed);
-  if (feeding === "starved") return { ...starve(state), state: changed };
+  if (feeding === "starved") return { ...starveWatchdog(state), state: changed };
   return { state: changed, effects: state.feeding === "off" ? [] : [{ kind: "stopWatchdog" }] };
 }
 
 /**
- * To be called as the feeding ends. Linux feeds a watchdog when it is closed: left open, it would
- * get its whole timeout again when this process ends, after the peer has begun to count.
+ * Closes the watchdog device at the moment when feeding stops. Linux counts a close as a feeding.
+ * If the device stayed open until this process ends, its timeout would start again then, and the
+ * host would be reset later than the peer assumes.
  */
-export function starve(state: Guard): GuardStep {
+export function starveWatchdog(state: Guard): GuardStep {
   return { state, effects: isFed(state) ? [{ kind: "starveWatchdog" }] : [] };
 }
 
-/** To be called whenever the process is awake. */
-export function feedDue(state: Guard, now: Instant): GuardStep {
+/** Feeds the watchdog about once a second. Call this at every wake-up of the process. */
+export function feedIfDue(state: Guard, now: Instant): GuardStep {
   return isFed(state) && now - state.fedAt >= FEED_AFTER_MS ? feed(state, now) : unchanged(state);
 }
 
-/** The latest time to call `feedDue`; null: never. */
+/**
+ * The latest time at which `feedIfDue` must be called, or null if the watchdog is not being fed.
+ */
 export function feedDueAt(state: Guard): Instant | null {
   return isFed(state) ? state.fedAt + FEED_AFTER_MS + FEED_SLACK_MS : null;
 }
 
-/** The agent has stopped all that it manages. A host that is to be reset is reset anyway. */
+/**
+ * Disarms the watchdog after the agent has stopped all its resources. A watchdog that is being
+ * starved is left running, because that host is meant to be reset.
+ */
 export function stopFeeding(state: Guard): GuardStep {
   return state.feeding === "fed"
     ? { state: { ...state, feeding: "off" }, effects: [{ kind: "stopWatchdog" }] }
     : unchanged(state);
 }
 
-/** Feeds the watchdog once more: the next agent then has the whole timeout to start. */
+/** Feeds the watchdog before a restart, so that the new agent has the whole timeout to start. */
 export function feedOnceMore(state: Guard, now: Instant): GuardStep {
   return state.feeding === "fed" ? feed(state, now) : unchanged(state);
 }

@@ -1,40 +1,30 @@
-/** The ownership record of the guard: what it leaves to its successor, and how that goes on. */
+/**
+ * Converts between the guard's state and its ownership record (`ownership.json` in the run folder).
+ * Each new agent starts a new guard, which takes over the addresses by reading that record.
+ */
 import type { Instant } from "../../../base/index.ts";
-import { isInheritedRight, type OwnershipRecord } from "../model/index.ts";
+import { type AddressPlace, isInheritedRight, type OwnershipRecord } from "../model/index.ts";
+import { newLease, releasePlaces } from "./address-jobs.ts";
 import { adoptRight, describeKeeping } from "./gate.ts";
-import {
-  type Guard,
-  type GuardEffect,
-  type GuardStep,
-  type Holding,
-  isKept,
-  listMissing,
-  withCustody,
-} from "./guard.ts";
-import { withdrawUndertaking } from "./restore-addresses.ts";
-import { leaseOf, put, releasePlaces } from "./take-turns.ts";
+import { type Guard, type GuardStep, type Holding, withFallback, withHolding } from "./guard.ts";
+import { type GuardReport, reportToAgent } from "./guard-events.ts";
+import { isUnmanaged, listMissing } from "./guard-queries.ts";
+import { withdrawHoldOff } from "./hold-off.ts";
 
-/** What the next guard of this host has to know. */
+type RecordedAddress = OwnershipRecord["addresses"][number];
+
+/** Builds the ownership record, which holds all that the next guard on this host needs to know. */
 export function recordOf(state: Guard): OwnershipRecord {
-  const { holdings, ahead, custody, owning } = state;
+  const { holdings, fallback, owning } = state;
   const addresses = holdings
-    .filter(({ place }) => !isKept(state, place))
-    .map(({ place, lease, turns }): OwnershipRecord["addresses"][number] => {
-      const last = turns.at(-1);
-      const request = last?.kind === "add" ? last.asked.request : lease?.request;
-      const isWanted = last?.kind !== "remove" && ahead.every(({ name }) => name !== place.name);
-      // The next agent would not know of the handover, and could get a lease beside the peer's.
-      const isDoubted = owning.doubted?.includes(place.address) === true;
-      return request !== undefined && isWanted && !isDoubted
-        ? { place, state: "held", request }
-        : { place, state: "unknown" };
-    });
-  const { isPeerOlder, restorable, cloned, isPeerFenced, wasRestored, decision } = custody;
-  const missing = custody.phase.name === "attended" ? [] : listMissing(state);
-  const isBound = custody.undertaking !== null;
+    .filter(({ place }) => !isUnmanaged(state, place))
+    .map((holding) => recordAddress(state, holding));
+  const { isPeerOlder, restorable, cloned, isPeerFenced, wasRestored, decision } = fallback;
+  const missing = fallback.mode.name === "attended" ? [] : listMissing(state);
+  const isBound = fallback.holdOff !== null;
   return {
     addresses,
-    unmanaged: state.kept,
+    unmanaged: state.unmanaged,
     keeping: describeKeeping(state),
     right: state.gate.granted,
     isPeerOlder,
@@ -45,50 +35,78 @@ export function recordOf(state: Guard): OwnershipRecord {
   };
 }
 
-/** Goes on where the previous guard ended. An address is renewed only if the kernel shows it. */
-export function adopt(state: Guard, record: OwnershipRecord, now: Instant): GuardStep {
+/** The next guard renews an address recorded as `held`, and removes one recorded as `unknown`. */
+function recordAddress({ ahead, owning }: Guard, { place, lease, jobs }: Holding): RecordedAddress {
+  const last = jobs.at(-1);
+  const request = last?.kind === "add" ? last.requested.request : lease?.request;
+  const isWanted = last?.kind !== "remove" && ahead.every(({ name }) => name !== place.name);
+  // An address in a handover is not passed on. The next agent would not know about the handover,
+  // and could get a witness lease for an address that the peer has too.
+  const isDoubted = owning.doubted?.includes(place.address) === true;
+  return request !== undefined && isWanted && !isDoubted
+    ? { place, state: "held", request }
+    : { place, state: "unknown" };
+}
+
+/** Continues from the previous guard's record: renews its addresses, and finishes its removals. */
+export function adoptRecord(state: Guard, record: OwnershipRecord, now: Instant): GuardStep {
   const { addresses, keeping, isPeerOlder, tookOver, unheard } = record;
-  const held = addresses.flatMap((one): readonly Holding[] => {
-    if (one.state !== "held") return [];
-    // Like a lease without an end, it is looked up before its first renewal.
-    const lease = { ...leaseOf(one.request, now), isEndless: true, renewAfter: now };
-    return [{ place: one.place, lease, left: null, turns: [], taskId: null }];
-  });
+  const held = addresses.flatMap((one) => (one.state === "held" ? adoptHolding(one, now) : []));
   const adopted = held.map(({ place }) => place);
   const owning = { ...state.owning, tookOver: adopted.length > 0 && (unheard ?? tookOver) };
-  const next = withCustody(
+  const next = withFallback(
     { ...adoptRestoring(adoptRight(state, record, now), record, now), owning },
     { mayKeep: keeping !== "never", isPeerOlder, adopted },
   );
   const unknown = addresses.filter((one) => one.state !== "held").map(({ place }) => place);
-  const left = unknown.map((place): Holding => {
-    return { place, lease: null, left: { prefixLength: null }, turns: [], taskId: null };
-  });
-  const removed = releasePlaces([...held, ...left].reduce(put, next), unknown, null);
+  const holdings = [...held, ...unknown.map(leftoverAt)];
+  const removed = releasePlaces(holdings.reduce(withHolding, next), unknown, null);
   if (adopted.length === 0) return removed;
-  const report = { kind: "adopted", places: adopted.map(({ name }) => name) } as const;
-  const told: GuardEffect[] = [{ kind: "report", report }];
-  const right = next.gate.granted.reason;
-  if (isInheritedRight(right))
-    told.push({ kind: "report", report: { kind: "rightInherited", right } });
-  if (unheard !== undefined)
-    told.push({ kind: "report", report: { kind: "unheardInherited", rank: unheard } });
-  if (next.custody.wasRestored) told.push({ kind: "report", report: { kind: "rightsLost" } });
-  return { ...removed, effects: [...told, ...removed.effects] };
+  const reports = listAdoptionReports(next, record).map(reportToAgent);
+  return { ...removed, effects: [...reports, ...removed.effects] };
 }
 
-/** Agents that crash in a loop replace the guard each time, and must not end a restoration. */
+function adoptHolding(
+  { place, request }: RecordedAddress & { readonly state: "held" },
+  now: Instant,
+): Holding {
+  // The address may have expired since the record was written, and a renewal would add it again.
+  // Marking the lease as endless makes the guard check that the address exists before renewing it.
+  const lease = { ...newLease(request, now), isEndless: true, renewAfter: now };
+  return { place, lease, leftover: null, jobs: [], taskId: null };
+}
+
+function leftoverAt(place: AddressPlace): Holding {
+  return { place, lease: null, leftover: { prefixLength: null }, jobs: [], taskId: null };
+}
+
+/** The reports from which the new agent learns what was adopted, and by what right it is held. */
+function listAdoptionReports({ fallback, gate }: Guard, { unheard }: OwnershipRecord) {
+  const places = fallback.adopted.map(({ name }) => name);
+  const reports: GuardReport[] = [{ kind: "adopted", places }];
+  const right = gate.granted.reason;
+  if (isInheritedRight(right)) reports.push({ kind: "rightInherited", right });
+  if (unheard !== undefined) reports.push({ kind: "unheardInherited", rank: unheard });
+  if (fallback.wasRestored) reports.push({ kind: "rightsLost" });
+  return reports;
+}
+
+/**
+ * Takes over the list of addresses to restore, and any hold-off given to the peer. An agent in a
+ * crash loop replaces the guard at every start, and that must not make the guard forget either.
+ */
 function adoptRestoring(state: Guard, record: OwnershipRecord, now: Instant): Guard {
   if (record.restoring === undefined) {
-    // Release 0.4.0 took every address on `lo` for one that both hosts may have.
+    // A record of release 0.4.0 lists no clones. That release allowed any address on the loopback
+    // interface to be on both hosts, so those addresses are treated as clones.
     const onLo = record.addresses.filter(({ place }) => place.nic === "lo");
-    return withCustody(state, { cloned: onLo.map(({ place }) => place.address) });
+    return withFallback(state, { cloned: onLo.map(({ place }) => place.address) });
   }
   const { restorable, cloned, isPeerFenced, wasRestored, missing, isBound } = record.restoring;
   const held = record.addresses.flatMap((one) =>
     one.state === "held" ? { place: one.place, request: one.request } : [],
   );
   const assigned = [...held, ...missing];
-  const next = withCustody(state, { restorable, cloned, isPeerFenced, wasRestored, assigned });
-  return isBound ? withdrawUndertaking(next, now) : next;
+  const next = withFallback(state, { restorable, cloned, isPeerFenced, wasRestored, assigned });
+  return isBound ? withdrawHoldOff(next, now) : next;
 }

@@ -1,325 +1,273 @@
-import {
-  type Instant,
-  NO_PEAK,
-  type RecentPeak,
-  readPeak,
-  type Step,
-} from "../../../base/index.ts";
-import {
-  type AddressPlace,
-  type AgentEffect,
-  type Echo,
-  type Grant,
-  type GuardDecision,
-  type GuardFactsChange,
-  type HeardNotice,
-  type HeartbeatReport,
-  type HoldNotice,
-  type HoldRight,
-  type KeepingTerms,
-  type KernelAnswer,
-  type KernelTask,
-  type LeaseRequest,
-  leaseLifetimeSec,
-  type OwnershipRecord,
-  type OwnersView,
-  type PeerGuardView,
-  type ProbeAnswer,
-  type RingId,
-  type WatchdogFeeding,
+/** The state of the guard. README.md in this folder explains the terms and the transitions. */
+import { type Instant, NO_PEAK, type RecentPeak, type Step } from "../../../base/index.ts";
+import type {
+  AddressPlace,
+  Echo,
+  Grant,
+  GuardDecision,
+  HoldRight,
+  KeepingTerms,
+  LeaseRequest,
+  OwnersView,
+  PeerGuardView,
+  RingId,
+  WatchdogFeeding,
 } from "../model/index.ts";
 import { type AgentWatch, startWatch } from "./agent-watch.ts";
+import type { GuardEffect, LeaseRequested } from "./guard-events.ts";
 
-/** Settings that stay the same for one life of the heartbeat process. */
+/** Settings that do not change while the heartbeat process runs. */
 export interface GuardSettings {
   readonly localId: number;
   readonly peerId: number;
   readonly tokenTimeoutMs: number;
-  /** True when a supervisor (systemd) starts a dead agent again at once. */
+  /** True if a supervisor (systemd) restarts the agent as soon as it dies. */
   readonly isSupervised: boolean;
   readonly hasWitness: boolean;
-  /** Each time this many addresses are held, all leases get one second longer while all is well. */
+  /** Address lifetimes grow by one second for every this many addresses; see long-leases.ts. */
   readonly addressesOfSecond: number;
 }
 
-/** The id of a request that is made ahead of the agent; the agent counts its own from 1. */
-export const AHEAD_REQUEST_ID = 0;
-/** The id with which a guard without an agent puts an address back. */
-export const RESTORE_REQUEST_ID = -1;
-
-/** An undertaking of the peer counts for this long after the token of ours that it echoes. */
-export const UNDERTAKING_FRESH_MS = 250;
-
-/** Everything that the guard reacts to. */
-export type GuardEvent =
-  /** The process is awake, for whatever reason. */
-  | { readonly kind: "timePassed" }
-  /** The agent wants an address to be held here. */
-  | {
-      readonly kind: "leaseAsked";
-      readonly requestId: number;
-      readonly place: AddressPlace;
-      readonly request: LeaseRequest;
-      /** The ring that the agent knew when it asked; null: none yet. */
-      readonly askedIn: RingId | null;
-      readonly askedAt: Instant;
-    }
-  | { readonly kind: "releaseAsked"; readonly requestId: number; readonly place: AddressPlace }
-  /** Addresses that were held ahead of the agent must go, unless it has asked for them since. */
-  | { readonly kind: "aheadEnded" }
-  | KernelAnswered
-  /** The agent answered a ping. */
-  | { readonly kind: "agentAnswered"; readonly ping: number | null }
-  /** Effect `readAll` was carried out: an answer of the agent would have been read. */
-  | { readonly kind: "allRead" }
-  /** `hasGivenWay`: the peer takes over, and does not hear this node. */
-  | {
-      readonly kind: "ringChanged";
-      readonly ring: RingId;
-      readonly hasGivenWay: boolean;
-      /** The peer has formed a ring without this node, and may have taken over. */
-      readonly isEvicted: boolean;
-      /** The addresses of a peer that has just said that its agent failed. Absent: it has not. */
-      readonly unwellPeerHolds?: readonly string[] | null;
-      /** The peer's addresses, if it claims no takeover. */
-      readonly peerOnlyHolds?: readonly string[];
-    }
-  /** Tokens of a peer that is a member come in time, or no longer do. */
-  | { readonly kind: "hearingChanged"; readonly isPeerHeard: boolean }
-  /** The peer has echoed the token of `sentAt`. It claims no takeover, and holds only these. */
-  | { readonly kind: "peerHoldsBack"; readonly sentAt: Instant; readonly holds: readonly string[] }
-  /** The peer is no member, or its next token is overdue; or that is over. */
-  | { readonly kind: "latenessChanged"; readonly isPeerLate: boolean }
-  | { readonly kind: "ownersViewed"; readonly view: OwnersView }
-  /** The answer to effect `exchangeNotices`. */
-  | {
-      readonly kind: "noticesHeard";
-      readonly heard: readonly HeardNotice[];
-      readonly askedAt: Instant;
-    }
-  /** The full list of addresses that stay here whatever happens to the agent. */
-  | { readonly kind: "keptChanged"; readonly addresses: readonly string[] }
-  | { readonly kind: "granted"; readonly grant: Grant; readonly at: Instant }
-  | { readonly kind: "echoed"; readonly echo: Echo }
-  | { readonly kind: "watchdogTold"; readonly feeding: WatchdogFeeding }
-  | CustodyEvent;
-
-/** The events about the end of an agent, and the time without one. */
-export type CustodyEvent =
-  /** The agent has stopped all that it manages: the remaining addresses stay permanently. */
-  | { readonly kind: "toldToLeave"; readonly isUnbound?: boolean }
-  /** The next agent of this host comes soon: until then addresses stay here for `holdForSec`. */
-  | { readonly kind: "restartFollows"; readonly holdForSec: number }
-  | { readonly kind: "termsTold"; readonly terms: KeepingTerms }
-  | { readonly kind: "recordFound"; readonly record: OwnershipRecord }
-  | { readonly kind: "peerChanged"; readonly peer: PeerGuardView }
-  /** All ports of this host's servers have closed, or one is open again. */
-  | { readonly kind: "serverChanged"; readonly isDown: boolean }
-  | {
-      readonly kind: "addressesProbed";
-      readonly probeId: number;
-      readonly answers: readonly ProbeAnswer[];
-    }
-  /** The next guard needs the ports, and will adopt the addresses. */
-  | { readonly kind: "replaced" }
-  /** The agent is gone. */
-  | { readonly kind: "inputEnded" }
-  /** Somebody ends this process alone. */
-  | { readonly kind: "terminated" };
-
-/** The outcome of a kernel task, which may not have reached the kernel. */
-export interface KernelAnswered {
-  readonly kind: "kernelAnswered";
-  readonly taskId: number;
-  /** Time of writing: a lifetime counts from then on at the earliest. */
-  readonly writtenAt: Instant;
-  readonly answer: KernelAnswer;
+/** The whole state of the guard, which adds, renews and removes this host's virtual addresses. */
+export interface Guard {
+  readonly settings: GuardSettings;
+  readonly watch: AgentWatch;
+  readonly ring: RingId | null;
+  /** True while the peer is a ring member whose heartbeat tokens arrive in time. */
+  readonly isPeerHeard: boolean;
+  /** True while this node must hold no addresses: the peer cannot hear it, and is taking over. */
+  readonly hasGivenWay: boolean;
+  /** True once this process has begun to shut down. */
+  readonly isLeaving: boolean;
+  /** True if the peer will be informed of the agent's failure as soon as the removals finish. */
+  readonly isUnwellPending: boolean;
+  /** The last message to the peer, while it waits for kernel tasks to finish; otherwise null. */
+  readonly farewell: Farewell | null;
+  /** Addresses that the cluster does not manage, as in maintenance mode, in canonical form. */
+  readonly unmanaged: readonly string[];
+  readonly gate: Gate;
+  /** The agent's last instruction for the host's watchdog. */
+  readonly feeding: WatchdogFeeding;
+  readonly fedAt: Instant;
+  readonly holdings: readonly Holding[];
+  /** Addresses that were taken over without waiting for the agent, which has not requested them. */
+  readonly ahead: readonly AddressPlace[];
+  readonly owning: Owning;
+  readonly fallback: Fallback;
+  /** The highest age that an address lease has recently reached before it was renewed. */
+  readonly renewedAges: RecentPeak;
+  readonly nextTaskId: number;
 }
 
-/** The reports that come from the guard alone. */
-export type GuardReport = Extract<
-  HeartbeatReport,
-  {
-    readonly kind:
-      | "ping"
-      | "adopted"
-      | "decided"
-      | "rightInherited"
-      | "rightRecorded"
-      | "unheardInherited"
-      | "rightsLost"
-      | "rightExpired"
-      | "staying"
-      | "leaseHeld"
-      | "leaseReleased"
-      | "leaseLost"
-      | "ownersChanged"
-      | "paused";
-  }
->;
+/** A new state of the guard, together with the effects that the transition causes. */
+export type GuardStep = Step<Guard, GuardEffect>;
 
-/** Something for the caller to do; the effects of a step are carried out in order. */
-export type GuardEffect =
-  | { readonly kind: "tellKernel"; readonly taskId: number; readonly task: KernelTask }
-  | { readonly kind: "report"; readonly report: GuardReport }
-  | {
-      readonly kind: "exchangeNotices";
-      readonly say: readonly HoldNotice[];
-      readonly listenFor: readonly HoldNotice[];
-    }
-  | { readonly kind: "stopNotices" }
-  | (AgentEffect & { readonly kind: "probeAddresses" })
-  | { readonly kind: "announce"; readonly request: LeaseRequest }
-  /** Restart the watchdog's timeout. */
-  | { readonly kind: "feedWatchdog" }
-  /** Close the device and leave it running. */
-  | { readonly kind: "starveWatchdog" }
-  | { readonly kind: "stopWatchdog" }
-  /** Read what waits in pipes and sockets, then come back with `allRead`. */
-  | { readonly kind: "readAll" }
-  /** The peer is told that the agent does not answer; `holds`: what could not be removed. */
-  | { readonly kind: "agentUnwell"; readonly holds: readonly string[] }
-  | { readonly kind: "agentWell" }
-  | GuardFactsChange
-  /** Say goodbye, then end. */
-  | {
-      readonly kind: "leave";
-      readonly as: "leaving" | "unwell";
-      readonly holds: readonly string[];
-    };
+/** Everything that the guard knows about one address on one interface. */
+export interface Holding {
+  readonly place: AddressPlace;
+  /** Null unless the address has been added and the guard intends to keep it. */
+  readonly lease: Lease | null;
+  /**
+   * Set if the address is no longer renewed, but may still be in the kernel. Deleting it takes its
+   * prefix length, which is null if unknown.
+   */
+  readonly leftover: { readonly prefixLength: number | null } | null;
+  /** The queue of changes to this address. The first job is running, and the others are waiting. */
+  readonly jobs: readonly AddressJob[];
+  /** The id of the kernel task that the running job is waiting for. */
+  readonly taskId: number | null;
+}
 
+/**
+ * An address lease: the kernel deletes the address unless the guard keeps renewing its lifetime.
+ */
 export interface Lease {
   readonly request: LeaseRequest;
-  /** Time at which the address was added. */
+  /** When the address was added, or adopted from the previous guard. */
   readonly heldAt: Instant;
-  /** Time at which the last renewal that worked was written, plus its extra lifetime. */
+  /** When the last successful renewal was sent. For a long lease, its extra lifetime is added. */
   readonly renewedAt: Instant;
-  /** True when it has an extra lifetime; see renew-leases.ts. */
+  /** True if the last renewal set a longer lifetime than usual; see long-leases.ts. */
   readonly isLong: boolean;
-  /** Earliest time for the next renewal. */
+  /** When the next renewal, or the retry of a failed one, is due. */
   readonly renewAfter: Instant;
-  /** The kernel keeps it until somebody removes it. */
+  /**
+   * True if the address has an unlimited lifetime in the kernel. An adopted address also starts
+   * with this flag, which makes the guard check that the address exists before renewing it.
+   */
   readonly isEndless: boolean;
   readonly renewal: Renewal | null;
-  /** Present while a lease that has missed its renewal in a pause waits for the peer's token. */
+  /** Present while the lease waits for the peer's token, after a pause made it miss its renewal. */
   readonly overdue?: Overdue;
 }
 
-/** The wait of a lease after a pause; see renew-leases.ts. */
-export interface Overdue {
-  /** An echo of a token from this time on proves that the peer has heard this host again. */
-  readonly awakeFromAt: Instant;
-  /** Such an echo has come, in a token that claims no takeover. */
-  readonly isCleared: boolean;
-  /** The reason to report if the lease is lost after all. */
-  readonly reason: string;
-}
-
-/** A renewal that the kernel has not answered. */
+/** A renewal, or a check of the address, that was sent to the kernel and is not answered yet. */
 export interface Renewal {
   readonly taskId: number;
   readonly isEndless: boolean;
   readonly extraMs: number;
 }
 
-/** Something that is done to one address; the others wait for their turn. */
-export type Turn =
+/** The state of an address lease that missed its renewal because this process was paused. */
+export interface Overdue {
+  /**
+   * If the peer echoes a token sent at or after this time, it has heard this host since the pause.
+   */
+  readonly awakeFromAt: Instant;
+  /** True once the peer has echoed a token from after the pause, without claiming a takeover. */
+  readonly isCleared: boolean;
+  /** The reason to report to the agent if the lease is lost after all. */
+  readonly reason: string;
+}
+
+/** A change to one address, which may take several kernel tasks; see address-jobs.ts. */
+export type AddressJob =
   | {
       readonly kind: "add";
-      readonly asked: GuardEvent & { readonly kind: "leaseAsked" };
-      /** Reason why the address must not be added after all; null: it may. */
+      readonly requested: LeaseRequested;
+      /** Why the job was cancelled while it was in the queue, or null if it was not. */
       readonly refusal: "released" | "ipHangs" | null;
+      /** True for the second attempt, which is made by a newly started `ip` process. */
       readonly isFresh: boolean;
     }
   | {
       readonly kind: "remove";
       readonly cause: RemovalCause;
       readonly triesLeft: number;
+      /** The prefix lengths with which the kernel still showed the address after the last try. */
       readonly prefixLengths: readonly number[];
     }
-  /** First the address is checked, then its lifetime is set. */
+  /** At shutdown: check that the address still exists, then give it a last lifetime of `forSec`. */
   | {
       readonly kind: "extend";
       readonly lease: Lease;
       readonly forSec: number;
-      readonly hasSeen: boolean;
+      readonly isChecked: boolean;
     };
 
-/** Reason why an address is removed; it also decides how the removal is reported. */
+/** Why an address is being removed. The cause determines which report the agent gets afterwards. */
 export type RemovalCause =
-  | { readonly kind: "asked"; readonly requestId: number }
-  /** A lease that was wanted has ended by itself. */
+  | { readonly kind: "requested"; readonly requestId: number }
+  /** The lease could not be renewed. `wasRemoved` is set if the address was already missing. */
   | { readonly kind: "lost"; readonly reason: string; readonly wasRemoved?: true }
-  /** All of them have to go. `reason` null: it need not be reported. */
-  | { readonly kind: "all"; readonly reason: string | null }
-  /** It was added too late, or perhaps not at all: the request is answered with the problem. */
-  | { readonly kind: "addedInVain"; readonly requestId: number; readonly problem: string };
+  /** The guard itself decided to release the address. If `reason` is null, nothing is reported. */
+  | { readonly kind: "decided"; readonly reason: string | null }
+  /** An addition is undone because it was late or unconfirmed. Its request fails with `problem`. */
+  | { readonly kind: "rollback"; readonly requestId: number; readonly problem: string };
 
-/** All that is known of one address. */
-export interface Holding {
-  readonly place: AddressPlace;
-  readonly lease: Lease | null;
-  /** Not renewed, but may be there: its prefix length, or null when that is not known. */
-  readonly left: { readonly prefixLength: number | null } | null;
-  /** The first one is under way. */
-  readonly turns: readonly Turn[];
-  /** The task of the first turn. */
-  readonly taskId: number | null;
-}
-
-/** The goodbye of this node. */
+/** The last message that this process sends to the peer before it exits. */
 export interface Farewell {
+  /** `leaving` announces a clean shutdown; `unwell` announces only that the agent is gone. */
   readonly as: "leaving" | "unwell";
-  /** False: a peer that hears it may take over at once, so no address may be left. */
+  /** True if the addresses stay in the kernel on purpose; false if they are removed first. */
   readonly keepsAddresses: boolean;
 }
 
-/** State of the rule that ends two owners; see one-owner.ts for its arrows. */
+/** The inputs from which gate.ts computes how long this host may hold addresses. */
+export interface Gate extends Pick<Grant, "fencingMs" | "shortIn"> {
+  /** The right that the agent has granted, or that was adopted from the previous guard. */
+  readonly granted: HoldRight;
+  /** The peer's latest confirmation that it hears this node, or null if there was none yet. */
+  readonly echo: Echo | null;
+}
+
+/** The state of split-brain detection by hold notices; see one-owner.ts. */
 export interface Owning extends OwnersView {
-  /** `agreedIn`, kept through later doubts. */
+  /**
+   * The last ring in which the agents agreed on the owners. Unlike `agreedIn`, it is never reset.
+   */
   readonly lastAgreedIn: RingId | null;
+  /** True while the peer is not a ring member, or its next token is overdue. */
   readonly isPeerLate: boolean;
-  /** Time of the next round of notices; null: nothing is in doubt. */
+  /** When the next round of notices is due, or null while there is no risk of split brain. */
   readonly roundAt: Instant | null;
-  /** Number and time of the last round. */
+  /** The number of rounds of notices that this guard has sent. */
   readonly round: number;
-  readonly saidAt: Instant;
+  readonly lastRoundAt: Instant;
   readonly isListening: boolean;
-  /** Time at which the peer said that it holds many addresses; null: not in the last round. */
-  readonly hearsManyAt: Instant | null;
-  /** By place: when this node last named the address, and when the peer last did. */
-  readonly contests: readonly {
-    readonly place: AddressPlace;
-    readonly namedAt: Instant;
-    readonly heardAt: Instant;
-  }[];
-  /** When each address was first added, by place name. It is cleared when the nodes agree. */
+  /**
+   * Set to the current time in each round in which the peer signals that it has too many addresses
+   * to list at once, and to null in every other round.
+   */
+  readonly peerHasManyAt: Instant | null;
+  readonly contests: readonly (Contest & { readonly place: AddressPlace })[];
+  /** When each address was first added, by place name. Cleared when the agents agree on owners. */
   readonly firstHeldAt: Readonly<Record<string, Instant>>;
-  /** When this node last said that it has restarted an address; null: never. */
-  readonly restartSaidAt: Instant | null;
-  /** When the peer last named an address of this node; null: not in this doubt. */
+  /** When this host last sent the notice that it has restarted an address, or null if never. */
+  readonly restartSentAt: Instant | null;
+  /**
+   * When the peer last sent a notice for an address of this host. Cleared when the agents agree.
+   */
   readonly peerHeardAt: Instant | null;
-  /** Number of rounds in a row in which an isolated peer has named an address of this node. */
+  /** For how many rounds in a row an isolated peer has sent notices for an address of this host. */
   readonly isolatedRounds: number;
-  /** Addresses that were left to the peer, and when it last named them. */
+  /** Addresses that this host gave up to the peer, with the time of the peer's last notice. */
   readonly ceded: readonly { readonly place: AddressPlace; readonly heardAt: Instant }[];
 }
 
-/** The state of a guard without a working agent. */
-export interface Absence {
+/** Both hosts have an address. This host won the tie-break, and waits for the peer to remove it. */
+export interface Contest {
+  /** When this host last sent a notice for the address. It sends none during the contest. */
+  readonly sentAt: Instant;
+  /** When the peer's last notice for the address arrived. */
+  readonly heardAt: Instant;
+}
+
+/** What the guard needs to decide about addresses by itself when its agent fails. */
+export interface Fallback extends Required<Omit<KeepingTerms, "unconfirmed">> {
+  /** The mode is `attended` while the agent works; see guard-modes.ts. */
+  readonly mode: { readonly name: "attended" } | UnattendedMode;
+  /** The last decision made without an agent, for `lbctl status`; null if there was none. */
+  readonly decision: GuardDecision | null;
+  readonly assigned: readonly Assignment[];
+  readonly attempt: RestoreAttempt;
   /**
-   * - `keeping`: it renews the addresses, and waits for the next agent.
-   * - `offering`: it renews them until the peer accepts them.
-   * - `released`: it renews none, and puts them back if nobody takes them.
-   * - `standby`: it has none to put back, and stays only to answer the peer.
+   * Unless this is null, the guard adds no address, so that the peer can safely restore its own.
+   * The hold-off is `signalled` while the tokens announce it, and then lasts until `endsAt`.
+   */
+  readonly holdOff: "signalled" | { readonly endsAt: Instant } | null;
+  /** True if an address was restored after its release had ended this host's witness rights. */
+  readonly wasRestored: boolean;
+  /** Addresses inherited from the previous guard that the new agent has not requested yet. */
+  readonly adopted: readonly AddressPlace[];
+  readonly peer: PeerGuardView;
+  /** True if the peer ran 0.3.0 or older when it was last heard, even by a previous guard. */
+  readonly isPeerOlder: boolean;
+  /** True while the agent is down and all TCP ports of this host's servers are closed. */
+  readonly isServerDown: boolean;
+  /** When the peer's tokens first showed the latest split brain, or null if there was none. */
+  readonly duplicateSince: Instant | null;
+  /**
+   * When a guard without an agent will release the addresses that both hosts hold, or null if there
+   * are no such addresses.
+   */
+  readonly duplicateUntil: Instant | null;
+  /**
+   * When the guard stops waiting for the agents to end a split brain; see disputed-addresses.ts.
+   */
+  readonly disputedUntil: Instant | null;
+  /** The facts last passed to the tokens, as text to detect changes; empty if there are none. */
+  readonly sentFacts: string;
+}
+
+/** The mode of a guard whose agent hangs or has ended. */
+export interface UnattendedMode {
+  /**
+   * - `keeping`: the guard renews the addresses, and waits for the agent to be restarted.
+   * - `offering`: the guard renews the addresses until the peer accepts them.
+   * - `released`: the guard has removed the addresses, and restores them if no host takes them.
+   * - `standby`: the guard has nothing to restore, and runs only to answer the peer.
    */
   readonly name: "keeping" | "offering" | "released" | "standby";
+  /** How the agent failed, in words for the log. */
   readonly reason: string;
-  /** False: the agent hangs, and may answer again. */
+  /** True if the agent has exited; false if it hangs, and so may answer again. */
   readonly hasEnded: boolean;
+  /** When the mode `keeping` changes to `offering`. */
   readonly offersAt: Instant;
+  /** When this node leaves the ring for lack of an agent. */
   readonly leavesRingAt: Instant;
-  /** True once `rightExpired` is reported, and while that holds. */
+  /** True while the right to hold addresses has expired, so that this is reported only once. */
   readonly isExpired?: boolean;
 }
 
@@ -329,22 +277,23 @@ export interface Assignment {
   readonly request: LeaseRequest;
 }
 
-/** An attempt to restore missing addresses; see restore-addresses.ts for its arrows. */
-export interface Attempt {
-  readonly step: "waiting" | "probing" | "asking";
-  /** End of the wait, or of the attempt; null: no address is missing. */
+/** The progress of restoring missing addresses without an agent; see restore-addresses.ts. */
+export interface RestoreAttempt {
+  readonly step: "waiting" | "probing" | "awaitingHoldOff";
+  /** When the next attempt starts, or the running one times out; null if no address is missing. */
   readonly dueAt: Instant | null;
   readonly probeId: number;
-  /** The names of the places that the probe covers. */
+  /** The place names of the addresses that the ARP or NDP probe covers. */
   readonly probed: readonly string[];
-  /** What the last probe has found. */
+  /** Why the last attempt found that the addresses cannot be restored; null if it found nothing. */
   readonly obstacle: "heldElsewhere" | "linkDown" | null;
-  /** Attempts so far, and how many of the last ones found another owner. */
+  /** The number of attempts so far. */
   readonly count: number;
+  /** How many attempts in a row have found an address on another host. */
   readonly elsewhereCount: number;
 }
 
-export const NO_ATTEMPT: Attempt = {
+export const NO_ATTEMPT: RestoreAttempt = {
   step: "waiting",
   dueAt: null,
   probeId: 0,
@@ -354,73 +303,8 @@ export const NO_ATTEMPT: Attempt = {
   elsewhereCount: 0,
 };
 
-/** State of the rule that keeps addresses without an agent; see custody.ts for its arrows. */
-export interface Custody extends Required<Omit<KeepingTerms, "unconfirmed">> {
-  readonly phase: { readonly name: "attended" } | Absence;
-  /** The last verdict without an agent; null: there was none. */
-  readonly decision: GuardDecision | null;
-  readonly assigned: readonly Assignment[];
-  readonly attempt: Attempt;
-  /** Unless it is null, no address is added here. `given`: the tokens say so. */
-  readonly undertaking: "given" | { readonly endsAt: Instant } | null;
-  /** An address came back after this host had lost its rights at the witness. */
-  readonly wasRestored: boolean;
-  /** Addresses of the previous guard that this one's agent has not asked for. */
-  readonly adopted: readonly AddressPlace[];
-  readonly peer: PeerGuardView;
-  /** By the last token that any guard of this boot has heard. */
-  readonly isPeerOlder: boolean;
-  readonly isServerDown: boolean;
-  /** When the peer's tokens began to name an address that is held here, even for a moment. */
-  readonly sharedSince: Instant | null;
-  /** When a guard without an agent releases such an address; null: there is none. */
-  readonly sharedUntil: Instant | null;
-  /** The same for a guard whose agent does not settle it: disputed-addresses.ts. */
-  readonly disputedUntil: Instant | null;
-  /** The last `GuardFactsChange` as text; "": the tokens say nothing of it. */
-  readonly told: string;
-}
-
-/** The sources of the right to hold addresses. Only gate.ts reads them. */
-export interface Gate extends Pick<Grant, "fencingMs" | "shortIn"> {
-  readonly granted: HoldRight;
-  /** The newest one; null: none yet. */
-  readonly echo: Echo | null;
-}
-
-/** State of the machine; see step-guard.ts for its arrows. */
-export interface Guard {
-  readonly settings: GuardSettings;
-  readonly watch: AgentWatch;
-  readonly ring: RingId | null;
-  readonly isPeerHeard: boolean;
-  readonly hasGivenWay: boolean;
-  readonly isLeaving: boolean;
-  /** The agent was taken for dead, and the peer is told once all is removed. */
-  readonly isUnwellUntold: boolean;
-  /** Goodbye to say once all addresses are removed, or extended, as intended; null: none. */
-  readonly farewell: Farewell | null;
-  /** Unmanaged addresses, in their canonical form. */
-  readonly kept: readonly string[];
-  readonly gate: Gate;
-  /** The agent's instruction for the watchdog, and the time of the last feeding. */
-  readonly feeding: WatchdogFeeding;
-  readonly fedAt: Instant;
-  readonly holdings: readonly Holding[];
-  /** Addresses that are held ahead of the agent, which knows nothing of them. */
-  readonly ahead: readonly AddressPlace[];
-  readonly owning: Owning;
-  readonly custody: Custody;
-  /** Ages of the leases when they were renewed. */
-  readonly renewedAges: RecentPeak;
-  readonly nextTaskId: number;
-}
-
-/** A state with the effects so far. */
-export type GuardStep = Step<Guard, GuardEffect>;
-
-const FIRST_CUSTODY: Custody = {
-  phase: { name: "attended" },
+const INITIAL_FALLBACK: Fallback = {
+  mode: { name: "attended" },
   mayKeep: false,
   restorable: [],
   cloned: [],
@@ -429,7 +313,7 @@ const FIRST_CUSTODY: Custody = {
   decision: null,
   assigned: [],
   attempt: NO_ATTEMPT,
-  undertaking: null,
+  holdOff: null,
   wasRestored: false,
   adopted: [],
   peer: {
@@ -444,13 +328,13 @@ const FIRST_CUSTODY: Custody = {
   },
   isPeerOlder: false,
   isServerDown: false,
-  sharedSince: null,
-  sharedUntil: null,
+  duplicateSince: null,
+  duplicateUntil: null,
   disputedUntil: null,
-  told: "",
+  sentFacts: "",
 };
 
-/** The first state: nothing is held, and the agent has just started this process. */
+/** The state of a guard that its agent has just started, and that holds no addresses yet. */
 export function initialGuard(settings: GuardSettings, now: Instant): Guard {
   return {
     settings,
@@ -459,9 +343,9 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
     isPeerHeard: false,
     hasGivenWay: false,
     isLeaving: false,
-    isUnwellUntold: false,
+    isUnwellPending: false,
     farewell: null,
-    kept: [],
+    unmanaged: [],
     gate: {
       granted: { reason: "noWitness", limit: null },
       echo: null,
@@ -480,99 +364,42 @@ export function initialGuard(settings: GuardSettings, now: Instant): Guard {
       isPeerLate: false,
       roundAt: null,
       round: 0,
-      saidAt: now,
+      lastRoundAt: now,
       isListening: false,
-      hearsManyAt: null,
+      peerHasManyAt: null,
       contests: [],
       firstHeldAt: {},
-      restartSaidAt: null,
+      restartSentAt: null,
       peerHeardAt: null,
       isolatedRounds: 0,
       ceded: [],
     },
-    custody: FIRST_CUSTODY,
+    fallback: INITIAL_FALLBACK,
     renewedAges: NO_PEAK,
     nextTaskId: 1,
   };
 }
 
-/** True for an unmanaged address: it stays here whatever becomes of the agent. */
-export function isKept({ kept, ahead }: Guard, { address }: AddressPlace): boolean {
-  return kept.includes(address) && ahead.every((one) => one.address !== address);
-}
-
-/** True for an unmanaged address that already has an unlimited lifetime in the kernel. */
-export function needsNoRenewal(state: Guard, { place, lease }: Holding): boolean {
-  return lease?.isEndless === true && isKept(state, place);
-}
-
-/** True for an adopted address that the kernel has not shown yet. */
-export function isUnseen({ custody }: Guard, { place, lease }: Holding): boolean {
-  return (
-    lease?.isEndless === true &&
-    lease.renewedAt === lease.heldAt &&
-    custody.adopted.some(({ name }) => name === place.name)
-  );
-}
-
-/** Kernel lifetime of a lease, in milliseconds. */
-export function lifetimeMs({ settings }: Guard): number {
-  return leaseLifetimeSec(settings.tokenTimeoutMs) * 1000;
-}
-
-/** Shortest time that was left of a lease at a recent renewal; null: there was none. */
-export function leaseMarginMs(state: Guard, now: Instant): number | null {
-  const ageMs = readPeak(state.renewedAges, now);
-  return ageMs === 0 ? null : lifetimeMs(state) - ageMs;
-}
-
-/** The addresses that are or may be here. */
-export function heldAddresses({ holdings }: Guard): readonly string[] {
-  return holdings.filter(mayBeHere).map(({ place }) => place.ip);
-}
-
-/** True for an address that is here, may be, or is being added. */
-export function mayBeHere({ lease, left, turns }: Holding): boolean {
-  return lease !== null || left !== null || turns[0]?.kind === "add";
-}
-
-/** The managed addresses that are renewed here. */
-export function listLeased(state: Guard): readonly Holding[] {
-  const isAhead = ({ name }: AddressPlace) => state.ahead.some((one) => one.name === name);
-  return state.holdings.filter(
-    ({ lease, place }) => lease !== null && !isKept(state, place) && !isAhead(place),
-  );
-}
-
-/** The assigned addresses that have gone, and that a guard could put back by itself. */
-export function listMissing({ custody, holdings }: Guard): readonly Assignment[] {
-  const present = holdings.filter(
-    ({ lease, turns }) => lease !== null || isRestoring(turns.at(-1)),
-  );
-  const names = new Set(present.map(({ place }) => place.name));
-  return custody.assigned.filter(
-    ({ place }) => !names.has(place.name) && custody.restorable.includes(place.address),
-  );
-}
-
-/** True for the turn that puts an address back. */
-export function isRestoring(turn: Turn | undefined): boolean {
-  return turn?.kind === "add" && turn.asked.requestId === RESTORE_REQUEST_ID;
-}
-
-/** True while addresses are renewed without a working agent. */
-export function isKeeper({ custody: { phase } }: Guard): boolean {
-  return phase.name === "keeping" || phase.name === "offering";
-}
-
-export function withCustody(state: Guard, change: Partial<Custody>): Guard {
-  return { ...state, custody: { ...state.custody, ...change } };
+export function withFallback(state: Guard, change: Partial<Fallback>): Guard {
+  return { ...state, fallback: { ...state.fallback, ...change } };
 }
 
 /**
- * After an unheard takeover, this host's own IPv6 traffic must not come from the address. A
- * neighbour solicitation from it would draw the router away from the real owner (RFC 4861, 7.2.3).
+ * Returns the holding of an address, or an empty holding if the guard does not know the address.
  */
-export function requestForKernel({ owning }: Guard, request: LeaseRequest): LeaseRequest {
-  return typeof owning.tookOver === "string" ? { ...request, isPreferredSource: false } : request;
+export function findHolding({ holdings }: Guard, place: AddressPlace): Holding {
+  const found = holdings.find((each) => each.place.name === place.name);
+  return found ?? { place, lease: null, leftover: null, jobs: [], taskId: null };
+}
+
+/** Stores a holding in the state. A holding without a lease, a leftover or a job is dropped. */
+export function withHolding(state: Guard, holding: Holding): Guard {
+  const { lease, leftover, jobs, place } = holding;
+  const isEmpty = lease === null && leftover === null && jobs.length === 0;
+  const index = state.holdings.findIndex((each) => each.place.name === place.name);
+  if (index < 0) return isEmpty ? state : { ...state, holdings: [...state.holdings, holding] };
+  const holdings = isEmpty
+    ? state.holdings.toSpliced(index, 1)
+    : state.holdings.with(index, holding);
+  return { ...state, holdings };
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { RingId } from "../model/index.ts";
-import { mayAskAgain, NO_LEASE_RINGS, noteLeaseRing } from "./refuse-lease.ts";
+import { mayAskAgain, NO_LEASE_RINGS, noteLeaseRing } from "./lease-rings.ts";
 
 const ring = (seq: number): RingId => ({ representative: 1, seq });
 

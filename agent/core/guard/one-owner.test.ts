@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { HoldNotice } from "../model/index.ts";
-import { type Guard, type GuardEffect, type GuardEvent, initialGuard } from "./guard.ts";
-import { NAMED_MAX, ROUND_MS } from "./one-owner.ts";
+import { NOTICES_MAX, ROUND_MS } from "./choose-notices.ts";
+import { type Guard, initialGuard } from "./guard.ts";
+import type { GuardEffect, GuardEvent } from "./guard-events.ts";
 import { stepGuard } from "./step-guard.ts";
 
 const RING = { representative: 1, seq: 1 };
@@ -26,12 +27,12 @@ class Holder {
   }
 
   hold(count: number, nic: string): void {
-    const asked = { askedIn: RING, askedAt: this.now };
+    const asked = { requestedIn: RING, requestedAt: this.now };
     for (let requestId = 1; requestId <= count; requestId++) {
       const ip = `192.0.2.${requestId}`;
       const place = { name: `${ip} ${nic}`, address: ip, ip, nic };
       const request = { ip, prefixLength: 24, nic, broadcast: null, label: null };
-      this.post({ kind: "leaseAsked", requestId, place, request, ...asked });
+      this.post({ kind: "leaseRequested", requestId, place, request, ...asked });
     }
   }
 
@@ -51,17 +52,17 @@ class Holder {
   }
 
   #perform(effect: GuardEffect): void {
-    if (effect.kind === "tellKernel") {
+    if (effect.kind === "runKernelTask") {
       const prefixLengths = effect.task.kind === "remove" ? [] : [24];
       const answer = { kind: "answered", prefixLengths, problem: null } as const;
       this.post({ kind: "kernelAnswered", taskId: effect.taskId, writtenAt: this.now, answer });
     } else if (effect.kind === "exchangeNotices") {
-      this.said = effect.say;
+      this.said = effect.send;
       this.rounds += 1;
       const isSaid = (one: HoldNotice): boolean =>
         this.peerSays.some((each) => JSON.stringify(each) === JSON.stringify(one));
       const heard = effect.listenFor.filter(isSaid).map((one) => ({ ...one, agoMs: 100 }));
-      this.post({ kind: "noticesHeard", heard, askedAt: this.now });
+      this.post({ kind: "noticesHeard", heard, queriedAt: this.now });
     } else if (effect.kind === "report" && effect.report.kind === "ping") {
       this.post({ kind: "agentAnswered", ping: effect.report.ping });
     }
@@ -108,7 +109,7 @@ suite("guard: one owner", () => {
       holder.run(700);
       holder.peerSays = [{ nic: "e0", addresses: ADDRESS, tookOver: false }];
       for (let round = 0; round < 5 && holder.guard.holdings.length > 0; round++) {
-        holder.post({ kind: "releaseAsked", requestId: 9, place });
+        holder.post({ kind: "releaseRequested", requestId: 9, place });
         holder.hold(1, "e0");
         holder.run(ROUND_MS);
       }
@@ -116,7 +117,7 @@ suite("guard: one owner", () => {
     });
   }
 
-  test("the same address on another link is no double", () => {
+  test("the same address on another link is no split brain", () => {
     const holder = new Holder(2);
     holder.peerSays = [{ nic: "e1", addresses: ADDRESS, tookOver: true }];
     assert.equal(holder.run(5000), 1);
@@ -145,7 +146,7 @@ suite("guard: one owner", () => {
   test("many addresses cost few notices, and go together", () => {
     const [lower, higher] = [new Holder(1, 100), new Holder(2, 100)];
     lower.run(250);
-    assert.equal(lower.said.length, NAMED_MAX + 2);
+    assert.equal(lower.said.length, NOTICES_MAX + 2);
     higher.peerSays = lower.said;
     assert.equal(higher.run(250), 0);
   });

@@ -9,8 +9,8 @@ const WELL: LeaseFacts = {
   isAgentUnwell: false,
   hasGivenWay: false,
   ring: RING,
-  askedIn: RING,
-  askedAgoMs: 3,
+  requestedIn: RING,
+  requestedAgoMs: 3,
   renewedAgoMs: 400,
   gapMs: 100,
   tokenTimeoutMs: 1000,
@@ -19,17 +19,27 @@ const WELL: LeaseFacts = {
 
 suite("guard: may an address be held here", () => {
   const rows: readonly [string, Partial<LeaseFacts>, RegExp, readonly LeaseUse[]][] = [
-    ["the node is leaving", { isLeaving: true }, /leaving/, ["begin", "renew"]],
-    ["the agent hangs", { isAgentUnwell: true }, /presumed dead/, ["begin", "renew"]],
-    ["the peer takes over", { hasGivenWay: true }, /takes over/, ["begin", "renew", "stay"]],
-    ["the agent knew no ring", { askedIn: null }, /without a ring/, ["begin"]],
-    ["the ring has ended", { askedIn: { ...RING, seq: 3 } }, /1\.3, expected ring 1\.4/, ["begin"]],
-    ["this process stood still", { gapMs: 1001 }, /pause of 1001 ms/, ["begin"]],
-    ["the request waited too long", { askedAgoMs: 1001 }, /1001 ms ago/, ["begin"]],
-    ["it was not renewed in time", { renewedAgoMs: 901 }, /for 901 ms/, ["renew", "stay"]],
-    ["it is late for `fast`", { renewedAgoMs: 701, tokenTimeoutMs: 200 }, /701/, ["renew", "stay"]],
+    ["the node is leaving", { isLeaving: true }, /leaving/, ["add", "renew"]],
+    ["the agent hangs", { isAgentUnwell: true }, /presumed dead/, ["add", "renew"]],
+    ["the peer takes over", { hasGivenWay: true }, /takes over/, ["add", "renew", "extend"]],
+    ["the agent knew no ring", { requestedIn: null }, /without a ring/, ["add"]],
+    [
+      "the ring has ended",
+      { requestedIn: { ...RING, seq: 3 } },
+      /1\.3, expected ring 1\.4/,
+      ["add"],
+    ],
+    ["this process stood still", { gapMs: 1001 }, /pause of 1001 ms/, ["add"]],
+    ["the request waited too long", { requestedAgoMs: 1001 }, /1001 ms ago/, ["add"]],
+    ["it was not renewed in time", { renewedAgoMs: 901 }, /for 901 ms/, ["renew", "extend"]],
+    [
+      "it is late for `fast`",
+      { renewedAgoMs: 701, tokenTimeoutMs: 200 },
+      /701/,
+      ["renew", "extend"],
+    ],
   ];
-  for (const use of ["begin", "renew", "stay"] as const) {
+  for (const use of ["add", "renew", "extend"] as const) {
     test(`${use}: yes, when all is well`, () => assert.equal(refuseLease(use, WELL), null));
     for (const [name, facts, refusal, forbids] of rows) {
       const isForbidden = forbids.includes(use);

@@ -1,57 +1,63 @@
-// Gathers the evidence with which a guard without an agent may put a lost address back, and gives
-// that evidence to the peer's guard (docs/develop/ownership.md). One attempt:
+// Lets a guard without an agent add a lost address again, if no host has it. The guard first probes
+// the address with ARP or NDP, and then requests a hold-off from the peer (hold-off.ts):
 //
-//   waiting ──its time──▶ probing ──ARP stays silent──▶ asking ──the peer undertakes──▶ restored
-//      ▲                     │ an answer, or no link      │ no undertaking in time
-//      └─────────────────────┴────────────────────────────┘
+//   waiting ──timer──▶ probing ──no host answers──▶ awaitingHoldOff ──granted──▶ restored
+//      ▲                  │ an answer, or no link          │ timeout
+//      └──────────────────┴────────────────────────────────┘
 
 import { type Instant, inTurn, unchanged } from "../../../base/index.ts";
-import { type ProbeAnswer, TOKEN_HOLDS_MAX } from "../model/index.ts";
-import { findRestoreObstacle, type Verdict } from "./decide-custody.ts";
+import type { ProbeAnswer } from "../model/index.ts";
+import { addAddress } from "./address-jobs.ts";
+import { findRestoreObstacle, type Verdict } from "./decide-addresses.ts";
 import { revokeGrant } from "./gate.ts";
 import {
-  type Attempt,
+  type Assignment,
   type Guard,
   type GuardStep,
-  lifetimeMs,
-  listMissing,
   NO_ATTEMPT,
-  RESTORE_REQUEST_ID,
-  UNDERTAKING_FRESH_MS,
-  withCustody,
+  type RestoreAttempt,
+  withFallback,
 } from "./guard.ts";
-import { askLease } from "./take-turns.ts";
+import { RESTORE_REQUEST_ID } from "./guard-events.ts";
+import { listMissing } from "./guard-queries.ts";
 
-/** Time before an attempt. A peer that can take the address over has it by then. */
+/** The wait before each attempt. A peer that is able to take the address over has it by then. */
 const WAIT_MS = 1000;
-/** Probes are broadcasts, so after this many attempts they come less often. */
+/**
+ * Probes are broadcasts, so after this many attempts the guard waits `SLOW_WAIT_MS` between them.
+ */
 const QUICK_ATTEMPTS = 20;
 const SLOW_WAIT_MS = 5000;
 const PROBE = { waitMs: 100, requests: 5 } as const;
-/** The probe and the peer's answer must come within this time, or the silence is too old. */
+/** The time limit for the probe and the peer's hold-off together. An older probe proves nothing. */
 const ATTEMPT_MS = 800;
-/** Addresses that another host has had for so many attempts have moved for good. */
+/** The guard stops trying when this many attempts in a row find an address on another host. */
 const MOVED_AFTER_ATTEMPTS = 10;
 
-/** Begins the next attempt when it is due, and ends one that has run out. */
+/** Starts the next attempt to restore missing addresses when it is due, or ends one on timeout. */
 export function advanceAttempt(state: Guard, now: Instant): GuardStep {
-  const { attempt, phase, assigned } = state.custody;
-  const missing = phase.name === "offering" || phase.name === "released" ? listMissing(state) : [];
+  const { attempt, mode } = state.fallback;
+  const missing = mode.name === "offering" || mode.name === "released" ? listMissing(state) : [];
   if (missing.length === 0) {
-    return unchanged(attempt.dueAt === null ? state : withCustody(state, { attempt: NO_ATTEMPT }));
+    return unchanged(attempt.dueAt === null ? state : withFallback(state, { attempt: NO_ATTEMPT }));
   }
   if (attempt.dueAt !== null && now < attempt.dueAt) return unchanged(state);
   if (attempt.dueAt === null || attempt.step !== "waiting") {
-    return unchanged(endAttempt(state, null, now));
+    return unchanged(scheduleNextAttempt(state, null, now));
   }
+  return startAttempt(state, missing, now);
+}
+
+function startAttempt(state: Guard, missing: readonly Assignment[], now: Instant): GuardStep {
+  const { attempt, assigned } = state.fallback;
   if (attempt.elsewhereCount >= MOVED_AFTER_ATTEMPTS) {
-    const left = assigned.filter((one) => !missing.includes(one));
-    return unchanged(withCustody(state, { assigned: left, attempt: NO_ATTEMPT }));
+    const remaining = assigned.filter((one) => !missing.includes(one));
+    return unchanged(withFallback(state, { assigned: remaining, attempt: NO_ATTEMPT }));
   }
   const obstacle = findRestoreObstacle(state);
-  if (obstacle === "heldElsewhere") return unchanged(endAttempt(state, obstacle, now));
+  if (obstacle === "heldElsewhere") return unchanged(scheduleNextAttempt(state, obstacle, now));
   if (obstacle !== null) return unchanged(withAttempt(state, { dueAt: now + WAIT_MS }));
-  // Negative, because membership counts its own probes on the same port from 1.
+  // The driver routes probe results by the sign of the id: membership uses the positive ids.
   const probeId = -state.nextTaskId;
   const probed = missing.map(({ place }) => place.name);
   const targets = missing.map(({ place: { ip, nic } }) => ({ ip, nic }));
@@ -62,73 +68,61 @@ export function advanceAttempt(state: Guard, now: Instant): GuardStep {
   };
 }
 
-/** Takes in the result of the ARP check. */
+/**
+ * Handles the result of the probe. The attempt goes on only if it was sent and no host answered.
+ */
 export function acceptProbe(
   state: Guard,
   { probeId, answers }: { readonly probeId: number; readonly answers: readonly ProbeAnswer[] },
   now: Instant,
 ): Guard {
-  const { attempt } = state.custody;
+  const { attempt } = state.fallback;
   if (attempt.step !== "probing" || attempt.probeId !== probeId) return state;
-  if (answers.some((one) => one.answeredBy !== null))
-    return endAttempt(state, "heldElsewhere", now);
-  if (answers.some((one) => !one.couldAsk)) return endAttempt(state, "linkDown", now);
-  return withAttempt(state, { step: "asking", obstacle: null });
+  if (answers.some((one) => one.answeredBy !== null)) {
+    return scheduleNextAttempt(state, "heldElsewhere", now);
+  }
+  if (answers.some((one) => !one.couldAsk)) return scheduleNextAttempt(state, "linkDown", now);
+  return withAttempt(state, { step: "awaitingHoldOff", obstacle: null });
 }
 
-/** Adds the addresses of a verdict. The evidence is checked again when the kernel is told. */
-export function restore(state: Guard, { places, reason }: Verdict, now: Instant): GuardStep {
-  const { peer, phase, wasRestored } = state.custody;
-  // The peer has heard this host release everything, which ended its rights at the witness.
+/**
+ * Queues the addition of the addresses in a `restore` verdict. `refuseJob` checks that the peer's
+ * hold-off is still valid right before each address goes to the kernel.
+ */
+export function restoreAddresses(
+  state: Guard,
+  { places, reason }: Verdict,
+  now: Instant,
+): GuardStep {
+  const { peer, mode, wasRestored } = state.fallback;
+  // The peer has seen this host release all addresses. It therefore no longer honours a witness
+  // lease or a promise from before the release, and this guard must not rely on one.
   const hasLostRights =
-    state.settings.hasWitness && phase.name === "released" && reason === "undertaken";
-  const next = withCustody(hasLostRights ? revokeGrant(state) : state, {
+    state.settings.hasWitness && mode.name === "released" && reason === "peerHoldsOff";
+  const next = withFallback(hasLostRights ? revokeGrant(state) : state, {
     wasRestored: wasRestored || hasLostRights,
     attempt: NO_ATTEMPT,
   });
-  const asked = {
-    kind: "leaseAsked",
+  const requested = {
+    kind: "leaseRequested",
     requestId: RESTORE_REQUEST_ID,
-    askedIn: state.ring,
-    askedAt: peer.holdOffAt ?? now,
+    requestedIn: state.ring,
+    requestedAt: peer.holdOffAt ?? now,
   } as const;
   return inTurn(
     next,
     listMissing(state)
       .filter(({ place }) => places.includes(place))
-      .map((address) => (current: Guard) => askLease(current, { ...asked, ...address })),
+      .map((address) => (current: Guard) => addAddress(current, { ...requested, ...address })),
   );
 }
 
-/** Gives the undertaking that the peer asks for, or lets it run out. */
-export function settleUndertaking(state: Guard, now: Instant): Guard {
-  const { undertaking } = state.custody;
-  if (mayUndertake(state)) {
-    return undertaking === "given" ? state : withCustody(state, { undertaking: "given" });
-  }
-  if (undertaking === "given") return withdrawUndertaking(state, now);
-  const isOver = undertaking !== null && now >= undertaking.endsAt;
-  return isOver ? withCustody(state, { undertaking: null }) : state;
-}
-
-/** The undertaking still binds until an address that relies on it would have been added. */
-export function withdrawUndertaking(state: Guard, now: Instant): Guard {
-  const endsAt = now + UNDERTAKING_FRESH_MS + lifetimeMs(state);
-  return withCustody(state, { undertaking: { endsAt } });
-}
-
-function mayUndertake({ custody, holdings, settings }: Guard): boolean {
-  const { peer, phase, attempt, isTakeoverDeclined } = custody;
-  if (!peer.requestsHoldOff || !peer.isLive) return false;
-  if (phase.name === "attended" && !isTakeoverDeclined) return false;
-  // If both guards ask, the lower id goes first.
-  if (attempt.step === "asking" && settings.localId < settings.peerId) return false;
-  // The same token has to name every address that is here.
-  return holdings.length <= TOKEN_HOLDS_MAX && holdings.every(({ turns }) => turns.length === 0);
-}
-
-function endAttempt(state: Guard, obstacle: Attempt["obstacle"], now: Instant): Guard {
-  const { count, elsewhereCount } = state.custody.attempt;
+function scheduleNextAttempt(
+  state: Guard,
+  obstacle: RestoreAttempt["obstacle"],
+  now: Instant,
+): Guard {
+  const { count, elsewhereCount } = state.fallback.attempt;
   return withAttempt(state, {
     step: "waiting",
     dueAt: now + (count < QUICK_ATTEMPTS ? WAIT_MS : SLOW_WAIT_MS),
@@ -138,6 +132,6 @@ function endAttempt(state: Guard, obstacle: Attempt["obstacle"], now: Instant): 
   });
 }
 
-function withAttempt(state: Guard, change: Partial<Attempt>): Guard {
-  return withCustody(state, { attempt: { ...state.custody.attempt, ...change } });
+function withAttempt(state: Guard, change: Partial<RestoreAttempt>): Guard {
+  return withFallback(state, { attempt: { ...state.fallback.attempt, ...change } });
 }

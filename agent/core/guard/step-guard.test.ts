@@ -57,12 +57,12 @@ class World {
       broadcast: null,
       label: null,
     };
-    const asked = { place: placeOf(ip), request, askedIn: RING, askedAt: this.now };
-    this.post({ kind: "leaseAsked", requestId, ...asked });
+    const asked = { place: placeOf(ip), request, requestedIn: RING, requestedAt: this.now };
+    this.post({ kind: "leaseRequested", requestId, ...asked });
   }
 
   release(requestId: number, ip = "192.0.2.7"): void {
-    this.post({ kind: "releaseAsked", requestId, place: placeOf(ip) });
+    this.post({ kind: "releaseRequested", requestId, place: placeOf(ip) });
   }
 
   /** The kernel answers all that it was told, also what follows from its answers. */
@@ -111,7 +111,7 @@ class World {
 
   #perform(effect: GuardEffect): void {
     switch (effect.kind) {
-      case "tellKernel": {
+      case "runKernelTask": {
         const { taskId, task } = effect;
         const reason = refuseTask(this.guard, effect, this.now);
         const writtenAt = this.now;
@@ -382,7 +382,7 @@ suite("guard: leases", () => {
   test("an address that is left behind gets no long lifetime under a lease", () => {
     const world = held();
     world.grant("lease", 1500);
-    world.post({ kind: "toldToLeave" });
+    world.post({ kind: "leaveRequested" });
     world.run(10);
     assert.deepEqual([...world.shown.values()], [1]);
   });
@@ -402,7 +402,7 @@ suite("guard: leases", () => {
 suite("guard: addresses that nobody manages", () => {
   function kept(): World {
     const world = held();
-    world.post({ kind: "keptChanged", addresses: ["192.0.2.7"] });
+    world.post({ kind: "unmanagedChanged", addresses: ["192.0.2.7"] });
     world.run(1000);
     world.told.length = 0;
     assert.equal(world.shown.get("192.0.2.7"), 0xff_ff_ff_ff);
@@ -423,7 +423,7 @@ suite("guard: addresses that nobody manages", () => {
   test("one is leased again as soon as it is managed", () => {
     const world = kept();
     world.now += 60_000;
-    world.post({ kind: "keptChanged", addresses: [] });
+    world.post({ kind: "unmanagedChanged", addresses: [] });
     world.run(100);
     assert.equal(world.shown.get("192.0.2.7"), 1);
     world.post({ kind: "inputEnded" });
@@ -434,7 +434,7 @@ suite("guard: addresses that nobody manages", () => {
   test("one that somebody removed is not put back when it is managed again", () => {
     const world = kept();
     world.shown.clear();
-    world.post({ kind: "keptChanged", addresses: [] });
+    world.post({ kind: "unmanagedChanged", addresses: [] });
     world.now += 1000;
     world.post({ kind: "timePassed" });
     assert.equal(world.shown.size, 0);
@@ -445,7 +445,7 @@ suite("guard: addresses that nobody manages", () => {
 
   test("one is released when the agent asks for it, and wakes nobody until then", () => {
     const world = kept();
-    assert.equal(guardDeadline(world.guard), world.guard.watch.askedAt + 1020);
+    assert.equal(guardDeadline(world.guard), world.guard.watch.pingedAt + 1020);
     world.release(2);
     world.answer();
     assert.deepEqual([world.told, world.shown.size], [["released 2: yes"], 0]);
@@ -481,7 +481,7 @@ suite("guard: an agent that is gone, hangs or leaves", () => {
       1,
     ],
     ["a signal: removed, then a goodbye", true, { kind: "terminated" }, "leaving []", 0],
-    ["told to leave: it stays", false, { kind: "toldToLeave" }, "leaving [192.0.2.7]", 1],
+    ["told to leave: it stays", false, { kind: "leaveRequested" }, "leaving [192.0.2.7]", 1],
     [
       "a restart: it stays, and the peer waits",
       true,
@@ -542,7 +542,7 @@ suite("a guard without its agent", () => {
 
   function keepsAfter(before: readonly GuardEvent[], after: readonly GuardEvent[]): boolean {
     const world = held();
-    world.post({ kind: "termsTold", terms });
+    world.post({ kind: "termsReceived", terms });
     for (const event of [...before, { kind: "inputEnded" } as const, ...after]) world.post(event);
     world.run(3000);
     return world.shown.size === 1;
@@ -565,7 +565,7 @@ suite("a guard without its agent", () => {
   });
 
   test("releases with an armed watchdog, and when it is stopped", () => {
-    assert.equal(keepsAfter([{ kind: "watchdogTold", feeding: "fed" }], []), false);
+    assert.equal(keepsAfter([{ kind: "feedingChanged", feeding: "fed" }], []), false);
     assert.equal(keepsAfter([], [{ kind: "terminated" }]), false);
   });
 
@@ -589,7 +589,7 @@ suite("a guard without its agent", () => {
     next.run(500);
     assert.deepEqual([[...next.shown], next.added], [[["192.0.2.7", 1]], []]);
     // The new agent has not asked for it: it is no longer configured.
-    next.post({ kind: "termsTold", terms: { ...terms, unconfirmed: [] } });
+    next.post({ kind: "termsReceived", terms: { ...terms, unconfirmed: [] } });
     next.answer();
     assert.deepEqual([next.shown.size, recordOf(next.guard).addresses], [0, []]);
   });

@@ -1,394 +1,225 @@
-// Holds addresses for the agent, and watches it:
-//
-//   well ──no answer to a ping──▶ unwell ──answer──▶ well
-//   either ──told to leave, restart, end of input, signal──▶ leaving ──farewell──▶ gone
-//
-// Without a working agent it may keep the addresses and run on instead: see custody.ts.
-//
-// An address:  asked for ──added──▶ leased ──renewed──▶ leased ──released, lost──▶ removed
-//                                     └──leaving──▶ extended: it stays for whoever renews it next
-
+/**
+ * The entry point of the guard. Each event goes to its handler; then the guard decides whether to
+ * keep, release or restore its addresses, and updates what its heartbeat tokens report to the peer.
+ */
+import { andThen, assertNever, earlier, type Instant, unchanged } from "../../../base/index.ts";
+import type { Grant } from "../model/index.ts";
 import {
-  andThen,
-  assertNever,
-  earlier,
-  type Instant,
-  inTurn,
-  unchanged,
-} from "../../../base/index.ts";
-import { FOREVER_SEC, type Grant, leaseLifetimeSec } from "../model/index.ts";
-import { lookAtAgent, lookDueAt, noteAnswer } from "./agent-watch.ts";
+  acceptJobAnswer,
+  addUnlessGated,
+  refuseJob,
+  releaseAhead,
+  releasePlace,
+} from "./address-jobs.ts";
+import { checkDueAt } from "./agent-watch.ts";
+import { decideAndApply } from "./apply-verdict.ts";
+import { acceptTerms, announceAll, noteRequested } from "./assigned-addresses.ts";
+import { removalDueAt, type Trigger } from "./decide-addresses.ts";
+import { updateDisputeTimer } from "./disputed-addresses.ts";
+import { noteFirstDuplicate, updateDuplicateTimer } from "./duplicate-addresses.ts";
+import { changeFeeding, feedDueAt, feedIfDue } from "./feed-watchdog.ts";
+import { acceptGrant, endLoneRight, noteEcho, refuseAtGate } from "./gate.ts";
+import type { Guard, GuardStep, Holding } from "./guard.ts";
 import {
-  acceptTerms,
-  announceAll,
-  becomeAttended,
-  becomeUnattended,
-  custodyDueAt,
-  enforceCustody,
-  isNeededByPeer,
-  mayKeep,
-  noteAgentCurrent,
-  noteAsked,
-  notePeer,
-  settleCustody,
-} from "./custody.ts";
-import { listHanded, removalDueAt, type Trigger } from "./decide-custody.ts";
-import {
-  changeFeeding,
-  feedDue,
-  feedDueAt,
-  feedOnceMore,
-  starve,
-  stopFeeding,
-} from "./feed-watchdog.ts";
-import {
-  acceptGrant,
-  endLoneRight,
-  findRight,
-  limitLifetimeSec,
-  noteEcho,
-  refuseAtGate,
-} from "./gate.ts";
-import {
-  type CustodyEvent,
-  type Farewell,
-  type Guard,
   type GuardEffect,
   type GuardEvent,
-  type GuardStep,
-  type Holding,
-  heldAddresses,
-  isKeeper,
-  isKept,
   type KernelAnswered,
-  lifetimeMs,
-  listLeased,
-  needsNoRenewal,
-  withCustody,
-} from "./guard.ts";
-import { adopt } from "./guard-record.ts";
+  type RingChanged,
+  reportToAgent,
+} from "./guard-events.ts";
+import { advanceMode, modeDueAt, notePeer, noteServer, reportExpiry } from "./guard-modes.ts";
+import { isHoldingUnattended, listHandovers } from "./guard-queries.ts";
+import { adoptRecord } from "./guard-record.ts";
+import { updateHoldOff } from "./hold-off.ts";
+import { checkLongLeases } from "./long-leases.ts";
 import {
+  acceptNotices,
   acceptView,
   cedeDisputed,
-  hearPeer,
-  noteOwning,
   roundDueAt,
   runRound,
+  updateOwning,
 } from "./one-owner.ts";
+import { acceptPong, declareAgentHung, pingAgent } from "./ping-agent.ts";
 import {
-  checkLongLeases,
+  acceptRenewalAnswer,
   clearOverdue,
-  endRenewal,
   loseOverdue,
   refuseRenewal,
   renewalDueAt,
-  renewDue,
-  renewKept,
-  shortenLeases,
+  renewIfDue,
+  renewUnmanaged,
 } from "./renew-leases.ts";
-import { acceptProbe } from "./restore-addresses.ts";
-import {
-  askLeaseAtGate,
-  endAhead,
-  endTask,
-  extendLease,
-  refuseTurn,
-  releasePlace,
-  removeLeft,
-} from "./take-turns.ts";
+import { acceptProbe, advanceAttempt } from "./restore-addresses.ts";
+import { handleShutdown, notifyPeerWhenDone } from "./shut-down-guard.ts";
+import { updateTokenFacts } from "./update-token-facts.ts";
 
-const AGENT_ENDED = { reason: "the agent has ended", hasEnded: true } as const;
-
-/** The one step of the guard. Every wake-up also renews leases and checks the agent. */
+/** Applies one event to the guard, and returns the new state with the effects to perform. */
 export function stepGuard(state: Guard, event: GuardEvent, now: Instant): GuardStep {
-  const reacted = andThen(react(checkLongLeases(state, now), event, now), (next) =>
-    settleCustody(next, now),
+  const handled = andThen(handleEvent(checkLongLeases(state, now), event, now), (next) =>
+    reviewAddresses(next, now),
   );
-  const { isUnwellUntold, farewell } = reacted.state;
-  return isUnwellUntold || farewell !== null ? andThen(reacted, settle) : reacted;
+  const { isUnwellPending, farewell } = handled.state;
+  return isUnwellPending || farewell !== null ? andThen(handled, notifyPeerWhenDone) : handled;
 }
 
-/** The latest time to step with `timePassed`; null: only events count. */
+/** The latest time at which the driver must post `timePassed`, or null if no timer is needed. */
 export function guardDeadline(state: Guard): Instant | null {
   const { watch } = state;
-  const dueAt = earlier(renewalDueAt(state), watch.isUnwell ? null : lookDueAt(watch));
+  const dueAt = earlier(renewalDueAt(state), watch.isUnwell ? null : checkDueAt(watch));
   const otherAt = earlier(feedDueAt(state), roundDueAt(state));
-  return earlier(earlier(dueAt, otherAt), earlier(removalDueAt(state), custodyDueAt(state)));
+  return earlier(earlier(dueAt, otherAt), earlier(removalDueAt(state), modeDueAt(state)));
 }
 
 /**
- * Called right before a task is sent to the kernel: null allows it, a text says why it is refused.
- * A task that was valid when it was made may be outdated by then.
+ * Returns the reason why a kernel task must not run any more, or null if it may. The driver calls
+ * this right before it sends the task, because the task may have become unsafe while it waited.
  */
 export function refuseTask(
   state: Guard,
-  { taskId, task }: GuardEffect & { readonly kind: "tellKernel" },
+  { taskId, task }: GuardEffect & { readonly kind: "runKernelTask" },
   now: Instant,
 ): string | null {
-  const holding = state.holdings.find((each) => isTaskOf(each, taskId));
+  const holding = state.holdings.find((each) => awaitsTask(each, taskId));
   if (holding === undefined) return "released";
   const givesLifetime = task.kind === "add" || task.kind === "renew";
-  const ungranted = givesLifetime ? refuseAtGate(state, holding.place, now) : null;
-  if (holding.taskId === taskId) return refuseTurn(state, holding, now) ?? ungranted;
+  const gateRefusal = givesLifetime ? refuseAtGate(state, holding.place, now) : null;
+  if (holding.taskId === taskId) return refuseJob(state, holding, now) ?? gateRefusal;
   if (holding.lease === null) return "released";
-  return refuseRenewal(state, holding.lease, now) ?? ungranted;
+  return refuseRenewal(state, holding.lease, now) ?? gateRefusal;
 }
 
-function react(state: Guard, event: GuardEvent, now: Instant): GuardStep {
+function handleEvent(state: Guard, event: GuardEvent, now: Instant): GuardStep {
   switch (event.kind) {
     case "timePassed":
       return passTime(state, now);
-    case "leaseAsked":
-      return askLeaseAtGate(noteAsked(state, event.place), event, now);
-    case "releaseAsked": {
+    case "leaseRequested":
+      return addUnlessGated(noteRequested(state, event.place), event, now);
+    case "releaseRequested": {
       const { requestId, place } = event;
-      return andThen(loseOverdue(noteAsked(state, place), place), (next) =>
-        releasePlace(next, place, { kind: "asked", requestId }),
+      return andThen(loseOverdue(noteRequested(state, place), place), (next) =>
+        releasePlace(next, place, { kind: "requested", requestId }),
       );
     }
     case "aheadEnded":
-      return endAhead(state);
+      return releaseAhead(state);
     case "kernelAnswered":
-      return acceptAnswer(state, event, now);
+      return acceptKernelAnswer(state, event, now);
     case "agentAnswered":
       return acceptPong(state, event.ping, now);
     case "allRead":
-      return judgeAgent(state, now);
+      return declareAgentHung(state, now);
     case "ringChanged":
-      return andThen(changeRing(state, event, now), (next) => noteOwning(next, {}, now));
+      return andThen(changeRing(state, event, now), (next) => updateOwning(next, {}, now));
     case "latenessChanged":
-      return noteOwning(state, { isPeerLate: event.isPeerLate }, now);
+      return updateOwning(state, { isPeerLate: event.isPeerLate }, now);
     case "ownersViewed":
       return acceptView(state, event.view, now);
     case "noticesHeard":
-      return hearPeer(state, event, now);
+      return acceptNotices(state, event, now);
     case "hearingChanged":
       return unchanged(endLoneRight({ ...state, isPeerHeard: event.isPeerHeard }, now));
     case "peerHoldsBack":
       return clearOverdue(state, event);
-    case "keptChanged":
-      return renewKept({ ...state, kept: event.addresses }, now);
+    case "unmanagedChanged":
+      return renewUnmanaged({ ...state, unmanaged: event.addresses }, now);
     case "granted":
       return confirmGrant(acceptGrant(state, event.grant, event.at), event.grant);
     case "echoed":
       return unchanged(noteEcho(state, event.echo));
-    case "watchdogTold":
+    case "feedingChanged":
       return changeFeeding(state, event.feeding, now);
-    default:
-      return reactToCustody(state, event, now);
-  }
-}
-
-/** A guard that is leaving no longer writes its record. */
-function confirmGrant(state: Guard, { needsReceipt }: Grant): GuardStep {
-  if (needsReceipt !== true || state.isLeaving) return unchanged(state);
-  return { state, effects: [{ kind: "report", report: { kind: "rightRecorded" } }] };
-}
-
-function reactToCustody(state: Guard, event: CustodyEvent, now: Instant): GuardStep {
-  const { phase } = state.custody;
-  const absence = phase.name === "attended" ? null : phase;
-  switch (event.kind) {
-    case "termsTold":
+    case "termsReceived":
       return acceptTerms(state, event.terms);
     case "recordFound":
-      return adopt(state, event.record, now);
+      return adoptRecord(state, event.record, now);
     case "peerChanged":
       return unchanged(notePeer(state, event.peer));
     case "serverChanged":
-      return unchanged(withCustody(state, { isServerDown: event.isDown && absence !== null }));
+      return unchanged(noteServer(state, event.isDown));
     case "addressesProbed":
       return unchanged(acceptProbe(state, event, now));
-    case "toldToLeave": {
-      const as = event.isUnbound === true ? "unwell" : "leaving";
-      return andThen(stopFeeding(state), (next) => leaveHolding(next, FOREVER_SEC, as));
-    }
+    case "leaveRequested":
     case "restartFollows":
-      return awaitRestart(state, event.holdForSec, now);
-    case "replaced": {
-      // What is left of a restart's time, for a successor that is slow or adopts nothing.
-      const leftSec = Math.round(((absence?.offersAt ?? now) - now) / 1000);
-      return leaveHolding(state, Math.max(leftSec, lifetimeMs(state) / 1000), "unwell");
-    }
+    case "replaced":
     case "inputEnded":
-      return absence?.hasEnded === true ? unchanged(state) : loseAgent(state, now);
     case "terminated":
-      return leaveReleasing(state, "stopped", now);
+      return handleShutdown(state, event, now);
     default:
       return assertNever(event);
   }
 }
 
-function awaitRestart(state: Guard, holdForSec: number, now: Instant): GuardStep {
-  if (!outlivesAgent(state)) {
-    // Not `leaving`: the peer must not take over while the address is here.
-    return andThen(feedOnceMore(state, now), (next) => leaveHolding(next, holdForSec, "unwell"));
-  }
-  const away = becomeUnattended(state, { ...AGENT_ENDED, graceMs: holdForSec * 1000 }, now);
-  const staying: GuardStep = {
-    state: away,
-    effects: [{ kind: "report", report: { kind: "staying" } }],
-  };
-  return andThen(staying, endAhead);
+/** Runs after every event: updates the timers, decides about the addresses, informs the peer. */
+function reviewAddresses(before: Guard, now: Instant): GuardStep {
+  if (before.isLeaving) return unchanged(before);
+  const state = updateDisputeTimer(noteFirstDuplicate(updateHoldOff(before, now), now), now);
+  const isAttended = state.fallback.mode.name === "attended";
+  const advanced = isAttended ? unchanged(state) : advanceUnattended(state, now);
+  const applied = andThen(advanced, (next) => decideAndApply(next, null, now));
+  return andThen(applied, (next) => updateTokenFacts(next, now));
 }
 
-/** Under a supervisor the next agent gets some time to come back. */
-function loseAgent(state: Guard, now: Instant): GuardStep {
-  const { isSupervised, tokenTimeoutMs } = state.settings;
-  const forSec = leaseLifetimeSec(tokenTimeoutMs);
-  if (!outlivesAgent(state)) {
-    return isSupervised
-      ? leaveHolding(state, forSec, "unwell")
-      : leaveReleasing(state, "needsAgent", now);
-  }
-  // As long as a lease takes to run out and be found silent. A witness allows only the lease.
-  const waitMs = forSec * (findRight(state).limit === null ? 2000 : 1000);
-  // Agents that crash before their probes must not put off the offer for ever.
-  const graceMs = isSupervised && state.custody.adopted.length === 0 ? waitMs : 0;
-  return endAhead(becomeUnattended(state, { ...AGENT_ENDED, graceMs }, now));
+function advanceUnattended(state: Guard, now: Instant): GuardStep {
+  const timed = updateDuplicateTimer(advanceMode(state, now), now);
+  const reported = andThen(timed, (next) => reportExpiry(next, now));
+  return andThen(reported, (next) => advanceAttempt(next, now));
 }
 
-function outlivesAgent(state: Guard): boolean {
-  if (listLeased(state).length > 0) return mayKeep(state);
-  return isNeededByPeer(state) && state.holdings.length === 0;
-}
-
-/** Runs ten times a second, mostly with nothing to do. */
+/** Does the periodic work. It runs about ten times a second, so it must be cheap when idle. */
 function passTime(state: Guard, now: Instant): GuardStep {
-  const renewed = state.isLeaving ? unchanged(state) : renewDue(state, now);
-  const fed = andThen(renewed, (next) => feedDue(next, now));
-  // After the renewals: a lease that has ended in a pause must not be named.
-  const said = andThen(fed, (next) => runRound(next, now));
-  const ceded = andThen(said, (next) => cedeDisputed(next, now));
-  return andThen(ceded, (next) => watchAgent(next, now));
+  const renewed = state.isLeaving ? unchanged(state) : renewIfDue(state, now);
+  const fed = andThen(renewed, (next) => feedIfDue(next, now));
+  // Notices follow the renewals, so that none is sent for an address that expired during a pause.
+  const noticed = andThen(fed, (next) => runRound(next, now));
+  const ceded = andThen(noticed, (next) => cedeDisputed(next, now));
+  return andThen(ceded, (next) => pingAgent(next, now));
 }
 
-function acceptAnswer(state: Guard, told: KernelAnswered, now: Instant): GuardStep {
-  const holding = state.holdings.find((each) => isTaskOf(each, told.taskId));
-  // A renewal of a lease that has ended meanwhile: its removal was sent to the kernel after it.
+/**
+ * Confirms to the agent that its grant is in the ownership record, if the agent wants to know. A
+ * guard that is shutting down cannot confirm that, because it no longer stores new grants.
+ */
+function confirmGrant(state: Guard, { needsReceipt }: Grant): GuardStep {
+  if (needsReceipt !== true || state.isLeaving) return unchanged(state);
+  return { state, effects: [reportToAgent({ kind: "rightRecorded" })] };
+}
+
+function acceptKernelAnswer(state: Guard, outcome: KernelAnswered, now: Instant): GuardStep {
+  const holding = state.holdings.find((each) => awaitsTask(each, outcome.taskId));
+  // If nothing waits for the answer, it belongs to the renewal of a lease that has ended since. It
+  // can be ignored, because whatever ended the lease reaches the kernel after that renewal.
   if (holding === undefined) return unchanged(state);
-  const answered = { holding, told };
-  return holding.taskId === told.taskId
-    ? endTask(state, answered, now)
-    : endRenewal(state, answered, now);
+  const answered = { holding, outcome };
+  return holding.taskId === outcome.taskId
+    ? acceptJobAnswer(state, answered, now)
+    : acceptRenewalAnswer(state, answered, now);
 }
 
-function isTaskOf({ taskId, lease }: Holding, wanted: number): boolean {
+function awaitsTask({ taskId, lease }: Holding, wanted: number): boolean {
   return taskId === wanted || lease?.renewal?.taskId === wanted;
 }
 
-function watchAgent(state: Guard, now: Instant): GuardStep {
-  const { watch, due } = lookAtAgent(state.watch, now);
-  const looked = { ...state, watch };
-  if (due === "nothing") return unchanged(looked);
-  if (due === "judgement") return { state: looked, effects: [{ kind: "readAll" }] };
-  const { ping } = watch;
-  const pinged: GuardStep = {
-    state: looked,
-    effects: [{ kind: "report", report: { kind: "ping", ping } }],
-  };
-  // The pings set the pace: once a second.
-  return state.isLeaving ? pinged : andThen(pinged, removeLeft);
-}
-
-function judgeAgent(state: Guard, now: Instant): GuardStep {
-  const { watch, isLeaving } = state;
-  if (watch.hasAnswered || watch.isUnwell || isLeaving) return unchanged(state);
-  const reason = `the agent did not answer for ${now - watch.askedAt} ms`;
-  const unwell = becomeUnattended(state, { reason, hasEnded: false, graceMs: 0 }, now);
-  if (isKeeper(unwell)) return endAhead(unwell);
-  return andThen(starve(state), () =>
-    enforceCustody({ ...unwell, isUnwellUntold: true }, { kind: "needsAgent" }, now),
-  );
-}
-
-function acceptPong(state: Guard, ping: number | null, now: Instant): GuardStep {
-  const { phase } = state.custody;
-  if (phase.name !== "attended" && phase.hasEnded) return unchanged(state);
-  const watch = noteAnswer(state.watch, ping);
-  const answered = { ...(ping === watch.ping ? noteAgentCurrent(state) : state), watch };
-  if (!state.watch.isUnwell || watch.isUnwell) return unchanged(answered);
-  const gapMs = now - watch.askedAt;
-  const told = { kind: "report", report: { kind: "paused", gapMs, isAgent: true } } as const;
-  return {
-    state: becomeAttended(answered),
-    effects: state.isUnwellUntold ? [told] : [told, { kind: "agentWell" }],
-  };
-}
-
-/** Releases addresses here, because the agent may be busy and the peer waits only briefly. */
-function changeRing(
-  state: Guard,
-  event: GuardEvent & { readonly kind: "ringChanged" },
-  now: Instant,
-): GuardStep {
-  const { ring, hasGivenWay, isEvicted, unwellPeerHolds = null, peerOnlyHolds = [] } = event;
-  const changed = { ...state, ring, hasGivenWay };
+/**
+ * Releases the addresses that the peer may take over after this change of ring. The guard does not
+ * leave that to the agent, because the agent may be busy and the peer waits only briefly.
+ */
+function changeRing(state: Guard, event: RingChanged, now: Instant): GuardStep {
+  const changed = { ...state, ring: event.ring, hasGivenWay: event.hasGivenWay };
   if (state.isLeaving) return unchanged(changed);
-  const ended: Trigger = isEvicted
-    ? { kind: "evicted", peerOnlyHolds }
-    : { kind: "ringEnded", unwellPeerHolds };
-  const trigger: Trigger = hasGivenWay && !state.hasGivenWay ? { kind: "gaveWay" } : ended;
-  const handed = listHanded(state);
-  if (trigger.kind === "ringEnded" && handed.length === 0) return unchanged(changed);
-  return andThen(enforceCustody(changed, trigger, now), (next) => {
-    // An address that stays is named in notices only once its handover is over.
+  const trigger = classifyRingChange(state, event);
+  const hasHandovers = listHandovers(state).length > 0;
+  if (trigger.kind === "ringEnded" && !hasHandovers) return unchanged(changed);
+  return andThen(decideAndApply(changed, trigger, now), (next) => {
+    // Handovers end with the ring. Clear them, or no notices would be sent for addresses that stay.
     const parted = { ...next, owning: { ...next.owning, handed: [] } };
-    // Clients may have followed the other host already.
-    return handed.length > 0 && isKeeper(parted) ? announceAll(parted) : unchanged(parted);
+    // The interrupted handover may already have sent clients to the peer, so call them back.
+    return hasHandovers && isHoldingUnattended(parted) ? announceAll(parted) : unchanged(parted);
   });
 }
 
-/** Deletes the addresses first: `leaving` promises the peer that nothing is held here. */
-function leaveReleasing(state: Guard, kind: "stopped" | "needsAgent", now: Instant): GuardStep {
-  if (state.isLeaving) return unchanged(state);
-  // Without an agent nothing has stopped the servers, as `leaving` would promise.
-  const isClean = kind === "stopped" && state.custody.phase.name === "attended";
-  const farewell: Farewell = { as: isClean ? "leaving" : "unwell", keepsAddresses: false };
-  const leaving = withCustody({ ...state, isLeaving: true, farewell }, { assigned: [] });
-  return enforceCustody(leaving, { kind }, now);
-}
-
-function leaveHolding(state: Guard, wantedSec: number, as: Farewell["as"]): GuardStep {
-  if (state.isLeaving) return unchanged(state);
-  // A watchdog binds the peer too: it resets this host unless the next guard feeds it.
-  // Beside release 0.3.0 no guard outlives its agent, and that peer waits for such an address.
-  const isAwaited = state.feeding === "fed" || (state.custody.isPeerOlder && as === "unwell");
-  const forSec = isAwaited ? wantedSec : limitLifetimeSec(state, wantedSec);
-  const farewell = { as, keepsAddresses: true };
-  return andThen(endAhead({ ...shortenLeases(state), isLeaving: true, farewell }), (leaving) =>
-    inTurn(
-      leaving,
-      leaving.holdings
-        .filter((holding) => !needsNoRenewal(state, holding))
-        .map(
-          (holding) => (next: Guard) =>
-            extendLease(next, holding, isKept(state, holding.place) ? FOREVER_SEC : forSec),
-        ),
-    ),
-  );
-}
-
-/** Sends the pending news to the peer once all addresses are removed, or extended, as intended. */
-function settle(state: Guard): GuardStep {
-  const { isUnwellUntold, farewell, watch } = state;
-  if (state.holdings.some(isAwaited)) return unchanged(state);
-  const holds = heldAddresses(state);
-  const effects: GuardEffect[] = [];
-  if (isUnwellUntold) {
-    effects.push({ kind: "agentUnwell", holds });
-    // The agent answered while the addresses were being deleted, too early to be reported then.
-    if (!watch.isUnwell) effects.push({ kind: "agentWell" });
-  }
-  if (farewell !== null) {
-    const mayBeLeft = !farewell.keepsAddresses && holds.length > 0;
-    effects.push({ kind: "leave", as: mayBeLeft ? "unwell" : farewell.as, holds });
-  }
-  return { state: { ...state, isUnwellUntold: false, farewell: null }, effects };
-}
-
-function isAwaited({ turns }: Holding): boolean {
-  return turns.some(
-    (turn) => turn.kind === "extend" || (turn.kind === "remove" && turn.cause.kind === "all"),
-  );
+function classifyRingChange(before: Guard, event: RingChanged): Trigger {
+  const { hasGivenWay, isEvicted, unwellPeerHolds = null, peerOnlyHolds = [] } = event;
+  if (hasGivenWay && !before.hasGivenWay) return { kind: "gaveWay" };
+  return isEvicted ? { kind: "evicted", peerOnlyHolds } : { kind: "ringEnded", unwellPeerHolds };
 }

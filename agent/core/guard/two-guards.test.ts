@@ -1,9 +1,9 @@
 /** Rights and addresses that must end when the two hosts hear each other again. */
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { decideCustody } from "./decide-custody.ts";
+import { decideAddresses } from "./decide-addresses.ts";
 import { acceptGrant, endLoneRight, isGateOpen } from "./gate.ts";
-import { type Guard, initialGuard, withCustody } from "./guard.ts";
+import { type Guard, initialGuard, withFallback } from "./guard.ts";
 import { recordOf, stepGuard } from "./index.ts";
 
 const NOW = 10_000;
@@ -40,15 +40,15 @@ suite("two guards without agents that hold the same address", () => {
     const addresses = [{ place, request, state: "held" }] as const;
     const record = { ...recordOf(empty), addresses, keeping: "always" } as const;
     const { state } = stepGuard(empty, { kind: "recordFound", record }, NOW);
-    const peer = { ...state.custody.peer, holds: [ip], isLive: true, isUnwell: isPeerUnwell };
-    return withCustody(state, {
-      phase: { name: "offering", reason: "", hasEnded: true, offersAt: 0, leavesRingAt: 0 },
+    const peer = { ...state.fallback.peer, holds: [ip], isLive: true, isUnwell: isPeerUnwell };
+    return withFallback(state, {
+      mode: { name: "offering", reason: "", hasEnded: true, offersAt: 0, leavesRingAt: 0 },
       mayKeep: true,
-      sharedUntil: NOW,
+      duplicateUntil: NOW,
       peer: { ...peer, offerState: "idle" },
     });
   }
-  const decide = (state: Guard) => decideCustody(state, null, NOW).action;
+  const decide = (state: Guard) => decideAddresses(state, null, NOW).action;
 
   test("only the one with the lower id keeps it", () => {
     assert.deepEqual([decide(holding(1, true)), decide(holding(2, true))], ["keep", "release"]);

@@ -1,5 +1,5 @@
 /*
- * The rule of agent/core/guard/one-owner.ts. Both hosts hold the address; host 0 stays first.
+ * The rule of agent/core/guard/judge-notices.ts. Both hosts hold the address; host 0 stays first.
  * A tick is 100 ms, and every time is an age. Each direction of the link comes and goes at will,
  * the rounds have any offset, and nft answers up to 200 ms late.
  *

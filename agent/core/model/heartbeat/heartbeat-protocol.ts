@@ -99,7 +99,7 @@ export interface OwnershipRecord {
   /** Absent up to release 0.4.0. */
   readonly restoring?: Required<Pick<KeepingTerms, "restorable" | "cloned" | "isPeerFenced">> & {
     readonly missing: readonly { readonly place: AddressPlace; readonly request: LeaseRequest }[];
-    /** The guard has undertaken to add no address. */
+    /** True during a hold-off, in which the guard has guaranteed to add no address. */
     readonly isBound: boolean;
     /** See report `rightsLost`. */
     readonly wasRestored: boolean;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import type { PeerGuardView } from "../model/index.ts";
-import { decideCustody } from "./decide-custody.ts";
+import { decideAddresses } from "./decide-addresses.ts";
 import { adoptRight, isGateOpen, noteEcho, revokeGrant } from "./gate.ts";
-import { type Custody, type Guard, initialGuard, NO_ATTEMPT, withCustody } from "./guard.ts";
+import { type Fallback, type Guard, initialGuard, NO_ATTEMPT, withFallback } from "./guard.ts";
 import { recordOf, refuseTask, stepGuard } from "./index.ts";
 
 const NOW = 10_000;
@@ -20,53 +20,53 @@ const SETTINGS = {
   addressesOfSecond: 50,
 };
 const ADDITION = {
-  kind: "tellKernel",
+  kind: "runKernelTask",
   taskId: 1,
   task: { kind: "add", request, lifetimeSec: 1, isFresh: false },
 } as const;
 const NEW: Guard = { ...initialGuard(SETTINGS, NOW), ring };
 const PEER: PeerGuardView = {
-  ...NEW.custody.peer,
+  ...NEW.fallback.peer,
   offerState: "idle",
   isLive: true,
   holdsBack: true,
 };
 
 /** A guard that has lost its address, and has all the evidence to put it back. */
-function released(custody: Partial<Custody> = {}, peer: Partial<PeerGuardView> = {}): Guard {
-  return withCustody(NEW, {
-    phase: { name: "released", reason: "", hasEnded: true, offersAt: 0, leavesRingAt: 0 },
+function released(fallback: Partial<Fallback> = {}, peer: Partial<PeerGuardView> = {}): Guard {
+  return withFallback(NEW, {
+    mode: { name: "released", reason: "", hasEnded: true, offersAt: 0, leavesRingAt: 0 },
     mayKeep: true,
     assigned: [{ place, request }],
     restorable: [ip],
-    attempt: { ...NO_ATTEMPT, step: "asking", dueAt: NOW + 500, probed: [place.name] },
+    attempt: { ...NO_ATTEMPT, step: "awaitingHoldOff", dueAt: NOW + 500, probed: [place.name] },
     peer: { ...PEER, holdOffAt: NOW - 5, ...peer },
-    ...custody,
+    ...fallback,
   });
 }
 
 suite("restoring an address", () => {
-  const fenced = { isPeerFenced: true, peer: NEW.custody.peer };
+  const fenced = { isPeerFenced: true, peer: NEW.fallback.peer };
   for (const [when, state, expected] of [
-    ["with all the evidence", released(), "restore undertaken"],
+    ["with all the evidence", released(), "restore peerHoldsOff"],
     ["beside a fenced peer", released(fenced), "restore peerFenced"],
     ["without the lease", revokeGrant(released(fenced)), "release witnessExpired"],
-    ["without an undertaking", released({}, { holdOffAt: null }), "release noUndertaking"],
-    ["with an old one", released({}, { holdOffAt: NOW - 250 }), "release noUndertaking"],
-    ["beside a claim", released({}, { holdsBack: false }), "release noUndertaking"],
-    ["while it is bound itself", released({ undertaking: "given" }), "release noUndertaking"],
-    ["before the ARP check", released({ attempt: NO_ATTEMPT }), "release noUndertaking"],
+    ["without a hold-off", released({}, { holdOffAt: null }), "release noHoldOff"],
+    ["with an old one", released({}, { holdOffAt: NOW - 250 }), "release noHoldOff"],
+    ["beside a claim", released({}, { holdsBack: false }), "release noHoldOff"],
+    ["while it is bound itself", released({ holdOff: "signalled" }), "release noHoldOff"],
+    ["before the ARP check", released({ attempt: NO_ATTEMPT }), "release noHoldOff"],
     ["that the peer names", released({}, { holds: [ip] }), "release heldElsewhere"],
     ["without a server", released({ isServerDown: true }), "release serverDown"],
     ["beside 0.3.0", released({ isPeerOlder: true }), "release olderPeer"],
   ] as const) {
     test(`${when}: ${expected}`, () => {
-      const { action, reason } = decideCustody(state, null, NOW);
+      const { action, reason } = decideAddresses(state, null, NOW);
       assert.equal(`${action} ${reason}`, expected);
     });
   }
 
-  test("the kernel is not told once the undertaking is old", () => {
+  test("the kernel is not told once the hold-off is old", () => {
     const echoed = noteEcho(released(), { sentAt: NOW - 5, ring: null, isPeerUnwell: false });
     const { state } = stepGuard(echoed, { kind: "timePassed" }, NOW);
     assert.equal(refuseTask(state, ADDITION, NOW), null);
@@ -83,10 +83,10 @@ suite("restoring an address", () => {
 
 test("a deaf peer whose token is full may hold addresses that it does not name", () => {
   const echoed = noteEcho(released(), { sentAt: NOW - 5, ring: null, isPeerUnwell: false });
-  const keeper = stepGuard(echoed, { kind: "timePassed" }, NOW).state;
+  const unattended = stepGuard(echoed, { kind: "timePassed" }, NOW).state;
   const decide = (length: number) => {
     const peerOnlyHolds = Array.from({ length }, (_each, at) => `192.0.2.${100 + at}`);
-    return decideCustody(keeper, { kind: "evicted", peerOnlyHolds }, NOW).action;
+    return decideAddresses(unattended, { kind: "evicted", peerOnlyHolds }, NOW).action;
   };
   assert.deepEqual([decide(15), decide(16)], ["keep", "release"]);
 });
@@ -99,18 +99,21 @@ test("a guard goes on with the right in a record of release 0.5.0", () => {
   assert.deepEqual(terms.map(isOpenLater), [true, true, false]);
 });
 
-suite("an undertaking", () => {
+suite("a hold-off", () => {
   const hear = (state: Guard, requestsHoldOff: boolean) =>
     stepGuard(state, { kind: "peerChanged", peer: { ...PEER, requestsHoldOff } }, NOW).state;
   const mayAdd = (given: Guard, now: number): boolean => {
     const awake = stepGuard(given, { kind: "timePassed" }, now).state;
-    const asked = { requestId: 1, place, request, askedIn: ring, askedAt: now };
+    const asked = { requestId: 1, place, request, requestedIn: ring, requestedAt: now };
     return (
-      refuseTask(stepGuard(awake, { kind: "leaseAsked", ...asked }, now).state, ADDITION, now) ===
-      null
+      refuseTask(
+        stepGuard(awake, { kind: "leaseRequested", ...asked }, now).state,
+        ADDITION,
+        now,
+      ) === null
     );
   };
-  const given = hear(withCustody(NEW, { isTakeoverDeclined: true }), true);
+  const given = hear(withFallback(NEW, { isTakeoverDeclined: true }), true);
 
   test("is not given while the agent may still take over", () => {
     assert.equal(mayAdd(hear(NEW, true), NOW), true);
