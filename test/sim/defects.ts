@@ -16,7 +16,7 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "one owner: the host that stays first does so although it is not heard",
     file: "guard/judge-notices.ts",
-    right: "if (isUnheard || hasRestarted)",
+    right: "if (isPeerDeaf || hasRestarted)",
     wrong: "if (hasRestarted)",
     in: "nothing",
     by: "cut-in-cut",
@@ -24,8 +24,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "one owner: each host gives way at once",
     file: "guard/judge-notices.ts",
-    right: "const isUnheard = notice.at - sentAt > UNHEARD_MS;",
-    wrong: "const isUnheard = true;",
+    right: "const isPeerDeaf = notice.at - sentAt > UNHEARD_MS;",
+    wrong: "const isPeerDeaf = true;",
     in: "nothing",
     by: "cut-in-cut",
   },
@@ -66,8 +66,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "one owner: the notice of a restart is ignored",
     file: "guard/judge-notices.ts",
-    right: "isUnheard || hasRestarted",
-    wrong: "isUnheard",
+    right: "isPeerDeaf || hasRestarted",
+    wrong: "isPeerDeaf",
     scenario: "deaf-owner-restarts-address",
   },
   {

@@ -135,5 +135,6 @@ function gapAfterSilenceMs(state: Arbitration, now: Instant): number {
   if (!isSilentEnough(state, now)) return 0;
   // The evidence is complete. The takeover now waits for the end of a veto, or for the timeout.
   if (isOverdue(state, now)) return SLOW_PROBE_GAP_MS;
-  return Math.max(0, Math.floor(state.tokenTimeoutMs / 20) - 100);
+  // One probe in each twentieth of the timeout is enough for that.
+  return Math.max(0, Math.floor(state.tokenTimeoutMs / 20) - PROBE_WAIT_MAX_MS);
 }

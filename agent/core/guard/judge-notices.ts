@@ -123,8 +123,8 @@ function judgeAsWinner(
   const restart = notices.get(noticeKey({ nic: place.nic, address: RESTARTED }));
   const hasRestarted = restart !== undefined && now - restart.at <= FRESH_MS;
   const sentAt = contest?.sentAt ?? owning.lastRoundAt;
-  const isUnheard = notice.at - sentAt > UNHEARD_MS;
-  if (isUnheard || hasRestarted) return giveUp(evidence);
+  const isPeerDeaf = notice.at - sentAt > UNHEARD_MS;
+  if (isPeerDeaf || hasRestarted) return giveUp(evidence);
   return { result: "none", contest: { sentAt, heardAt: notice.at } };
 }
 

@@ -39,8 +39,9 @@ const CEDED_MS = 3000;
  */
 const CEDED_IN_BATCHES_MS = 30_000;
 /**
- * A host that has received a notice within this time can hear its peer, so it does not need to
- * report that it has restarted an address.
+ * A deaf host that restarts an address falls silent for a moment, which its peer would mistake for
+ * giving way. So it broadcasts a notice about the restart. A host that has received a notice from
+ * its peer within this time is not deaf, and sends no such notice.
  */
 const HEARS_PEER_MS = 10_000;
 /**

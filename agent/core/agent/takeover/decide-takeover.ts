@@ -1,6 +1,6 @@
 /**
- * The fifth step of a takeover, the verdict. Once the evidence is complete and nothing vetoes it,
- * the peer counts as gone, and the next plan starts its resources here.
+ * The last step of a takeover. Once the evidence is complete and nothing vetoes it, the peer counts
+ * as gone, and the next plan starts its resources here.
  */
 
 import type { Instant } from "../../../../base/index.ts";

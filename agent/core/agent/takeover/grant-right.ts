@@ -25,8 +25,8 @@ import type { SentGrant } from "../state/takeover-part.ts";
 import { perform, withoutEffects } from "../updates/effects.ts";
 
 /**
- * Sends the guard its right whenever that changes. It is also sent again in each new ring, because
- * the guard may have ended the previous right by itself.
+ * Informs the guard for how long the witness lets this host hold addresses, whenever that changes.
+ * The grant is repeated in each new ring, because the guard may have ended the previous one itself.
  */
 export function settleGrant(state: AgentState, now: Instant): AgentStep {
   const { witness, ring, toldGrant: before } = state;
