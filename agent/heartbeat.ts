@@ -6,7 +6,7 @@
 // With addresses that nobody can take, it outlives its agent until the next one's process sends
 // SIGUSR2 (docs/decisions/0007).
 
-import { splitLines } from "../resource-agents/helper-process.ts";
+import { splitLines } from "../linux/helper-process.ts";
 import {
   type Configure,
   fatal,

@@ -13,23 +13,13 @@ import {
   parseMs,
   type ServedParts,
 } from "../base/index.ts";
+import type { CommandResult, RunOptions } from "../linux/command-result.ts";
+import type { DrainPort } from "../linux/drain-port.ts";
+import type { AddressRequest, AddressTable } from "../linux/kernel-addresses.ts";
+import type { LoadedServer } from "../linux/loaded-server.ts";
 import type { BackendMode, BackendStates } from "./backend-states.ts";
-import type { CommandResult, RunOptions } from "./command-result.ts";
-import type { DrainPort } from "./drain-port.ts";
-import type { AddressRequest, AddressTable } from "./kernel-addresses.ts";
-import type { LoadedServer } from "./loaded-server.ts";
 import type { ServerFiles } from "./server-process/server-files.ts";
 import type { ServerRuntime } from "./server-process/server-runtime.ts";
-
-export { type CommandResult, isDone, type RunOptions } from "./command-result.ts";
-export { parseJsonRecords } from "./json-records.ts";
-export {
-  type AddressRequest,
-  type AddressTable,
-  type KernelAddress,
-  LateAnswerError,
-} from "./kernel-addresses.ts";
-export { blocks, ONLY_SHOWS, warns } from "./obstacles.ts";
 
 /**
  * The actions of an agent; `repair` is ours, the others are those of the OCF resource agent API.
@@ -317,8 +307,6 @@ export type Watch =
    * watched process is killed if it takes longer to end then.
    */
   | { readonly kind: "unit"; readonly name: string; readonly lingerMaxMs: number };
-
-export type { LoadedServer, Obstacle };
 
 /**
  * The value of a compared item that could not be found out now: it never counts as a difference.

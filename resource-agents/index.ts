@@ -1,8 +1,9 @@
 /**
  * The resource agents: built-in ones by name, any other OCF agent or systemd unit by loading it.
  */
+
+import { runCommand } from "../linux/child-process.ts";
 import { APACHE_AGENT } from "./apache/index.ts";
-import { runCommand } from "./child-process.ts";
 import type { ResourceAgent } from "./contract.ts";
 import { HEARTBEAT_DUMMY_AGENT, PACEMAKER_DUMMY_AGENT } from "./dummy/index.ts";
 import {
@@ -23,15 +24,12 @@ import { ROUTE_AGENT } from "./route/index.ts";
 import { SYS_INFO_AGENT } from "./sysinfo/index.ts";
 import { TRACK_AGENT } from "./track/index.ts";
 
-export { runCommand, waitMs } from "./child-process.ts";
 export {
   type FenceRequest,
   fenceNode,
   loadExternalResourceAgent,
   type ResourceAgentFolders,
 } from "./external/index.ts";
-export { makeUrgent } from "./helper-process.ts";
-export { listOwnMacs } from "./host-checks/local-addresses.ts";
 export {
   kernelForms,
   parseKernelPlace,
@@ -47,18 +45,6 @@ export {
   type ResourceAgentSummary,
 } from "./known-agents.ts";
 export { renderMetadataXml } from "./metadata-xml.ts";
-export { announceAddress } from "./network/announce-address.ts";
-export { openAnnouncer } from "./network/announcer.ts";
-export { ipCommandTable, keepSecondaries } from "./network/ip-command.ts";
-export { prepareKernelAnnouncements } from "./network/kernel-announcements.ts";
-export {
-  type Neighbour,
-  type NeighbourTable,
-  parseNeighbours,
-  readArpTable,
-  whoHas,
-} from "./network/neighbours.ts";
-export { parseShownNics } from "./network/shown-nics.ts";
 export { asProviderPath } from "./provider-path.ts";
 
 const AGENTS: readonly ResourceAgent[] = [

@@ -1,8 +1,8 @@
 /** Attributes of the node that agents keep for rules; they last until the node leaves. */
 
 import { join } from "node:path";
-import { PATH_DEFAULT } from "./child-process.ts";
-import { type CommandResult, describeResult, isDone } from "./command-result.ts";
+import { PATH_DEFAULT } from "../linux/child-process.ts";
+import { type CommandResult, describeResult, isDone } from "../linux/command-result.ts";
 import type { ResourceAgentContext } from "./contract.ts";
 
 /** The tool that keeps attributes of a node. */

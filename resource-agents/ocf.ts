@@ -4,11 +4,11 @@
  * `ocf-exit-reason:…`.
  */
 import { messageOf, OCF_STATUS, visibleLine, visibleText } from "../base/index.ts";
-import { runCommand, waitMs } from "./child-process.ts";
+import { runCommand, waitMs } from "../linux/child-process.ts";
+import { ipCommandTable } from "../linux/network/ip-command.ts";
 import type { ResourceAgent, ResourceAgentContext, ResourceAgentResult } from "./contract.ts";
 import { failed, SUCCEEDED } from "./contract.ts";
 import { findBuiltInResourceAgent, listBuiltInResourceAgents, renderMetadataXml } from "./index.ts";
-import { ipCommandTable } from "./network/ip-command.ts";
 
 const TIMEOUT_DEFAULT_MS = 20_000;
 const PARAMETER_PREFIX = "OCF_RESKEY_";

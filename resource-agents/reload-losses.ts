@@ -1,7 +1,7 @@
 /** Finds out what a reload of this host's server would drop or put into force. */
 import type { RuntimeItem } from "../base/index.ts";
+import { isTouched } from "../linux/host-checks/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "./contract.ts";
-import { isTouched } from "./host-checks/index.ts";
 
 /** One side effect of a reload. */
 export interface ReloadLoss {

@@ -1,7 +1,7 @@
 /** A tracked check on this host. `ocf:lb:track` writes it, `ocf:lb:notify` reads it. */
 
+import { plainAddress } from "../linux/host-checks/index.ts";
 import type { ResourceAgentContext } from "./contract.ts";
-import { plainAddress } from "./host-checks/index.ts";
 import { type StateFile, stateFile } from "./state-file.ts";
 
 /** `waiting`: it passes, but not yet for its `delay`. "": it has not run. */

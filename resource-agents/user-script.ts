@@ -1,15 +1,10 @@
 /** Command lines that an agent is given: run by /bin/sh in /, as the user that they name. */
 
 import { accessSync, constants } from "node:fs";
-import { messageOf } from "../base/index.ts";
-import {
-  describeParameter,
-  isDone,
-  type Obstacle,
-  type ResourceAgentContext,
-  textParameter,
-  warns,
-} from "./contract.ts";
+import { messageOf, type Obstacle } from "../base/index.ts";
+import { isDone } from "../linux/command-result.ts";
+import { warns } from "../linux/obstacles.ts";
+import { describeParameter, type ResourceAgentContext, textParameter } from "./contract.ts";
 import { type Reading, splitWords } from "./server-process/read-parameters.ts";
 import { plainId } from "./track-state.ts";
 

@@ -1,8 +1,8 @@
 /** Runs `stepConnections` of the core on the kernel's tables and a channel to the peer. */
 import { messageOf, type ServedListener } from "../../base/index.ts";
+import { HOLD_RULE_LASTS_MS, type Ruleset, renderHold } from "../../linux/nft/index.ts";
 import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import { kernelForms } from "../../resource-agents/index.ts";
-import { HOLD_RULE_LASTS_MS, type Ruleset, renderHold } from "../../resource-agents/nft/index.ts";
 import {
   type AgentState,
   type ConnectionsEffect,

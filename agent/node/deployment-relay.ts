@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { messageOf, oneLine } from "../../base/index.ts";
-import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
+import { areUnchanged } from "../../linux/host-checks/index.ts";
 import { type AgentState, describeDeployed } from "../core/agent/index.ts";
 import {
   type BackendOrder,

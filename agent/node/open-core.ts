@@ -2,8 +2,8 @@
 
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { AddressTable } from "../../resource-agents/contract.ts";
-import { runCommand } from "../../resource-agents/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import type { AddressTable } from "../../linux/kernel-addresses.ts";
 import { listOpenConnections } from "../../resource-agents/ipaddr2/open-connections.ts";
 import {
   type AgentState,

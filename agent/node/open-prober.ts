@@ -1,7 +1,8 @@
 /** Connects the prober of addresses and neighbours to the agent's state. */
 
-import { isInSubnet, recallInterfaces } from "../../resource-agents/host-checks/local-addresses.ts";
-import { readConnectionTable, waitMs } from "../../resource-agents/index.ts";
+import { waitMs } from "../../linux/child-process.ts";
+import { isInSubnet, recallInterfaces } from "../../linux/host-checks/local-addresses.ts";
+import { readConnectionTable } from "../../resource-agents/index.ts";
 import type { ProbeTarget } from "../core/model/index.ts";
 import type { AddressProber } from "../ports/index.ts";
 import { openProber } from "../shell/address-prober.ts";

@@ -1,8 +1,8 @@
 /** Connects the self-test of this host with the configuration, and with the inspector. */
 import { isDeepStrictEqual } from "node:util";
 import { MECHANISMS, type Mechanism, type MechanismResult } from "../../base/index.ts";
-import { avoidAnnouncingBy } from "../../resource-agents/network/announce-address.ts";
-import { runSelfTest } from "../../resource-agents/self-test.ts";
+import { avoidAnnouncingBy } from "../../linux/network/announce-address.ts";
+import { runSelfTest } from "../../linux/self-test.ts";
 import { type AgentState, listNeededMechanisms } from "../core/agent/index.ts";
 import { SelfTester } from "../shell/inspector/index.ts";
 import type { NodeSettings } from "./node-parts.ts";

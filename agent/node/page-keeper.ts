@@ -4,8 +4,8 @@
  */
 import { join } from "node:path";
 import { parseJson } from "../../base/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 import { askDeployer } from "../../proto/ask-deployer.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
 import { type AgentState, compareNodes } from "../core/agent/index.ts";
 import {
   compareRequest,

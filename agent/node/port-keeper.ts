@@ -12,8 +12,8 @@ import {
   readListening,
   readUnitState,
   unitOfProcess,
-} from "../../resource-agents/host-checks/index.ts";
-import { PORT_USE_TABLE, renderPortUse } from "../../resource-agents/nft/index.ts";
+} from "../../linux/host-checks/index.ts";
+import { PORT_USE_TABLE, renderPortUse } from "../../linux/nft/index.ts";
 import type { PortDuties } from "../core/agent/index.ts";
 import {
   followPortUse,

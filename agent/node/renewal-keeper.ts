@@ -5,7 +5,6 @@
  */
 import { join } from "node:path";
 import { isObject, messageOf, parseJson, shellWord } from "../../base/index.ts";
-import { askDeployer } from "../../proto/ask-deployer.ts";
 import {
   checkRenewals,
   findCertbot,
@@ -16,9 +15,10 @@ import {
   pauseRenewals,
   type RenewalProblem,
   readLineage,
-} from "../../resource-agents/certbot/index.ts";
-import { readText, stampFile } from "../../resource-agents/host-checks/index.ts";
-import { runCommand } from "../../resource-agents/index.ts";
+} from "../../linux/certbot/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import { readText, stampFile } from "../../linux/host-checks/index.ts";
+import { askDeployer } from "../../proto/ask-deployer.ts";
 import { type AgentState, describeDeployed } from "../core/agent/index.ts";
 import {
   CERTIFICATE_DUTIES,

@@ -3,9 +3,10 @@
  * host hears anybody there at all.
  */
 
-import type { AddressTable, CommandResult } from "../../resource-agents/contract.ts";
-import { findFixedMac, isInSubnet } from "../../resource-agents/host-checks/index.ts";
-import { runCommand } from "../../resource-agents/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import type { CommandResult } from "../../linux/command-result.ts";
+import { findFixedMac, isInSubnet } from "../../linux/host-checks/index.ts";
+import type { AddressTable } from "../../linux/kernel-addresses.ts";
 import type { AgentEffect, AgentEvent, ProbeAnswer, ProbeTarget } from "../core/model/index.ts";
 import type { AddressProber } from "../ports/index.ts";
 import type { Asking, KnownNeighbours, LinkFound, NewClients } from "./addresses/index.ts";

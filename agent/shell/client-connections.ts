@@ -1,12 +1,7 @@
 /** The kernel's part in holding, listing and resetting the connections of clients. */
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  kernelForms,
-  parseKernelPlace,
-  readConnectionTable,
-  runCommand,
-} from "../../resource-agents/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
 import {
   HOLD_TABLE,
   loadTable,
@@ -15,7 +10,8 @@ import {
   renderTickle,
   SPARE_PORTS,
   TICKLE_TABLE,
-} from "../../resource-agents/nft/index.ts";
+} from "../../linux/nft/index.ts";
+import { kernelForms, parseKernelPlace, readConnectionTable } from "../../resource-agents/index.ts";
 
 /** Connections that are listed for the peer; more are left to their own timeouts. */
 export const LISTED_MAX = 65_536;

@@ -11,7 +11,7 @@ import {
 import { type FileHandle, link, open, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { asObject, codeOf, messageOf } from "../../base/index.ts";
-import { statOf } from "../../resource-agents/host-checks/read-files.ts";
+import { statOf } from "../../linux/host-checks/read-files.ts";
 import {
   type CibNotes,
   NO_NOTES,

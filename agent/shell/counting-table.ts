@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { runCommand } from "../../resource-agents/index.ts";
-import { listNft, loadTable, type Ruleset, removeTable } from "../../resource-agents/nft/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import { listNft, loadTable, type Ruleset, removeTable } from "../../linux/nft/index.ts";
 
 const NFT = { run: runCommand, callMaxMs: 2000 };
 

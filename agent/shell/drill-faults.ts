@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { runCommand } from "../../resource-agents/index.ts";
+import type { runCommand } from "../../linux/child-process.ts";
 import type { DrillFaults } from "../ports/index.ts";
 import { childrenOf } from "./host-lists.ts";
 

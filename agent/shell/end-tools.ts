@@ -1,6 +1,6 @@
 /** Ends the helper programs before the agent does: systemd complains of each that outlives it. */
 
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 import { signalOne } from "../../resource-agents/server-process/processes/end-server.ts";
 import { isLiveId } from "../../resource-agents/server-process/processes/find-processes.ts";
 import { childrenOf } from "./host-lists.ts";

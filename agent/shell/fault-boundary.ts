@@ -5,7 +5,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { isShortage, messageOf } from "../../base/index.ts";
-import { canOpenFiles } from "../../resource-agents/host-checks/index.ts";
+import { canOpenFiles } from "../../linux/host-checks/index.ts";
 import type { AgentEvent, OptionalPart } from "../core/model/index.ts";
 
 const STACK_FRAMES = 4;

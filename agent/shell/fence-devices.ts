@@ -3,7 +3,8 @@
 import { rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { secretValues, withoutSecrets } from "../../base/index.ts";
-import { fenceNode, runCommand, waitMs } from "../../resource-agents/index.ts";
+import { runCommand, waitMs } from "../../linux/child-process.ts";
+import { fenceNode } from "../../resource-agents/index.ts";
 import type { FenceOrder, FenceOutcome } from "../core/model/index.ts";
 import type { FenceDevices } from "../ports/index.ts";
 import type { WriteLog } from "./event-log.ts";

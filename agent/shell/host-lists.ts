@@ -1,5 +1,5 @@
-import { readInterfaces } from "../../resource-agents/host-checks/index.ts";
-import { readText } from "../../resource-agents/host-checks/read-files.ts";
+import { readInterfaces } from "../../linux/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/read-files.ts";
 
 /** The ids of a process's children; none if it has ended, or if the kernel does not list them. */
 export function childrenOf(pid: number): readonly number[] {

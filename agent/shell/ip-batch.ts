@@ -1,5 +1,5 @@
 /** A running `ip -json -force -batch -`: a change or a query takes 0.1 ms and no fork. */
-import { Helper } from "../../resource-agents/helper-process.ts";
+import { Helper } from "../../linux/helper-process.ts";
 
 /** The output of `ip` for one of its lines. */
 export type BatchOutputLine =

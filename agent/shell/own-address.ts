@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { isIPv6 } from "node:net";
 import type { NetworkInterfaceInfo } from "node:os";
 import { isSameAddress } from "../../base/index.ts";
-import { isInSubnet, readInterfaces } from "../../resource-agents/host-checks/index.ts";
+import { isInSubnet, readInterfaces } from "../../linux/host-checks/index.ts";
 
 const CHECK_EVERY_MS = 500;
 /** Nothing is sent there: connecting a UDP socket only looks up the route. */

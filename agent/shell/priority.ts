@@ -1,7 +1,8 @@
 /** The CPU priority of a daemon. */
 
 import { readFile, writeFile } from "node:fs/promises";
-import { makeUrgent, runCommand } from "../../resource-agents/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import { makeUrgent } from "../../linux/helper-process.ts";
 
 const COMMAND_MAX_MS = 5000;
 /**

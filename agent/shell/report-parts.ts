@@ -1,8 +1,8 @@
 import { open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ERRORS_AS_JSON, messageOf, parseCommandError } from "../../base/index.ts";
-import type { CommandResult } from "../../resource-agents/contract.ts";
-import type { runCommand } from "../../resource-agents/index.ts";
+import type { runCommand } from "../../linux/child-process.ts";
+import type { CommandResult } from "../../linux/command-result.ts";
 import { REPORT_PART_BYTES, type ReportPart, type ShownFile } from "../core/model/index.ts";
 
 /** The requester waits a minute for the first part. */

@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { secretValues, withoutSecrets } from "../../base/index.ts";
-import type { CommandResult } from "../../resource-agents/contract.ts";
-import { runCommand } from "../../resource-agents/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import type { CommandResult } from "../../linux/command-result.ts";
 import type { AlertCall, NewsLetter } from "../core/model/index.ts";
 import { reasonLine } from "./executor/index.ts";
 

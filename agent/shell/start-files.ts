@@ -1,7 +1,7 @@
 /** Checks the files outside of the cluster's folders on which the next start depends. */
 import { readFileSync, type Stats } from "node:fs";
 import { join } from "node:path";
-import { findBootGap, statOf } from "../../resource-agents/host-checks/index.ts";
+import { findBootGap, statOf } from "../../linux/host-checks/index.ts";
 import type { HostInspection } from "../core/model/index.ts";
 import { CLUSTER_FILE_NAMES } from "../wire/index.ts";
 import { type ComparedConfig, followsClusterConf } from "./compare-cluster-conf.ts";

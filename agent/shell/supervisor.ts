@@ -1,7 +1,7 @@
 /** Reports to systemd: readiness, status and signs of life. */
 
 import { oneLine } from "../../base/index.ts";
-import { ENDED_WELL, Helper } from "../../resource-agents/helper-process.ts";
+import { ENDED_WELL, Helper } from "../../linux/helper-process.ts";
 import { untilBeatMs } from "./clock.ts";
 import type { WriteLog } from "./event-log.ts";
 

@@ -1,7 +1,7 @@
 /** Asks systemd what it is doing to this unit. The signal is the same for a restart and a stop. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { runCommand } from "../../resource-agents/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
 
 const ASK_MAX_MS = 2000;
 /** Longest wait for operations under way before a restart, and the poll interval. */

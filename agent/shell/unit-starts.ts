@@ -5,7 +5,7 @@
 import { type FSWatcher, watch } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { activeLinkOf, isUnitActive } from "../../resource-agents/host-checks/index.ts";
+import { activeLinkOf, isUnitActive } from "../../linux/host-checks/index.ts";
 import type { ResourceId } from "../core/model/index.ts";
 
 const POLL_MS = 50;

@@ -7,15 +7,16 @@ import { existsSync, type FSWatcher, mkdirSync, rmSync, watch } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { messageOf } from "../../base/index.ts";
-import { type HeldAside, holdAside } from "../../proto/hold-aside.ts";
-import { isDone, type Watch } from "../../resource-agents/contract.ts";
+import { isDone } from "../../linux/command-result.ts";
 import {
   handoverUnitOf,
   isUnitActive,
   listFolder,
   stopNotesOf,
   unitOfProcess,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import { type HeldAside, holdAside } from "../../proto/hold-aside.ts";
+import type { Watch } from "../../resource-agents/contract.ts";
 import { signalOne } from "../../resource-agents/server-process/processes/end-server.ts";
 import { decideUnitStop, stepUnitStop, type UnitStop } from "../core/execution/index.ts";
 import { type ApiReply, isAsideSettled, type ResourceId } from "../core/model/index.ts";

@@ -1,6 +1,6 @@
 /** The witnesses: a gateway that answers pings, and etcd. */
 
-import { keepHelper } from "../../resource-agents/helper-process.ts";
+import { keepHelper } from "../../linux/helper-process.ts";
 import type {
   ClusterConfig,
   NodeName,

@@ -1,7 +1,7 @@
 /** Whether a heartbeat uses the network in which clients reach the service. */
 import type { Finding } from "../../agent/core/model/index.ts";
 import { isSameAddress } from "../../base/index.ts";
-import { isInSubnet, readInterfaces } from "../../resource-agents/host-checks/index.ts";
+import { isInSubnet, readInterfaces } from "../../linux/host-checks/index.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 import type { PeerLink } from "./find-ways.ts";
 

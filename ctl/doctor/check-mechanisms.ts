@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { explainSelfTest, listLackedFeatures } from "../../agent/core/inspection/index.ts";
 import type { Finding } from "../../agent/core/model/index.ts";
 import type { Mechanism } from "../../base/index.ts";
-import { runSelfTest } from "../../resource-agents/self-test.ts";
+import { runSelfTest } from "../../linux/self-test.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 
 /** What a pair that `lbctl init` sets up on one segment relies on. */

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { suite, test } from "mocha";
-import { memoryProblemFile } from "../../resource-agents/host-checks/memory-lock.ts";
+import { memoryProblemFile } from "../../linux/host-checks/memory-lock.ts";
 import { checkMemoryLock, checkMemorySlice } from "./check-memory.ts";
 
 function examine(python: string | null, problem?: string) {

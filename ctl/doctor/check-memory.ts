@@ -2,8 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Finding } from "../../agent/core/model/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
-import { findPython, memoryProblemFile } from "../../resource-agents/host-checks/memory-lock.ts";
+import { readText } from "../../linux/host-checks/index.ts";
+import { findPython, memoryProblemFile } from "../../linux/host-checks/memory-lock.ts";
 import type { DoctorFacts } from "./doctor-facts.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 

@@ -2,13 +2,13 @@
 import { hostname, networkInterfaces } from "node:os";
 import type { Finding } from "../../agent/core/model/index.ts";
 import { asList, isObject, parseJson } from "../../base/index.ts";
-import { runCommand } from "../../resource-agents/child-process.ts";
+import { runCommand } from "../../linux/child-process.ts";
 import {
   adviseCloudPath,
   explainAnsweringAll,
   findFixedMac,
   parseArping,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
 import { askTool } from "./doctor-facts.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 import type { PeerLink } from "./find-ways.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { runCommand } from "../../resource-agents/child-process.ts";
+import { runCommand } from "../../linux/child-process.ts";
 import { checkTunnel } from "./check-tunnel.ts";
 
 const STRICT = "meta nfproto ipv6 fib saddr . mark . iif oif missing drop";

@@ -1,6 +1,6 @@
 /** Checks whether the firewall admits the packets that a planned move sends through the tunnel. */
 import type { Finding } from "../../agent/core/model/index.ts";
-import { listNft, type NftRunner } from "../../resource-agents/nft/index.ts";
+import { listNft, type NftRunner } from "../../linux/nft/index.ts";
 import type { AskFirewall } from "./check-firewall.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 

@@ -2,7 +2,7 @@
 
 import type { Finding } from "../../agent/core/model/index.ts";
 import { SERVER_UNITS } from "../../base/index.ts";
-import { listFolder, readText, unitOfProcess } from "../../resource-agents/host-checks/index.ts";
+import { listFolder, readText, unitOfProcess } from "../../linux/host-checks/index.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 
 /** The fields of /proc/PID/stat up to the parent, for a process that systemd has adopted. */

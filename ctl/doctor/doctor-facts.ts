@@ -6,7 +6,7 @@
 import { hostname, release } from "node:os";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { asList, isObject, parseJson, SERVER_UNITS } from "../../base/index.ts";
-import { runCommand } from "../../resource-agents/child-process.ts";
+import { runCommand } from "../../linux/child-process.ts";
 import {
   findBootGap,
   type HostsLine,
@@ -16,8 +16,8 @@ import {
   readSysctl,
   readText,
   readUnitState,
-} from "../../resource-agents/host-checks/index.ts";
-import { fetchPage } from "../../resource-agents/web-checks/page.ts";
+} from "../../linux/host-checks/index.ts";
+import { fetchPage } from "../../linux/web-checks/page.ts";
 import { findServers } from "./check-units.ts";
 
 const COMMAND_MAX_MS = 10_000;

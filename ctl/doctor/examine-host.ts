@@ -3,12 +3,8 @@
 import { hostname } from "node:os";
 import { type Finding, RELEASE } from "../../agent/core/model/index.ts";
 import { addressFamily, canonicalAddress } from "../../base/index.ts";
-import { runCommand } from "../../resource-agents/child-process.ts";
-import {
-  adviseCloudPath,
-  isUnitActive,
-  readText,
-} from "../../resource-agents/host-checks/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import { adviseCloudPath, isUnitActive, readText } from "../../linux/host-checks/index.ts";
 import { readPaths } from "../paths.ts";
 import type { Terminal } from "../session.ts";
 import { checkFirewall } from "./check-firewall.ts";

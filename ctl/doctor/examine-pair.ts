@@ -9,7 +9,7 @@ import {
   withoutNumber,
 } from "../../agent/core/model/index.ts";
 import { identifyServer } from "../../base/index.ts";
-import { isDebian, readInterfaces } from "../../resource-agents/host-checks/index.ts";
+import { isDebian, readInterfaces } from "../../linux/host-checks/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError } from "../ctl-error.ts";
 import { type FirewallHost, withPortCure } from "./check-client-ports.ts";

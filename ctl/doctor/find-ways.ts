@@ -21,7 +21,7 @@ import {
   PATHS,
   parseJson,
 } from "../../base/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 import { refused } from "../ctl-error.ts";
 import { clusterFilePaths, parseConfigText, readHost } from "../host/cluster-texts.ts";
 import { resolveNodes } from "../host/resolve-nodes.ts";

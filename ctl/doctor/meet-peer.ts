@@ -16,7 +16,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { PACKET_SENT_BYTES_MAX } from "../../agent/wire/index.ts";
 import { addressFamily, asObject, canonicalAddress, parseJson } from "../../base/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 import { CtlError, EXIT, refused, systemCode } from "../ctl-error.ts";
 import { HOST_REPORT, type HostReport } from "./doctor-finding.ts";
 

@@ -1,7 +1,7 @@
 /** The client of a drill. */
 
 import { renderSeconds } from "../../agent/core/journal/index.ts";
-import { fetchPage } from "../../resource-agents/web-checks/page.ts";
+import { fetchPage } from "../../linux/web-checks/page.ts";
 import { renderTime } from "../render/history/render-timeline.ts";
 import {
   type Answer,

@@ -20,12 +20,8 @@ import {
   openLineageFinder,
   pauseRenewals,
   renewalFileOf,
-} from "../../resource-agents/certbot/index.ts";
-import {
-  describeCertificate,
-  readCertificates,
-  readText,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/certbot/index.ts";
+import { describeCertificate, readCertificates, readText } from "../../linux/host-checks/index.ts";
 import { listSharedMounts } from "../../site/inventory/shared-mounts.ts";
 import { askCertificates } from "../commands/certificate-commands.ts";
 import type { Paths } from "../paths.ts";

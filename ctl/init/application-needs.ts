@@ -2,7 +2,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { isSameAddress, NOT_OF_A_SERVER } from "../../base/index.ts";
-import { findPackages } from "../../resource-agents/find-packages.ts";
+import { findPackages } from "../../linux/find-packages.ts";
 import {
   findSocketOwners,
   isAddressHere,
@@ -10,7 +10,7 @@ import {
   readListening,
   readText,
   showHostPort,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
 import { findLocalTarget } from "../../resource-agents/server-process/local-applications.ts";
 import { listUnresolved, pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { listNamedByHtaccess } from "../../site/drift/htaccess-files.ts";

@@ -6,7 +6,7 @@ import {
   explainNeverAnswered,
   type Finding,
 } from "../../agent/core/model/index.ts";
-import { askSocket } from "../../resource-agents/web-checks/index.ts";
+import { askSocket } from "../../linux/web-checks/index.ts";
 import { askRoute } from "../doctor/check-network.ts";
 
 /** The code of the warning. It fails no join, because the cure lies with the platform. */

@@ -15,7 +15,7 @@ import { REVISIONS_FOLDER, type RevisionList } from "../../agent/core/deployment
 import type { Cib, ClusterStatus } from "../../agent/core/model/index.ts";
 import { isClusterName } from "../../agent/wire/index.ts";
 import { digestText, JOIN_HOLD, oneLine } from "../../base/index.ts";
-import { readText, statOf } from "../../resource-agents/host-checks/index.ts";
+import { readText, statOf } from "../../linux/host-checks/index.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
 import { hasSystemd, isUnitActive } from "../host/agent-process.ts";
 import {

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterStatus } from "../../agent/core/model/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 import type { Call } from "../commands/call.ts";
 import { CtlError, failed, orError, refused } from "../ctl-error.ts";
 import { renderStep } from "../doctor/doctor-finding.ts";

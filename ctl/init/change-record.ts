@@ -18,7 +18,7 @@ import {
   type ValueOf,
 } from "../../agent/core/model/index.ts";
 import { parseJson, visibleLine } from "../../base/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 import {
   copyFormer,
   findTops,

@@ -1,9 +1,5 @@
 /** Decides which servers one run of `init` is about. */
-import {
-  readListening,
-  socketsOf,
-  unitOfProcess,
-} from "../../resource-agents/host-checks/index.ts";
+import { readListening, socketsOf, unitOfProcess } from "../../linux/host-checks/index.ts";
 import type { Call } from "../commands/call.ts";
 import { refused } from "../ctl-error.ts";
 import { listWords } from "../list-words.ts";

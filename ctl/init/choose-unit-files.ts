@@ -3,6 +3,8 @@ import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename } from "node:path";
 import { isLiteralWord, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
+import { findEdited, findPackages, listPackaged } from "../../linux/find-packages.ts";
+import { listFolder, readInterfaces, readText, statOf } from "../../linux/host-checks/index.ts";
 import { listTexts } from "../../resource-agents/external/unit-server/search-files.ts";
 import type { UnitSettings } from "../../resource-agents/external/unit-server/settings.ts";
 import type { UnitFacts } from "../../resource-agents/external/unit-server/unit-facts.ts";
@@ -12,13 +14,6 @@ import {
   listUnitFiles,
 } from "../../resource-agents/external/unit-server/unit-paths.ts";
 import { readWriter } from "../../resource-agents/external/unit-server/unit-writes.ts";
-import { findEdited, findPackages, listPackaged } from "../../resource-agents/find-packages.ts";
-import {
-  listFolder,
-  readInterfaces,
-  readText,
-  statOf,
-} from "../../resource-agents/host-checks/index.ts";
 import type { ServerWriter } from "../../resource-agents/server-process/server-files.ts";
 import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { openUserTest } from "../../resource-agents/server-process/written-folders.ts";

@@ -5,9 +5,9 @@
 import { connect } from "node:tls";
 import { VALUE_LENGTH_MAX } from "../../agent/core/configuration/index.ts";
 import { codeOf } from "../../base/index.ts";
+import { type ListeningSocket, showHostPort } from "../../linux/host-checks/index.ts";
+import { fetchPage } from "../../linux/web-checks/index.ts";
 import { readStatements } from "../../resource-agents/external/unit-server/search-files.ts";
-import { type ListeningSocket, showHostPort } from "../../resource-agents/host-checks/index.ts";
-import { fetchPage } from "../../resource-agents/web-checks/index.ts";
 
 const NAMES_MAX = 100;
 const PORTS_MAX = 8;

@@ -3,6 +3,16 @@ import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { findBuiltInServer } from "../../base/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import {
+  findSocketOwners,
+  listFolder,
+  readLink,
+  readListening,
+  readText,
+  statOf,
+  unitOfProcess,
+} from "../../linux/host-checks/index.ts";
 import { fullUnitName } from "../../resource-agents/external/systemd-unit.ts";
 import { locateProgram } from "../../resource-agents/external/unit-server/describe-server.ts";
 import { readStatements } from "../../resource-agents/external/unit-server/search-files.ts";
@@ -20,16 +30,6 @@ import {
   listSearched,
   listUnitFiles,
 } from "../../resource-agents/external/unit-server/unit-paths.ts";
-import {
-  findSocketOwners,
-  listFolder,
-  readLink,
-  readListening,
-  readText,
-  statOf,
-  unitOfProcess,
-} from "../../resource-agents/host-checks/index.ts";
-import { runCommand } from "../../resource-agents/index.ts";
 import { refused } from "../ctl-error.ts";
 import {
   chooseUnitFiles,

@@ -12,7 +12,7 @@ import {
   nameFirst,
   renderRsync,
 } from "../../base/index.ts";
-import { findEdited, findPackages } from "../../resource-agents/find-packages.ts";
+import { findEdited, findPackages } from "../../linux/find-packages.ts";
 import {
   listFolder,
   openOwnerNames,
@@ -20,7 +20,7 @@ import {
   readHostsLines,
   readText,
   statOf,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
 import { findWays, lstatOf } from "../../site/files/real-paths.ts";
 import { walk } from "../../site/files/walk.ts";
 import {

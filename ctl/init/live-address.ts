@@ -2,14 +2,9 @@
 
 import { join } from "node:path";
 import { addressFamily, isSameAddress } from "../../base/index.ts";
-import type { KernelAddress } from "../../resource-agents/contract.ts";
-import {
-  isInSubnet,
-  isUnitActive,
-  listFolder,
-  readText,
-} from "../../resource-agents/host-checks/index.ts";
-import { ipCommandTable } from "../../resource-agents/index.ts";
+import { isInSubnet, isUnitActive, listFolder, readText } from "../../linux/host-checks/index.ts";
+import type { KernelAddress } from "../../linux/kernel-addresses.ts";
+import { ipCommandTable } from "../../linux/network/ip-command.ts";
 import { commandLine } from "../command-line.ts";
 import { refused } from "../ctl-error.ts";
 import type { PeerLink } from "../doctor/find-ways.ts";

@@ -10,8 +10,8 @@ import {
   isObject,
   parseJson,
 } from "../../base/index.ts";
-import { findProgram } from "../../resource-agents/find-program.ts";
-import { findBootGap, readSysctl, readText } from "../../resource-agents/host-checks/index.ts";
+import { findProgram } from "../../linux/find-program.ts";
+import { findBootGap, readSysctl, readText } from "../../linux/host-checks/index.ts";
 import { missingAnnouncer } from "../../resource-agents/ipaddr2/readiness.ts";
 import { findAgent } from "../agent-client/find-agent.ts";
 import {

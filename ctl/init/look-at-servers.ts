@@ -12,7 +12,7 @@ import {
   type ServedParts,
   serverNamed,
 } from "../../base/index.ts";
-import { findPackages } from "../../resource-agents/find-packages.ts";
+import { findPackages } from "../../linux/find-packages.ts";
 import {
   disableCommand,
   isDebian,
@@ -22,7 +22,7 @@ import {
   readText,
   readUnitState,
   unitOfProcess,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
 import { findServerAgent } from "../../resource-agents/index.ts";
 import {
   listApplications,

@@ -1,6 +1,6 @@
 /** What a move costs a server that connects from a virtual IP, or from its clients' addresses. */
 import { isSameAddress, type ServedSource } from "../../base/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 import type { Note } from "./plan-steps.ts";
 
 const RECIPE = "docs/recipes/source-addresses.md";

@@ -3,7 +3,6 @@ import { realpathSync } from "node:fs";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { isSameAddress, SERVER_UNITS, type ServedGroup } from "../../base/index.ts";
-import type { ServedListener } from "../../resource-agents/contract.ts";
 import {
   isAddressHere,
   isLoopback,
@@ -12,7 +11,8 @@ import {
   readListening,
   readText,
   showHostPort,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import type { ServedListener } from "../../resource-agents/contract.ts";
 import {
   type AddressesOf,
   listBoundBackends,

@@ -17,13 +17,9 @@ import {
   PATHS,
   type PathName,
 } from "../../base/index.ts";
+import { adviseCloudPath, readHostsLines, readText } from "../../linux/host-checks/index.ts";
+import { ipCommandTable } from "../../linux/network/ip-command.ts";
 import { isUnitName } from "../../resource-agents/external/systemd-unit.ts";
-import {
-  adviseCloudPath,
-  readHostsLines,
-  readText,
-} from "../../resource-agents/host-checks/index.ts";
-import { ipCommandTable } from "../../resource-agents/index.ts";
 import type { Call } from "../commands/call.ts";
 import { readSettings } from "../commands/cluster/found-cluster.ts";
 import { refuseAll, refused, refusedBy } from "../ctl-error.ts";

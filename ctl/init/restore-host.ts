@@ -13,7 +13,7 @@ import {
   type ValueOf,
 } from "../../agent/core/model/index.ts";
 import { listParents } from "../../base/index.ts";
-import { readText, statOf } from "../../resource-agents/host-checks/index.ts";
+import { readText, statOf } from "../../linux/host-checks/index.ts";
 import type { Call } from "../commands/call.ts";
 import { CtlError, orError } from "../ctl-error.ts";
 import { readHost, replaceFile } from "../host/cluster-texts.ts";

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { type Cib, type ClusterStatus, listPrimitives } from "../../agent/core/model/index.ts";
 import { addressFamily, isSameAddress, PATHS } from "../../base/index.ts";
-import { isInSubnet, readInterfaces, readText } from "../../resource-agents/host-checks/index.ts";
+import { isInSubnet, readInterfaces, readText } from "../../linux/host-checks/index.ts";
 import { type Call, isRoot } from "../commands/call.ts";
 import { listAddressWarnings } from "../commands/cluster/weak-options.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";

@@ -4,7 +4,7 @@ import { basename, resolve } from "node:path";
 import { execaSync } from "execa";
 import type { NameValues } from "../../agent/core/model/index.ts";
 import { serverNamed } from "../../base/index.ts";
-import { listFolder, readLink, readText, statOf } from "../../resource-agents/host-checks/index.ts";
+import { listFolder, readLink, readText, statOf } from "../../linux/host-checks/index.ts";
 
 /** Endings that builds add to the name of a program, as in `haproxy-2.8` and `nginx-debug`. */
 const VARIANT = /(?:[-.](?:debug|prefork|worker|event)|-?\d+(?:\.\d+)+)$/;

@@ -8,9 +8,9 @@ import {
   type SelinuxSetting,
   selinuxCommand,
 } from "../../base/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
+import { findProgram } from "../../linux/find-program.ts";
 import { type ComparedItem, NOT_KNOWN } from "../../resource-agents/contract.ts";
-import { findProgram } from "../../resource-agents/find-program.ts";
-import { runCommand } from "../../resource-agents/index.ts";
 import {
   hasSelinux,
   readBooleans,

@@ -1,7 +1,7 @@
 /** The part of `cluster destroy` and `leave` for a host that `init` or `join` has prepared. */
 
 import { withoutAdvice } from "../../agent/core/model/index.ts";
-import { isAddressHere } from "../../resource-agents/host-checks/index.ts";
+import { isAddressHere } from "../../linux/host-checks/index.ts";
 import { commandLine } from "../command-line.ts";
 import type { Call } from "../commands/call.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";

@@ -3,11 +3,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Cib } from "../../agent/core/model/index.ts";
 import { isLiteralWord, isWithin, NOT_OF_A_SERVER, nameFirst } from "../../base/index.ts";
+import { listFolder, readText, statOf } from "../../linux/host-checks/index.ts";
 import {
   listTexts,
   readStatements,
 } from "../../resource-agents/external/unit-server/search-files.ts";
-import { listFolder, readText, statOf } from "../../resource-agents/host-checks/index.ts";
 import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
 import { withoutPackaged } from "../../site/inventory/choose-files.ts";

@@ -1,10 +1,7 @@
+import { runCommand } from "../../linux/child-process.ts";
+import { readCertificates } from "../../linux/host-checks/index.ts";
 import { fullUnitName, showUnit } from "../../resource-agents/external/systemd-unit.ts";
-import { readCertificates } from "../../resource-agents/host-checks/index.ts";
-import {
-  type KnownResourceAgents,
-  knownResourceAgents,
-  runCommand,
-} from "../../resource-agents/index.ts";
+import { type KnownResourceAgents, knownResourceAgents } from "../../resource-agents/index.ts";
 
 /** The agents of this host, from the folder in OCF_ROOT if that is set. */
 export function openLocalResourceAgents(run = runCommand): KnownResourceAgents {

@@ -4,13 +4,14 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { OperationRequest } from "../../agent/core/model/index.ts";
 import { messageOf, OCF_STATUS, secretValues, withoutSecrets } from "../../base/index.ts";
+import { runCommand, waitMs } from "../../linux/child-process.ts";
+import type { CommandResult } from "../../linux/command-result.ts";
+import { ipCommandTable } from "../../linux/network/ip-command.ts";
 import type {
-  CommandResult,
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,
 } from "../../resource-agents/contract.ts";
-import { ipCommandTable, runCommand, waitMs } from "../../resource-agents/index.ts";
 
 /** Last lines of a trace that are shown: they hold the cause of a failure. */
 const TRACE_LINES_MAX = 1000;

@@ -52,7 +52,8 @@ module LbCluster
         git("-c", "core.safecrlf=false", "add", "--all", env: env)
         tree = git("write-tree", env: env)
         git("-c", "core.autocrlf=false", "-c", "core.eol=lf", "-c", "tar.umask=022",
-          "archive", "--output", archive, tree, ":(exclude)test/quick", env: env)
+          "archive", "--output", archive, tree, ":(exclude)test/quick",
+          ":(exclude)test/sim/scenarios", env: env)
         yield archive
       end
     end

@@ -1,10 +1,4 @@
-import type { DeepFinding, ResourceAgentResult } from "../contract.ts";
-import { isReachedHere, withoutBrackets } from "../host-checks/index.ts";
-import {
-  readWebChecks,
-  type WebChecksResult,
-} from "../server-process/deep-checks/read-web-checks.ts";
-import { findDeepHere, runChecksUntil } from "../server-process/deep-checks/run-web-checks.ts";
+import { isReachedHere, withoutBrackets } from "../../linux/host-checks/index.ts";
 import {
   checkPage,
   explainPage,
@@ -15,7 +9,13 @@ import {
   portOf,
   REQUEST_TIMEOUT_MAX_MS,
   tryConnect,
-} from "../web-checks/index.ts";
+} from "../../linux/web-checks/index.ts";
+import type { DeepFinding, ResourceAgentResult } from "../contract.ts";
+import {
+  readWebChecks,
+  type WebChecksResult,
+} from "../server-process/deep-checks/read-web-checks.ts";
+import { findDeepHere, runChecksUntil } from "../server-process/deep-checks/run-web-checks.ts";
 import type { Listen, StatusPage } from "./config-facts.ts";
 import { describeServer, findParent, type Server } from "./server.ts";
 

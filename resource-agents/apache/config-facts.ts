@@ -12,7 +12,15 @@ import {
   type ServedPage,
   type ServedSource,
 } from "../../base/index.ts";
-import type { CertificatePair, WantedPort } from "../host-checks/index.ts";
+import type { CertificatePair, WantedPort } from "../../linux/host-checks/index.ts";
+import {
+  type Backend,
+  type FoundBackend,
+  type GatheredGroups,
+  gatherGroups,
+  parseBackend,
+  showBackend,
+} from "../../linux/web-checks/index.ts";
 import { findLocalTarget } from "../server-process/local-applications.ts";
 import {
   joinListeners,
@@ -21,14 +29,6 @@ import {
   toLog,
   toPages,
 } from "../server-process/served-parts.ts";
-import {
-  type Backend,
-  type FoundBackend,
-  type GatheredGroups,
-  gatherGroups,
-  parseBackend,
-  showBackend,
-} from "../web-checks/index.ts";
 import type { Directive, Section } from "./directives.ts";
 import { findDomainStores } from "./managed-domains.ts";
 

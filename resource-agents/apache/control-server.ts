@@ -3,20 +3,8 @@
 import { rmSync } from "node:fs";
 import { isIP } from "node:net";
 import { dirname, isAbsolute } from "node:path";
-import { OCF_STATUS, serverNamed, shellWord } from "../../base/index.ts";
-import {
-  blocks,
-  type CommandResult,
-  type ComparedItem,
-  failed,
-  isDone,
-  NOT_KNOWN,
-  type Obstacle,
-  type ResourceAgentContext,
-  type ResourceAgentResult,
-  SUCCEEDED,
-  warns,
-} from "../contract.ts";
+import { type Obstacle, OCF_STATUS, serverNamed, shellWord } from "../../base/index.ts";
+import { type CommandResult, isDone } from "../../linux/command-result.ts";
 import {
   type CertificatePair,
   checkFolders,
@@ -36,7 +24,17 @@ import {
   readListening,
   showHostPort,
   withoutBrackets,
-} from "../host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import { blocks, warns } from "../../linux/obstacles.ts";
+import { portOf } from "../../linux/web-checks/index.ts";
+import {
+  type ComparedItem,
+  failed,
+  NOT_KNOWN,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+} from "../contract.ts";
 import {
   compareHost,
   compareTlsFiles,
@@ -72,7 +70,6 @@ import { checkLogs, checkPresent, explainAbsence } from "../server-process/serve
 import { askToReload, launchServer, prepareUnitStop } from "../server-process/server-unit.ts";
 import { readServerVersion } from "../server-process/server-version.ts";
 import { readEnvironmentFile } from "../server-process/unit-environment.ts";
-import { portOf } from "../web-checks/index.ts";
 import {
   explainStatus,
   findStatusPlace,

@@ -3,7 +3,7 @@
  * reports which files it includes where, which modules it has and which other conditions hold; here
  * only the lines are read. The effect of conditions on requests is not known.
  */
-import { readText } from "../host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 
 /** One file of a configuration: `line` is where the file above it in the list includes it. */
 export interface IncludedFile {

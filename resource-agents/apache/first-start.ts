@@ -5,8 +5,8 @@
 
 import { existsSync } from "node:fs";
 import { RUNTIME_UNITS } from "../../base/index.ts";
+import { isUnitActive, readUnitState } from "../../linux/host-checks/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import { isUnitActive, readUnitState } from "../host-checks/index.ts";
 import { describeServer, type Server } from "./server.ts";
 import type { ApacheSettings } from "./settings.ts";
 

@@ -1,7 +1,7 @@
 /** The certificates that httpd's own ACME client, mod_md, has in its store. */
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { type CertificatePair, listFolder } from "../host-checks/index.ts";
+import { type CertificatePair, listFolder } from "../../linux/host-checks/index.ts";
 import type { Directive } from "./directives.ts";
 
 /** Below the server's root: the default store, and that of builds with a folder for state. */

@@ -1,5 +1,5 @@
 import { dirname, isAbsolute } from "node:path";
-import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
+import { type CommandResult, isDone } from "../../linux/command-result.ts";
 import {
   areUnchanged,
   canOpenFiles,
@@ -7,7 +7,8 @@ import {
   isOlder,
   stampFile,
   stampFiles,
-} from "../host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { placeFirst } from "../server-process/complaints.ts";
 import { runCheck, type TouchedPaths } from "../server-process/run-check.ts";
 import { type ConfigFacts, findConfigFacts } from "./config-facts.ts";

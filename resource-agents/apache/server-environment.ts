@@ -1,5 +1,6 @@
-import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
-import { stampFile } from "../host-checks/index.ts";
+import { type CommandResult, isDone } from "../../linux/command-result.ts";
+import { stampFile } from "../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { realPath } from "../server-process/processes/find-processes.ts";
 import { splitWords } from "../server-process/read-parameters.ts";
 import {

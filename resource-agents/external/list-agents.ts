@@ -2,7 +2,8 @@
 
 import { type Dirent, existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { isDone, type ResourceAgentStandard } from "../contract.ts";
+import { isDone } from "../../linux/command-result.ts";
+import type { ResourceAgentStandard } from "../contract.ts";
 import { FENCE_FOLDER_DEFAULT } from "./fence/describe-agent.ts";
 import {
   OCF_ROOT_DEFAULT,

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { CommandResult, ResourceAgentContext } from "../contract.ts";
+import type { CommandResult } from "../../linux/command-result.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import {
   actionStatusOf,
   isScriptName,

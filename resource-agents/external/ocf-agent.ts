@@ -2,11 +2,11 @@ import { constants } from "node:fs";
 import { access, mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { OCF_STATUS } from "../../base/index.ts";
+import { type CommandResult, isDone } from "../../linux/command-result.ts";
+import { stampFile } from "../../linux/host-checks/index.ts";
 import {
-  type CommandResult,
   describeParameter,
   failed,
-  isDone,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentMetadata,
@@ -14,7 +14,6 @@ import {
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../contract.ts";
-import { stampFile } from "../host-checks/index.ts";
 import { pathWith } from "../node-attributes.ts";
 import {
   type ExternalResourceAgent,

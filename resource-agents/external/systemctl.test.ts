@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { overridePath } from "../../base/index.ts";
-import type { CommandResult } from "../contract.ts";
+import type { CommandResult } from "../../linux/command-result.ts";
 import { isUnitName, overrideText, parseUnitState, showUnit, tellSystemd } from "./systemd-unit.ts";
 
 suite("what systemd says and is told", () => {

@@ -1,23 +1,25 @@
 import { existsSync } from "node:fs";
 import { lstat, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { messageOf, OCF_STATUS, overridePath } from "../../base/index.ts";
+import { messageOf, type Obstacle, OCF_STATUS, overridePath } from "../../base/index.ts";
+import { isDone } from "../../linux/command-result.ts";
 import {
-  blocks,
+  activeLinkOf,
+  disableCommand,
+  readText,
+  unlessStopping,
+} from "../../linux/host-checks/index.ts";
+import { blocks, ONLY_SHOWS, warns } from "../../linux/obstacles.ts";
+import {
   type ComparedItem,
   failed,
-  isDone,
-  type Obstacle,
-  ONLY_SHOWS,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentMetadata,
   type ResourceAgentResult,
   SUCCEEDED,
   type Watch,
-  warns,
 } from "../contract.ts";
-import { activeLinkOf, disableCommand, readText, unlessStopping } from "../host-checks/index.ts";
 
 const POLL_MIN_MS = 20;
 const POLL_MAX_MS = 500;

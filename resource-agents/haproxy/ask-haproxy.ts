@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
+import { readText } from "../../linux/host-checks/index.ts";
+import { type Answer, askSocket, failureOf } from "../../linux/web-checks/index.ts";
 import type { BackendMode, BackendStates } from "../backend-states.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../contract.ts";
-import { readText } from "../host-checks/index.ts";
-import { type Answer, askSocket, failureOf } from "../web-checks/index.ts";
 import {
   describeHaproxy,
   explainOutput,

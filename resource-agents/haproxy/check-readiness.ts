@@ -2,22 +2,17 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
-import { shellWord } from "../../base/index.ts";
-import {
-  blocks,
-  type ComparedItem,
-  NOT_KNOWN,
-  type Obstacle,
-  type ResourceAgentContext,
-  warns,
-} from "../contract.ts";
+import { type Obstacle, shellWord } from "../../base/index.ts";
 import {
   checkFolders,
   checkLoadedPairs,
   checkUnitDisabled,
   readSysctl,
   readText,
-} from "../host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import { blocks, warns } from "../../linux/obstacles.ts";
+import { parseBackend } from "../../linux/web-checks/index.ts";
+import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../contract.ts";
 import { compareHost, compareTlsFiles, listTextFiles } from "../server-process/compared-items.ts";
 import { verifyWith, withFile } from "../server-process/complaints.ts";
 import { testUnlessPassed } from "../server-process/passed-tests.ts";
@@ -35,7 +30,6 @@ import {
   readServerVersion,
 } from "../server-process/server-version.ts";
 import { withRole } from "../server-process/site-path.ts";
-import { parseBackend } from "../web-checks/index.ts";
 import { refusesOrders } from "./ask-haproxy.ts";
 import type { ConfigLine, HaproxyConfig, Section } from "./read-config.ts";
 import {

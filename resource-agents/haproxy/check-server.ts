@@ -2,8 +2,9 @@
 
 import { rename, rm, writeFile } from "node:fs/promises";
 import { messageOf, OCF_STATUS, oneLine } from "../../base/index.ts";
+import { explainClosed, isReachedHere } from "../../linux/host-checks/index.ts";
+import { type Answer, checkPage, fetchOptions, originOf } from "../../linux/web-checks/index.ts";
 import { type DeepFinding, failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
-import { explainClosed, isReachedHere } from "../host-checks/index.ts";
 import { reloadedBut } from "../server-process/complaints.ts";
 import {
   hasDeepChecks,
@@ -13,7 +14,6 @@ import {
 import { findDeepHere, runChecksUntil } from "../server-process/deep-checks/run-web-checks.ts";
 import type { ReloadLook } from "../server-process/master-agent.ts";
 import { findProcessAge, type ServerProcess } from "../server-process/processes/find-processes.ts";
-import { type Answer, checkPage, fetchOptions, originOf } from "../web-checks/index.ts";
 import { askWorker, listProcesses, parsePeers, readAlerts } from "./ask-haproxy.ts";
 import {
   explainListening,

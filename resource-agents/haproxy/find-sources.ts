@@ -1,7 +1,7 @@
 /** The `source` lines of an HAProxy configuration. */
 import { isIP } from "node:net";
 import { parseMs, type ServedSource } from "../../base/index.ts";
-import { withoutBrackets } from "../host-checks/index.ts";
+import { withoutBrackets } from "../../linux/host-checks/index.ts";
 
 type Words = readonly string[];
 

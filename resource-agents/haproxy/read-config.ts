@@ -6,7 +6,6 @@ import {
   type ServedSource,
   type ServedUdpListener,
 } from "../../base/index.ts";
-import type { ResourceAgentContext, ServedListener } from "../contract.ts";
 import {
   areUnchanged,
   type CertificatePair,
@@ -15,9 +14,15 @@ import {
   readText,
   stampFiles,
   withoutBrackets,
-} from "../host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import {
+  type GatheredGroups,
+  gatherGroups,
+  originOf,
+  parseBackend,
+} from "../../linux/web-checks/index.ts";
+import type { ResourceAgentContext, ServedListener } from "../contract.ts";
 import { joinListeners, toPages } from "../server-process/served-parts.ts";
-import { type GatheredGroups, gatherGroups, originOf, parseBackend } from "../web-checks/index.ts";
 import { findSources } from "./find-sources.ts";
 import type { HaproxySettings } from "./settings.ts";
 

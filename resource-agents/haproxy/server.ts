@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
-import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
-import { readText } from "../host-checks/index.ts";
+import { type CommandResult, isDone } from "../../linux/command-result.ts";
+import { readText } from "../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { placeFirst } from "../server-process/complaints.ts";
 import type { Refusal } from "../server-process/master-agent.ts";
 import { testTimeoutMs } from "../server-process/passed-tests.ts";

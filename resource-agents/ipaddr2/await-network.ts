@@ -1,10 +1,6 @@
 /** Waiting for the network, and for the kernel's table. */
-import {
-  type AddressTable,
-  LateAnswerError,
-  type ResourceAgentContext,
-  type ResourceAgentResult,
-} from "../contract.ts";
+import { type AddressTable, LateAnswerError } from "../../linux/kernel-addresses.ts";
+import type { ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
 import type { Place } from "./place.ts";
 
 // NetworkManager removes all addresses of an interface while it reactivates a connection. That is

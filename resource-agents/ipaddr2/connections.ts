@@ -1,7 +1,7 @@
 /** TCP connections of this host, by the kernel's tables in /proc/net. */
 import { createReadStream } from "node:fs";
 import { isIPv6 } from "node:net";
-import { inRounds } from "../in-rounds.ts";
+import { inRounds } from "../../linux/in-rounds.ts";
 
 /** States in which the other side still expects something: RFC 793, numbered as the kernel does. */
 const OPEN_STATES: ReadonlySet<string> = new Set([

@@ -1,7 +1,8 @@
 /** Reads and changes the entry of an address in the drain record, during one of its operations. */
+
+import type { AddressEntry, DrainEntries, RuleKind, RuleSpec } from "../../linux/drain-port.ts";
+import { DrainStore, reconcile, sinceBootMs } from "../../linux/drain-state/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import type { AddressEntry, DrainEntries, RuleKind, RuleSpec } from "../drain-port.ts";
-import { DrainStore, reconcile, sinceBootMs } from "../drain-state/index.ts";
 
 /** The share of an operation's time for a change. An nft that hangs must not make a stop fail. */
 const SHARE = { adding: 1 / 4, removing: 1 / 8 } as const;

@@ -1,9 +1,12 @@
 /** The target of a planned move forwards old connections to the source, by the link or a tunnel. */
-import { type AddressRequest, isDone, type ResourceAgentContext } from "../contract.ts";
-import { digestOf, TUNNEL_MAC, tunnelNic } from "../drain-state/index.ts";
-import { readText } from "../host-checks/read-files.ts";
-import { inRounds } from "../in-rounds.ts";
-import { keepConnections, nftOf } from "../nft/index.ts";
+
+import { isDone } from "../../linux/command-result.ts";
+import { digestOf, TUNNEL_MAC, tunnelNic } from "../../linux/drain-state/index.ts";
+import { readText } from "../../linux/host-checks/read-files.ts";
+import { inRounds } from "../../linux/in-rounds.ts";
+import type { AddressRequest } from "../../linux/kernel-addresses.ts";
+import { keepConnections, nftOf } from "../../linux/nft/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { addRules, entryOf, removeRules } from "./drain-entry.ts";
 import { listOpenConnections } from "./open-connections.ts";
 

@@ -16,8 +16,8 @@ import {
   HANDOVER_DEFAULT_S,
   isLinkLocal,
 } from "../../base/index.ts";
+import { sinceBootMs } from "../../linux/drain-state/index.ts";
 import type { ResourceAgentContext, ResourceAgentResult } from "../contract.ts";
-import { sinceBootMs } from "../drain-state/index.ts";
 import { addRules, entryOf, removeRules, updateEntry } from "./drain-entry.ts";
 import { heldBackMsOf, reportForwarding, waitForConnections } from "./waiting-stop.ts";
 

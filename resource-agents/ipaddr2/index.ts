@@ -2,11 +2,11 @@
 
 import { isIPv6 } from "node:net";
 import { isLinkLocal, OCF_STATUS } from "../../base/index.ts";
+import { findFixedMac } from "../../linux/host-checks/index.ts";
+import type { AddressRequest, KernelAddress } from "../../linux/kernel-addresses.ts";
+import { blocks } from "../../linux/obstacles.ts";
 import {
-  type AddressRequest,
-  blocks,
   failed,
-  type KernelAddress,
   type ResourceAgent,
   type ResourceAgentAction,
   type ResourceAgentContext,
@@ -14,7 +14,6 @@ import {
   SUCCEEDED,
   type Watch,
 } from "../contract.ts";
-import { findFixedMac } from "../host-checks/index.ts";
 import { type WithSettings, withSettings } from "../server-process/read-parameters.ts";
 import { awaitNetwork, untilAnswered } from "./await-network.ts";
 import { passOnToSource } from "./forwarding.ts";

@@ -5,7 +5,7 @@ import { createReadStream, existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { canonicalAddress } from "../../base/index.ts";
-import { readText } from "../host-checks/read-files.ts";
+import { readText } from "../../linux/host-checks/read-files.ts";
 import { kernelForms, parseKernelPlace, readConnectionTable } from "./connections.ts";
 
 interface Endpoint {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import type { AddressTable, KernelAddress, ResourceAgentContext } from "../contract.ts";
+import type { AddressTable, KernelAddress } from "../../linux/kernel-addresses.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { IPADDR2_AGENT } from "./index.ts";
 import { askTogether } from "./other-owners.ts";
 

@@ -2,20 +2,18 @@
 
 import { isIPv6 } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import {
-  type AddressRequest,
-  blocks,
-  type Obstacle,
-  type ResourceAgentContext,
-} from "../contract.ts";
+import type { Obstacle } from "../../base/index.ts";
 import {
   adviseCloudPath,
   explainAnsweringAll,
   findFixedMac,
   parseArping,
-} from "../host-checks/index.ts";
-import { listOwnMacs } from "../host-checks/local-addresses.ts";
-import { oncePerTurn } from "../in-rounds.ts";
+} from "../../linux/host-checks/index.ts";
+import { listOwnMacs } from "../../linux/host-checks/local-addresses.ts";
+import { oncePerTurn } from "../../linux/in-rounds.ts";
+import type { AddressRequest } from "../../linux/kernel-addresses.ts";
+import { blocks } from "../../linux/obstacles.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { awaitRequest, checkInTurn } from "./routine-requests.ts";
 
 /** IPv6: longest wait for the first answer. */

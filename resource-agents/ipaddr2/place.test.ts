@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { KernelAddress } from "../contract.ts";
+import type { KernelAddress } from "../../linux/kernel-addresses.ts";
 import {
   explainNetmask,
   findPlace,

@@ -1,12 +1,12 @@
 import { isIPv6 } from "node:net";
+import { isInSubnet } from "../../linux/host-checks/index.ts";
+import { parseJsonRecords } from "../../linux/json-records.ts";
 import {
   type AddressRequest,
   type KernelAddress,
   LateAnswerError,
-  parseJsonRecords,
-  type ResourceAgentContext,
-} from "../contract.ts";
-import { isInSubnet } from "../host-checks/index.ts";
+} from "../../linux/kernel-addresses.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import type { IpSettings } from "./settings.ts";
 
 /** The parameters that decide where the address goes. */

@@ -4,17 +4,19 @@
  */
 
 import { BlockList, isIPv6 } from "node:net";
-import type {
-  AddressRequest,
-  ComparedItem,
-  KernelAddress,
-  Obstacle,
-  ResourceAgentContext,
-} from "../contract.ts";
-import { blocks, NOT_KNOWN, ONLY_SHOWS, parseJsonRecords, warns } from "../contract.ts";
-import { findProgram } from "../find-program.ts";
-import { quietFixedMac, readSysctl, readText, readUnitState } from "../host-checks/index.ts";
-import { inRounds } from "../in-rounds.ts";
+import type { Obstacle } from "../../base/index.ts";
+import { findProgram } from "../../linux/find-program.ts";
+import {
+  quietFixedMac,
+  readSysctl,
+  readText,
+  readUnitState,
+} from "../../linux/host-checks/index.ts";
+import { inRounds } from "../../linux/in-rounds.ts";
+import { parseJsonRecords } from "../../linux/json-records.ts";
+import type { AddressRequest, KernelAddress } from "../../linux/kernel-addresses.ts";
+import { blocks, ONLY_SHOWS, warns } from "../../linux/obstacles.ts";
+import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../contract.ts";
 import { explainNetmask, type Place } from "./place.ts";
 import type { IpSettings } from "./settings.ts";
 

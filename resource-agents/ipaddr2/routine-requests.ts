@@ -3,7 +3,8 @@
  * a port above 15 packets a second, and each request also costs the other host's port a reply.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Obstacle, ResourceAgentContext } from "../contract.ts";
+import type { Obstacle } from "../../base/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 
 /** Requests in any second. The window is longer, because a request leaves a little later. */
 const REQUESTS_MAX = 2;

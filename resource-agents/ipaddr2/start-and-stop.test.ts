@@ -8,8 +8,8 @@ import {
   type AddressTable,
   type KernelAddress,
   LateAnswerError,
-  type ResourceAgentContext,
-} from "../contract.ts";
+} from "../../linux/kernel-addresses.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { IPADDR2_AGENT } from "./index.ts";
 
 const ON_ETH0 = { ip: "192.0.2.10", prefixLength: 24, nic: "eth0", remainingMs: 900 };

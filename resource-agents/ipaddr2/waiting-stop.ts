@@ -3,8 +3,9 @@
  * as an OCF executable, or with a peer of release 0.3.0 or older. The source keeps the address,
  * silent, until its connections have ended. For `--drain` the DC holds the stop back as well.
  */
+
+import { findForwardingProblem, nftOf, readCounters } from "../../linux/nft/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import { findForwardingProblem, nftOf, readCounters } from "../nft/index.ts";
 import { hasConnections } from "./connections.ts";
 import { entryOf, removeRules, updateEntry } from "./drain-entry.ts";
 

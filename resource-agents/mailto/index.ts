@@ -2,20 +2,19 @@
 
 import { hostname } from "node:os";
 import { OCF_STATUS } from "../../base/index.ts";
+import { isDone } from "../../linux/command-result.ts";
+import { findProgram } from "../../linux/find-program.ts";
+import { blocks, warns } from "../../linux/obstacles.ts";
 import {
-  blocks,
   describeParameter,
   failed,
-  isDone,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentMetadata,
   type ResourceAgentResult,
   SUCCEEDED,
   textParameter,
-  warns,
 } from "../contract.ts";
-import { findProgram } from "../find-program.ts";
 import { type StateFile, stateFile } from "../state-file.ts";
 
 /** The next member of a group is not kept waiting longer than this. */

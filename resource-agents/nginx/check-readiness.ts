@@ -1,15 +1,14 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { shellWord } from "../../base/index.ts";
+import { type Obstacle, shellWord } from "../../base/index.ts";
 import {
-  blocks,
-  type ComparedItem,
-  NOT_KNOWN,
-  type Obstacle,
-  type ResourceAgentContext,
-  warns,
-} from "../contract.ts";
-import { checkFolders, checkLoadedPairs, checkUnitDisabled } from "../host-checks/index.ts";
+  checkFolders,
+  checkLoadedPairs,
+  checkUnitDisabled,
+} from "../../linux/host-checks/index.ts";
+import { blocks, warns } from "../../linux/obstacles.ts";
+import { parseBackend } from "../../linux/web-checks/index.ts";
+import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../contract.ts";
 import {
   compareHost,
   compareTlsFiles,
@@ -30,7 +29,6 @@ import {
 } from "../server-process/server-files.ts";
 import { findOpenFilesAtStart, readOpenFiles } from "../server-process/server-unit.ts";
 import { withRole } from "../server-process/site-path.ts";
-import { parseBackend } from "../web-checks/index.ts";
 import { readBuild } from "./build.ts";
 import { boundListens, type Directive, udpListens } from "./read-config.ts";
 import {

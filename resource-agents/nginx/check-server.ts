@@ -1,12 +1,15 @@
 import { OCF_STATUS } from "../../base/index.ts";
+import { isDone } from "../../linux/command-result.ts";
+import { explainClosed, isReachedHere } from "../../linux/host-checks/index.ts";
 import {
-  type DeepFinding,
-  failed,
-  isDone,
-  type ResourceAgentResult,
-  SUCCEEDED,
-} from "../contract.ts";
-import { explainClosed, isReachedHere } from "../host-checks/index.ts";
+  askSocket,
+  checkPage,
+  type FetchOptions,
+  fetchOptions,
+  fetchPage,
+  originOf,
+} from "../../linux/web-checks/index.ts";
+import { type DeepFinding, failed, type ResourceAgentResult, SUCCEEDED } from "../contract.ts";
 import {
   hasDeepChecks,
   readWebChecks,
@@ -18,14 +21,6 @@ import {
   runChecksUntil,
 } from "../server-process/deep-checks/run-web-checks.ts";
 import { DEEP_CHECK_LEVEL } from "../server-process/server-agent.ts";
-import {
-  askSocket,
-  checkPage,
-  type FetchOptions,
-  fetchOptions,
-  fetchPage,
-  originOf,
-} from "../web-checks/index.ts";
 import { hostOfListen, type Listen, tcpListens } from "./read-config.ts";
 import { findMaster, type NginxServer } from "./server.ts";
 

@@ -18,7 +18,15 @@ import {
   readText,
   stampFile,
   withoutBrackets,
-} from "../host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import {
+  type FoundBackend,
+  type GatheredGroups,
+  gatherGroups,
+  originOf,
+  parseBackend,
+  showBackend,
+} from "../../linux/web-checks/index.ts";
 import { expandGlob } from "../server-process/expand-glob.ts";
 import { findLocalTarget } from "../server-process/local-applications.ts";
 import {
@@ -28,14 +36,6 @@ import {
   toLog,
   toPages,
 } from "../server-process/served-parts.ts";
-import {
-  type FoundBackend,
-  type GatheredGroups,
-  gatherGroups,
-  originOf,
-  parseBackend,
-  showBackend,
-} from "../web-checks/index.ts";
 import type { NginxBuild } from "./build.ts";
 import type { NginxSettings } from "./settings.ts";
 import { findWrittenPaths, type NginxWrittenPaths } from "./written-paths.ts";

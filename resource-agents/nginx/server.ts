@@ -1,7 +1,8 @@
 import { readlinkSync } from "node:fs";
 import { dirname } from "node:path";
-import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
-import { listFolder } from "../host-checks/index.ts";
+import { type CommandResult, isDone } from "../../linux/command-result.ts";
+import { listFolder } from "../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { placeFirst, withFile } from "../server-process/complaints.ts";
 import type { Refusal } from "../server-process/master-agent.ts";
 import { testTimeoutMs } from "../server-process/passed-tests.ts";

@@ -1,6 +1,6 @@
 /** The logs and folders that nginx creates whenever it loads a configuration, also in a test. */
 import { resolve } from "node:path";
-import { readAccounts, statOf } from "../host-checks/index.ts";
+import { readAccounts, statOf } from "../../linux/host-checks/index.ts";
 import type { NginxBuild } from "./build.ts";
 
 const TEMPORARY = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];

@@ -5,11 +5,11 @@
  */
 
 import { addressFamily, OCF_STATUS, shellWord } from "../../base/index.ts";
+import { isDone } from "../../linux/command-result.ts";
+import { blocks } from "../../linux/obstacles.ts";
 import {
-  blocks,
   describeParameter,
   failed,
-  isDone,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,

@@ -4,7 +4,7 @@
  *
  * Each host publishes `STATE CALL` as a node attribute. CALL identifies its last change to MASTER.
  */
-import { listFolder, readLink, readText } from "../host-checks/index.ts";
+import { listFolder, readLink, readText } from "../../linux/host-checks/index.ts";
 
 const NEVER = "0";
 

@@ -1,11 +1,11 @@
 /** ocf:pacemaker:ping, see README.md of this folder. */
 import { OCF_STATUS } from "../../base/index.ts";
-import { describeResult } from "../command-result.ts";
+import { describeResult, isDone } from "../../linux/command-result.ts";
+import { findProgram } from "../../linux/find-program.ts";
+import { blocks } from "../../linux/obstacles.ts";
 import {
-  blocks,
   describeParameter,
   failed,
-  isDone,
   parseDurationMs,
   parseOcfBoolean,
   type ResourceAgent,
@@ -16,7 +16,6 @@ import {
   SUCCEEDED,
   textParameter,
 } from "../contract.ts";
-import { findProgram } from "../find-program.ts";
 import { callAttributeTool, TOOL_TIMEOUT_MS } from "../node-attributes.ts";
 import {
   type Bounds,

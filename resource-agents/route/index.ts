@@ -1,12 +1,10 @@
 /** ocf:lb:route, see README.md of this folder. */
 
 import { addressFamily, OCF_STATUS } from "../../base/index.ts";
-import { describeResult } from "../command-result.ts";
+import { type CommandResult, describeResult, isDone } from "../../linux/command-result.ts";
 import {
-  type CommandResult,
   describeParameter,
   failed,
-  isDone,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,

@@ -1,7 +1,6 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { codeOf } from "../../base/index.ts";
-import type { ComparedItem } from "../contract.ts";
 import {
   NONLOCAL_BIND_SYSCTLS,
   readCertificates,
@@ -9,7 +8,8 @@ import {
   readLink,
   readSysctl,
   readUnitState,
-} from "../host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import type { ComparedItem } from "../contract.ts";
 import { pathsOf, type SitePath } from "./site-path.ts";
 
 /** The files among the paths that a server loads as text. */

@@ -1,6 +1,6 @@
 /** What a server says when it refuses its files or does not start. */
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
-import { statOf } from "../host-checks/index.ts";
+import { statOf } from "../../linux/host-checks/index.ts";
 
 // A server's complaint about a mistake in its configuration: the file and the line first, once, and
 // then the server's own words.

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { listFolder } from "../host-checks/index.ts";
+import { listFolder } from "../../linux/host-checks/index.ts";
 
 const MAGIC = /[*?[]/;
 

@@ -3,7 +3,12 @@
  * and one at a node's address is lost with that node.
  */
 import type { ServedGroup, ServedParts } from "../../base/index.ts";
-import { isAddressHere, isLoopback, resolveHosts, showHostPort } from "../host-checks/index.ts";
+import {
+  isAddressHere,
+  isLoopback,
+  resolveHosts,
+  showHostPort,
+} from "../../linux/host-checks/index.ts";
 
 const SOCKET = /(?:^|[:/])unix:(\/[^|:$%\s]+)/;
 const LOOPBACK_PLACE = /(?:^|\/\/)((?:127\.[\d.]+|localhost|\[::1\]):\d+)(?:$|\/)/;

@@ -1,9 +1,8 @@
 /** The actions of a server whose master process is driven by signals: nginx and HAProxy. */
 import { OCF_STATUS } from "../../base/index.ts";
+import { type CommandResult, isDone } from "../../linux/command-result.ts";
 import {
-  type CommandResult,
   failed,
-  isDone,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,

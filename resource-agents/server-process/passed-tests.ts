@@ -1,7 +1,7 @@
 /** Spares a large site the server's own test, which loads every certificate, where it can. */
 import { createHash } from "node:crypto";
+import { stampFile } from "../../linux/host-checks/index.ts";
 import type { ResourceAgentContext } from "../contract.ts";
-import { stampFile } from "../host-checks/index.ts";
 import type { SitePath } from "./site-path.ts";
 
 /** With fewer files the test is cheap, and runs each time. */

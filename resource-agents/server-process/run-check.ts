@@ -10,8 +10,9 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { listParents } from "../../base/index.ts";
-import type { CommandResult, ResourceAgentContext, RunOptions } from "../contract.ts";
-import { readLink } from "../host-checks/index.ts";
+import type { CommandResult, RunOptions } from "../../linux/command-result.ts";
+import { readLink } from "../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { makeFolder, realPath } from "./processes/find-processes.ts";
 
 /** The kernel's limit on a chain of symbolic links. */

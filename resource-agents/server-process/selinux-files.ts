@@ -1,9 +1,10 @@
 /** Finds logs and working folders whose labels keep a confined server from writing to them. */
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import { relabelCommand, shellWord } from "../../base/index.ts";
-import { blocks, type Obstacle, type ResourceAgentContext, warns } from "../contract.ts";
-import { readText, statOf } from "../host-checks/index.ts";
+import { type Obstacle, relabelCommand, shellWord } from "../../base/index.ts";
+import { readText, statOf } from "../../linux/host-checks/index.ts";
+import { blocks, warns } from "../../linux/obstacles.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { realPath } from "./processes/find-processes.ts";
 import { readContexts, SELINUX_FS } from "./selinux-state.ts";
 import { pathsOf, type SitePath } from "./site-path.ts";

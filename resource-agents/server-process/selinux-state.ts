@@ -1,8 +1,8 @@
 /** Reads the SELinux settings that belong to a site. `root` prefixes all paths, for tests. */
 import { join } from "node:path";
 import { nameSelinuxSetting, SELINUX_MODE, type SelinuxSetting } from "../../base/index.ts";
+import { listFolder, readText, statOf } from "../../linux/host-checks/index.ts";
 import { type ComparedItem, NOT_KNOWN, type ResourceAgentContext } from "../contract.ts";
-import { listFolder, readText, statOf } from "../host-checks/index.ts";
 import { realPath } from "./processes/find-processes.ts";
 import { pathsOf, type SitePath } from "./site-path.ts";
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { parseSelinuxName, selinuxCommand } from "../../base/index.ts";
-import type { CommandResult } from "../contract.ts";
+import type { CommandResult } from "../../linux/command-result.ts";
 import { checkSelinux } from "./selinux.ts";
 import { checkWrittenLabels } from "./selinux-files.ts";
 import { compareSelinux } from "./selinux-state.ts";

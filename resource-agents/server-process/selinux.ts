@@ -5,9 +5,11 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CONNECT_BOOLEANS, selinuxCommand } from "../../base/index.ts";
-import { blocks, isDone, type Obstacle, type ResourceAgentContext, warns } from "../contract.ts";
-import { inheritedNodeFlags, listFolder } from "../host-checks/index.ts";
+import { CONNECT_BOOLEANS, type Obstacle, selinuxCommand } from "../../base/index.ts";
+import { isDone } from "../../linux/command-result.ts";
+import { inheritedNodeFlags, listFolder } from "../../linux/host-checks/index.ts";
+import { blocks, warns } from "../../linux/obstacles.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { checkWrittenLabels } from "./selinux-files.ts";
 import { isEnforcing, type PolicyModule, SELINUX_FS } from "./selinux-state.ts";
 import type { SitePath } from "./site-path.ts";

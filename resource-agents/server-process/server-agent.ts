@@ -6,14 +6,15 @@
  * and stop end them).
  */
 import { statSync } from "node:fs";
-import { OCF_STATUS, serverNamed } from "../../base/index.ts";
+import { type Obstacle, OCF_STATUS, serverNamed } from "../../base/index.ts";
+import { checkSharedPorts } from "../../linux/host-checks/index.ts";
+import type { LoadedServer } from "../../linux/loaded-server.ts";
+import { blocks } from "../../linux/obstacles.ts";
+import type { BackendGroup } from "../../linux/web-checks/index.ts";
 import {
-  blocks,
   type ComparedItem,
   type DeepFinding,
   failed,
-  type LoadedServer,
-  type Obstacle,
   type ResourceAgent,
   type ResourceAgentAction,
   type ResourceAgentContext,
@@ -23,8 +24,6 @@ import {
   SUCCEEDED,
   type Watch,
 } from "../contract.ts";
-import { checkSharedPorts } from "../host-checks/index.ts";
-import type { BackendGroup } from "../web-checks/index.ts";
 import { askAsLoaded, type DescribedServer } from "./ask-as-loaded.ts";
 import { askUntilStarted } from "./await-start.ts";
 import { findComplaint, markLog, readSince } from "./complaints.ts";

@@ -9,15 +9,7 @@ import {
   readlinkSync,
   readSync,
 } from "node:fs";
-import { OCF_STATUS, SERVERS } from "../../base/index.ts";
-import {
-  blocks,
-  failed,
-  type Obstacle,
-  type ResourceAgentContext,
-  type ResourceAgentResult,
-  warns,
-} from "../contract.ts";
+import { type Obstacle, OCF_STATUS, SERVERS } from "../../base/index.ts";
 import {
   checkListenAddress,
   checkPorts,
@@ -25,7 +17,9 @@ import {
   isDebian,
   statOf,
   type WantedPort,
-} from "../host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import { blocks, warns } from "../../linux/obstacles.ts";
+import { failed, type ResourceAgentContext, type ResourceAgentResult } from "../contract.ts";
 import { allOf, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
 
 /** Flags of an open file in /proc, in octal: logs are opened for writing and for appending. */

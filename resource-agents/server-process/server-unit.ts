@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { RUNTIME_UNITS, SERVER_UNITS } from "../../base/index.ts";
-import { type CommandResult, isDone, type ResourceAgentContext } from "../contract.ts";
+import { type CommandResult, isDone } from "../../linux/command-result.ts";
 import {
   handoverUnitOf,
   isUnitActive,
@@ -13,7 +13,8 @@ import {
   readText,
   unitOfProcess,
   unlessStopping,
-} from "../host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 import { signalAll } from "./processes/end-server.ts";
 import { allOf, type ServerProcess, type ServerProcesses } from "./processes/find-processes.ts";
 import { GRACEFUL_STOP_DEFAULT_MS } from "./read-parameters.ts";

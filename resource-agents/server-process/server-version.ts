@@ -1,5 +1,6 @@
-import { isDone, type ResourceAgentContext } from "../contract.ts";
-import { stampFile } from "../host-checks/index.ts";
+import { isDone } from "../../linux/command-result.ts";
+import { stampFile } from "../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../contract.ts";
 
 /** The text that each server prints before its version. HAProxy was HA-Proxy up to 2.3. */
 const VERSION = /^(?:Server version: |nginx version: |(?=HA-?Proxy version ))(.+)$/m;

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { basename, join } from "node:path";
-import { isMask, listFolder, readText, UNIT_FOLDERS } from "../host-checks/index.ts";
+import { isMask, listFolder, readText, UNIT_FOLDERS } from "../../linux/host-checks/index.ts";
 import { expandGlob } from "./expand-glob.ts";
 
 /** Variables that systemd gives to a service. */

@@ -1,7 +1,7 @@
 /** Tells the folders that a server or its application can write to, such as those of uploads. */
 import type { Stats } from "node:fs";
 import { dirname, join } from "node:path";
-import { listFolder, readText, statOf } from "../host-checks/index.ts";
+import { listFolder, readText, statOf } from "../../linux/host-checks/index.ts";
 
 /** The users under which distributions run servers and PHP. */
 const USUAL_USERS = ["www-data", "apache", "nginx", "haproxy", "nobody"];

@@ -2,11 +2,11 @@
 import { readFile } from "node:fs/promises";
 import { cpus, loadavg, machine, release, type } from "node:os";
 import { OCF_STATUS } from "../../base/index.ts";
-import { describeResult } from "../command-result.ts";
+import { describeResult, isDone } from "../../linux/command-result.ts";
+import { readMemory } from "../../linux/host-checks/index.ts";
 import {
   describeParameter,
   failed,
-  isDone,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentMetadata,
@@ -15,7 +15,6 @@ import {
   SUCCEEDED,
   textParameter,
 } from "../contract.ts";
-import { readMemory } from "../host-checks/index.ts";
 import { writeAttributes } from "../node-attributes.ts";
 import {
   checkStatePath,

@@ -1,16 +1,15 @@
 /** ocf:lb:track, see README.md of this folder. */
 
 import { uptime } from "node:os";
+import type { Obstacle } from "../../base/index.ts";
+import { blocks, warns } from "../../linux/obstacles.ts";
 import {
-  blocks,
   describeParameter,
-  type Obstacle,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
   textParameter,
-  warns,
 } from "../contract.ts";
 import { writeAttributes } from "../node-attributes.ts";
 import {

@@ -8,7 +8,7 @@ const LAB = "test/lab/**/*.test.ts";
 /** Simulations and random searches need only Node.js, but take too long for the quick tier. */
 const SIMULATIONS = [
   "test/sim/!(defects).test.ts",
-  "test/quick/scenarios/*.test.ts",
+  "test/sim/scenarios/*.test.ts",
   "agent/core/**/{apply-any-changes,membership-faults,service-watch}.test.ts",
 ];
 const PATIENT = ["--timeout", "600000"];
@@ -43,7 +43,7 @@ export function quickParts(words, work) {
     shell: ["{agent/shell,site}/**/*.test.ts"],
     agent: ["{agent,base,proto,xml}/**/*.test.ts", ...ignoring("agent/shell/**")],
     commands: ["ctl/commands/**/*.test.ts"],
-    ctl: ["{cockpit,ctl,resource-agents}/**/*.test.ts", ...ignoring("ctl/commands/**")],
+    ctl: ["{cockpit,ctl,linux,resource-agents}/**/*.test.ts", ...ignoring("ctl/commands/**")],
     others: ["test/**/*.test.ts"],
   }).map(([name, files]) => {
     const others = ignoring(MARKED, HOST_FOLDERS, LAB, ...SIMULATIONS);

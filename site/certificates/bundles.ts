@@ -9,7 +9,7 @@ import {
   listLineages,
   openLineageFinder,
   readLineage,
-} from "../../resource-agents/certbot/index.ts";
+} from "../../linux/certbot/index.ts";
 import {
   type CertificatePair,
   checkCertificatePair,
@@ -20,7 +20,7 @@ import {
   readKey,
   readLink,
   readText,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
 import { expandGlob } from "../../resource-agents/server-process/expand-glob.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
 import { openResolver, realOf } from "../files/real-paths.ts";

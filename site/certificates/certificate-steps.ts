@@ -1,11 +1,7 @@
 /** The steps of an exchange that each host does for itself, whichever host leads. */
 import { existsSync } from "node:fs";
 import { byPath } from "../../agent/core/deployment/index.ts";
-import {
-  isAdopting,
-  isCertbotRunning,
-  renewalFileOf,
-} from "../../resource-agents/certbot/index.ts";
+import { isAdopting, isCertbotRunning, renewalFileOf } from "../../linux/certbot/index.ts";
 import { fetchRevision, type Host } from "../deploy/deploy-host.ts";
 import { Stopped } from "../files/stopped.ts";
 import { type Digests, readBundle } from "./bundles.ts";

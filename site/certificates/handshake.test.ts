@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { checkCertificatePair } from "../../resource-agents/host-checks/index.ts";
+import { checkCertificatePair } from "../../linux/host-checks/index.ts";
 import { listPemForms, PemAuthority } from "../../test/support/site/pem-forms.ts";
 import { SiteFolder } from "../../test/support/site/site-folder.ts";
 import { explainUnverified } from "../plan/fit-certificate.ts";

@@ -14,7 +14,7 @@ import {
   parseKey,
   readText,
   splitCertificates,
-} from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/host-checks/index.ts";
 import type { Trial } from "../plan/fit-certificate.ts";
 
 /** The authorities that Debian and RHEL trust. Browsers' authorities come with Node.js. */

@@ -1,6 +1,6 @@
 /** Has the servers of this host load new certificates, and revives one that ends over them. */
 import { renderProblem } from "../../agent/core/model/index.ts";
-import { areUnchanged, readText } from "../../resource-agents/host-checks/index.ts";
+import { areUnchanged, readText } from "../../linux/host-checks/index.ts";
 import { listRestorable } from "../../resource-agents/reload-losses.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import { until } from "../deploy/host-steps.ts";

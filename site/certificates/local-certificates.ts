@@ -8,7 +8,7 @@ import {
   listSettingFiles,
   listStarters,
   readSettingFile,
-} from "../../resource-agents/certbot/index.ts";
+} from "../../linux/certbot/index.ts";
 import { type Host, serverOf } from "../deploy/deploy-host.ts";
 import { realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";

@@ -1,7 +1,7 @@
 /** Looks for other programs that use a lineage of certbot, such as a mail server. */
 import { join, relative } from "node:path";
 import { isWithin } from "../../base/index.ts";
-import { runCommand } from "../../resource-agents/index.ts";
+import { runCommand } from "../../linux/child-process.ts";
 import { openResolver } from "../files/real-paths.ts";
 import { listSharedMounts } from "../inventory/shared-mounts.ts";
 

@@ -7,8 +7,8 @@ import {
   OPEN_CERTIFICATES,
 } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
-import { RENEWAL_FOLDER, withoutPause } from "../../resource-agents/certbot/index.ts";
-import { statOf } from "../../resource-agents/host-checks/index.ts";
+import { RENEWAL_FOLDER, withoutPause } from "../../linux/certbot/index.ts";
+import { statOf } from "../../linux/host-checks/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import { checkPutting, putFiles } from "../files/put-files.ts";
 import { readBytes } from "../files/read-entry.ts";

@@ -2,7 +2,7 @@
 
 import type { CertificateRequest } from "../../agent/core/deployment/index.ts";
 import type { CertificateChoice } from "../../base/index.ts";
-import { HOOK_FILE, renewalFileOf } from "../../resource-agents/certbot/index.ts";
+import { HOOK_FILE, renewalFileOf } from "../../linux/certbot/index.ts";
 import { type BundleDecision, decideBundle, decideSettings } from "../plan/certificate-exchange.ts";
 import { decideDeletions } from "../plan/deleted-lineages.ts";
 import type { CertificateSurvey, SurveyedBundle } from "./survey-certificates.ts";

@@ -10,7 +10,7 @@ import type { FileScope } from "../../agent/core/deployment/index.ts";
 import { byPath, type FileEntry, sortEntries } from "../../agent/core/deployment/index.ts";
 import type { CertificateChoice, DatedCertificate } from "../../base/index.ts";
 import { listParents } from "../../base/index.ts";
-import { parseCertificates } from "../../resource-agents/host-checks/index.ts";
+import { parseCertificates } from "../../linux/host-checks/index.ts";
 import { type Files, readText } from "../files/read-changes.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { scanFiles } from "../files/scan-files.ts";

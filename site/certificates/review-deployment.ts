@@ -6,7 +6,7 @@ import {
   listChanges,
 } from "../../agent/core/deployment/index.ts";
 import { isValidAt } from "../../base/index.ts";
-import { listCompanions, readText } from "../../resource-agents/host-checks/index.ts";
+import { listCompanions, readText } from "../../linux/host-checks/index.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import type { Files } from "../files/read-changes.ts";

@@ -8,8 +8,8 @@ import {
   isRenewedByDns,
   pauseRenewals,
   RENEWAL_FOLDER,
-} from "../../resource-agents/certbot/index.ts";
-import { stampFiles } from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/certbot/index.ts";
+import { stampFiles } from "../../linux/host-checks/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import type { Fate } from "../plan/deleted-lineages.ts";
 import { type Bundle, type Digests, isLineage, readBundle } from "./bundles.ts";

@@ -7,8 +7,8 @@ import {
   isAdopting,
   readLineage,
   renewalFileOf,
-} from "../../resource-agents/certbot/index.ts";
-import { readCertificates } from "../../resource-agents/host-checks/index.ts";
+} from "../../linux/certbot/index.ts";
+import { readCertificates } from "../../linux/host-checks/index.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { findTree } from "../inventory/index.ts";

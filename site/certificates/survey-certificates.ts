@@ -1,7 +1,7 @@
 /** The state of this host's certificates, from which an exchange is planned. */
 import type { CertificateChoice } from "../../base/index.ts";
-import { renewalFileOf } from "../../resource-agents/certbot/index.ts";
-import { explainRefusedPair, readText } from "../../resource-agents/host-checks/index.ts";
+import { renewalFileOf } from "../../linux/certbot/index.ts";
+import { explainRefusedPair, readText } from "../../linux/host-checks/index.ts";
 import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import type { Host } from "../deploy/deploy-host.ts";
 import { realOf } from "../files/real-paths.ts";

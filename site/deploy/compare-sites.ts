@@ -22,7 +22,7 @@ import {
   type SiteComparison,
 } from "../../agent/core/deployment/index.ts";
 import { addressFamily, isWithin, looksLikeAction } from "../../base/index.ts";
-import { listFolder, readText as readFile } from "../../resource-agents/host-checks/index.ts";
+import { listFolder, readText as readFile } from "../../linux/host-checks/index.ts";
 import { readText } from "../files/read-changes.ts";
 import { realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";

@@ -20,11 +20,11 @@ import {
   type Wanted,
 } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
+import { findPackages } from "../../linux/find-packages.ts";
+import { areUnchanged } from "../../linux/host-checks/index.ts";
 import { countTransfer } from "../../proto/transfer-file.ts";
 import type { BackendStates } from "../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../resource-agents/contract.ts";
-import { findPackages } from "../../resource-agents/find-packages.ts";
-import { areUnchanged } from "../../resource-agents/host-checks/index.ts";
 import { isCostlyToTest } from "../../resource-agents/server-process/passed-tests.ts";
 import type { ServerNeeds } from "../../resource-agents/server-process/server-files.ts";
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";

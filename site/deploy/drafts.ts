@@ -14,7 +14,7 @@ import {
   type Revision,
   type ShownDraft,
 } from "../../agent/core/deployment/index.ts";
-import { stampFiles } from "../../resource-agents/host-checks/index.ts";
+import { stampFiles } from "../../linux/host-checks/index.ts";
 import { putFiles } from "../files/put-files.ts";
 import { scanFiles } from "../files/scan-files.ts";
 import { Stopped, unlessFull } from "../files/stopped.ts";

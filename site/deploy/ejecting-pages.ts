@@ -13,7 +13,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { isSafeToProbe } from "../../agent/core/service-watch/index.ts";
 import { groupBy, makeLogScanner, type ServedPage, type ServedParts } from "../../base/index.ts";
-import { statOf } from "../../resource-agents/host-checks/index.ts";
+import { statOf } from "../../linux/host-checks/index.ts";
 import { withOpen } from "../files/real-paths.ts";
 
 /** The end of an access log that is searched for successful requests. */

@@ -27,13 +27,7 @@ import {
   secretValues,
   withoutSecrets,
 } from "../../base/index.ts";
-import type {
-  ResourceAgent,
-  ResourceAgentContext,
-  ServedGroup,
-  ServedListener,
-  ServedParts,
-} from "../../resource-agents/contract.ts";
+import { runCommand } from "../../linux/child-process.ts";
 import {
   explainRefusedPair,
   isInTheWay,
@@ -42,8 +36,16 @@ import {
   readHostsLines,
   readInterfaces,
   readListening,
-} from "../../resource-agents/host-checks/index.ts";
-import { findServerAgent, ipCommandTable, runCommand } from "../../resource-agents/index.ts";
+} from "../../linux/host-checks/index.ts";
+import { ipCommandTable } from "../../linux/network/ip-command.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ServedGroup,
+  ServedListener,
+  ServedParts,
+} from "../../resource-agents/contract.ts";
+import { findServerAgent } from "../../resource-agents/index.ts";
 import { findReloadLosses, keepRuntime } from "../../resource-agents/reload-losses.ts";
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { pathsOf, type SitePath } from "../../resource-agents/server-process/site-path.ts";

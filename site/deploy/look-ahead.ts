@@ -12,7 +12,7 @@ import {
   type Unseen,
 } from "../../agent/core/deployment/index.ts";
 import { isLiteralWord, renderRsync } from "../../base/index.ts";
-import { findPackages } from "../../resource-agents/find-packages.ts";
+import { findPackages } from "../../linux/find-packages.ts";
 import { readText } from "../files/read-changes.ts";
 import { findWays, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";

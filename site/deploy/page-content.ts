@@ -3,8 +3,8 @@
 import { hostname } from "node:os";
 import type { PageAnswer, ProbedPage } from "../../agent/core/deployment/index.ts";
 import { digestText } from "../../base/index.ts";
-import { showHostPort } from "../../resource-agents/host-checks/local-addresses.ts";
-import { fetchPage } from "../../resource-agents/web-checks/page.ts";
+import { showHostPort } from "../../linux/host-checks/local-addresses.ts";
+import { fetchPage } from "../../linux/web-checks/page.ts";
 
 /** The times of files in the folder listings of httpd and nginx. */
 const FILE_TIME = /\d{2,4}-\w{2,3}-\d{2,4} \d\d:\d\d/g;

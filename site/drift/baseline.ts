@@ -10,7 +10,7 @@ import {
   type KeyedEntry,
   REVISION_FILES_MAX,
 } from "../../agent/core/deployment/index.ts";
-import { listFolder } from "../../resource-agents/host-checks/index.ts";
+import { listFolder } from "../../linux/host-checks/index.ts";
 import { PATCH_NAME, readStored, siteFolder, writeStored } from "./site-store.ts";
 
 const COMMON_FILE = "common";

@@ -1,7 +1,7 @@
 /** Digests of a site's files. */
 
 import { createHash } from "node:crypto";
-import { readText } from "../../resource-agents/host-checks/read-files.ts";
+import { readText } from "../../linux/host-checks/read-files.ts";
 import { digestFile, digestSamples, PART_BYTES } from "../files/read-entry.ts";
 import {
   DATED_BYTES_MAX,

@@ -1,7 +1,7 @@
 /** Keeps the manifest of one server on this host up to date, by child processes alone. */
 import { createHash } from "node:crypto";
 import { oneLine, type SiteReport } from "../../base/index.ts";
-import { type CommandResult, isDone, type RunOptions } from "../../resource-agents/contract.ts";
+import { type CommandResult, isDone, type RunOptions } from "../../linux/command-result.ts";
 import type { ScanInput } from "./scan-site.ts";
 import type { CompareJob, ScanResult, SiteJob } from "./site-jobs.ts";
 import type { Watch } from "./watch-paths.ts";

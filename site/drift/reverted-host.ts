@@ -8,7 +8,7 @@
 import { join } from "node:path";
 import { REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
 import { parseJson } from "../../base/index.ts";
-import { readText } from "../../resource-agents/host-checks/read-files.ts";
+import { readText } from "../../linux/host-checks/read-files.ts";
 import { readStored, siteFolder, writeStored } from "./site-store.ts";
 
 const MARKS_MAX = 16;

@@ -2,7 +2,7 @@
 
 import { type BigIntStats, lstatSync } from "node:fs";
 import { codeOf, isWithin, listParents } from "../../base/index.ts";
-import { openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
+import { openOwnerNames } from "../../linux/host-checks/file-access.ts";
 import { hasLabels, readEntry, readLabels } from "../files/read-entry.ts";
 import { lstatOf, openGateLister, unlessChanged } from "../files/real-paths.ts";
 import { walk } from "../files/walk.ts";

@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import { dirname, join } from "node:path";
 import { COPY_LISTS, type SiteDifference, type SiteReport } from "../../base/index.ts";
-import { readText } from "../../resource-agents/host-checks/read-files.ts";
+import { readText } from "../../linux/host-checks/read-files.ts";
 import { listAdoptedRoots } from "../inventory/adopted-roots.ts";
 import { fromStored, readCommonState, toStored, writeCommonState } from "./baseline.ts";
 import { compareManifests } from "./compare-manifests.ts";

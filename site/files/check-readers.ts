@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import type { Access, FileEntry } from "../../agent/core/deployment/index.ts";
 import { groupBy, listParents } from "../../base/index.ts";
-import { openOwnerNames, readAccounts } from "../../resource-agents/host-checks/index.ts";
+import { openOwnerNames, readAccounts } from "../../linux/host-checks/index.ts";
 import { findNewReader, isOpenToAll, type Way } from "../plan/new-readers.ts";
 import { type PlannedAcl, readMembers } from "./keep-acls.ts";
 import { listRecorded } from "./parent-folders.ts";

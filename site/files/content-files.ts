@@ -9,8 +9,8 @@ import {
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
 import { findInnermost, isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
-import { findPackages } from "../../resource-agents/find-packages.ts";
-import { openOwnerNames } from "../../resource-agents/host-checks/index.ts";
+import { findPackages } from "../../linux/find-packages.ts";
+import { openOwnerNames } from "../../linux/host-checks/index.ts";
 import { COPIED_MAX, ENTRIES_MAX, SEED_MAX } from "../inventory/index.ts";
 import { databaseOf, listJournals } from "../plan/by-products.ts";
 import type { ContentChange } from "../plan/content-changes.ts";

@@ -10,7 +10,7 @@ import {
   sortEntries,
   withoutEdits,
 } from "../../agent/core/deployment/index.ts";
-import { openReaderDescriber } from "../../resource-agents/host-checks/index.ts";
+import { openReaderDescriber } from "../../linux/host-checks/index.ts";
 import { restoreRevisions, saveRevisions } from "../deploy/saved-revisions.ts";
 import { readScope } from "../deploy/site-scope.ts";
 import { putFiles } from "./put-files.ts";

@@ -13,7 +13,7 @@ import {
   listChanges,
 } from "../../agent/core/deployment/index.ts";
 import { groupBy, listParents } from "../../base/index.ts";
-import { findPackages } from "../../resource-agents/find-packages.ts";
+import { findPackages } from "../../linux/find-packages.ts";
 import { databaseOf, isByProduct } from "../plan/by-products.ts";
 import type { RevisionStore } from "./revision-store.ts";
 import { locateIn, scanFiles } from "./scan-files.ts";

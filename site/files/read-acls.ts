@@ -1,5 +1,5 @@
 /** Reads POSIX ACLs with `getfacl`. A host without that program is taken to have none. */
-import { findProgram } from "../../resource-agents/find-program.ts";
+import { findProgram } from "../../linux/find-program.ts";
 import { runForAll } from "./read-entry.ts";
 
 const OPTIONS = ["--skip-base", "--absolute-names", "--no-effective"];

@@ -4,7 +4,7 @@ import { dirname, resolve } from "node:path";
 import { structuredPatch } from "diff";
 import { byPath, type FileEntry, listChanges } from "../../agent/core/deployment/index.ts";
 import { withoutAssignedSecrets } from "../../base/index.ts";
-import { describeCertificate, parseCertificates } from "../../resource-agents/host-checks/index.ts";
+import { describeCertificate, parseCertificates } from "../../linux/host-checks/index.ts";
 import { joinFiles, type RestartRule } from "../../resource-agents/server-process/restart-rules.ts";
 import { isByProduct } from "../plan/by-products.ts";
 import { readBytes, TEXT_BYTES_MAX } from "./read-entry.ts";

@@ -7,8 +7,8 @@ import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { getSystemErrorMap } from "node:util";
 import { type ClosedFolder, codeOf, groupBy, isWithin, listParents } from "../../base/index.ts";
-import { openOwnerNames } from "../../resource-agents/host-checks/file-access.ts";
-import { readLink } from "../../resource-agents/host-checks/read-files.ts";
+import { openOwnerNames } from "../../linux/host-checks/file-access.ts";
+import { readLink } from "../../linux/host-checks/read-files.ts";
 import { Stopped } from "./stopped.ts";
 
 /** Links that are followed from one name, as in the kernel. */

@@ -2,8 +2,8 @@
 import { closeSync, constants, fstatSync, openSync } from "node:fs";
 import type { SavedAcl } from "../../agent/core/deployment/index.ts";
 import { groupBy } from "../../base/index.ts";
-import { findProgram } from "../../resource-agents/find-program.ts";
-import { openOwnerNames } from "../../resource-agents/host-checks/index.ts";
+import { findProgram } from "../../linux/find-program.ts";
+import { openOwnerNames } from "../../linux/host-checks/index.ts";
 import { readAclLines } from "./read-acls.ts";
 import { runForAll } from "./read-entry.ts";
 import { inFolder, lstatOf, placeOf, unlessChanged } from "./real-paths.ts";

@@ -15,7 +15,7 @@ import {
   REVISION_FILES_MAX,
   sortEntries,
 } from "../../agent/core/deployment/index.ts";
-import { openOwnerNames, readLink } from "../../resource-agents/host-checks/index.ts";
+import { openOwnerNames, readLink } from "../../linux/host-checks/index.ts";
 import { ENTRIES_MAX, SEED_MAX } from "../inventory/inventory.ts";
 import { isUnnameable } from "../plan/content-layout.ts";
 import { describeTop, withAcls } from "./parent-folders.ts";

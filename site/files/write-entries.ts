@@ -9,7 +9,7 @@ import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { byPath, type FileEntry } from "../../agent/core/deployment/index.ts";
 import { codeOf, groupBy, listParents } from "../../base/index.ts";
-import { readAccounts } from "../../resource-agents/host-checks/index.ts";
+import { readAccounts } from "../../linux/host-checks/index.ts";
 import { isByProduct } from "../plan/by-products.ts";
 import { checkReaders, hasClosedFile, type Readable } from "./check-readers.ts";
 import { flush, flushCreated } from "./flush.ts";

@@ -1,7 +1,7 @@
 /** The facts of a site that only its stored revisions tell. */
 import { dirname, join } from "node:path";
 import { parseJson } from "../../base/index.ts";
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 import type { SiteSource } from "./site-source.ts";
 
 /** The members of the revision store's records that matter here. */

@@ -1,5 +1,5 @@
 /** The file systems that both hosts may mount. They are never read, because they may hang. */
-import { readText } from "../../resource-agents/host-checks/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
 
 const SHARED_TYPES: ReadonlySet<string> = new Set(
   `nfs nfs4 cifs smb3 ceph gfs2 ocfs2 lustre gpfs beegfs afs fuse.glusterfs fuse.ceph-fuse

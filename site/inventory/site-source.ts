@@ -1,9 +1,9 @@
 /** The input of an inventory: what the configuration and the operator say about a site's files. */
 import { dirname, resolve } from "node:path";
 import { isWithin, NOT_OF_A_SERVER } from "../../base/index.ts";
-import { CERTBOT_FOLDER, isAdopting, RENEWAL_FOLDER } from "../../resource-agents/certbot/index.ts";
+import { CERTBOT_FOLDER, isAdopting, RENEWAL_FOLDER } from "../../linux/certbot/index.ts";
+import { statOf } from "../../linux/host-checks/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../resource-agents/contract.ts";
-import { statOf } from "../../resource-agents/host-checks/index.ts";
 import type { ServerWriter } from "../../resource-agents/server-process/server-files.ts";
 import type { SitePath } from "../../resource-agents/server-process/site-path.ts";
 import { openResolver } from "../files/real-paths.ts";

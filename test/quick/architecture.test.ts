@@ -47,6 +47,7 @@ suite("architecture", () => {
     "base",
     "cockpit",
     "ctl",
+    "linux",
     "packaging",
     "proto",
     "resource-agents",

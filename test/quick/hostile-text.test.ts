@@ -12,6 +12,7 @@ import { encodeJoinToken } from "../../agent/wire/index.ts";
 import { withoutAssignedSecrets } from "../../base/index.ts";
 import { parseKeepalived } from "../../ctl/cluster-import/parse-keepalived.ts";
 import { parseJoinLine } from "../../ctl/init/recipe.ts";
+import { explainPage } from "../../linux/web-checks/page.ts";
 import { findConfigFacts } from "../../resource-agents/apache/config-facts.ts";
 import { readDirectives } from "../../resource-agents/apache/directives.ts";
 import {
@@ -26,7 +27,6 @@ import {
   parseNginxConfig,
 } from "../../resource-agents/nginx/read-config.ts";
 import { findComplaint, placeFirst } from "../../resource-agents/server-process/complaints.ts";
-import { explainPage } from "../../resource-agents/web-checks/page.ts";
 
 const RUNS = {
   seed: Number(process.env["FUZZ_SEED"] ?? 1),

@@ -21,7 +21,7 @@ const NAMES = [
 suite("scenarios of ownership", () => {
   for (const name of NAMES) {
     test(name.replaceAll("-", " "), () => {
-      const text = readFileSync(`test/quick/scenarios/${name}.txt`, "utf8");
+      const text = readFileSync(`test/sim/scenarios/${name}.txt`, "utf8");
       assert.doesNotThrow(() => playScenario(text));
     });
   }

@@ -43,6 +43,7 @@ const SOURCES = [
   "cockpit",
   "ctl",
   "examples",
+  "linux",
   "packaging",
   "resource-agents",
   "site",

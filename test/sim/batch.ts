@@ -218,7 +218,7 @@ function carryOut(order: WorkerOrder) {
     return text === null ? { kind: "played" } : { kind: "failed", text };
   }
   if ("seed" in order) return reportSeed(order.seed, order.tokenTimeoutMs, order.focus);
-  const text = readFileSync(`test/quick/scenarios/${order.scenario}.txt`, "utf8");
+  const text = readFileSync(`test/sim/scenarios/${order.scenario}.txt`, "utf8");
   try {
     playScenario(text);
     return { kind: "played" };

@@ -14,6 +14,6 @@ export interface Defect {
   readonly by?: string;
   /** It is a lasting outage, which needs the seeds with calm stretches. */
   readonly needsCalm?: true;
-  /** Where seeds seldom reach its moment: the file in `test/quick/scenarios/` that does. */
+  /** Where seeds seldom reach its moment: the file in `test/sim/scenarios/` that does. */
   readonly scenario?: string;
 }

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-const FOLDERS = ["docs", "examples", "resource-agents", "test"];
+const FOLDERS = ["docs", "examples", "linux", "resource-agents", "test"];
 
 /** The pages for people, as paths from the root of the repository. */
 export const PAGES: readonly string[] = [

@@ -5,9 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
-
-import type { AddressRequest } from "../../../resource-agents/contract.ts";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
+import type { AddressRequest } from "../../../linux/kernel-addresses.ts";
 import { childrenOf } from "../host-lists.ts";
 import { type OpenAddressTable, openAddressTable } from "./address-table.ts";
 

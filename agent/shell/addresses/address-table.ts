@@ -5,8 +5,9 @@ import {
   type AddressTable,
   type KernelAddress,
   LateAnswerError,
-} from "../../../resource-agents/contract.ts";
-import { keepSecondaries, parseShownNics } from "../../../resource-agents/index.ts";
+} from "../../../linux/kernel-addresses.ts";
+import { keepSecondaries } from "../../../linux/network/ip-command.ts";
+import { parseShownNics } from "../../../linux/network/shown-nics.ts";
 import type { WriteLog } from "../event-log.ts";
 import type { LeaseTrouble } from "../heartbeat-process/index.ts";
 import { canonicalIp, type ShownAddress } from "../hints/index.ts";

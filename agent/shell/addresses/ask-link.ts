@@ -1,24 +1,20 @@
 import { isIP } from "node:net";
 import { performance } from "node:perf_hooks";
+import { runCommand, waitMs } from "../../../linux/child-process.ts";
+import { findFixedMac, readText } from "../../../linux/host-checks/index.ts";
+import { recallInterfaces } from "../../../linux/host-checks/local-addresses.ts";
+import { oncePerTurn } from "../../../linux/in-rounds.ts";
+import { parseJsonRecords } from "../../../linux/json-records.ts";
+import { type AddressTable, LateAnswerError } from "../../../linux/kernel-addresses.ts";
+import { announceAddress } from "../../../linux/network/announce-address.ts";
+import { openAnnouncer } from "../../../linux/network/announcer.ts";
+import { prepareKernelAnnouncements } from "../../../linux/network/kernel-announcements.ts";
 import {
-  type AddressTable,
-  LateAnswerError,
-  parseJsonRecords,
-} from "../../../resource-agents/contract.ts";
-import { findFixedMac, readText } from "../../../resource-agents/host-checks/index.ts";
-import { recallInterfaces } from "../../../resource-agents/host-checks/local-addresses.ts";
-import { oncePerTurn } from "../../../resource-agents/in-rounds.ts";
-import {
-  announceAddress,
   type Neighbour,
   type NeighbourTable,
-  openAnnouncer,
   parseNeighbours,
-  prepareKernelAnnouncements,
-  runCommand,
-  waitMs,
   whoHas,
-} from "../../../resource-agents/index.ts";
+} from "../../../linux/network/neighbours.ts";
 import { requestsOfStart } from "../../core/model/index.ts";
 import type { WriteLog } from "../event-log.ts";
 import { canonicalIp } from "../hints/index.ts";

@@ -1,4 +1,4 @@
-import { LateAnswerError } from "../../../resource-agents/contract.ts";
+import { LateAnswerError } from "../../../linux/kernel-addresses.ts";
 import type { WriteLog } from "../event-log.ts";
 import { type BatchOutputLine, IpBatch, START_MAX_MS } from "../ip-batch.ts";
 

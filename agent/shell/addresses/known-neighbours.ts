@@ -8,7 +8,7 @@
  */
 
 import { isIP } from "node:net";
-import { parseJsonRecords } from "../../../resource-agents/contract.ts";
+import { parseJsonRecords } from "../../../linux/json-records.ts";
 import type { NeighboursFound, Reach } from "../../core/model/index.ts";
 import type { Place } from "./address-place.ts";
 

@@ -9,8 +9,8 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { BlockList } from "node:net";
 import { asList, asObject, messageOf, parseJson } from "../../../base/index.ts";
-import type { KernelAddress } from "../../../resource-agents/contract.ts";
-import { runCommand } from "../../../resource-agents/index.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import type { KernelAddress } from "../../../linux/kernel-addresses.ts";
 import type { WriteLog } from "../event-log.ts";
 
 /** Time after an operation until the routes are read: a takeover does not wait for that fork. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 
-import type { KernelAddress } from "../../../resource-agents/contract.ts";
+import type { KernelAddress } from "../../../linux/kernel-addresses.ts";
 import type { OperationRequest } from "../../core/model/index.ts";
 import { StrayAddresses } from "./stray-addresses.ts";
 

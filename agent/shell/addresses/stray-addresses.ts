@@ -1,5 +1,5 @@
 import { isLinkLocal, messageOf } from "../../../base/index.ts";
-import type { AddressTable } from "../../../resource-agents/contract.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import { isAddressAgent, type OperationRequest, type ResourceId } from "../../core/model/index.ts";
 import type { WriteLog } from "../event-log.ts";
 import { type AddedAddress, canonicalIp, type ShownAddress } from "../hints/index.ts";

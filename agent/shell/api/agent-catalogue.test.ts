@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
-import type { AddressTable, Obstacle } from "../../../resource-agents/contract.ts";
+import type { Obstacle } from "../../../base/index.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import { HEARTBEAT_DUMMY_AGENT } from "../../../resource-agents/dummy/index.ts";
 import { openResourceAgentCatalogue } from "./agent-catalogue.ts";
 

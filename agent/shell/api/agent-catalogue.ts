@@ -1,13 +1,14 @@
 import {
   identifyServer,
   messageOf,
+  type Obstacle,
   OCF_STATUS,
   secretValues,
   withoutSecrets,
 } from "../../../base/index.ts";
+import { runCommand, waitMs } from "../../../linux/child-process.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import type {
-  AddressTable,
-  Obstacle,
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,
@@ -18,8 +19,6 @@ import {
   type ResourceAgentFolders,
   type ResourceAgentSummary,
   resourceAgentName,
-  runCommand,
-  waitMs,
 } from "../../../resource-agents/index.ts";
 
 export { metadataName } from "../../../resource-agents/index.ts";

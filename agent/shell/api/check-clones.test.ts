@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Client, credentials, Metadata } from "@grpc/grpc-js";
 import { suite, test } from "mocha";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import { loadApiDefinition } from "../../../proto/api-definition.ts";
-import type { AddressTable } from "../../../resource-agents/contract.ts";
 import {
   type ApiReply,
   type ApiRequest,

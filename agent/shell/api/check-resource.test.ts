@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import {
-  type AddressTable,
-  describeParameter,
-  SUCCEEDED,
-} from "../../../resource-agents/contract.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
+import { describeParameter, SUCCEEDED } from "../../../resource-agents/contract.ts";
 import { HEARTBEAT_DUMMY_AGENT } from "../../../resource-agents/dummy/index.ts";
 import { IPADDR2_AGENT } from "../../../resource-agents/ipaddr2/index.ts";
 import { type Change, type Cib, emptyCib, type NameValues } from "../../core/model/index.ts";

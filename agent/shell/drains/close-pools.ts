@@ -4,8 +4,8 @@
  * has side effects, so it is done only when it is known to lose nothing.
  */
 import { canonicalAddress, OCF_STATUS } from "../../../base/index.ts";
+import { statOf } from "../../../linux/host-checks/index.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import { statOf } from "../../../resource-agents/host-checks/index.ts";
 import { findReloadLosses } from "../../../resource-agents/reload-losses.ts";
 import type { ResourceInspection } from "../../core/model/index.ts";
 import { findOtherSessions } from "./other-sessions.ts";

@@ -1,6 +1,6 @@
 /** The value that the host's own files give a sysctl at boot, as sysctl.d(5) describes it. */
 import { join } from "node:path";
-import { listFolder, readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { listFolder, readText } from "../../../linux/host-checks/read-files.ts";
 
 /** A file hides those of the same name in the folders before its own. */
 const FOLDERS = ["lib", "usr/lib", "usr/local/lib", "run", "etc"];

@@ -1,12 +1,12 @@
 /** Reads the counters by which the core judges whether forwarded packets arrive. */
-import type { Rules } from "../../../resource-agents/drain-port.ts";
-import type { DrainStore } from "../../../resource-agents/drain-state/index.ts";
+import type { Rules } from "../../../linux/drain-port.ts";
+import type { DrainStore } from "../../../linux/drain-state/index.ts";
 import {
   counterOf,
   findForwardingProblem,
   type NftRunner,
   readCounters,
-} from "../../../resource-agents/nft/index.ts";
+} from "../../../linux/nft/index.ts";
 import type { DrainPackets, PacketCount } from "../../core/model/index.ts";
 
 /** Also lists the forwarding tables that have stopped working, and says if a table is gone. */

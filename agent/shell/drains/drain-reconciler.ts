@@ -1,15 +1,15 @@
 /** Runs the daemon's passes of the reconciler, one at a time, and retries their failures. */
 import { messageOf } from "../../../base/index.ts";
-import type { ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import type { AddressEntry, DrainEntries } from "../../../resource-agents/drain-port.ts";
+import type { AddressEntry, DrainEntries } from "../../../linux/drain-port.ts";
 import {
   type DrainRouting,
   type DrainStore,
   listDraining,
   markFlushed,
   reconcile,
-} from "../../../resource-agents/drain-state/index.ts";
-import { inRounds } from "../../../resource-agents/in-rounds.ts";
+} from "../../../linux/drain-state/index.ts";
+import { inRounds } from "../../../linux/in-rounds.ts";
+import type { ResourceAgentContext } from "../../../resource-agents/contract.ts";
 import { untilAborted } from "../clock.ts";
 import { applyDrainSettings } from "./drain-settings.ts";
 import { park, restoreRouting, unpark } from "./parked-addresses.ts";

@@ -4,16 +4,9 @@
  */
 import { writeFileSync } from "node:fs";
 import { messageOf } from "../../../base/index.ts";
-import {
-  type DrainStore,
-  listDraining,
-  listForwarding,
-} from "../../../resource-agents/drain-state/index.ts";
-import {
-  NONLOCAL_BIND_SYSCTLS,
-  sysctlPath,
-} from "../../../resource-agents/host-checks/local-addresses.ts";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { type DrainStore, listDraining, listForwarding } from "../../../linux/drain-state/index.ts";
+import { NONLOCAL_BIND_SYSCTLS, sysctlPath } from "../../../linux/host-checks/local-addresses.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
 import { readConfiguredSysctl } from "./configured-sysctl.ts";
 import {
   listStillBorrowed,

@@ -1,8 +1,7 @@
 /** Enters the core's orders into the drain record, and reports measurements back to the core. */
 
 import { HANDOVER_DEFAULT_S, messageOf, type PoolState } from "../../../base/index.ts";
-import type { AddressTable, ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import type { DrainPort, DrainRequest, RunningDrain } from "../../../resource-agents/drain-port.ts";
+import type { DrainPort, DrainRequest, RunningDrain } from "../../../linux/drain-port.ts";
 import {
   DrainStore,
   digestOf,
@@ -10,8 +9,10 @@ import {
   listForwarding,
   parkedId,
   sinceBootMs,
-} from "../../../resource-agents/drain-state/index.ts";
-import { inRounds } from "../../../resource-agents/in-rounds.ts";
+} from "../../../linux/drain-state/index.ts";
+import { inRounds } from "../../../linux/in-rounds.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
+import type { ResourceAgentContext } from "../../../resource-agents/contract.ts";
 import { listSockets } from "../../../resource-agents/ipaddr2/open-connections.ts";
 import type { DrainFacts, DrainOrder, DrainPackets, ResourceId } from "../../core/model/index.ts";
 import { untilAborted } from "../clock.ts";

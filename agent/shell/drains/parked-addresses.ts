@@ -6,10 +6,10 @@
 import { existsSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { DRAIN_NIC, groupBy } from "../../../base/index.ts";
-import { describeResult } from "../../../resource-agents/command-result.ts";
-import { isDone, type ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import type { Parked } from "../../../resource-agents/drain-port.ts";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { describeResult, isDone } from "../../../linux/command-result.ts";
+import type { Parked } from "../../../linux/drain-port.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
+import type { ResourceAgentContext } from "../../../resource-agents/contract.ts";
 
 /** systemd-networkd removes the rules and routes of others, unless they seem to be the kernel's. */
 const TABLE = "table 5405 protocol kernel";

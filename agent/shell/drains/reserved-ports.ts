@@ -3,7 +3,7 @@
  * A backend could not tell two connections with the same ends apart. All functions may throw.
  */
 import { closeSync, openSync, readSync, writeSync } from "node:fs";
-import { sysctlPath } from "../../../resource-agents/host-checks/local-addresses.ts";
+import { sysctlPath } from "../../../linux/host-checks/local-addresses.ts";
 
 /** It counts for IPv6 too. */
 export const RESERVED_PORTS = "net.ipv4.ip_local_reserved_ports";

@@ -11,7 +11,7 @@ import {
   parseJson,
   sortedText,
 } from "../../../base/index.ts";
-import { runCommand } from "../../../resource-agents/index.ts";
+import { runCommand } from "../../../linux/child-process.ts";
 import { replaceFile } from "../cluster-disk.ts";
 import type { Endpoint } from "./connection.ts";
 

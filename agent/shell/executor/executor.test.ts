@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
 import { OCF_STATUS } from "../../../base/index.ts";
-import { runCommand } from "../../../resource-agents/child-process.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import type {
-  AddressTable,
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,

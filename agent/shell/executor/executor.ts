@@ -1,8 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { InvariantError, messageOf, OCF_STATUS } from "../../../base/index.ts";
+import type { AddressRequest, AddressTable } from "../../../linux/kernel-addresses.ts";
 import type {
-  AddressRequest,
-  AddressTable,
   ResourceAgent,
   ResourceAgentContext,
   ResourceAgentResult,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import {
-  type AddressTable,
   describeParameter,
   type ResourceAgentContext,
   type ResourceAgentResult,

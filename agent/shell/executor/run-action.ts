@@ -6,18 +6,17 @@ import {
   secretValues,
   withoutSecrets,
 } from "../../../base/index.ts";
+import { waitMs } from "../../../linux/child-process.ts";
+import type { CommandResult, RunOptions } from "../../../linux/command-result.ts";
+import { canOpenFiles } from "../../../linux/host-checks/index.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import {
-  type AddressTable,
-  type CommandResult,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentMetadata,
   type ResourceAgentResult,
-  type RunOptions,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";
-import { canOpenFiles } from "../../../resource-agents/host-checks/index.ts";
-import { waitMs } from "../../../resource-agents/index.ts";
 import type { ActionEnd } from "../../core/execution/index.ts";
 import { type OperationRequest, PROVE_STOPPED, type ResourceId } from "../../core/model/index.ts";
 import type { WriteLog } from "../event-log.ts";

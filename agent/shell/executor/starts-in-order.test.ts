@@ -3,8 +3,8 @@ import { mock } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { suite, test } from "mocha";
 import { OCF_STATUS } from "../../../base/index.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import {
-  type AddressTable,
   failed,
   type ResourceAgent,
   type ResourceAgentContext,

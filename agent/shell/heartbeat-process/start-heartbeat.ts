@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { makeUrgent, splitLines } from "../../../resource-agents/helper-process.ts";
+import { makeUrgent, splitLines } from "../../../linux/helper-process.ts";
 import {
   type LeaseRings,
   mayAskAgain,

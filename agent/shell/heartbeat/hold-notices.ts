@@ -4,9 +4,9 @@
  * in 240.0.0.0/4, which no host has. The kernel sends them, and a set of nft remembers the peer's.
  */
 import { createHmac } from "node:crypto";
-import { childEnvironment } from "../../../resource-agents/child-process.ts";
-import { Helper } from "../../../resource-agents/helper-process.ts";
-import { noticeReaderCommand, parseHeard } from "../../../resource-agents/nft/index.ts";
+import { childEnvironment } from "../../../linux/child-process.ts";
+import { Helper } from "../../../linux/helper-process.ts";
+import { noticeReaderCommand, parseHeard } from "../../../linux/nft/index.ts";
 import type { HeardNotice, HoldNotice } from "../../core/model/index.ts";
 import type { HoldNotices } from "../../ports/index.ts";
 import type { LeaseBatch } from "./lease-batch.ts";

@@ -1,16 +1,12 @@
 /** How the heartbeat process leases, probes and announces addresses through the kernel. */
 import { isIPv6 } from "node:net";
 import { canonicalAddress } from "../../../base/index.ts";
-import { runCommand } from "../../../resource-agents/child-process.ts";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
-import { announceAddress } from "../../../resource-agents/network/announce-address.ts";
-import { type Announcer, openAnnouncer } from "../../../resource-agents/network/announcer.ts";
-import { solicitArp } from "../../../resource-agents/network/kernel-announcements.ts";
-import {
-  type NeighbourTable,
-  parseNeighbours,
-  whoHas,
-} from "../../../resource-agents/network/neighbours.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
+import { announceAddress } from "../../../linux/network/announce-address.ts";
+import { type Announcer, openAnnouncer } from "../../../linux/network/announcer.ts";
+import { solicitArp } from "../../../linux/network/kernel-announcements.ts";
+import { type NeighbourTable, parseNeighbours, whoHas } from "../../../linux/network/neighbours.ts";
 import type {
   AddressPlace,
   KernelAnswer,

@@ -1,5 +1,5 @@
-import type { KernelAddress } from "../../../resource-agents/contract.ts";
-import { parseShownNics } from "../../../resource-agents/network/shown-nics.ts";
+import type { KernelAddress } from "../../../linux/kernel-addresses.ts";
+import { parseShownNics } from "../../../linux/network/shown-nics.ts";
 import { type BatchOutputLine, IpBatch, START_MAX_MS } from "../ip-batch.ts";
 
 export type IpAnswer =

@@ -1,7 +1,7 @@
 /** The heartbeat process itself: its priority, its compiler, its clock and its output. */
 import { existsSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
-import { runAtOnce } from "../../../resource-agents/helper-process.ts";
+import { runAtOnce } from "../../../linux/helper-process.ts";
 import { tuneEngine } from "../engine-settings.ts";
 
 const PRIORITY = "10";

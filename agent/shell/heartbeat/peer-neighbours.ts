@@ -1,8 +1,8 @@
 /** The kernel's neighbour entries for the peer, without which no token leaves this host. */
 import { isIPv6 } from "node:net";
-import { runCommand } from "../../../resource-agents/child-process.ts";
-import { parseJsonRecords } from "../../../resource-agents/contract.ts";
-import { readArpTable } from "../../../resource-agents/network/neighbours.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import { parseJsonRecords } from "../../../linux/json-records.ts";
+import { readArpTable } from "../../../linux/network/neighbours.ts";
 import type { LeaseBatch } from "./lease-batch.ts";
 
 /**

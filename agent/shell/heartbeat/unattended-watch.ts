@@ -1,9 +1,9 @@
 /** What a guard looks after by itself while it has no working agent. */
 
+import { runCommand } from "../../../linux/child-process.ts";
+import { readListening } from "../../../linux/host-checks/listening.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
 import { OWNERSHIP_FILE } from "../../../proto/guard-files.ts";
-import { runCommand } from "../../../resource-agents/child-process.ts";
-import { readListening } from "../../../resource-agents/host-checks/listening.ts";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
 import { describeDecision } from "../../core/model/index.ts";
 import type { DecisionReport, RecordFile } from "./record-file.ts";
 

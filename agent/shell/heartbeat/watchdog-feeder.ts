@@ -1,9 +1,9 @@
 import { closeSync, constants, existsSync, openSync, writeSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { codeOf, messageOf } from "../../../base/index.ts";
-import { runCommand } from "../../../resource-agents/child-process.ts";
-import { Helper } from "../../../resource-agents/helper-process.ts";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import { Helper } from "../../../linux/helper-process.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
 import type { WatchdogConfig, WatchdogFacts, WatchdogFeeding } from "../../core/model/index.ts";
 import type { Watchdog } from "../../ports/index.ts";
 

@@ -6,7 +6,7 @@ import {
   readSocketLink,
   socketLinksOf,
   socketsOf,
-} from "../../../resource-agents/host-checks/index.ts";
+} from "../../../linux/host-checks/index.ts";
 import { untilBeatMs } from "../clock.ts";
 import { childrenOf } from "../host-lists.ts";
 

@@ -1,8 +1,8 @@
 import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { codeOf } from "../../../base/index.ts";
-import { Helper } from "../../../resource-agents/helper-process.ts";
-import { listFolder, readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { Helper } from "../../../linux/helper-process.ts";
+import { listFolder, readText } from "../../../linux/host-checks/read-files.ts";
 import { untilBeatMs } from "../clock.ts";
 
 /** Poll interval while any process lacks a confirmed waiter. */

@@ -4,7 +4,6 @@ import { access, readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import { compareText } from "../../../base/index.ts";
-import type { AddressTable } from "../../../resource-agents/contract.ts";
 import {
   checkFolders,
   type DiskSpace,
@@ -14,7 +13,8 @@ import {
   readHostsLines,
   readInterfaces,
   readMemory,
-} from "../../../resource-agents/host-checks/index.ts";
+} from "../../../linux/host-checks/index.ts";
+import type { AddressTable } from "../../../linux/kernel-addresses.ts";
 import type {
   DiskFacts,
   DiskUse,

@@ -10,11 +10,6 @@ import {
   secretValues,
   withoutSecrets,
 } from "../../../base/index.ts";
-import type {
-  ResourceAgent,
-  ResourceAgentContext,
-  ServedParts,
-} from "../../../resource-agents/contract.ts";
 import {
   describeCertificate,
   isAddressHere,
@@ -23,7 +18,12 @@ import {
   readCertificates,
   showHostPort,
   statOf,
-} from "../../../resource-agents/host-checks/index.ts";
+} from "../../../linux/host-checks/index.ts";
+import type {
+  ResourceAgent,
+  ResourceAgentContext,
+  ServedParts,
+} from "../../../resource-agents/contract.ts";
 import {
   type AddressesOf,
   listApplications,

@@ -6,11 +6,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { setup, suite, teardown, test } from "mocha";
-import { ADDRESS_AGENT, OCF_STATUS } from "../../../base/index.ts";
+import { ADDRESS_AGENT, type Obstacle, OCF_STATUS } from "../../../base/index.ts";
 import {
   type ComparedItem,
   failed,
-  type Obstacle,
   type ResourceAgent,
   SUCCEEDED,
 } from "../../../resource-agents/contract.ts";

@@ -8,8 +8,9 @@
 import { statfs } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { canonicalJson, compareText, messageOf, type Obstacle } from "../../../base/index.ts";
-import { blocks, type ResourceAgent, warns } from "../../../resource-agents/contract.ts";
-import { listOwnMacs } from "../../../resource-agents/index.ts";
+import { listOwnMacs } from "../../../linux/host-checks/local-addresses.ts";
+import { blocks, warns } from "../../../linux/obstacles.ts";
+import type { ResourceAgent } from "../../../resource-agents/contract.ts";
 import {
   type ComparedFact,
   type HostFacts,

@@ -1,13 +1,13 @@
 /** Asks a running server which certificate it presents for its names, a few at a time. */
 import { createHash, type X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import type { ServedListener } from "../../../resource-agents/contract.ts";
 import {
   describeCertificate,
   parseCertificates,
   readCertificates,
-} from "../../../resource-agents/host-checks/index.ts";
-import { readServedCertificate } from "../../../resource-agents/web-checks/index.ts";
+} from "../../../linux/host-checks/index.ts";
+import { readServedCertificate } from "../../../linux/web-checks/index.ts";
+import type { ServedListener } from "../../../resource-agents/contract.ts";
 import type { ComparedFact, PresentedCertificates } from "../../core/model/index.ts";
 
 const HANDSHAKE_MS = 2000;

@@ -1,7 +1,7 @@
 /** Finds the network shares with files of a server that do not answer (docs/decisions/0070). */
 import { spawn } from "node:child_process";
 import { isWithin, type Obstacle, shellWord } from "../../../base/index.ts";
-import { blocks } from "../../../resource-agents/contract.ts";
+import { blocks } from "../../../linux/obstacles.ts";
 import type { SitePath } from "../../../resource-agents/server-process/site-path.ts";
 import { listRemoteMounts, type Mount, openResolver } from "../../../site/index.ts";
 import { withinMs } from "../clock.ts";

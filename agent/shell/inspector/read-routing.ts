@@ -11,11 +11,11 @@ import {
   type RouteTables,
   type RoutingRule,
 } from "../../../base/index.ts";
+import { runCommand } from "../../../linux/child-process.ts";
 import {
   kernelForms,
   parseKernelPlace,
   readConnectionTable,
-  runCommand,
 } from "../../../resource-agents/index.ts";
 
 /** A host with more, as from BGP, is not compared: the tables travel with each inspection. */

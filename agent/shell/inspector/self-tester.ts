@@ -4,8 +4,8 @@
  */
 import { stat } from "node:fs/promises";
 import { MECHANISMS, type Mechanism, type MechanismResult } from "../../../base/index.ts";
-import { findProgram } from "../../../resource-agents/find-program.ts";
-import { runCommand } from "../../../resource-agents/index.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import { findProgram } from "../../../linux/find-program.ts";
 
 /** With two runs that time out, a program that begins to hang is still reported within a minute. */
 const CHECK_EVERY_MS = 20_000;

@@ -3,8 +3,9 @@
 import { lstat, readFile, stat } from "node:fs/promises";
 import { isIP } from "node:net";
 import type { Obstacle, Validity } from "../../../base/index.ts";
-import type { LoadedServer, ServedListener } from "../../../resource-agents/contract.ts";
-import { checkDates, readCertificates } from "../../../resource-agents/host-checks/index.ts";
+import { checkDates, readCertificates } from "../../../linux/host-checks/index.ts";
+import type { LoadedServer } from "../../../linux/loaded-server.ts";
+import type { ServedListener } from "../../../resource-agents/contract.ts";
 import type { ComparedFact, ResourceInspection } from "../../core/model/index.ts";
 import { renderLocalTime } from "../clock.ts";
 import { askListener, PresentedNames } from "./presented-certificates.ts";

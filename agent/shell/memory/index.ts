@@ -4,8 +4,8 @@
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Helper } from "../../../resource-agents/helper-process.ts";
-import { findPython, memoryProblemFile } from "../../../resource-agents/host-checks/memory-lock.ts";
+import { Helper } from "../../../linux/helper-process.ts";
+import { findPython, memoryProblemFile } from "../../../linux/host-checks/memory-lock.ts";
 import { untilBeatMs } from "../clock.ts";
 import { isHelperProcess } from "../end-tools.ts";
 import { childrenOf } from "../host-lists.ts";

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setup, suite, teardown, test } from "mocha";
-import { findPython } from "../../../resource-agents/host-checks/memory-lock.ts";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { findPython } from "../../../linux/host-checks/memory-lock.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
 
 const LOCKER = [findPython() ?? "python3", "-I", "-S", "agent/shell/memory/lb-memlock.py"];
 

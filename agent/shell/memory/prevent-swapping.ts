@@ -1,7 +1,7 @@
 /** Keeps the daemons' own data out of swap space. Locking covers only their code. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readText } from "../../../resource-agents/host-checks/index.ts";
+import { readText } from "../../../linux/host-checks/index.ts";
 
 /**
  * With control groups version 2 the unit says `MemorySwapMax=0`. Version 1 has only the group's

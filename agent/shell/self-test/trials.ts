@@ -5,17 +5,16 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Mechanism } from "../../../base/index.ts";
-import { type CommandOptions, runCommand } from "../../../resource-agents/child-process.ts";
-import { describeResult } from "../../../resource-agents/command-result.ts";
-import { isDone } from "../../../resource-agents/contract.ts";
-import { addTunnelLink } from "../../../resource-agents/drain-state/index.ts";
-import { findProgram } from "../../../resource-agents/find-program.ts";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { type CommandOptions, runCommand } from "../../../linux/child-process.ts";
+import { describeResult, isDone } from "../../../linux/command-result.ts";
+import { addTunnelLink } from "../../../linux/drain-state/index.ts";
+import { findProgram } from "../../../linux/find-program.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
 import {
   announcerProgram,
   openAnnouncer,
   type PacketKind,
-} from "../../../resource-agents/network/announcer.ts";
+} from "../../../linux/network/announcer.ts";
 import {
   familyOf,
   listNft,
@@ -35,7 +34,7 @@ import {
   renderWatch,
   silenceFamily,
   WATCH_TABLE,
-} from "../../../resource-agents/nft/index.ts";
+} from "../../../linux/nft/index.ts";
 import type { KernelAnswer, KernelTask } from "../../core/model/index.ts";
 import { askHost } from "../address-prober.ts";
 import { park } from "../drains/parked-addresses.ts";

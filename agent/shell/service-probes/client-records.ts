@@ -4,7 +4,7 @@
  */
 
 import type { LogLine, ServedCounters, ServedPage } from "../../../base/index.ts";
-import { askSocket, fetchPage } from "../../../resource-agents/web-checks/index.ts";
+import { askSocket, fetchPage } from "../../../linux/web-checks/index.ts";
 import type { KnownServer } from "../../core/service-watch/index.ts";
 import { AccessLog, ParseBudget } from "./access-log.ts";
 import { ClientCounter, COLUMNS, type Row, type Sample } from "./client-counter.ts";

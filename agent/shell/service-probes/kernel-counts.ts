@@ -5,16 +5,12 @@
  */
 import { openSync, readSync } from "node:fs";
 import { join } from "node:path";
-import {
-  type CountedPlaces,
-  renderWatch,
-  WATCH_TABLE,
-} from "../../../resource-agents/nft/index.ts";
+import { type CountedPlaces, renderWatch, WATCH_TABLE } from "../../../linux/nft/index.ts";
 import type { PortCount } from "../../core/service-watch/index.ts";
 import { CountingTable, parseElements } from "../counting-table.ts";
 import type { SourceCounts } from "./shut-out-clients.ts";
 
-export { type CountedPlaces, KNOCK_PORTS } from "../../../resource-agents/nft/index.ts";
+export { type CountedPlaces, KNOCK_PORTS } from "../../../linux/nft/index.ts";
 
 /** A short connection through a gateway, or to a container, has about this many packets. */
 const PACKETS_PER_CONNECTION = 10;

@@ -2,7 +2,7 @@
 import { constants } from "node:fs";
 import { access, opendir, stat, statfs } from "node:fs/promises";
 import { codeOf, type ServedFolder } from "../../../base/index.ts";
-import { readText } from "../../../resource-agents/host-checks/index.ts";
+import { readText } from "../../../linux/host-checks/index.ts";
 import { type Reply, SPOOL, WORKERS } from "../../core/service-watch/index.ts";
 import { childrenOf } from "../host-lists.ts";
 

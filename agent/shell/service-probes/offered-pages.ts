@@ -1,7 +1,7 @@
 /** Probes the site at addresses that the peer holds without an agent, as a client would. */
 import { isIPv6 } from "node:net";
 import { isSameAddress } from "../../../base/index.ts";
-import { askSocket } from "../../../resource-agents/web-checks/index.ts";
+import { askSocket } from "../../../linux/web-checks/index.ts";
 import { OUTCOME_GRADES } from "../../core/model/index.ts";
 import {
   type Probe,

@@ -3,15 +3,17 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { canonicalAddress, groupBy, type ServedGroup } from "../../../base/index.ts";
-import { parseArping, readText } from "../../../resource-agents/host-checks/index.ts";
-import { oncePerTurn } from "../../../resource-agents/in-rounds.ts";
-import { readArpTable, runCommand, takeRoutineRequest } from "../../../resource-agents/index.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import { parseArping, readText } from "../../../linux/host-checks/index.ts";
+import { oncePerTurn } from "../../../linux/in-rounds.ts";
+import { readArpTable } from "../../../linux/network/neighbours.ts";
 import {
   askSocket,
   type FetchOptions,
   fetchPage,
   originOf,
-} from "../../../resource-agents/web-checks/index.ts";
+} from "../../../linux/web-checks/index.ts";
+import { takeRoutineRequest } from "../../../resource-agents/index.ts";
 import { ADDRESS_ONLY, BY_NAME, HOST_ONLY } from "../../core/model/index.ts";
 import {
   BODY,

@@ -12,8 +12,9 @@ import {
   messageOf,
   rememberByText,
 } from "../../../base/index.ts";
-import { LateAnswerError, type ResourceAgent } from "../../../resource-agents/contract.ts";
-import { findFixedMac, readInterfaces } from "../../../resource-agents/host-checks/index.ts";
+import { findFixedMac, readInterfaces } from "../../../linux/host-checks/index.ts";
+import { LateAnswerError } from "../../../linux/kernel-addresses.ts";
+import type { ResourceAgent } from "../../../resource-agents/contract.ts";
 import {
   type ClientReport,
   isAddressAgent,

@@ -2,8 +2,8 @@
  * Follows the addresses whose connections get no answer, while the watch's table counts. They are
  * compared here, and only the verdict on them leaves this file.
  */
-import { runCommand } from "../../../resource-agents/index.ts";
-import { SOURCES_MAX } from "../../../resource-agents/nft/index.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import { SOURCES_MAX } from "../../../linux/nft/index.ts";
 import { BAN, judgeShutOut, type ShutOut, WITNESSES } from "../../core/service-watch/index.ts";
 
 const COMMAND_MAX_MS = 2000;

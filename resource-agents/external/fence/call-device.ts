@@ -2,7 +2,8 @@
  * One action of one fence device. Parameters go to standard input, so that no process list shows
  * them.
  */
-import { type CommandResult, parseDurationMs } from "../../contract.ts";
+import type { CommandResult } from "../../../linux/command-result.ts";
+import { parseDurationMs } from "../../contract.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";
 import {
   type DeviceAction,

@@ -2,18 +2,16 @@
  * A fence device as a resource: while it is started, its monitor watches it. It fences whether it
  * is started or not, as long as it is enabled.
  */
-import { OCF_STATUS } from "../../../base/index.ts";
+import { type Obstacle, OCF_STATUS } from "../../../base/index.ts";
+import { ONLY_SHOWS, warns } from "../../../linux/obstacles.ts";
 import {
   failed,
-  type Obstacle,
-  ONLY_SHOWS,
   parseDurationMs,
   parseOcfBoolean,
   type ResourceAgent,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
-  warns,
 } from "../../contract.ts";
 import { type StateFile, stateFile } from "../../state-file.ts";
 import type { RunResourceAgentCommand } from "../load-result.ts";

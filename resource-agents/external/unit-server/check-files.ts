@@ -1,7 +1,8 @@
 /** Runs the operator's command that checks a server's files. */
 import { basename, join } from "node:path";
-import { isDone, type ResourceAgentContext } from "../../contract.ts";
-import { listFolder, readText, statOf } from "../../host-checks/index.ts";
+import { isDone } from "../../../linux/command-result.ts";
+import { listFolder, readText, statOf } from "../../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../../contract.ts";
 import { testUnlessRoutine } from "../../server-process/passed-tests.ts";
 import { readEnvironmentFile } from "../../server-process/unit-environment.ts";
 import { pickComplaint } from "./server-words.ts";

@@ -3,16 +3,16 @@
  * and it keeps its own `Restart=`: the agent watches its process, as for the built-in servers.
  */
 import { OCF_STATUS } from "../../../base/index.ts";
+import { showHostPort, unlessStopping } from "../../../linux/host-checks/index.ts";
+import { fetchPage } from "../../../linux/web-checks/index.ts";
 import {
   failed,
   type ResourceAgentContext,
   type ResourceAgentResult,
   SUCCEEDED,
 } from "../../contract.ts";
-import { showHostPort, unlessStopping } from "../../host-checks/index.ts";
 import { deadlineOf } from "../../server-process/processes/end-server.ts";
 import { isStopped } from "../../server-process/processes/find-processes.ts";
-import { fetchPage } from "../../web-checks/index.ts";
 import { explain, notLoaded, stop as stopUnit, tellSystemd } from "../systemd-unit.ts";
 import { awaitsFiles } from "./awaited-files.ts";
 import { pickComplaint, readJournal } from "./server-words.ts";

@@ -5,27 +5,22 @@ import { pipeline } from "node:stream/promises";
 import {
   groupBy,
   isWithin,
+  type Obstacle,
   type ServedListener,
   type ServedParts,
   shellWord,
 } from "../../../base/index.ts";
-import {
-  blocks,
-  type ComparedItem,
-  type LoadedServer,
-  NOT_KNOWN,
-  type Obstacle,
-  ONLY_SHOWS,
-  warns,
-} from "../../contract.ts";
-import { findProgram } from "../../find-program.ts";
+import { findProgram } from "../../../linux/find-program.ts";
 import {
   checkPorts,
   type ListeningSocket,
   readText,
   stampFile,
   statOf,
-} from "../../host-checks/index.ts";
+} from "../../../linux/host-checks/index.ts";
+import type { LoadedServer } from "../../../linux/loaded-server.ts";
+import { blocks, ONLY_SHOWS, warns } from "../../../linux/obstacles.ts";
+import { type ComparedItem, NOT_KNOWN } from "../../contract.ts";
 import { compareWithLink } from "../../server-process/compared-items.ts";
 import { type ServerFiles, toNeededPaths } from "../../server-process/server-files.ts";
 import { pathsOf } from "../../server-process/site-path.ts";

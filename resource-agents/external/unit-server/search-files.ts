@@ -1,7 +1,7 @@
 /** Searches files in a language that is not known for full paths, as a person would with grep. */
 import { existsSync, lstatSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { listFolder, readText, stampFile, statOf } from "../../host-checks/index.ts";
+import { listFolder, readText, stampFile, statOf } from "../../../linux/host-checks/index.ts";
 import { expandGlob } from "../../server-process/expand-glob.ts";
 
 const OF_THE_SYSTEM = /^\/(?:run|tmp|dev|proc|sys|s?bin|usr\/s?bin|var\/(?:run|lock|tmp))\//;

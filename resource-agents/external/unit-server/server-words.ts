@@ -1,6 +1,7 @@
 /** Picks a server's complaint out of its output, whose format is not known. */
 import { stripVTControlCharacters } from "node:util";
-import { isDone, type ResourceAgentContext } from "../../contract.ts";
+import { isDone } from "../../../linux/command-result.ts";
+import type { ResourceAgentContext } from "../../contract.ts";
 
 const JOURNAL_MAX_MS = 5000;
 const LINES_READ = 200;

@@ -2,8 +2,9 @@
 import { isIP } from "node:net";
 import { isAbsolute } from "node:path";
 import type { ServedListener } from "../../../base/index.ts";
+import { withoutBrackets } from "../../../linux/host-checks/index.ts";
+import { portOf } from "../../../linux/web-checks/index.ts";
 import { describeParameter, type ResourceAgentParameter } from "../../contract.ts";
-import { withoutBrackets } from "../../host-checks/index.ts";
 import {
   DEPLOY_PARAMETERS,
   type ParameterSource,
@@ -11,7 +12,6 @@ import {
   readFlag,
   readWords,
 } from "../../server-process/read-parameters.ts";
-import { portOf } from "../../web-checks/index.ts";
 
 export const SERVER_PARAMETERS: readonly ResourceAgentParameter[] = [
   describeParameter("ports", "TCP ports of its clients", {

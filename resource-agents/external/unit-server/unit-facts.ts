@@ -1,7 +1,7 @@
 /** What systemd and the kernel know of the service that a server runs in. */
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import { isDone, type ResourceAgentContext } from "../../contract.ts";
+import { isDone } from "../../../linux/command-result.ts";
 import {
   activeLinkOf,
   findSocketOwners,
@@ -11,7 +11,8 @@ import {
   readListening,
   readText,
   socketsOf,
-} from "../../host-checks/index.ts";
+} from "../../../linux/host-checks/index.ts";
+import type { ResourceAgentContext } from "../../contract.ts";
 import { isLiveId } from "../../server-process/processes/find-processes.ts";
 import { splitWords } from "../../server-process/read-parameters.ts";
 

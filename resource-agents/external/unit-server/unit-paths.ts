@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { isWithin, SERVER_UNITS } from "../../../base/index.ts";
-import { statOf } from "../../host-checks/index.ts";
+import { statOf } from "../../../linux/host-checks/index.ts";
 import { type SitePath, uniquePaths, withRole } from "../../server-process/site-path.ts";
 import {
   expandPattern,

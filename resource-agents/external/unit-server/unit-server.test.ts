@@ -3,8 +3,9 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { identifyServer, OCF_STATUS } from "../../../base/index.ts";
+import type { CommandResult } from "../../../linux/command-result.ts";
 import { exampleQueryContext } from "../../../test/support/query-context.ts";
-import type { CommandResult, ResourceAgentContext } from "../../contract.ts";
+import type { ResourceAgentContext } from "../../contract.ts";
 import { pathsOf } from "../../server-process/site-path.ts";
 import { setAwaitsFiles } from "./awaited-files.ts";
 import { asTheUnit } from "./check-files.ts";

@@ -1,6 +1,6 @@
 /** Who the processes of a unit are, and what they write. Only the kernel is asked. */
 import { lstat, readdir, readlink } from "node:fs/promises";
-import { readAccounts, readText } from "../../host-checks/index.ts";
+import { readAccounts, readText } from "../../../linux/host-checks/index.ts";
 import type { ServerWriter } from "../../server-process/server-files.ts";
 import type { UnitSettings } from "./settings.ts";
 import { listProcesses, type UnitFacts } from "./unit-facts.ts";

@@ -1,7 +1,7 @@
 /** What the configuration says about the state that HAProxy can change at run time. */
 import { isIP } from "node:net";
 import { resolve } from "node:path";
-import { readText, withoutBrackets } from "../../host-checks/index.ts";
+import { readText, withoutBrackets } from "../../../linux/host-checks/index.ts";
 import {
   type ConfigLine,
   type HaproxyConfig,

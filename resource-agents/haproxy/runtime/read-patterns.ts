@@ -1,8 +1,8 @@
 /** Reads the maps and ACLs of a running HAProxy, and compares them with its files. */
 import { basename, normalize, resolve } from "node:path";
 import type { RuntimeEntry } from "../../../base/index.ts";
-import type { LoadedServer } from "../../contract.ts";
-import { isTouched, readText, statOf } from "../../host-checks/index.ts";
+import { isTouched, readText, statOf } from "../../../linux/host-checks/index.ts";
+import type { LoadedServer } from "../../../linux/loaded-server.ts";
 import { askEach } from "../ask-haproxy.ts";
 import type { HaproxyServer } from "../server.ts";
 import { type ConfiguredRuntime, readConfiguredRuntime } from "./configured-runtime.ts";

@@ -1,6 +1,6 @@
 /** Compares the weights, servers and frontends of a running HAProxy with its configuration. */
 import { isSameAddress, type RuntimeEntry } from "../../../base/index.ts";
-import { isTouched } from "../../host-checks/index.ts";
+import { isTouched } from "../../../linux/host-checks/index.ts";
 import type { ConfiguredServer } from "./configured-runtime.ts";
 import type { RunningHaproxy } from "./read-patterns.ts";
 import { digestEntries, nameSome, type Reading } from "./runtime-history.ts";

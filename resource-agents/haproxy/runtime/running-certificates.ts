@@ -8,7 +8,7 @@ import {
   readText,
   splitCertificates,
   stampFile,
-} from "../../host-checks/index.ts";
+} from "../../../linux/host-checks/index.ts";
 import { askAsAdmin, askEach } from "../ask-haproxy.ts";
 import { escapeWord } from "./pattern-lists.ts";
 import type { RunningHaproxy } from "./read-patterns.ts";

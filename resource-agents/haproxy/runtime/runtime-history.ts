@@ -13,8 +13,8 @@ import {
   type RuntimeEntry,
   type RuntimeItem,
 } from "../../../base/index.ts";
+import { readText } from "../../../linux/host-checks/index.ts";
 import type { ResourceAgentContext } from "../../contract.ts";
-import { readText } from "../../host-checks/index.ts";
 
 const DIGEST_CHARACTERS = 16;
 const EARLIER_MAX = 8;

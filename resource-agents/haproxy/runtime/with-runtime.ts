@@ -1,8 +1,9 @@
 /** Adds the runtime state of HAProxy to its resource agent. */
 import { isDeepStrictEqual } from "node:util";
 import { compareText, type RuntimeItem } from "../../../base/index.ts";
-import type { LoadedServer, ResourceAgent, ResourceAgentContext } from "../../contract.ts";
-import { isTouched, readText } from "../../host-checks/index.ts";
+import { isTouched, readText } from "../../../linux/host-checks/index.ts";
+import type { LoadedServer } from "../../../linux/loaded-server.ts";
+import type { ResourceAgent, ResourceAgentContext } from "../../contract.ts";
 import { parseServerTimeMs } from "../../server-process/server-runtime.ts";
 import { askEach, describeRunning, findWorker } from "../ask-haproxy.ts";
 import { masterSocket } from "../server.ts";

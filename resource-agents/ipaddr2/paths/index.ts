@@ -4,17 +4,22 @@
  * then the source lets go. If the network does not follow, the target declines the move.
  */
 
-import { MAY_DECLINE_META, NETWORK_WAIT_PERCENT, OCF_STATUS, PATHS } from "../../../base/index.ts";
 import {
-  type AddressRequest,
+  MAY_DECLINE_META,
+  NETWORK_WAIT_PERCENT,
+  type Obstacle,
+  OCF_STATUS,
+  PATHS,
+} from "../../../base/index.ts";
+import { findProgram } from "../../../linux/find-program.ts";
+import type { AddressRequest } from "../../../linux/kernel-addresses.ts";
+import { warns } from "../../../linux/obstacles.ts";
+import {
   type ClientPath,
   failed,
-  type Obstacle,
   type ResourceAgentContext,
   type ResourceAgentResult,
-  warns,
 } from "../../contract.ts";
-import { findProgram } from "../../find-program.ts";
 import { openTunnel, passOnByTunnel } from "../forwarding.ts";
 import { awaitConnections, forwardingMsOf, noteForwarding, reportCut } from "../handover.ts";
 import { checkCloudSetup, missingNft } from "../readiness.ts";

@@ -5,7 +5,6 @@
  */
 import { createServer, type Server, type Socket } from "node:net";
 import { codeOf, messageOf } from "../../../base/index.ts";
-import type { ClientPath, PathLook, ResourceAgentContext } from "../../contract.ts";
 import {
   loadTable,
   nftOf,
@@ -13,7 +12,8 @@ import {
   readProbeCount,
   removeTable,
   renderProbeGate,
-} from "../../nft/index.ts";
+} from "../../../linux/nft/index.ts";
+import type { ClientPath, PathLook, ResourceAgentContext } from "../../contract.ts";
 import type { PathSettings } from "./path-settings.ts";
 
 const ANSWER = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";

@@ -1,12 +1,7 @@
 /** An address that a provider moves, by two commands of the operator's. */
 
-import { describeResult } from "../../command-result.ts";
-import {
-  type ClientPath,
-  type CommandResult,
-  isDone,
-  type ResourceAgentContext,
-} from "../../contract.ts";
+import { type CommandResult, describeResult, isDone } from "../../../linux/command-result.ts";
+import type { ClientPath, ResourceAgentContext } from "../../contract.ts";
 import { scriptWords } from "../../user-script.ts";
 import type { PathSettings } from "./path-settings.ts";
 

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { messageOf, OCF_STATUS } from "../../../base/index.ts";
-import { type Expectation, parseStatuses } from "../../web-checks/page.ts";
+import { type Expectation, parseStatuses } from "../../../linux/web-checks/page.ts";
 
 /** More checks than this are a mistake: all of them run at once. */
 const CHECKS_MAX = 100;

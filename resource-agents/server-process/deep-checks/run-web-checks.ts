@@ -2,15 +2,8 @@ import { lookup } from "node:dns/promises";
 import { setMaxListeners } from "node:events";
 import { isIP } from "node:net";
 import { OCF_STATUS } from "../../../base/index.ts";
-import {
-  type DeepFinding,
-  failed,
-  type ResourceAgentContext,
-  type ResourceAgentResult,
-  SUCCEEDED,
-} from "../../contract.ts";
-import { isAddressHere, withoutBrackets } from "../../host-checks/index.ts";
-import { type BackendGroup, findGroupsDown } from "../../web-checks/backend-groups.ts";
+import { isAddressHere, withoutBrackets } from "../../../linux/host-checks/index.ts";
+import { type BackendGroup, findGroupsDown } from "../../../linux/web-checks/backend-groups.ts";
 import {
   explainPage,
   type FetchOptions,
@@ -18,7 +11,14 @@ import {
   isStatusExpected,
   type Page,
   showUrl,
-} from "../../web-checks/page.ts";
+} from "../../../linux/web-checks/page.ts";
+import {
+  type DeepFinding,
+  failed,
+  type ResourceAgentContext,
+  type ResourceAgentResult,
+  SUCCEEDED,
+} from "../../contract.ts";
 import type { WebCheck, WebChecksResult } from "./read-web-checks.ts";
 
 /** Statuses that a balancer answers itself when its backends give no valid answer. */

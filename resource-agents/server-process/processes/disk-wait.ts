@@ -1,8 +1,8 @@
 /** Finds out whether a server that gives no answer waits for a disk. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { OCF_STATUS } from "../../../base/index.ts";
+import { listFolder, readText } from "../../../linux/host-checks/index.ts";
 import { failed, type ResourceAgentContext, type ResourceAgentResult } from "../../contract.ts";
-import { listFolder, readText } from "../../host-checks/index.ts";
 import { deadlineOf } from "./end-server.ts";
 import { listFamily, parseStat, readState } from "./find-processes.ts";
 

@@ -9,8 +9,8 @@ import {
 } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { groupBy, isShortage, messageOf } from "../../../base/index.ts";
+import { readLink, readText, statOf } from "../../../linux/host-checks/index.ts";
 import type { ResourceAgentContext } from "../../contract.ts";
-import { readLink, readText, statOf } from "../../host-checks/index.ts";
 
 /** A live process of a server. `startTicks` distinguishes it from a later one with the same id. */
 export interface ServerProcess {

@@ -1,7 +1,12 @@
 import { isIP } from "node:net";
+import {
+  isAddressHere,
+  listFolder,
+  readText,
+  withoutBrackets,
+} from "../../../linux/host-checks/index.ts";
+import { tryConnect } from "../../../linux/web-checks/page.ts";
 import type { ResourceAgentContext } from "../../contract.ts";
-import { isAddressHere, listFolder, readText, withoutBrackets } from "../../host-checks/index.ts";
-import { tryConnect } from "../../web-checks/page.ts";
 import { allOf, isStopped, readState, type ServerProcesses } from "./find-processes.ts";
 
 /** Time before the first sample of the processes: most answers come earlier. */

@@ -1,4 +1,4 @@
-import { findProgram } from "../../../resource-agents/find-program.ts";
+import { findProgram } from "../../../linux/find-program.ts";
 import { DrillError } from "../drill-error.ts";
 
 /**

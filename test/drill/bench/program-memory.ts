@@ -1,6 +1,6 @@
 /** The memory of single programs on the hosts of a lab. */
 import { join } from "node:path";
-import { readText } from "../../../resource-agents/host-checks/read-files.ts";
+import { readText } from "../../../linux/host-checks/read-files.ts";
 import { type Host, type Lab, repositoryRoot } from "../../lab/index.ts";
 import { must } from "../../lab/pair/pair.ts";
 

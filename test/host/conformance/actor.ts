@@ -3,18 +3,17 @@
  * standard input, one result a line on standard output. Started by host.ts.
  */
 import { createInterface } from "node:readline";
+import type { Obstacle } from "../../../base/index.ts";
+import { runCommand, waitMs } from "../../../linux/child-process.ts";
+import { ipCommandTable } from "../../../linux/network/ip-command.ts";
 import type {
   ComparedItem,
-  Obstacle,
   ResourceAgentContext,
   ResourceAgentResult,
 } from "../../../resource-agents/contract.ts";
 import {
   findBuiltInResourceAgent,
-  ipCommandTable,
   loadExternalResourceAgent,
-  runCommand,
-  waitMs,
 } from "../../../resource-agents/index.ts";
 import { answerOfOldHaproxy } from "./old-haproxy.ts";
 

@@ -4,13 +4,12 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { runCommand, waitMs } from "../../../linux/child-process.ts";
 import type { ResourceAgentMetadata } from "../../../resource-agents/contract.ts";
 import {
   findBuiltInResourceAgent,
   loadExternalResourceAgent,
   renderMetadataXml,
-  runCommand,
-  waitMs,
 } from "../../../resource-agents/index.ts";
 import type { ActorReply } from "./actor.ts";
 import {

@@ -45,7 +45,7 @@ suite("announcements, also where the usual way is missing", function () {
   });
 
   test("an address with a label is announced as often as others", () => {
-    const agents = bundle("resource-agents/index.ts", join(host.folder, "agents.cjs"));
+    const agents = bundle("linux/network/announce-address.ts", join(host.folder, "agents.cjs"));
     const label = ["label", "eth0:vip"];
     host.command("ip", "address", "add", "10.99.0.60/24", "dev", "eth0", ...label);
     const script = `const sent = [];

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { AddressEntry, RuleSpec } from "../../../resource-agents/drain-port.ts";
+import type { AddressEntry, RuleSpec } from "../../../linux/drain-port.ts";
 import {
   type DrainRecord,
   digestOf,
   TUNNEL_MAC,
   tunnelNic,
-} from "../../../resource-agents/drain-state/index.ts";
+} from "../../../linux/drain-state/index.ts";
 import { bundle, TestHost } from "./host.ts";
 
 const [IP, OTHER_IP, OWN, PEER] = ["10.98.0.50", "10.98.0.51", "10.99.0.1", "10.99.0.2"];

@@ -10,14 +10,13 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runCommand, waitMs } from "../../../linux/child-process.ts";
+import { ipCommandTable } from "../../../linux/network/ip-command.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
 import {
   findBuiltInResourceAgent,
-  ipCommandTable,
   knownResourceAgents,
   loadExternalResourceAgent,
-  runCommand,
-  waitMs,
 } from "../../../resource-agents/index.ts";
 
 /** A complete OCF agent in a few lines; `state` is its file, `fail` makes its start fail. */

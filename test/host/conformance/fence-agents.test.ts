@@ -3,12 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import {
-  type FenceRequest,
-  fenceNode,
-  runCommand,
-  waitMs,
-} from "../../../resource-agents/index.ts";
+import { runCommand, waitMs } from "../../../linux/child-process.ts";
+import { type FenceRequest, fenceNode } from "../../../resource-agents/index.ts";
 
 /** Writes down what it is told; fails for a wrong password, and does not know the outlet 9. */
 const AGENT = `#!/bin/sh

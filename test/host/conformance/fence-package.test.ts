@@ -7,13 +7,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { isSecretName, OCF_STATUS } from "../../../base/index.ts";
+import { runCommand, waitMs } from "../../../linux/child-process.ts";
 import type { ResourceAgent, ResourceAgentContext } from "../../../resource-agents/contract.ts";
 import {
   type FenceRequest,
   fenceNode,
   loadExternalResourceAgent,
-  runCommand,
-  waitMs,
 } from "../../../resource-agents/index.ts";
 
 type Run = ResourceAgentContext["run"];

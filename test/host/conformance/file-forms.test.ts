@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
-import { readText } from "../../../resource-agents/host-checks/index.ts";
+import { readText } from "../../../linux/host-checks/index.ts";
 import { type FileForm, listPackagedForms, OWN_FORMS } from "./file-forms.ts";
 import { TestHost } from "./host.ts";
 import { HTTPD } from "./httpd.ts";

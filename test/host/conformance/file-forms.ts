@@ -3,7 +3,7 @@
  * `tls/site.{crt,key,pem}`, the same as `tls/other.*`, and `tls/locked.key` (pass phrase: words).
  */
 import { readFileSync } from "node:fs";
-import { listFolder } from "../../../resource-agents/host-checks/index.ts";
+import { listFolder } from "../../../linux/host-checks/index.ts";
 import { modulesLines } from "./httpd.ts";
 
 /** One form. `runs`: the server starts with it. The first file is the main one. */

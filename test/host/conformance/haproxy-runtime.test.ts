@@ -4,9 +4,9 @@ import { execFileSync } from "node:child_process";
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { askSocket } from "../../../linux/web-checks/index.ts";
 import { HAPROXY_AGENT } from "../../../resource-agents/haproxy/index.ts";
 import { findReloadLosses, keepRuntime } from "../../../resource-agents/reload-losses.ts";
-import { askSocket } from "../../../resource-agents/web-checks/index.ts";
 import { untilTrue } from "../../lab/pair/pair.ts";
 import { exampleQueryContext } from "../../support/query-context.ts";
 

@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { runCommand, waitMs } from "../../../linux/child-process.ts";
 import type { ResourceAgentContext } from "../../../resource-agents/contract.ts";
-import { findBuiltInResourceAgent, runCommand, waitMs } from "../../../resource-agents/index.ts";
+import { findBuiltInResourceAgent } from "../../../resource-agents/index.ts";
 import { bundle, SOON_MS, TestHost } from "./host.ts";
 
 suite("MailTo", function () {

@@ -5,7 +5,7 @@
  */
 import { copyFileSync, existsSync, mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { CommandResult } from "../../../resource-agents/contract.ts";
+import type { CommandResult } from "../../../linux/command-result.ts";
 
 const VERSION = "HA-Proxy version 1.8.27-493ce0b 2020/11/06\nCopyright 2000-2020 Willy Tarreau";
 

@@ -1,7 +1,7 @@
 // `reconcile-once RUN_FOLDER PEER_IP CHANGE`: a new agent changes its drain record, and reconciles.
 import { DrainReconciler } from "../../../agent/shell/drains/index.ts";
-import { runCommand } from "../../../resource-agents/child-process.ts";
-import { DrainStore } from "../../../resource-agents/drain-state/index.ts";
+import { runCommand } from "../../../linux/child-process.ts";
+import { DrainStore } from "../../../linux/drain-state/index.ts";
 
 const [, , runFolder = "", peerIp = "", change = "{}"] = process.argv;
 const warn = (problem: string): void => console.log(problem);

@@ -25,38 +25,39 @@ const DRIVER = "agent/driver/";
 const WIRE = "agent/wire/";
 const RECORDING = "agent/recording/";
 const AGENTS = "resource-agents/";
+const LINUX = "linux/";
 const API = "proto/";
 const SITE = "site/";
 const SITE_INDEX = "site/index.ts";
 const SITE_PLAN = "site/plan/";
 const DEPLOYMENT = "agent/core/deployment/";
 const XML = "xml/";
-const PAGES = "resource-agents/web-checks/page.ts";
+const PAGES = "linux/web-checks/page.ts";
 const OUTSIDE = ["node:", "library:"];
 
 /** Resource agents import nothing of the daemon. */
 const SHARED_BY_AGENTS = [
+  "linux/certbot/index.ts",
+  "linux/command-result.ts",
+  "linux/drain-port.ts",
+  "linux/drain-state/index.ts",
+  "linux/find-program.ts",
+  "linux/helper-process.ts",
+  "linux/host-checks/",
+  "linux/in-rounds.ts",
+  "linux/json-records.ts",
+  "linux/kernel-addresses.ts",
+  "linux/loaded-server.ts",
+  "linux/nft/index.ts",
+  "linux/obstacles.ts",
+  "linux/web-checks/",
   "resource-agents/backend-states.ts",
-  "resource-agents/certbot/index.ts",
-  "resource-agents/command-result.ts",
   "resource-agents/contract.ts",
-  "resource-agents/drain-port.ts",
-  "resource-agents/drain-state/index.ts",
-  "resource-agents/find-program.ts",
-  "resource-agents/helper-process.ts",
-  "resource-agents/in-rounds.ts",
-  "resource-agents/json-records.ts",
-  "resource-agents/kernel-addresses.ts",
-  "resource-agents/loaded-server.ts",
-  "resource-agents/nft/index.ts",
   "resource-agents/node-attributes.ts",
-  "resource-agents/obstacles.ts",
   "resource-agents/state-file.ts",
   "resource-agents/track-state.ts",
   "resource-agents/user-script.ts",
   "resource-agents/server-process/",
-  "resource-agents/host-checks/",
-  "resource-agents/web-checks/",
 ];
 
 /** The modules of the core. Another one is a decision of the team, not of a commit. */
@@ -142,29 +143,37 @@ const IMPORT_TABLE: readonly Row[] = [
   // The agent's end of the process that guards the addresses asks by the rules of the guard.
   {
     files: "agent/shell/heartbeat-process/",
-    mayImport: ["agent/core/guard/", "agent/shell/", MODEL, WIRE, AGENTS, ...OUTSIDE],
+    mayImport: ["agent/core/guard/", "agent/shell/", MODEL, WIRE, AGENTS, LINUX, ...OUTSIDE],
   },
   // Makes the calls of resource agents that the core decides on.
   {
     files: "agent/shell/executor/",
-    mayImport: ["agent/core/execution/", "agent/shell/", MODEL, PORTS, AGENTS, ...OUTSIDE],
+    mayImport: ["agent/core/execution/", "agent/shell/", MODEL, PORTS, AGENTS, LINUX, ...OUTSIDE],
   },
   // Follows the stops of units that the core has found to be planned.
   {
     files: "agent/shell/unit-stops.ts",
-    mayImport: ["agent/core/execution/", "agent/shell/", MODEL, AGENTS, API, ...OUTSIDE],
+    mayImport: ["agent/core/execution/", "agent/shell/", MODEL, AGENTS, LINUX, API, ...OUTSIDE],
   },
   // Sends the probes that the core decides on, and reads what clients get.
   {
     files: "agent/shell/service-probes/",
-    mayImport: ["agent/core/service-watch/", "agent/shell/", MODEL, PORTS, AGENTS, ...OUTSIDE],
+    mayImport: [
+      "agent/core/service-watch/",
+      "agent/shell/",
+      MODEL,
+      PORTS,
+      AGENTS,
+      LINUX,
+      ...OUTSIDE,
+    ],
   },
   // The site's files. Plans are pure; the other folders survey the hosts and carry plans out.
   { files: SITE_PLAN, mayImport: [DEPLOYMENT, MODEL, "library:diff"] },
-  { files: "site/files/", mayImport: [DEPLOYMENT, SITE, AGENTS, ...OUTSIDE] },
+  { files: "site/files/", mayImport: [DEPLOYMENT, SITE, AGENTS, LINUX, ...OUTSIDE] },
   {
     files: "site/inventory/",
-    mayImport: [DEPLOYMENT, "agent/core/configuration/", SITE, AGENTS, ...OUTSIDE],
+    mayImport: [DEPLOYMENT, "agent/core/configuration/", SITE, AGENTS, LINUX, ...OUTSIDE],
   },
   {
     files: SITE,
@@ -175,42 +184,32 @@ const IMPORT_TABLE: readonly Row[] = [
       "agent/shell/",
       MODEL,
       AGENTS,
+      LINUX,
       API,
       ...OUTSIDE,
     ],
   },
   {
     files: "agent/shell/inspector/",
-    mayImport: ["agent/shell/", SITE_INDEX, MODEL, PORTS, WIRE, AGENTS, API, ...OUTSIDE],
+    mayImport: ["agent/shell/", SITE_INDEX, MODEL, PORTS, WIRE, AGENTS, LINUX, API, ...OUTSIDE],
   },
-  { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, API, XML, ...OUTSIDE] },
+  { files: "agent/shell/", mayImport: [MODEL, PORTS, WIRE, AGENTS, LINUX, API, XML, ...OUTSIDE] },
   // The composition roots give the resource agents to the ports that run them.
   {
     files: "agent/",
-    mayImport: ["agent/", AGENTS, SITE_INDEX, "proto/ask-deployer.ts", ...OUTSIDE],
+    mayImport: ["agent/", AGENTS, LINUX, SITE_INDEX, "proto/ask-deployer.ts", ...OUTSIDE],
   },
   // The definition of the API, and how both sides find it.
   { files: API, mayImport: OUTSIDE },
   // Lists and runs the agents of this host by itself, also while no daemon runs.
-  { files: "ctl/local-agents/", mayImport: [CORE, AGENTS, SITE, ...OUTSIDE] },
+  { files: "ctl/local-agents/", mayImport: [CORE, AGENTS, LINUX, SITE, ...OUTSIDE] },
   // Looks at this host as the agents do, also before there is a cluster.
   {
     files: "ctl/doctor/",
-    mayImport: [
-      CORE,
-      WIRE,
-      "ctl/",
-      "resource-agents/child-process.ts",
-      "resource-agents/contract.ts",
-      "resource-agents/host-checks/",
-      "resource-agents/nft/index.ts",
-      "resource-agents/self-test.ts",
-      PAGES,
-      ...OUTSIDE,
-    ],
+    mayImport: [CORE, WIRE, "ctl/", LINUX, ...OUTSIDE],
   },
   // Asks the agents about servers that no cluster runs yet.
-  { files: "ctl/init/", mayImport: [API, CORE, WIRE, AGENTS, SITE, "ctl/", ...OUTSIDE] },
+  { files: "ctl/init/", mayImport: [API, CORE, WIRE, AGENTS, LINUX, SITE, "ctl/", ...OUTSIDE] },
   // Commands use both of these: the answers to what-if questions, and the texts made of answers.
   { files: "ctl/what-if/", mayImport: [CORE, WIRE, "ctl/list-words.ts", "ctl/parse/"] },
   {
@@ -246,32 +245,29 @@ const IMPORT_TABLE: readonly Row[] = [
       "library:preact",
     ],
   },
-  {
-    files: "resource-agents/network/",
-    mayImport: [...SHARED_BY_AGENTS, "resource-agents/child-process.ts", ...OUTSIDE],
-  },
   // Agents of other projects describe themselves in XML.
   { files: "resource-agents/external/", mayImport: [...SHARED_BY_AGENTS, XML, ...OUTSIDE] },
-  // Code that the agents of servers share: their processes and pages, and checks of the host.
+  // An agent imports no other agent.
   { files: "resource-agents/*/", mayImport: [...SHARED_BY_AGENTS, ...OUTSIDE] },
-  { files: AGENTS, mayImport: [AGENTS, ...OUTSIDE] },
+  { files: AGENTS, mayImport: [AGENTS, LINUX, ...OUTSIDE] },
+  { files: LINUX, mayImport: OUTSIDE },
   { files: XML, mayImport: ["library:saxes"] },
   {
     files: "test/host/conformance/reconcile-once.ts",
-    mayImport: ["agent/shell/drains/", AGENTS],
+    mayImport: ["agent/shell/drains/", AGENTS, LINUX],
   },
   {
     files: "test/host/conformance/probe-once.ts",
-    mayImport: [CORE, "agent/shell/service-probes/", "site/deploy/", AGENTS, ...OUTSIDE],
+    mayImport: [CORE, "agent/shell/service-probes/", "site/deploy/", AGENTS, LINUX, ...OUTSIDE],
   },
-  { files: "test/host/conformance/", mayImport: [AGENTS, "test/lab/", ...OUTSIDE] },
+  { files: "test/host/conformance/", mayImport: [AGENTS, LINUX, "test/lab/", ...OUTSIDE] },
   // It judges what operators read.
   { files: "test/sim/judge/headline.ts", mayImport: [CORE, "ctl/render/", "test/sim/"] },
   { files: "test/sim/headline.test.ts", mayImport: [CORE, "ctl/render/"] },
   // The product's own code counts the records of a generated site.
   {
     files: "test/sim/days/",
-    testsMayImport: ["resource-agents/nft/index.ts"],
+    testsMayImport: ["linux/nft/index.ts"],
     mayImport: [
       CORE,
       "agent/shell/service-probes/",

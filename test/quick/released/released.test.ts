@@ -12,8 +12,8 @@ import { decodeEvent } from "../../../agent/wire/index.ts";
 import { asObject } from "../../../base/index.ts";
 import { readCibDocument } from "../../../ctl/cib-xml/read/read-cib-document.ts";
 import { writeCib } from "../../../ctl/cib-xml/write/write-cib.ts";
+import { DrainStore } from "../../../linux/drain-state/index.ts";
 import { flatten, readCommandTree } from "../../../packaging/generate/command-tree.ts";
-import { DrainStore } from "../../../resource-agents/drain-state/index.ts";
 import { listBuiltInResourceAgents, resourceAgentName } from "../../../resource-agents/index.ts";
 import { copyStoredState, KEPT } from "./stored-state.ts";
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { suite, test } from "mocha";
 import { parseCounts, parseKernelCounts } from "../../../agent/shell/service-probes/index.ts";
-import { renderWatch } from "../../../resource-agents/nft/index.ts";
+import { renderWatch } from "../../../linux/nft/index.ts";
 import { KERNEL_HABITS } from "./server-habits.ts";
 
 const [HOST, CLIENT] = ["192.0.2.10", "192.0.2.99"];

@@ -18,7 +18,7 @@ import {
   HEARTBEAT_LINE_MAX,
   parseHeartbeatReport,
 } from "../../../agent/wire/index.ts";
-import { splitLines } from "../../../resource-agents/helper-process.ts";
+import { splitLines } from "../../../linux/helper-process.ts";
 
 /** Names of the two network namespaces. */
 export const NAMESPACES: readonly string[] = [`lbhb-a-${process.pid}`, `lbhb-b-${process.pid}`];

@@ -6,9 +6,9 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { suite, test } from "mocha";
 
-import { playScenario, ScenarioError } from "../../sim/scenario-script.ts";
+import { playScenario, ScenarioError } from "../scenario-script.ts";
 
-const FOLDER = "test/quick/scenarios";
+const FOLDER = "test/sim/scenarios";
 
 suite("scenarios", () => {
   const names = readdirSync(FOLDER).filter((name) => name.endsWith(".txt"));

@@ -73,7 +73,7 @@ suite("queries through a running shell", () => {
   });
 
   test("a shell keeps no process alive, and ends with it", async () => {
-    const script = `import("./resource-agents/child-process.ts")
+    const script = `import("./linux/child-process.ts")
       .then(({ runCommand }) => runCommand("sh", ["-c", "echo $PPID"], ${JSON.stringify(QUERY)}))
       .then(({ stdout }) => console.log(stdout))`;
     const words = ["--import=./scripts/typescript.mjs", "-e", script];

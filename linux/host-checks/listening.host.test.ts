@@ -4,7 +4,7 @@ import { suite, test } from "mocha";
 
 /** A server whose worker shares its socket and gets a lower id, as after the ids have wrapped. */
 const SERVER = `
-const { checkPorts } = require("./resource-agents/host-checks/listening.ts");
+const { checkPorts } = require("./linux/host-checks/listening.ts");
 const server = require("net").createServer().listen(0, "127.0.0.1", () => {
   require("fs").writeFileSync("/proc/sys/kernel/ns_last_pid", "1000");
   require("child_process").spawn("sleep", ["600"], { stdio: [server._handle.fd] });
