@@ -16,7 +16,7 @@ import { findUnlimitedRight } from "../../witness/index.ts";
 import { findLeftRing, isStartDoubtful } from "../queries/acting-alone.ts";
 import { listActiveIds, sortLeft } from "../queries/active.ts";
 import { schedulerInput } from "../queries/ask-scheduler.ts";
-import { listUnmarked } from "../queries/left-at-loss.ts";
+import { listNotYetExempt } from "../queries/left-at-loss.ts";
 import { hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
@@ -116,10 +116,10 @@ function leaveBehind(state: AgentState, unmanaged: readonly ResourceId[], now: I
 function listUnbound(state: AgentState): readonly ResourceId[] {
   const { witness } = state;
   if (witness === null || hasPeer(state) || findUnlimitedRight(witness) === null) {
-    return listUnmarked(state);
+    return listNotYetExempt(state);
   }
   const isAboutToBind = witness.trouble === null && witness.records?.own?.canExpire === true;
-  return isAboutToBind ? listUnmarked(state) : [];
+  return isAboutToBind ? listNotYetExempt(state) : [];
 }
 
 /** The peer's disk or the store usually binds the peer within moments. */

@@ -17,7 +17,7 @@ import { listPrimitivesFor, type Viewpoint } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { cloneOf, metaOf, viewOf } from "./effective-values.ts";
 import { listPathResources, traitsIn } from "./network-paths.ts";
-import { isReleased, listOnlyMarked, listUnreleasedIds } from "./ownership.ts";
+import { isReleased, listOnlyExempt, listUnreleasedIds } from "./ownership.ts";
 import { hasFailedHere, listUndoubtedHere } from "./recent-results.ts";
 import { hasPeer, isMeetingOver } from "./ring-members.ts";
 
@@ -99,7 +99,7 @@ export function withoutDoubted(state: AgentState, cib: Cib): Cib {
   const isDoubted = (id: ResourceId): boolean =>
     isPeerHeld && hasFailedHere(state, id) && !state.ownAtLoss.started.includes(id);
   const node = state.identity.local.name;
-  const ids = new Set([...listAddressIds(cib).filter(isDoubted), ...listOnlyMarked(state)]);
+  const ids = new Set([...listAddressIds(cib).filter(isDoubted), ...listOnlyExempt(state)]);
   const away = [...ids].map((id) => banDoubted(cib, id, node));
   return away.length === 0 ? cib : { ...cib, constraints: [...cib.constraints, ...away] };
 }

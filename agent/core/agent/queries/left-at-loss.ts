@@ -18,7 +18,7 @@ export function listLeftHere(state: AgentState, now: Instant): ReadonlySet<Resou
 }
 
 /** Lists the unmanaged resources here that still need the witness: the peer has not stored them. */
-export function listUnmarked(state: AgentState): readonly ResourceId[] {
+export function listNotYetExempt(state: AgentState): readonly ResourceId[] {
   const { unmanaged = [] } = state.kept;
   if (unmanaged.length === 0 || witnessInForce(state) === null) return [];
   return listLeased(state, "local").filter(
@@ -26,7 +26,7 @@ export function listUnmarked(state: AgentState): readonly ResourceId[] {
   );
 }
 
-/** The peer's history, in which the marked resources count as left active there. */
+/** The peer's history, in which its exempt resources count as left active there. */
 export function markLeftThere(state: AgentState): NodeHistory {
   return listUnreleasedIds(state, "peer")
     .filter((id) => state.peerMark.ids.includes(id))

@@ -178,8 +178,8 @@ export function listLeased(state: AgentState, host: Host): readonly ResourceId[]
   );
 }
 
-/** Lists what the absent peer may hold by its mark, although its record does not show that. */
-export function listOnlyMarked(state: AgentState): readonly ResourceId[] {
+/** Lists what the absent peer may hold by its exemptions, although its record lacks it. */
+export function listOnlyExempt(state: AgentState): readonly ResourceId[] {
   const { ids } = state.peerMark;
   if (ids.length === 0 || state.ring?.hasPeer === true) return [];
   const shown = listUnreleasedIds(state, "peer");

@@ -20,7 +20,7 @@ import { listDeadNics } from "../queries/dead-nics.ts";
 import { propertiesOf } from "../queries/effective-values.ts";
 import { explainFailedParts } from "../queries/failed-parts.ts";
 import { isPeerUnseen, mustFencePeer } from "../queries/fencing-due.ts";
-import { listOnlyMarked } from "../queries/ownership.ts";
+import { listOnlyExempt } from "../queries/ownership.ts";
 import { hasPeerAddress } from "../queries/recent-results.ts";
 import {
   countVotes,
@@ -226,7 +226,7 @@ function explainLeft(state: AgentState): readonly Finding[] {
     : `has been unmanaged, and may be active on ${peer}`;
   return [
     ...left.map(({ resource }) => explain(resource, "left active", known)),
-    ...listOnlyMarked(state).map((resource) => explain(resource, "may be active", possible)),
+    ...listOnlyExempt(state).map((resource) => explain(resource, "may be active", possible)),
   ];
 }
 

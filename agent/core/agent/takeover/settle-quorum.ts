@@ -2,7 +2,7 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import { isPeerNeverMet } from "../../model/index.ts";
-import { listOnlyMarked } from "../queries/ownership.ts";
+import { listOnlyExempt } from "../queries/ownership.ts";
 import { countVotes, hasPeer } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { log, perform, withoutEffects } from "../updates/effects.ts";
@@ -35,6 +35,6 @@ export function noteOwnAddress(state: AgentState, isForeign: boolean): AgentStep
 
 /** Applies an operator's confirmation that the peer is off, so that this node stops waiting. */
 export function unblockQuorum(state: AgentState): AgentState {
-  const placed = notePlaced(overruleWitness(state), listOnlyMarked(state));
+  const placed = notePlaced(overruleWitness(state), listOnlyExempt(state));
   return { ...placed, wasUnblocked: !hasPeer(state) };
 }

@@ -24,7 +24,7 @@ import { giveUpResources } from "../operations/drop-resources.ts";
 import { addressesElsewhere } from "../queries/addresses-elsewhere.ts";
 import { findWhetherTakesOver } from "../queries/claim.ts";
 import { isFencingFirst, isFencingOffAlone, witnessInForce } from "../queries/fencing-due.ts";
-import { listLeftHere, listUnmarked } from "../queries/left-at-loss.ts";
+import { listLeftHere, listNotYetExempt } from "../queries/left-at-loss.ts";
 import { listLeased } from "../queries/ownership.ts";
 import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
 import { countVotes, hasPeer, isMeetingOver, mayBeCopy } from "../queries/ring-members.ts";
@@ -171,7 +171,7 @@ function factsOf(state: AgentState, now: Instant): WitnessFacts {
     isPeerSuspected: state.arbitration.isProbing,
     isPeerSilent: !hasPeer(state) && isTakeoverReady(state, now),
     wouldTakeOver: () => wouldTakeOver(state, now),
-    needsSole: !hasPeer(state) && listUnmarked(state).length > 0,
+    needsSole: !hasPeer(state) && listNotYetExempt(state).length > 0,
     canSoleExpire: () => canSoleExpire(state, now),
   };
 }
