@@ -34,7 +34,7 @@ function countUntilGone(tokenMs: number, found: typeof GATEWAY | typeof NOBODY, 
   const sent = { requests: 0, neighbourProbes: 0 };
   let open: { readonly endsAt: number; readonly hasNeighbours: boolean } | null = null;
   for (let now = suspectedAt; now < 10_000; now++) {
-    if (open?.endsAt === now) {
+    if (open !== null && now >= open.endsAt) {
       state = noteProbed(state, SILENCE, now, open.hasNeighbours ? found : {});
       open = null;
     }
