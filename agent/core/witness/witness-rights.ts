@@ -34,7 +34,10 @@ export function reliesOnPromise(state: Witness | null): boolean {
   return state?.promises.isHeld === true;
 }
 
-/** True for a new agent that has not yet met its peer, obtained a lease or lost at the store. */
+/**
+ * True for a new agent that has neither met its peer nor obtained a witness lease, and has not yet
+ * learned from the witness that the peer has taken over.
+ */
 export function isUntried({ separation, heldUntilAt }: Witness): boolean {
   return separation?.afterRing === NO_RING && !separation.isPassed && heldUntilAt === null;
 }
