@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import type { Host } from "../index.ts";
 import { repositoryRoot } from "../repository-root.ts";
-import { formPair, must, openPair, type Pair, refused, run } from "./pair.ts";
+import { formPair, must, openPair, type Pair, refused, run, until } from "./pair.ts";
 import { startEachTestSettled } from "./starting-state.ts";
 
 const ROOT = repositoryRoot();
@@ -110,7 +110,11 @@ suite("pair: who may do what", function () {
   test("a member of haadmin may change everything", async () => {
     await must(host, as("olga", "lbctl resource disable db --wait"));
     assert.match(await must(host, as("olga", "lbctl resource status")), /db.*Stopped \(disabled\)/);
-    assert.match(await must(host, "lbctl timeline"), /olga: lbctl resource disable db/);
+    // The coordinator records a change, and its events reach the other host a little later.
+    await until("the timeline names olga", async () => {
+      const why = await must(host, "lbctl timeline");
+      return why.includes("olga: lbctl resource disable db") ? { value: true, why } : { why };
+    });
   });
 
   test("who is in no group may not even look", async () => {
