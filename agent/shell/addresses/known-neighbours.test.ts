@@ -66,6 +66,15 @@ suite("known neighbours", () => {
     for (let probe = 0; probe < 10; probe++) assert.equal(await ask(), "silent");
   });
 
+  test("the address of a takeover is no neighbour, although the peer was never heard", async () => {
+    const { link, probe } = openLink({ [VIP]: "STALE" });
+    // The probe of the address invalidates its entry, and takes a usable one for an answer.
+    link.duringWait = () => link.states.set(VIP, "FAILED");
+    await probe();
+    assert.equal(link.states.get(VIP), "FAILED");
+    assert.deepEqual(link.asked, []);
+  });
+
   test("a gateway or an old entry that has never answered is not missed", async () => {
     const { survey, ask } = openLink({ [CLIENT]: "STALE" }, [GATEWAY]);
     await survey();

@@ -10,6 +10,7 @@
 import { isIP } from "node:net";
 import { parseJsonRecords } from "../../../linux/json-records.ts";
 import type { NeighboursFound, Reach } from "../../core/model/index.ts";
+import { canonicalIp } from "../hints/index.ts";
 import type { Place } from "./address-place.ts";
 
 /** Most neighbours that are remembered for one link, and most others that a survey tries. */
@@ -132,8 +133,8 @@ export class KnownNeighbours {
   /** Probes the neighbours on the links of these addresses. Never rejects. */
   async ask(places: readonly Place[], query: NeighbourQuery): Promise<LinkFound> {
     const probes = [...new Set(places.map(({ nic }) => nic))].map((nic) => {
-      const families = places.filter((one) => one.nic === nic).map(({ ip }) => isIP(ip));
-      return this.#askLink(this.#linkOf(nic), families, query);
+      const addresses = places.filter((one) => one.nic === nic).map(({ ip }) => canonicalIp(ip));
+      return this.#askLink(this.#linkOf(nic), addresses, query);
     });
     // If `ip` has failed, nothing suggests that this host is cut off.
     return Promise.all(probes).then(sumUp, () => ({ reach: "unknown" }));
@@ -155,13 +156,14 @@ export class KnownNeighbours {
     return false;
   }
 
-  async #askLink(link: Link, families: readonly number[], query: NeighbourQuery): Promise<Tried> {
+  async #askLink(link: Link, addresses: readonly string[], query: NeighbourQuery): Promise<Tried> {
     const beganAt = this.#ports.now();
-    const before = await this.#read(link.nic);
+    // The addresses are being probed too, and a restored entry would look like their answer.
+    const before = (await this.#read(link.nic)).filter(({ ip }) => !addresses.includes(ip));
     // A router may take longer to answer than one probe waits.
     const isRecent = query.isRepeated && beganAt - link.unanswered.at < LATE_ANSWER_MS;
     const late = this.#listReachable(before, isRecent ? link.unanswered.ips : []);
-    const ips = this.#choose(link, before, families);
+    const ips = this.#choose(link, before, addresses.map(isIP));
     const untilAt = beganAt + query.waitMs - READING_MS;
     const answered = await this.#probe(link, ips, before, { untilAt, onSent: query.onSent });
     link.unanswered = { ips: ips.filter((ip) => !answered.includes(ip)), at: this.#ports.now() };
