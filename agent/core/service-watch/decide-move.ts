@@ -8,7 +8,13 @@
  *   away ──the host has been well for long enough, or has the service again──▶ free
  */
 import type { Instant } from "../../../base/index.ts";
-import { type Departure, type NodeName, type ServiceCause, subjectKey } from "../model/index.ts";
+import {
+  type Departure,
+  type NodeName,
+  type ProbeState,
+  type ServiceCause,
+  subjectKey,
+} from "../model/index.ts";
 import { isCountOfClients, listAll, listFaults, type View } from "./compare-hosts.ts";
 import { isOfMost } from "./failing-parts.ts";
 import { levelOf, listReasonsToLeave } from "./table-inputs.ts";
@@ -92,8 +98,8 @@ function depart(
   const { subject, outcome, detail } = reason;
   // The share of a few answers may be far above that of the outage in which they were counted.
   const counted = percentOf(from.view);
-  const percent =
-    counted !== null && hasOutage(from.view) ? Math.min(counted, SHARE.most) : counted;
+  const most = isCutOff(reason) ? 0 : hasOutage(from.view) ? SHARE.most : 100;
+  const percent = counted === null ? null : Math.min(counted, most);
   const trial = { percent, result: null, futile };
   const cause = { subject, outcome, detail };
   return { node: from.node, cause, at: now, count: count + 1, hold: "leaving", ...trial };
@@ -155,6 +161,11 @@ function noteFutile(
   if (faults.some(({ probeState }) => last.futile.includes(keyOf(probeState))))
     return { ...last, at: now };
   return now - last.at < BACKOFF_RESET_MS ? last : { ...last, futile: [] };
+}
+
+/** True if new clients cannot reach a host, whatever its older requests get. */
+function isCutOff({ outcome, impact }: ProbeState): boolean {
+  return outcome === "noNeighbour" || (outcome === "noRoute" && impact === "most");
 }
 
 function hasOutage(view: View): boolean {
