@@ -78,7 +78,9 @@ export function followReach(before: Reach, evidence: Evidence, now: Instant): Re
  * first such SYN. `isProven`: they come from clients that were served before.
  */
 export function listShutOut(traffic: Traffic, results: Iterable<ProbeResults>, now: Instant) {
-  if (!traffic.ports.some((one) => one.areMany || one.isAnyKnown || one.wereServed)) return [];
+  const mayBeClients = (one: PortMeter) =>
+    one.areMany || one.areRetrying || one.isAnyKnown || one.wereServed;
+  if (!traffic.ports.some(mayBeClients)) return [];
   const all = [...results].filter(({ probe }) => probe.means.kind === "clients");
   return [...groupBy(all, ({ probe }) => probe.subject.resource)].flatMap(([resource, own]) => {
     const ports = listPorts(traffic, own);

@@ -15,7 +15,7 @@ import {
   isEventCode,
   subjectKey,
 } from "../../../agent/core/model/index.ts";
-import { listFaults } from "../../../agent/core/service-watch/index.ts";
+import { listFaults, listObservations } from "../../../agent/core/service-watch/index.ts";
 import { rememberFor } from "../../../base/index.ts";
 import { claimOf } from "../../support/rating/claim-of.ts";
 import type { Look } from "../../support/rating/judge-rating.ts";
@@ -196,7 +196,8 @@ class Observer {
     const served = faults.length > 0 || unserved ? counts.map(({ state }) => state) : [];
     const active = this.#sim.hosts.map((one) => one.active.size);
     const period = Math.floor(this.#nowMs / (departure?.hold || unserved ? 2000 : CALM_LOOK_MS));
-    const seen = [faults, served, active, unserved?.at, departure?.hold, period].join();
+    const waits = [here, there].map((view) => listObservations(view).length);
+    const seen = [faults, waits, served, active, unserved?.at, departure?.hold, period].join();
     const before = operator.look;
     if (seen !== operator.seen) {
       const status = describeStatus(state, host.clockMs());
