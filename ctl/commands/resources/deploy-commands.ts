@@ -57,7 +57,10 @@ const OPTIONS = [
   ["--full", "show all differences, also those of the content"],
   ["--yes", "do not ask; also accepts 404 for paths that the new files no longer name"],
   ["--check <url...>", "also compare this page: a path, or a URL for its site and port"],
-  ["--force", "go on despite failing pages or backends, missing files, or host-specific lines"],
+  [
+    "--force",
+    "go on despite failing pages or backends, missing files, host-specific lines or more readers",
+  ],
   ["--overwrite", "replace edits that the other host has made to the configuration"],
   ["--restart", "restart the servers in turn, for a change that a reload does not apply"],
   DRAIN,
