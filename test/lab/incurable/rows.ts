@@ -52,6 +52,7 @@ const closePort: Row["strike"] = async ({ pair }) => {
   return () => onBoth("nft delete table inet site");
 };
 
+/** The mail crosses the lossy cable too. TCP needs more than 10 s for about one in six. */
 const losePackets: Row["strike"] = ({ pair }) => pair.lab.strike({ cableLossPercent: 25 });
 
 const NEVER_OPENED = { expects: "never-served", withinMs: 60_000, strike: closePort } as const;
