@@ -17,18 +17,9 @@ import {
 } from "./client-meters.ts";
 import { isMostOf } from "./failing-parts.ts";
 import type { Probe } from "./plan-probes.ts";
+import { HARMLESS, OUTAGE, PEAK, RESENT, RUN, SHARE, UNANSWERED, WINDOW } from "./thresholds.ts";
 import {
-  COVERAGE,
-  HARMLESS,
-  OUTAGE,
-  PEAK,
-  RESENT,
-  RUN,
-  SHARE,
-  UNANSWERED,
-  WINDOW,
-} from "./thresholds.ts";
-import {
+  areMostUnlogged,
   find,
   judge,
   judgePortAt,
@@ -67,14 +58,16 @@ export interface FailedProbe {
 
 /** Only counted failures give `most` or `some`. Absent clients give `unknown` at worst. */
 export function impactOf(traffic: Traffic, failed: FailedProbe): Impact {
-  const { probe, outcome, hasWaiting } = failed;
+  const { probe, outcome, hasWaiting, sinceAt } = failed;
   const { subject, means } = probe;
   const share = judge(find(traffic.watched, subject.resource, null)) === "served" ? "some" : "most";
   if (subject.resource === "") return measureNetwork(traffic, failed);
   if (outcome === "lossy") return measureLoss(traffic) ?? measureSuccesses(traffic, failed);
   if (subject.kind === "page" && OF_PORT.includes(outcome)) {
-    if (isPortTried(traffic, failed))
-      return outcome === "expired" && areMostUnlogged(traffic, subject.resource) ? "most" : share;
+    if (isPortTried(traffic, failed)) {
+      const isOfAll = outcome === "expired" && areMostUnlogged(traffic, subject.resource, sinceAt);
+      return isOfAll ? "most" : share;
+    }
     return listTotals(traffic).some((one) => succeeds(one, failed)) ? "none" : "unknown";
   }
   // A single worker may be one that no client needs.
@@ -271,14 +264,6 @@ function isPortShort(traffic: Traffic, { probe, sinceAt, wasMet }: FailedProbe):
   return traffic.ports.some(
     ({ ip, shortReadings }) => shortReadings >= 3 && ip.includes(":") === isSix,
   );
-}
-
-/** True if most connections lead to no request. Those that were open before still end well. */
-function areMostUnlogged({ watched }: Traffic, resource: string): boolean {
-  const [opened = 0, good = 0] = [watched[0], find(watched, resource, null)].map((one) =>
-    one ? lastMinute(one.meter, one.meter.countedAt - COVERAGE.overMs).good : 0,
-  );
-  return COVERAGE.part * good < opened;
 }
 
 /** True when clients come to a port whose certificate is bad, or try a closed one in vain. */

@@ -14,6 +14,7 @@ import {
   OUTAGE,
   PAUSE,
   PEAK,
+  REMNANTS,
   SHARE,
   STEADY,
   TRICKLE,
@@ -186,11 +187,29 @@ export function hasNewErrors(meter: Meter, isSteady = false): boolean {
   return present.bad >= MIXED.errors && isReplaced && now - firstAt >= MIXED.overMs;
 }
 
-/** True when the last seconds lack more good answers than chance would take from them. */
-export function hasLostSuccesses(meter: Meter): boolean {
-  const expected = (meter.usual * WINDOW.sparseMs) / 1_000_000;
+/**
+ * True when the last seconds lack more good answers than chance would take from them. Those that
+ * were already lacking at `sinceAt` do not count.
+ */
+export function hasLostSuccesses(meter: Meter, sinceAt: Instant): boolean {
+  const usual = Math.min(meter.usual, rateBefore(meter, sinceAt, WINDOW.sparseMs));
+  const expected = (usual * WINDOW.sparseMs) / 1_000_000;
   const lost = expected - lastMinute(meter, meter.countedAt - WINDOW.sparseMs).good;
   return lost > 0 && lost * lost > DIP.chance * expected;
+}
+
+/** Good answers in 1,000 s, by the time up to `untilAt`. */
+export function rateBefore({ intervals }: Meter, untilAt: Instant, forMs: number = WINDOW.pastMs) {
+  const fromAt = Math.max(untilAt - forMs, intervals[0]?.at ?? untilAt);
+  const { good } = sum(intervals.filter(({ at }) => at > fromAt && at <= untilAt));
+  return Math.floor((good * 1_000_000) / Math.max(1000, untilAt - fromAt));
+}
+
+/** True if the recent good answers, since a fault began, are a small part of the usual ones. */
+export function areRemnants(meter: Meter, fault: { usual: number; sinceAt: Instant }): boolean {
+  const spanMs = Math.min(REMNANTS.overMs, meter.countedAt - fault.sinceAt);
+  const { good } = lastMinute(meter, meter.countedAt - spanMs);
+  return REMNANTS.oneIn * good * 1_000_000 < fault.usual * spanMs;
 }
 
 /** True when the share of errors in the last seconds is far above that of the minute before. */

@@ -18,6 +18,7 @@ import {
   UNKNOWN_SHARE,
 } from "../model/index.ts";
 import {
+  areRemnants,
   hasLostSuccesses,
   hasNewErrors,
   lastMinute,
@@ -25,10 +26,11 @@ import {
   missingAfterMs,
   missingAt,
   percentBad,
+  rateBefore,
   stateOf,
 } from "./client-meters.ts";
 import { DEGRADED, ERRORS, MISSING, MIXED, OUTAGE, PAUSE, SHARE, WINDOW } from "./thresholds.ts";
-import { find, judge, type Traffic, type Watched } from "./traffic.ts";
+import { areMostUnlogged, find, judge, type Traffic, type Watched } from "./traffic.ts";
 
 /** A failing part, with the time at which its clients began to fail on this host. */
 export interface FollowedPart extends FailingPart {
@@ -73,7 +75,7 @@ export function followParts(
   for (const isPages of [true, false]) {
     const meters = isPages ? traffic.pages : traffic.watched;
     for (const counted of meters) {
-      const one = mayHang ? withoutOldAnswers(counted, meters, factsOf) : counted;
+      const one = mayHang ? withoutOldAnswers(counted, traffic, factsOf) : counted;
       const { resource, part, meter, gaveUp } = one;
       if (meter.goodAt === null || (!mayHang && gaveUp === null && !hasErred(meter))) continue;
       const own = next.filter((it) => it.resource === resource && [null, part].includes(it.part));
@@ -306,7 +308,7 @@ function findErrors(one: Watched, { traffic, facts, former }: Surroundings) {
   if (bad < MIXED.errors || percent - usualPercent < SHARE.large) return null;
   // The errors of a crawler, or of a client above its limit, come on top of all the successes.
   // Without addresses, a dip in the successes beside one client's errors must be more than chance.
-  const areFewer = hasNewErrors(meter, true) && (facts.hasLog || hasLostSuccesses(meter));
+  const areFewer = hasNewErrors(meter, true) && (facts.hasLog || hasLostSuccesses(meter, sinceAt));
   const isReplacing = former !== undefined || isPageBroken === true || areFewer;
   const hasWorked = facts.probeFailedAt >= sinceAt || (isReplacing && !facts.isLimited);
   return hasWorked && !hasRecovered(meter, recent)
@@ -355,25 +357,23 @@ function findHang(one: Watched, { traffic, isPages, facts }: Surroundings) {
 }
 
 /**
- * The total of a server whose main page hangs, without the parts at which probes wait too. Their
- * answers may be those of long polls and reports that began before the hang.
+ * A meter without the answers since its probe hangs, if they are those of streams, uploads and slow
+ * reports that began before. Those are far fewer than the usual ones, and than the new connections.
  */
-function withoutOldAnswers(
-  total: Watched,
-  meters: readonly Watched[],
-  factsOf: FindFacts,
-): Watched {
-  const { resource, meter } = total;
-  if (total.part !== null || !factsOf(resource, null).isMainHanging) return total;
-  const times = meters.flatMap((one) => {
-    if (one.resource !== resource || one.part === null || one.meter.goodAt === null) return [];
-    const { isProbeWaiting, hangsSinceAt } = factsOf(resource, one.part);
-    return isProbeWaiting && hangsSinceAt === null ? [] : one.meter.goodAt;
-  });
-  const goodAt = Math.min(meter.goodAt ?? 0, Math.max(...times));
-  return times.length === 0 || meter.goodAt === null
-    ? total
-    : { ...total, meter: { ...meter, goodAt } };
+function withoutOldAnswers(one: Watched, traffic: Traffic, factsOf: FindFacts): Watched {
+  const { resource, part, meter } = one;
+  const hangsSinceAt = findWholeHang(part, factsOf(resource, part));
+  if (hangsSinceAt === null || (meter.goodAt ?? 0) <= hangsSinceAt) return one;
+  const usual = rateBefore(meter, hangsSinceAt);
+  const areOld =
+    areRemnants(meter, { usual, sinceAt: hangsSinceAt }) &&
+    areMostUnlogged(traffic, resource, hangsSinceAt);
+  return areOld ? { ...one, meter: { ...meter, usual, goodAt: hangsSinceAt } } : one;
+}
+
+/** The time since which all of a part hangs. Only its main page speaks for a whole server. */
+function findWholeHang(part: string | null, facts: PartFacts): Instant | null {
+  return part !== null || facts.isMainHanging ? facts.hangsSinceAt : null;
 }
 
 /** The kernel's total includes monitors. Its counts by port have only real clients. */
@@ -395,7 +395,8 @@ function followPart(known: FollowedPart, traffic: Traffic, factsOf: FindFacts) {
 /** Null: the part works again. */
 function followFailure(known: FollowedPart, traffic: Traffic, factsOf: FindFacts) {
   const { resource, part, isPages, state, sinceAt } = known;
-  const { isWatched, isProbeFailing, hangsSinceAt } = factsOf(resource, part);
+  const facts = factsOf(resource, part);
+  const { isWatched, isProbeFailing, hangsSinceAt } = facts;
   // A host that has just got the address has no separate meters until a cheap request comes.
   const hasPages = isPages && find(traffic.pages, resource, null) !== undefined;
   const meters = hasPages ? traffic.pages : traffic.watched;
@@ -406,7 +407,10 @@ function followFailure(known: FollowedPart, traffic: Traffic, factsOf: FindFacts
   const hasLapsed = state === "hanging" ? hangsSinceAt === null : now - erredAt >= ERRORS.forMs;
   if (!isWatched || (hasLapsed && !isProbeFailing)) return null;
   if (one === undefined) return known;
-  const { meter } = withoutOldAnswers(one, meters, factsOf);
+  const { meter } = one;
+  // An answer to a request from before the hang does not end it.
+  const isHanging = state === "hanging" && findWholeHang(part, facts) !== null;
+  if (isHanging && areRemnants(meter, known)) return known;
   if (state !== "erratic") return (meter.goodAt ?? 0) >= sinceAt ? null : known;
   const recent = meter.intervals.filter(({ at }) => at >= sinceAt && now - at < ERRORS.forMs);
   const [long, short] = [countOf(recent), countOf(recent, now - WINDOW.sparseMs)];
@@ -449,11 +453,20 @@ function hasOnlyErrors({ meter }: Watched): boolean {
   if (stateOf(meter) !== "failing") return false;
   if (usual * OUTAGE.idleGapMs >= 1_000_000) {
     // Errors between the rare successes of a quiet site have not replaced them.
-    return now - (goodAt ?? now) >= OUTAGE.afterMs && now >= missingAt(meter);
+    const afterMs = mayBePause(meter) ? OUTAGE.idleAfterMs : OUTAGE.afterMs;
+    return now - (goodAt ?? now) >= afterMs && now >= missingAt(meter);
   }
   const recent = lastMinute(meter, (intervals.at(-1)?.at ?? now) - OUTAGE.idleAfterMs);
   const { good, bad } = lastMinute(meter);
   return good === 0 && bad > recent.bad;
+}
+
+/** True if the errors came beside the last successes too, so other clients may only be pausing. */
+function mayBePause(meter: Meter): boolean {
+  const lastAt = meter.goodAt ?? meter.countedAt;
+  const before = meter.intervals.filter(({ at }) => at < lastAt);
+  const { bad, percent } = countOf(before, lastAt - WINDOW.sparseMs);
+  return bad >= MIXED.errors && percent >= SHARE.large && !hasLostSuccesses(meter, lastAt);
 }
 
 /** The intervals of the last minute, without an outage that has ended and all before it. */

@@ -157,7 +157,7 @@ export function measureImpact(prober: Prober, turn: Turn): Impact {
       ({ subject: { resource, name }, outcome }) =>
         outcome === "noAnswer" &&
         resource === probe.subject.resource &&
-        probe.parts?.includes(name),
+        (name === "" ? probe.isMain : probe.parts?.includes(name)),
     ),
     wasMet: told !== null && isMet(told),
     hasWaiting: server?.hasWaiting === true,

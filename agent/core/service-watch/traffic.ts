@@ -35,6 +35,7 @@ import {
   MISSING,
   NEW_DROPS,
   OUTAGE,
+  REMNANTS,
   RESENT,
   SHARE,
   TRICKLE,
@@ -415,6 +416,17 @@ function measureCoverage(watched: readonly Watched[], segments: Watched): Traffi
   }
   // Clients that keep their connections show only as segments, and so does a download.
   return recorded === 0 && recent(segments) >= COVERAGE.segments ? "part" : "all";
+}
+
+/** True if most connections since a fault began have got no answer. Older ones still end well. */
+export function areMostUnlogged({ watched }: Traffic, resource: ResourceId, sinceAt: Instant) {
+  const [opened = 0, good = 0] = [watched[0], find(watched, resource, null)].map((one) => {
+    if (one === undefined) return 0;
+    const { countedAt: now } = one.meter;
+    const spanMs = Math.max(COVERAGE.overMs, Math.min(REMNANTS.overMs, now - sinceAt));
+    return lastMinute(one.meter, now - spanMs).good;
+  });
+  return COVERAGE.part * good < opened;
 }
 
 /** The numbers for the peer and for people. `down`: the servers most of whose clients fail. */

@@ -9,7 +9,7 @@ import { playDay } from "./play-day.ts";
 
 /** Days on which a weaker rule raises a false alarm. `npm run sim -- --days` plays more. */
 const HEALTHY: Readonly<Record<string, readonly number[]>> = {
-  "a bot with a broken URL": [1, 21, 9044, 30002, 30053],
+  "a bot with a broken URL": [1, 21, 9044, 30002, 30053, 32204, 33824],
   "guessers at a rate limit or a tarpit": [8, 12],
   "backends that are retired, or no longer used": [9, 11, 15, 25, 58, 5079],
   "long polls and slow reports": [16, 18, 19, 30, 30506],
@@ -20,7 +20,8 @@ const WITH_FAULT: Readonly<Record<string, readonly number[]>> = {
   "of several kinds": [1002, 1003, 1004, 1005, 1006, 1007, 1008, 1040],
   "behind an allow list": [9001, 9578],
   "beside scanners": [9176, 9449],
-  "beside requests that began before them": [9064, 9275, 9362, 9473],
+  "beside requests that began before them": [9064, 9275, 9362, 9473, 41081, 41091, 41250, 41267],
+  "that cut a host off, and are followed by a night or by a bot's errors": [41089, 42374],
   "that shut out a few clients at a time": [9259, 9394, 9501, 9567, 40033],
   "beside a bot's errors, which follow the address": [9040],
   "that make a slow page of one host quick": [9369],
@@ -57,6 +58,11 @@ suite("generated days", () => {
     assert.ok(looks.some(({ claim }) => claim === "warning" || claim === "outage"));
     assert.ok(notices.some(({ kind }) => kind === "mail"));
     assert.ok(notices.every(({ kind }) => kind !== "move"));
+  }).timeout(BUSY_MAX_MS);
+
+  test("new clients whose handshakes never end are reported without an alarm", () => {
+    const { looks } = playDay({ seed: 41274, hasFault: true });
+    assert.ok(looks.some(({ codes }) => codes.includes("clients-wait")));
   }).timeout(BUSY_MAX_MS);
 
   test("the judge objects to silence in a fault, and to the same alarm on a healthy day", () => {
