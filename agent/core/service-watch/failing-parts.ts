@@ -129,7 +129,7 @@ export function listErring(
       (one) => one.resource === resource && large.every(({ part }) => part !== one.part),
     );
     return [
-      ...findOutage(traffic, resource, { own, wasOutage: told.some(isOfMost) }),
+      ...findOutage(traffic, resource, { own, wasOutage: told.some(isOfMost), factsOf }),
       ...large.flatMap(toErring),
       ...lesser.flatMap(
         (one) => findDegraded(traffic, one, factsOf) ?? findWaiting(one, factsOf) ?? [],
@@ -151,7 +151,11 @@ export function isMostOf(percentFailing: number): boolean {
 function findOutage(
   traffic: Traffic,
   resource: ResourceId,
-  { own, wasOutage }: { readonly own: readonly FollowedPart[]; readonly wasOutage: boolean },
+  {
+    own,
+    wasOutage,
+    factsOf,
+  }: { own: readonly FollowedPart[]; wasOutage: boolean; factsOf: FindFacts },
 ): readonly Erring[] {
   const subject = { kind: "answers", resource, name: "", port: 0 } as const;
   const percent = own.length === 0 ? 0 : percentFailing(traffic, own);
@@ -164,7 +168,8 @@ function findOutage(
   const [total, pages] = [traffic.watched, traffic.pages].map((all) => find(all, resource, null));
   if (total === undefined || traffic.coverage !== "all" || !hasErred(total.meter)) return [];
   const isDown = hasOnlyErrors(total) || (pages?.isPageBroken === true && hasOnlyErrors(pages));
-  return isDown && lastMinute(total.meter, total.meter.clearedAt).bad >= DEGRADED.answers
+  if (!isDown || (!wasOutage && mayBeOneClient(total.meter, factsOf(resource, null)))) return [];
+  return lastMinute(total.meter, total.meter.clearedAt).bad >= DEGRADED.answers
     ? [{ subject, outcome: "failing", detail: "100", impact: "most" }]
     : [];
 }
@@ -292,7 +297,7 @@ function wasUsedBeside(other: Watched, one: Watched): boolean {
 function findErrors(one: Watched, { traffic, facts, former }: Surroundings) {
   const { meter, isPageBroken } = one;
   const { countedAt: now, intervals, goodAt } = meter;
-  if (hasOnlyErrors(one)) {
+  if (hasOnlyErrors(one) && !mayBeOneClient(meter, facts)) {
     const sinceAt = intervals.find(({ at }) => at > (goodAt ?? now))?.at ?? now;
     const usualPercent = former?.usualPercent ?? calmestPercent(traffic, meter, sinceAt);
     return { state: "down", percent: 100, usualPercent, sinceAt } as const;
@@ -453,20 +458,22 @@ function hasOnlyErrors({ meter }: Watched): boolean {
   if (stateOf(meter) !== "failing") return false;
   if (usual * OUTAGE.idleGapMs >= 1_000_000) {
     // Errors between the rare successes of a quiet site have not replaced them.
-    const afterMs = mayBePause(meter) ? OUTAGE.idleAfterMs : OUTAGE.afterMs;
-    return now - (goodAt ?? now) >= afterMs && now >= missingAt(meter);
+    return now - (goodAt ?? now) >= OUTAGE.afterMs && now >= missingAt(meter);
   }
   const recent = lastMinute(meter, (intervals.at(-1)?.at ?? now) - OUTAGE.idleAfterMs);
   const { good, bad } = lastMinute(meter);
   return good === 0 && bad > recent.bad;
 }
 
-/** True if the errors came beside the last successes too, so other clients may only be pausing. */
-function mayBePause(meter: Meter): boolean {
-  const lastAt = meter.goodAt ?? meter.countedAt;
-  const before = meter.intervals.filter(({ at }) => at < lastAt);
-  const { bad, percent } = countOf(before, lastAt - WINDOW.sparseMs);
-  return bad >= MIXED.errors && percent >= SHARE.large && !hasLostSuccesses(meter, lastAt);
+/**
+ * True if one client may have all the errors, while the others only pause. Without addresses or a
+ * failing probe, that is ruled out by a sudden loss of many successes, or else by time.
+ */
+function mayBeOneClient(meter: Meter, { hasLog, isProbeFailing }: PartFacts): boolean {
+  if (hasLog || isProbeFailing) return false;
+  const { intervals, goodAt, countedAt: now } = meter;
+  const firstAt = intervals.find(({ at, bad }) => bad > 0 && at > (goodAt ?? 0))?.at ?? now;
+  return now - firstAt < OUTAGE.idleAfterMs && !hasLostSuccesses(meter, firstAt);
 }
 
 /** The intervals of the last minute, without an outage that has ended and all before it. */

@@ -368,13 +368,28 @@ export function judgePortAt(traffic: Traffic, place: Port, resource: ResourceId)
   const onset = intervals.filter(({ at }) => at > sinceAt && at <= onsetAt).reduce(addGood, 0);
   // The counting by port may have begun later than the drops.
   const hasDropped = onset * 1_000_000 > NEW_DROPS.times * usualDrops * (onsetAt - sinceAt);
-  const pauses = missed.flatMap((one) => findLongestPauseMs(one.meter) ?? []);
+  const pauses = missed.flatMap(
+    (one) => findLongestPauseMs(findSuccesses(traffic, resource) ?? one.meter) ?? [],
+  );
   return judgePort(meter, {
     missedUntilAt: hasDropped ? Number.POSITIVE_INFINITY : onsetAt,
     forMs: meter.countedAt - Math.max(...missed.map((one) => one.meter.goodAt ?? 0)),
     longestPauseMs: pauses.length === 0 ? null : Math.min(...pauses),
     ...{ usualDrops, noise: traffic.noise },
   });
+}
+
+/**
+ * The answers below 400 of a server, as one meter; null: its records are incomplete. Its total and
+ * the kernel also count scanners and other bots that it rejects, which are no steady traffic.
+ */
+function findSuccesses({ watched, coverage }: Traffic, resource: ResourceId): Meter | null {
+  const total = find(watched, resource, null);
+  if (!total?.meter.intervals.length || total.isBlind || coverage !== "all") return null;
+  const intervals = watched
+    .flatMap((one) => (one.resource === resource && one.part !== null ? one.meter.intervals : []))
+    .toSorted((a, b) => a.at - b.at);
+  return { ...total.meter, intervals, goodAt: intervals.length > 0 ? total.meter.goodAt : null };
 }
 
 /** True when the clients of a probe's parts have given a sign since `sinceAt`. */

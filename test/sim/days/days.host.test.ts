@@ -9,11 +9,12 @@ import { playDay } from "./play-day.ts";
 
 /** Days on which a weaker rule raises a false alarm. `npm run sim -- --days` plays more. */
 const HEALTHY: Readonly<Record<string, readonly number[]>> = {
-  "a bot with a broken URL": [1, 21, 9044, 30002, 30053, 32204, 33824],
+  "a bot with a broken URL": [1, 21, 9044, 30002, 30053, 32204, 33824, 50582, 50678],
   "guessers at a rate limit or a tarpit": [8, 12],
   "backends that are retired, or no longer used": [9, 11, 15, 25, 58, 5079],
   "long polls and slow reports": [16, 18, 19, 30, 30506],
   "blocked crawlers in a pause": [5135, 7082, 7255, 9064],
+  "blocked crawlers that come as rejected bots leave": [50391, 50623],
   "more addresses than the table of the watch holds": [181],
 };
 const WITH_FAULT: Readonly<Record<string, readonly number[]>> = {
