@@ -14,7 +14,6 @@ import {
   OUTAGE,
   PAUSE,
   PEAK,
-  REMNANTS,
   SHARE,
   STEADY,
   TRICKLE,
@@ -203,13 +202,6 @@ export function rateBefore({ intervals }: Meter, untilAt: Instant, forMs: number
   const fromAt = Math.max(untilAt - forMs, intervals[0]?.at ?? untilAt);
   const { good } = sum(intervals.filter(({ at }) => at > fromAt && at <= untilAt));
   return Math.floor((good * 1_000_000) / Math.max(1000, untilAt - fromAt));
-}
-
-/** True if the recent good answers, since a fault began, are a small part of the usual ones. */
-export function areRemnants(meter: Meter, fault: { usual: number; sinceAt: Instant }): boolean {
-  const spanMs = Math.min(REMNANTS.overMs, meter.countedAt - fault.sinceAt);
-  const { good } = lastMinute(meter, meter.countedAt - spanMs);
-  return REMNANTS.oneIn * good * 1_000_000 < fault.usual * spanMs;
 }
 
 /** True when the share of errors in the last seconds is far above that of the minute before. */

@@ -18,7 +18,6 @@ import {
   UNKNOWN_SHARE,
 } from "../model/index.ts";
 import {
-  areRemnants,
   hasLostSuccesses,
   hasNewErrors,
   lastMinute,
@@ -30,7 +29,14 @@ import {
   stateOf,
 } from "./client-meters.ts";
 import { DEGRADED, ERRORS, MISSING, MIXED, OUTAGE, PAUSE, SHARE, WINDOW } from "./thresholds.ts";
-import { areMostUnlogged, find, judge, type Traffic, type Watched } from "./traffic.ts";
+import {
+  areMostUnlogged,
+  areRemnants,
+  find,
+  judge,
+  type Traffic,
+  type Watched,
+} from "./traffic.ts";
 
 /** A failing part, with the time at which its clients began to fail on this host. */
 export interface FollowedPart extends FailingPart {
@@ -371,7 +377,7 @@ function withoutOldAnswers(one: Watched, traffic: Traffic, factsOf: FindFacts): 
   if (hangsSinceAt === null || (meter.goodAt ?? 0) <= hangsSinceAt) return one;
   const usual = rateBefore(meter, hangsSinceAt);
   const areOld =
-    areRemnants(meter, { usual, sinceAt: hangsSinceAt }) &&
+    areRemnants(traffic, meter, { usual, sinceAt: hangsSinceAt }) &&
     areMostUnlogged(traffic, resource, hangsSinceAt);
   return areOld ? { ...one, meter: { ...meter, usual, goodAt: hangsSinceAt } } : one;
 }
@@ -415,7 +421,7 @@ function followFailure(known: FollowedPart, traffic: Traffic, factsOf: FindFacts
   const { meter } = one;
   // An answer to a request from before the hang does not end it.
   const isHanging = state === "hanging" && findWholeHang(part, facts) !== null;
-  if (isHanging && areRemnants(meter, known)) return known;
+  if (isHanging && areRemnants(traffic, meter, known)) return known;
   if (state !== "erratic") return (meter.goodAt ?? 0) >= sinceAt ? null : known;
   const recent = meter.intervals.filter(({ at }) => at >= sinceAt && now - at < ERRORS.forMs);
   const [long, short] = [countOf(recent), countOf(recent, now - WINDOW.sparseMs)];

@@ -77,9 +77,9 @@ export const PAUSE = { percent: 150, mostMs: 120_000, recentMs: 15_000 } as cons
 export const TRICKLE = { perSecond: 2, oneIn: 8, connectionGapMs: 2000 } as const;
 /**
  * Requests from before a fault go on ending well. They are told from new ones if the usual rate is
- * `oneIn` times theirs, measured over up to `overMs`.
+ * `oneIn` times theirs, measured over up to `overMs`. A `burst` of answers may be a recovery.
  */
-export const REMNANTS = { oneIn: 3, overMs: 30_000 } as const;
+export const REMNANTS = { oneIn: 3, overMs: 30_000, burst: 8 } as const;
 /** A fault is harmless if clients are still served this long after it began. */
 export const HARMLESS = { afterMs: 5000, gatewayAfterMs: 1500 } as const;
 /**

@@ -433,6 +433,30 @@ function measureCoverage(watched: readonly Watched[], segments: Watched): Traffi
   return recorded === 0 && recent(segments) >= COVERAGE.segments ? "part" : "all";
 }
 
+/**
+ * True if the good answers since a fault began are too few to be those of new requests. The probe
+ * may be held back for long, so answers that keep up with the new connections show the recovery.
+ */
+export function areRemnants(
+  { watched: [kernel] }: Traffic,
+  meter: Meter,
+  fault: { readonly usual: number; readonly sinceAt: Instant },
+): boolean {
+  const goodOf = (one: Meter | undefined, fromAt: Instant, toAt: Instant): number =>
+    (one?.intervals ?? []).filter(({ at }) => at > fromAt && at <= toAt).reduce(addGood, 0);
+  const now = meter.countedAt;
+  const fromAt = Math.max(fault.sinceAt, now - REMNANTS.overMs);
+  const isRecovery = ({ at, good }: Meter["intervals"][number]): boolean => {
+    if (good === 0 || at - WINDOW.ms < fromAt) return false;
+    const answers = goodOf(meter, at - WINDOW.ms, at);
+    const opened = goodOf(kernel?.meter, at - WINDOW.ms, at);
+    return answers >= REMNANTS.burst && REMNANTS.oneIn * answers >= opened;
+  };
+  const areFew =
+    REMNANTS.oneIn * goodOf(meter, fromAt, now) * 1_000_000 < fault.usual * (now - fromAt);
+  return areFew && !meter.intervals.some(isRecovery);
+}
+
 /** True if most connections since a fault began have got no answer. Older ones still end well. */
 export function areMostUnlogged({ watched }: Traffic, resource: ResourceId, sinceAt: Instant) {
   const [opened = 0, good = 0] = [watched[0], find(watched, resource, null)].map((one) => {
