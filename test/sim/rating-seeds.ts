@@ -11,24 +11,33 @@ import { bundleSimulator, SeedRunner } from "./find-defects.ts";
 const [FIRST, LAST] = [20_001, 20_200];
 
 const EXCEPTIONS: Readonly<Record<number, RegExp>> = {
-  // Both hosts had hung, and the standby's own hang began meanwhile, so it still counts as shared.
-  // The active host's port is closed then: neither host would serve a client.
-  20031: /the service moves to a host with bad workers/,
-  // A peak begins a second after a fault of the active host's page has ended, before probes have
-  // confirmed that end. The errors of the peak pass for the old fault, and cause one move.
-  20050: /the service leaves \w+ for no fault of its own/,
+  // The standby's server hangs less than the 10 s of a page's timeout before the move. The active
+  // host's port is closed: neither host would serve a client.
+  20049: /the service moves to a host with bad workers/,
   // Packet loss fails the probes between the hosts in both directions, and hides that the standby's
   // port is closed. The active host has lost its backends: neither host would serve a client.
   20067: /the service moves to a host with bad way in/,
+  // A peak has begun during a hang. Its errors come with the first answers, so they count as usual,
+  // and the part is only reported as degraded.
+  20077: /many clients fail, and there is no warning/,
   // The look falls into the first milliseconds of a move, while the server is being stopped. The
   // outage is reported until then.
   20081: /many clients fail, and there is no warning/,
-  // A peak has begun at night. Its errors come with the first clients, so they count as usual, and
-  // the part is only reported as degraded.
-  20128: /many clients fail, and there is no warning/,
+  // As 20049, but the standby has hung for 12 s, which is less than it takes to confirm a timeout.
+  20085: /the service moves to a host with bad workers/,
+  // Clients make the server fail wherever the address is. The first move looks like a cure by the
+  // luck of a few answers, so that the same errors cause a second one a minute later.
+  20092: /the service leaves \w+ for no fault of its own/,
+  // One request in five fails on both hosts. Just after a move, most of the first few do by chance.
+  20107: /is said not to serve, and no client has failed/,
+  // A hang follows errors, so the probe of the page is held back, as in 20138. The outage ends 30 s
+  // after the last error, and only the warning of packet loss remains.
+  20111: /most clients fail, and no outage is reported/,
   // The server hangs while the probe of its page is held back: it has failed before, and could
   // eject backends. Without that proof the status only says that clients may not be served.
   20138: /most clients fail, and no outage is reported/,
+  // The look falls into a move, as in 20081.
+  20153: /most clients fail, and no outage is reported/,
   // Both servers hang for a moment after night has come. The active host's probes of that moment
   // stay open while the standby's next ones pass, so the address moves while it has no clients.
   20169: /the service leaves \w+ for no fault of its own/,
