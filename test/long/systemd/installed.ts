@@ -145,7 +145,7 @@ export function stepsFromReleased(folder: string): readonly Step[] {
 export function packagesIn(folder: string, seenAs: string): readonly PackageFile[] {
   return readdirSync(folder)
     .filter((name) => /^lb-cluster_.*\.deb$/.test(name))
-    .toSorted()
+    .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }))
     .map((name) => ({
       path: `${seenAs}/${name}`,
       release: (name.split("_")[1] ?? "").replace(/-1$/, ""),

@@ -113,7 +113,7 @@ async function remove(hosts: Hosts, unit: string): Promise<number> {
   assert.equal(await mainPid(ip1, unit), pid);
   await reboot(ip1);
   await assertServes(FIRST);
-  const deb = 'dpkg -i "$(ls /packages/lb-cluster_*.deb | head -n 1)"';
+  const deb = 'dpkg -i "$(ls -v /packages/lb-cluster_*.deb | head -n 1)"';
   await must(hosts, ip1, isEl ? "dnf install -qy /packages/lb-cluster-[0-9]*.rpm" : deb);
   return seen.reduce((sum, { requests }) => sum + requests, 0);
 }

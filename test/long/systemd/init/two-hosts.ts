@@ -24,7 +24,7 @@ export interface Hosts {
 export const OF_THE_LAB = ["httpd", "nginx", "haproxy", "hosts"];
 const DEBIAN = `printf '127.0.0.1 localhost\\n127.0.1.1 %s\\n' "$(hostname)" >/etc/hosts
   export DEBIAN_FRONTEND=noninteractive
-  apt-get -qq -o Dpkg::Use-Pty=0 install "$(ls /packages/lb-cluster_*.deb | head -n 1)" \\
+  apt-get -qq -o Dpkg::Use-Pty=0 install "$(ls -v /packages/lb-cluster_*.deb | head -n 1)" \\
     $(ls /packages/lb-cluster-node_*.deb 2>/dev/null)`;
 const EL = `echo '127.0.0.1 localhost' >/etc/hosts
   rm -rf /etc/nginx /etc/haproxy
