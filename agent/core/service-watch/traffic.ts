@@ -448,7 +448,9 @@ export function areRemnants(
   const fromAt = Math.max(fault.sinceAt, now - REMNANTS.overMs);
   const isRecovery = ({ at, good }: Meter["intervals"][number]): boolean => {
     if (good === 0 || at - WINDOW.ms < fromAt) return false;
-    const answers = goodOf(meter, at - WINDOW.ms, at);
+    const recent = meter.intervals.filter((one) => one.at > at - WINDOW.ms && one.at <= at);
+    // Long polls end all at once, so the largest interval does not count.
+    const answers = recent.reduce(addGood, 0) - Math.max(...recent.map((one) => one.good));
     const opened = goodOf(kernel?.meter, at - WINDOW.ms, at);
     return answers >= REMNANTS.burst && REMNANTS.oneIn * answers >= opened;
   };
