@@ -11,6 +11,9 @@ import { bundleSimulator, SeedRunner } from "./find-defects.ts";
 const [FIRST, LAST] = [20_001, 20_200];
 
 const EXCEPTIONS: Readonly<Record<number, RegExp>> = {
+  // A fault of both hosts ends during a peak. The errors of the peak pass for the old fault, which
+  // the standby no longer has, and cause one move.
+  20040: /the service leaves \w+ for no fault of its own/,
   // The standby's server hangs less than the 10 s of a page's timeout before the move. The active
   // host's port is closed: neither host would serve a client.
   20049: /the service moves to a host with bad workers/,
@@ -23,16 +26,25 @@ const EXCEPTIONS: Readonly<Record<number, RegExp>> = {
   // The look falls into the first milliseconds of a move, while the server is being stopped. The
   // outage is reported until then.
   20081: /many clients fail, and there is no warning/,
-  // As 20049, but the standby has hung for 12 s, which is less than it takes to confirm a timeout.
-  20085: /the service moves to a host with bad workers/,
+  // A hang follows errors, so the probe of the page is held back, as in 20138.
+  20082: /most clients fail, and no outage is reported/,
+  // One request in five fails. A share so near the threshold is only degraded until a probe fails.
+  20086: /many clients fail, and there is no warning/,
+  // As 20049: the standby has hung for 21 s, between two routine probes.
+  20089: /the service moves to a host with bad workers/,
   // Clients make the server fail wherever the address is. The first move looks like a cure by the
   // luck of a few answers, so that the same errors cause a second one a minute later.
   20092: /the service leaves \w+ for no fault of its own/,
+  // The log's share of errors is near that of an outage, and packet loss fails further clients
+  // without a trace in the log. The rating falls to a warning just before both servers hang.
+  20094: /most clients fail, and no outage is reported/,
   // One request in five fails on both hosts. Just after a move, most of the first few do by chance.
   20107: /is said not to serve, and no client has failed/,
   // A hang follows errors, so the probe of the page is held back, as in 20138. The outage ends 30 s
   // after the last error, and only the warning of packet loss remains.
   20111: /most clients fail, and no outage is reported/,
+  // A peak has begun at night, and its errors count as usual, as in 20077.
+  20128: /many clients fail, and there is no warning/,
   // The server hangs while the probe of its page is held back: it has failed before, and could
   // eject backends. Without that proof the status only says that clients may not be served.
   20138: /most clients fail, and no outage is reported/,
