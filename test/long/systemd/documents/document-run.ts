@@ -22,6 +22,8 @@ const READING =
 const ASKING = /^lbctl (?:init|drill run|resource deploy|resource rollback)(?: |$)/;
 /** What reads the join secret from its terminal. */
 const WANTS_TOKEN = /^lbctl (?:join|cluster join|cluster authkey add) -(?:\s|$)/;
+/** The pages tell the reader in words to copy a backup to both hosts. */
+const BACKUP = /^lbctl config backup (\/root\/\S+)$/;
 
 /** The machines, what the client sees, and where to say what is done. */
 export interface Hosts {
@@ -109,6 +111,7 @@ export class DocumentRun {
       const complaint = complainOf(command, said);
       if (complaint === null) {
         if (said.text !== "") say(said.text);
+        await this.#copyBackup(text, place);
         return;
       }
       if (monotonicMs() > end) {
@@ -119,6 +122,14 @@ export class DocumentRun {
       }
       await pause(Math.max(POLL_MS, pollPauseMs({ beganAt, askedAt })));
     }
+  }
+
+  async #copyBackup(text: string, from: Machine | null): Promise<void> {
+    const path = BACKUP.exec(text)?.[1];
+    const to = this.#hosts.machines.find((one) => one !== from);
+    if (path === undefined || from === null || to === undefined) return;
+    const { stdout: input } = await from.run(["base64", path]);
+    await to.run(["sh", "-c", 'umask 077; base64 -d >"$0"', path], { input });
   }
 
   #complain(text: string): void {

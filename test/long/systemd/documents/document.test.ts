@@ -87,6 +87,8 @@ suite("commands of a document", () => {
     assert.equal(findMissing(["b: ..."], printed), null);
     assert.equal(findMissing(["Sun Dec 27 00:20"], "Sat Jan  2 03:11"), null);
     assert.equal(findMissing(["d: ..."], printed), "d: ...");
+    assert.equal(findMissing(["... key ..."], printed), null);
+    assert.equal(findMissing(["... lock ..."], printed), "... lock ...");
     assert.equal(findMissing(["c", "a 7"], printed), "a 7");
     assert.equal(
       findMissing(["up 2 s: Started ip1"], "up 3 s: Started ip2"),

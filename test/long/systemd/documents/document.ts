@@ -169,8 +169,11 @@ export function findMissing(expected: readonly string[], printed: string): strin
   for (const line of expected) {
     const [begin = "", ...rest] = line.split(/\.\.\.$/);
     if (begin.trim() === "") continue;
-    const isIt = (each: string) =>
-      rest.length === 0 ? each === plain(line) : each.startsWith(plain(begin));
+    const isIt = (each: string): boolean => {
+      if (rest.length === 0) return each === plain(line);
+      const isInside = begin.startsWith("... ");
+      return isInside ? each.includes(plain(begin.slice(4))) : each.startsWith(plain(begin));
+    };
     const at = seen.findIndex((each, index) => index >= from && isIt(each));
     if (at < 0) return line;
     from = at + 1;
