@@ -59,7 +59,7 @@ const OPTIONS = [
   ["--check <url...>", "also compare this page: a path, or a URL for its site and port"],
   [
     "--force",
-    "go on despite failing pages or backends, missing files, host-specific lines or more readers",
+    "go on despite failing pages or backends, missing files, host-specific lines or wider access",
   ],
   ["--overwrite", "replace edits that the other host has made to the configuration"],
   ["--restart", "restart the servers in turn, for a change that a reload does not apply"],
