@@ -173,17 +173,20 @@ suite("addresses of the kernel, in a network namespace", function () {
   });
 
   test("after many lines a new child goes on, as some releases keep memory for each", async () => {
-    // One that does not answer on a busy host is killed, and says nothing of its end.
     const retired = join(folder, "retired");
     const command = ["/bin/sh", "-c", `"$@"; echo one >>${retired}`, "sh"];
-    const long = new LeaseBatch([...command, "ip", "netns", "exec", NAMESPACE]);
-    const lines = Array.from({ length: 100 }, () => "link set lo up");
-    for (let left = 500; !existsSync(retired); left--) {
-      assert.notEqual(left, 0, "one child has had all lines");
-      await long.run(lines);
+    const long = new LeaseBatch([...command, "ip", "netns", "exec", NAMESPACE], PATIENCE_MS);
+    // Comments cost nothing, so the child is still young when its lines are used up.
+    const lines = Array.from({ length: 1000 }, () => "#");
+    try {
+      for (const untilMs = performance.now() + PATIENCE_MS; !existsSync(retired); ) {
+        assert.ok(performance.now() < untilMs, "one child has had all lines");
+        assert.deepEqual(await long.run(lines), { kind: "answered", shown: [], problem: null });
+      }
+      assert.equal((await long.run([])).kind, "answered");
+    } finally {
+      long.close();
     }
-    while ((await long.run([])).kind !== "answered");
-    long.close();
   });
 
   test("a child that starts slowly is given its time, and no lines until then", async () => {

@@ -179,7 +179,11 @@ export class LeaseBatch {
 
   #replace(): void {
     this.#child?.kill();
-    this.#child = null;
+    this.#startSuccessor();
+  }
+
+  /** The pause between two starts is for children that fail, so a planned change has none. */
+  #startSuccessor(): void {
     this.#startedAt = Number.NEGATIVE_INFINITY;
     this.#start();
   }
@@ -253,8 +257,7 @@ export class LeaseBatch {
   #retire(): void {
     if (this.#isClosed) return;
     void this.#child?.finish();
-    this.#child = null;
-    this.#start();
+    this.#startSuccessor();
   }
 }
 
