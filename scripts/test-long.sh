@@ -21,7 +21,7 @@
 #   servers               the table of servers without a built-in agent, judged by their clients
 #   ansible               the package on Debian 13, and six runs of the playbook
 #   fuzz                  hostile input for the parsers, from a fresh seed or FUZZ_SEED
-#   sites                 the service watch on 30 drawn sites, and its recipes; SITES=FIRST-LAST
+#   sites                 the service watch on 30 drawn sites, its recipes and undone moves; SITES=FIRST-LAST
 #   alarms                outages and planned work: headline, exit status, metric and mail;
 #                         RECORD=1 renews the metrics on which the rules of Prometheus are tested
 #   reference             30 fresh sequences on a pair and on a single server; SEEDS=FIRST-LAST
@@ -66,7 +66,7 @@ case ${1:-}/$count in
     exec mocha --timeout 0 test/quick/hostile-*.test.ts "${@:2}"
     ;;
   docs/1) bash scripts/setup.sh docs && mocha --timeout 900000 test/long/docs/manual-site.ts "${@:2}"; exit ;;
-  sites/1) npm run -s build && mocha test/long/sites/sites.ts "${@:2}"; exit ;;
+  sites/1) npm run -s build && mocha test/long/sites/{sites,silent-moves}.ts "${@:2}"; exit ;;
   alarms/1) npm run -s build && mocha test/long/alarms/{alarms,sources}.ts "${@:2}"; exit ;;
   interruptions/1) npm run -s build && mocha test/long/interruptions/interruptions.ts "${@:2}"; exit ;;
   reference/1) npm run -s build && mocha test/lab/reference/sequences.ts "${@:2}"; exit ;;

@@ -324,6 +324,8 @@ export interface Departure {
   readonly result: "better" | "same" | "worse" | "unknown" | null;
   /** True once clients of the new host were seen to meet the same fault. */
   readonly wasMet?: boolean;
+  /** After a return because no client came: the causes that are futile if clients come back. */
+  readonly maybeFutile?: readonly string[];
   /** Keys of the causes that have followed the address. They move nothing. */
   readonly futile: readonly string[];
 }

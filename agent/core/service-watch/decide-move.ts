@@ -5,6 +5,7 @@
  *   free ──the other host is proven better──▶ leaving ──the service has moved──▶ away
  *   leaving ──the proof has ended, and nothing has moved──▶ free
  *   away ──clients fare worse, and the host that was left still serves──▶ leaving, once
+ *   away ──no client has followed the address──▶ leaving, and that return is checked too
  *   away ──the host has been well for long enough, or has the service again──▶ free
  */
 import type { Instant } from "../../../base/index.ts";
@@ -17,6 +18,7 @@ import {
 } from "../model/index.ts";
 import { isCountOfClients, listAll, listFaults, type View } from "./compare-hosts.ts";
 import { isOfMost } from "./failing-parts.ts";
+import { haveClientsCome, isOnlySilent, isUnreached } from "./silent-host.ts";
 import { levelOf, listReasonsToLeave } from "./table-inputs.ts";
 import { SHARE } from "./thresholds.ts";
 import { listTelling } from "./traffic.ts";
@@ -62,6 +64,7 @@ export function decideMove(
   // An operator or a failure has brought the service back: a preference would undo that.
   if (left.isServing && !other.isServing) return { ...last, hold: null };
   if (last.result === null) return checkMove(last, [left, other], now);
+  if (last.maybeFutile !== undefined) return checkReturn(last, other.view, now);
   if (listFaults(left.view, other.view).some(({ isShared }) => !isShared)) {
     // Noted in steps, because each change is sent to the peer.
     return now - last.at < MOVE_MS ? last : { ...last, at: now };
@@ -72,9 +75,9 @@ export function decideMove(
 /** The next time at which a verdict changes without new evidence; null: it stays. */
 export function verdictDeadline(departure: Departure | null, now: Instant): Instant | null {
   if (departure === null || departure.hold === null) return null;
-  const { hold, result, at } = departure;
-  const trial =
-    result === null ? [at + TRIAL.leastMs, at + TRIAL.mostMs] : [dampedUntil(departure)];
+  const { hold, result, at, maybeFutile } = departure;
+  const isOnTrial = result === null || maybeFutile !== undefined;
+  const trial = isOnTrial ? [at + TRIAL.leastMs, at + TRIAL.mostMs] : [dampedUntil(departure)];
   return (hold === "leaving" ? [at + MOVE_MS] : trial).find((time) => time > now) ?? null;
 }
 
@@ -113,7 +116,8 @@ function checkMove(
 ): Departure {
   const { at, cause, percent: before } = departure;
   if (now - at < TRIAL.leastMs) return departure;
-  const after = percentOf(other.view);
+  const isSilent = isOnlySilent(other.view, left.view);
+  const after = isSilent && !isUnreached(other.view, now - at) ? null : percentOf(other.view);
   const isSame = (one: ServiceCause): boolean => keyOf(one) === keyOf(cause);
   const again = listFaults(other.view, left.view).filter(({ probeState }) => isSame(probeState));
   const isOutage = hasOutage(other.view);
@@ -139,9 +143,14 @@ function checkMove(
   const stillServes = faults.every((one) => one.isShared || isSame(one.probeState));
   const isFailing = other.view.clients?.counts.some(({ state }) => state === "failing") === true;
   const futile = [...departure.futile, keyOf(cause)];
-  if (isWorse && stillServes && left.isEligible && (isFailing || now - at >= TRIAL.mostMs)) {
-    return { ...departure, node: other.node, at: now, hold: "leaving", result: "worse", futile };
+  const mayReturn = left.isEligible && (isFailing || now - at >= TRIAL.mostMs);
+  const back = { ...departure, node: other.node, at: now, hold: "leaving" } as const;
+  // Whatever faults the old host has, it serves no fewer clients than one that none reaches.
+  if (isWorse && isSilent && mayReturn) {
+    const own = faults.flatMap(({ probeState, isShared }) => (isShared ? [] : probeState));
+    return { ...back, result: "worse", maybeFutile: [cause, ...own].map(keyOf) };
   }
+  if (isWorse && stillServes && mayReturn) return { ...back, result: "worse", futile };
   if (now - at < TRIAL.mostMs) return departure;
   if (!isMet && (after === null || before === null)) return { ...departure, result: "unknown" };
   // The probe that failed works here, so the errors that remain have another cause, such as load.
@@ -149,6 +158,14 @@ function checkMove(
   if (isCured && !isFailing && after !== 0) return { ...departure, result: "unknown" };
   // A fault that has stayed behind has not followed the address: once it is fixed, it counts again.
   return { ...departure, result: "same", ...(hasStayed ? {} : { futile }) };
+}
+
+/** If the clients stay away from the old host too, the move has not caused their silence. */
+function checkReturn(departure: Departure, view: View, now: Instant): Departure {
+  const { maybeFutile = [], ...checked } = departure;
+  if (now - checked.at < TRIAL.mostMs) return departure;
+  const futile = [...new Set([...checked.futile, ...maybeFutile])];
+  return haveClientsCome(view, now - checked.at) ? { ...checked, futile } : checked;
 }
 
 function noteFutile(

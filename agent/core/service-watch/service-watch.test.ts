@@ -42,10 +42,18 @@ function subjectOf(name: Name, isServing: boolean): WatchTarget {
   return { kind: name === "other" ? "page" : name, resource: "web", name, port: 80 };
 }
 
-/** What the clients of the host with the address get: a share of good answers, or null for none. */
-type Clients = number | null;
+/**
+ * What the clients of the host with the address get: a share of good answers, or null for none.
+ * `stopAfter`: they have stopped coming, after this host has served so many.
+ */
+type Clients = number | null | { readonly stopAfter: number; readonly perSecond?: number };
 
 function reportOf(percent: Clients | undefined): ClientReport {
+  if (typeof percent === "object" && percent !== null) {
+    const { stopAfter: good, perSecond = 10 } = percent;
+    const numbers = { resource: "web", percent: 0, good, bad: 0, usual: 1000 * perSecond };
+    return { ...reportOf(undefined), counts: [{ ...numbers, state: "missing" }] };
+  }
   const state = percent === 0 ? "failing" : "served";
   const numbers = { resource: "web", good: 60, bad: 0, usual: 1000 };
   const counts = percent === null ? [{ ...numbers, state: "quiet", percent: 100 } as const] : [];
@@ -428,6 +436,40 @@ suite("service watch: a move is an experiment", () => {
       assert.deepEqual([hosts.departure?.result, hosts.movesAt.length], [result, moves]);
     });
   }
+
+  for (const [name, after] of [
+    ["clients that have reached the new host, and then stop coming, cause", { stopAfter: 30 }],
+    ["a pause of a site with few clients causes", { stopAfter: 0, perSecond: 1 }],
+  ] as const) {
+    test(`${name} no return`, () => {
+      const hosts = Object.assign(settled(), { clients: [60, after] }).run(300_000, ERROR);
+      assert.deepEqual([hosts.departure?.result, hosts.movesAt.length], ["unknown", 1]);
+    });
+  }
+
+  test("the service returns if clients stop while the new host has a fault of its own", () => {
+    const hosts = Object.assign(settled(), { clients: [60, { stopAfter: 30 }] }).run(3000, ERROR);
+    hosts.run(14_000, ERROR, { other: "stalled" });
+    assert.deepEqual([hosts.departure?.result, hosts.movesAt.length], ["worse", 2]);
+  });
+
+  for (const faults of [ERROR, { ...ERROR, members: "refused" }] as const) {
+    test(`only a monitor follows: a return for good to bad ${Object.keys(faults)}`, () => {
+      const hosts = Object.assign(settled(), { clients: [60, { stopAfter: 2 }] });
+      hosts.run(300_000, faults);
+      assert.deepEqual([hosts.departure?.result, hosts.movesAt.length], ["worse", 2]);
+    });
+  }
+
+  test("a move is tried again if the return has not brought the clients back either", () => {
+    const none = { stopAfter: 0 };
+    const hosts = Object.assign(settled(), { clients: [60, none] });
+    Object.assign(hosts.run(3000, ERROR), { clients: [none, none] });
+    assert.equal(hosts.run(25_000, ERROR).movesAt.length, 2);
+    hosts.clients = [60, 100];
+    hosts.run(300_000, ERROR);
+    assert.deepEqual([hosts.departure?.result, hosts.movesAt.length], ["better", 3]);
+  });
 
   test("a lucky look ends no trial while the same probe fails on the new host", () => {
     const hosts = Object.assign(settled(), { clients: [0, 100] }).run(3000, ERROR);

@@ -25,6 +25,7 @@ const WITH_FAULT: Readonly<Record<string, readonly number[]>> = {
   "that cut a host off, and are followed by a night or by a bot's errors": [41089, 42374],
   "that shut out a few clients at a time": [9259, 9394, 9501, 9567, 40033],
   "beside a bot's errors, which follow the address": [9040],
+  "whose move is followed by a night": [62096, 62199],
   "that make a slow page of one host quick": [9369],
 };
 
