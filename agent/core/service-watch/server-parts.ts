@@ -46,7 +46,9 @@ export function describePart(
   return {
     isWatched: !isClosed && isConfigured(context, resource, part ?? ""),
     isLimited: pages.some(({ probe: { means } }) => means.kind === "page" && means.spacingMs),
-    isProbeFailing: own.some((one) => one.probe.means.kind !== "largePackets" && isTurnedAway(one)),
+    isProbeFailing: own.some(
+      (one) => one.probe.means.kind !== "largePackets" && isTurnedAway(one) && isBehind(one, own),
+    ),
     probeFailedAt: Math.max(
       ...pages.filter(hasWorked).map((one) => (isTurnedAway(one) ? Infinity : one.failedAt)),
     ),
@@ -79,12 +81,6 @@ export function describeErring(
     isLearned === true && means.kind === "page" && !retired.includes(means.group ?? "");
   const isNews = (one: ProbeResults): boolean =>
     hasPassed(context, one) || isOfClients(one.probe) || one.probe.subject.kind === "workers";
-  // Backends that no page names may get the requests of any part, or none.
-  const groups = own.flatMap(({ probe: { means } }) =>
-    means.kind === "page" ? [means.group] : [],
-  );
-  const isBehind = ({ probe: { means } }: ProbeResults): boolean =>
-    means.kind !== "members" || groups.length === 0 || groups.includes(means.group.name);
   const haveOthersWorked =
     served.some((name) => name !== part) ||
     ofServer.some((one) => one.probe.isMain && hasPagePassed(one));
@@ -94,9 +90,21 @@ export function describeErring(
     includesRetired: retired.length > 0,
     // Where nothing has ever worked, no probe has a better past.
     isProbeFailing: failing.some(
-      (one) => (isNews(one) && isBehind(one)) || !(hasWorked || haveOthersWorked),
+      (one) => (isNews(one) && isBehind(one, own)) || !(hasWorked || haveOthersWorked),
     ),
   };
+}
+
+/**
+ * False for backends that none of a part's pages names: they may get its requests, or none. `own`:
+ * the probes of that part.
+ */
+function isBehind({ probe: { means } }: ProbeResults, own: readonly ProbeResults[]): boolean {
+  if (means.kind !== "members") return true;
+  const groups = own.flatMap(({ probe }) =>
+    probe.means.kind === "page" ? [probe.means.group] : [],
+  );
+  return groups.length === 0 || groups.includes(means.group.name);
 }
 
 function hasPassed(context: ProbeContext | null, { probe, goodAt }: ProbeResults): boolean {

@@ -25,6 +25,7 @@ const WITH_FAULT: Readonly<Record<string, readonly number[]>> = {
   "that cut a host off, and are followed by a night or by a bot's errors": [41089, 42374],
   "that shut out a few clients at a time": [9259, 9394, 9501, 9567, 40033],
   "beside a bot's errors, which follow the address": [9040],
+  "that end while spare backends stay switched off": [63165],
   "whose move is followed by a night": [62096, 62199],
   "that make a slow page of one host quick": [9369],
 };
@@ -60,6 +61,13 @@ suite("generated days", () => {
     assert.ok(looks.some(({ claim }) => claim === "warning" || claim === "outage"));
     assert.ok(notices.some(({ kind }) => kind === "mail"));
     assert.ok(notices.every(({ kind }) => kind !== "move"));
+  }).timeout(BUSY_MAX_MS);
+
+  test("spare backends that no page names are not given as the cause of a failing part", () => {
+    const { looks } = playDay({ seed: 62088, hasFault: true });
+    const partial = looks.filter(({ codes }) => codes.includes("clients-partly-served"));
+    assert.ok(partial.length > 0);
+    for (const { line } of partial) assert.doesNotMatch(line, /hosts: no backend of blue/);
   }).timeout(BUSY_MAX_MS);
 
   test("new clients whose handshakes never end are reported without an alarm", () => {

@@ -269,9 +269,11 @@ function isOfBoth(seen: Seen, { probeState: { subject }, isShared }: Fault): boo
   );
 }
 
-/** The probes of backends that explain the failures of a part. */
+/** The probes of backends that explain the failures of a part. A spare group explains none. */
 function listCauses(seen: Seen, subject: WatchTarget): readonly ProbeState[] {
-  return listGroupsOf(seen, subject).flatMap((group) => {
+  const groups = listGroupsOf(seen, subject);
+  const named = groups.filter(({ pages }) => pages.length > 0);
+  return (named.length > 0 ? named : groups).flatMap((group) => {
     const known = seen.own.probeStates.get(keyOfGroup(group));
     return known !== undefined && gradeOf(known) === 2 ? known : [];
   });
