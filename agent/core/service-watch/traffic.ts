@@ -425,7 +425,11 @@ function measureCoverage(watched: readonly Watched[], segments: Watched): Traffi
     return good + bad;
   };
   const [opened = 0, ...servers] = watched.filter(({ part }) => part === null).map(recent);
-  const recorded = servers.reduce((sum, count) => sum + count, 0);
+  // Errors that prove nothing are in no total, and are in the log all the same.
+  const unproven = watched.map(
+    ({ meter, doubted }) => lastMinute(doubted, meter.countedAt - COVERAGE.overMs).bad,
+  );
+  const recorded = [...servers, ...unproven].reduce((sum, count) => sum + count, 0);
   if (opened >= COVERAGE.connections && COVERAGE.part * recorded < opened) {
     return COVERAGE.none * recorded < opened ? "none" : "part";
   }

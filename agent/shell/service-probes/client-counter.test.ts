@@ -59,6 +59,11 @@ test("an address is unwanted once most of its requests were rejected", () => {
   assert.deepEqual([counter.isUnwanted("bot"), counter.isUnwanted("a")], [true, false]);
 });
 
+test("an address that was only ever rejected is unwanted from its first attempt", () => {
+  assert.equal(play("0 guesser /login 401").counter.isUnwanted("guesser"), true);
+  assert.equal(play("0 a /login 401", "1 a /login 200").counter.isUnwanted("a"), false);
+});
+
 test("the answers of HAProxy's tarpit are no errors, although they come later", () => {
   const counter = new ClientCounter(SERVER, () => 0);
   const badAfter = (dreq: number, errors: number, scur: number): number => {

@@ -98,7 +98,9 @@ export class ErrorSpread {
 
   /** True if the server has rejected most requests of an address, as of a scanner or a guesser. */
   isUnwanted(client: string): boolean {
-    return (this.#clients.get(client)?.balance ?? 0) < -WITNESSES.addresses;
+    const { balance = 0, wasServed = false } = this.#clients.get(client) ?? {};
+    // A ban may come after very few attempts.
+    return balance < (wasServed ? -WITNESSES.addresses : 0);
   }
 
   /** The pages that are worth timing, because clients fetch them again and again. */

@@ -14,7 +14,8 @@ const HEALTHY: Readonly<Record<string, readonly number[]>> = {
   "backends that are retired, or no longer used": [9, 11, 15, 25, 58, 5079],
   "long polls and slow reports": [16, 18, 19, 30, 30506],
   "blocked crawlers in a pause": [5135, 7082, 7255, 9064],
-  "blocked crawlers that come as rejected bots leave": [50391, 50623],
+  "blocked crawlers that come as rejected bots leave": [50391, 50623, 70033],
+  "a guesser that is banned soon, and was the only client": [70950],
   "more addresses than the table of the watch holds": [181],
 };
 const WITH_FAULT: Readonly<Record<string, readonly number[]>> = {
