@@ -30,7 +30,7 @@ export {
   planProbes,
 } from "./plan-probes.ts";
 export { beatMs, countMs } from "./probe-schedule.ts";
-export { type ProberEvent, stepProber } from "./prober.ts";
+export { type ProberEvent, STOOD_STILL_MS, stepProber } from "./prober.ts";
 export { NO_PROBES, type ProbeOrder, type Prober, type Reply, toAnswer } from "./prober-state.ts";
 export { type ErrorVerdict, judgeError, judgeShutOut, type ShutOut } from "./proofs.ts";
 export { isSafeToProbe } from "./safe-probes.ts";

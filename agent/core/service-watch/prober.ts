@@ -20,7 +20,7 @@ import { UNANSWERED } from "./thresholds.ts";
 import { addPorts, addSample, judgePortAt, startTraffic, type TrafficSample } from "./traffic.ts";
 
 /** A beat that comes this much too late shows that this process stood still. */
-const STOOD_STILL_MS = 250;
+export const STOOD_STILL_MS = 250;
 
 /** Things that happen to the prober. */
 export type ProberEvent =

@@ -35,8 +35,9 @@ import {
   stepProber,
 } from "../../core/service-watch/index.ts";
 import type { OfferedPlaces, ServiceProbes } from "../../ports/index.ts";
-import { untilAborted, untilBeatMs } from "../clock.ts";
+import { untilAborted } from "../clock.ts";
 import { type ActionPorts, queryContext } from "../executor/index.ts";
+import { untilProbeBeatMs } from "./beat-timer.ts";
 import { ClientRecords } from "./client-records.ts";
 import {
   type CountedPlaces,
@@ -169,11 +170,12 @@ export class RunningProbes implements ServiceProbes {
     if (paceMs >= this.#paceMs) return;
     clearTimeout(this.#timer);
     this.#paceMs = paceMs;
+    const waitMs = untilProbeBeatMs(paceMs, nowMs());
     this.#timer = setTimeout(() => {
       this.#paceMs = Number.POSITIVE_INFINITY;
       if (!this.#ports.isTakeoverNear()) this.#beat();
       this.#arm();
-    }, untilBeatMs(paceMs));
+    }, waitMs);
   }
 
   #beat(): void {
