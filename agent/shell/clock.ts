@@ -40,6 +40,12 @@ export function untilBeatMs(periodMs: number, nowMs = performance.now()): number
   return restMs < periodMs / 2 ? restMs + periodMs : restMs;
 }
 
+/** Like `untilBeatMs`, but falls into step by an early beat if the next would be too late. */
+export function untilTimelyBeatMs(periodMs: number, nowMs: number, lateMaxMs: number): number {
+  const untilMs = untilBeatMs(periodMs, nowMs);
+  return untilMs > periodMs + lateMaxMs ? untilMs - periodMs : untilMs;
+}
+
 /** A moment in this host's time zone, for people: `2026-12-24 03:50:37`. */
 export function renderLocalTime(atWallMs: number): string {
   const at = new Date(atWallMs);

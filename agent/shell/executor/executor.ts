@@ -37,7 +37,7 @@ import {
   renderResourceAgentName,
 } from "../../core/model/index.ts";
 import type { OperationReport, OperationRunner } from "../../ports/index.ts";
-import { ABORTED, untilAborted, untilBeatMs, withinMs, withTimeLimit } from "../clock.ts";
+import { ABORTED, untilAborted, untilTimelyBeatMs, withinMs, withTimeLimit } from "../clock.ts";
 import {
   type ActionPorts,
   findAction,
@@ -530,10 +530,7 @@ class ResourceLane {
  * that they share one reading of the kernel.
  */
 export function untilNextMs({ agent, intervalMs }: OperationRequest, nowMs: number): number {
-  if (!isAddressAgent(agent)) return intervalMs;
-  const untilMs = untilBeatMs(intervalMs, nowMs);
-  // A monitor that falls into step with the others runs early rather than late.
-  return untilMs > intervalMs + LATE_MAX_MS ? untilMs - intervalMs : untilMs;
+  return isAddressAgent(agent) ? untilTimelyBeatMs(intervalMs, nowMs, LATE_MAX_MS) : intervalMs;
 }
 
 function keyOf(operation: string, intervalMs: number): string {
