@@ -43,7 +43,8 @@ const CADDY: OtherServer = {
       -subj /CN=${SITE} -addext subjectAltName=DNS:${SITE} \\
       -keyout site.key -out site.pem 2>/dev/null
     chgrp caddy site.key; chmod 640 site.key; systemctl restart caddy`,
-  remove: "dpkg --purge caddy; rm -rf /etc/caddy",
+  remove: `dpkg --purge caddy; rm -rf /etc/caddy /etc/sysctl.d/90-migrate-req.conf
+    sysctl -qw net.ipv4.tcp_migrate_req=0`,
   files: {
     "/etc/caddy/Caddyfile": `{
 \tauto_https off
@@ -206,7 +207,7 @@ export function pollSite(host: string, patienceMs = PATIENCE_MS, askFor = askPag
     open += 1;
     const { problem } = await askFor(host, patienceMs);
     open -= 1;
-    if (problem !== "") return problem;
+    if (problem !== "") return `${new Date().toISOString()} ${problem}`;
     gapMs = Math.max(gapMs, monotonicMs() - servedAtMs);
     servedAtMs = monotonicMs();
     return "";

@@ -227,7 +227,10 @@ async function recipe(life: Life): Promise<string> {
   const lines = commandsOf(server.title).filter((line) => !line.startsWith("lbctl init"));
   const figures = await unnoticed(VIRTUAL_IP, async () => {
     const more = ["lbctl resource reload webserver", "lbctl resource restart webserver"];
-    for (const line of new Set([...lines, ...more])) await must(hosts, hosts.ip1, line);
+    for (const line of new Set([...lines, ...more])) {
+      for (const host of line.includes("sysctl") ? hosts.both : [hosts.ip1])
+        await must(hosts, host, line);
+    }
     await untilReady(hosts);
     const [active, standby] = await findRoles(hosts);
     await must(hosts, active, `systemctl restart ${server.unit}`);
