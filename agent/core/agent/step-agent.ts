@@ -11,6 +11,7 @@ import { nextDeadline as channelDeadline } from "../messaging/index.ts";
 import type { AgentEvent, OperationRequest, OptionalPart } from "../model/index.ts";
 import { asideDeadline, settleAsides } from "./aside/settle-asides.ts";
 import { settleCommits, takingBackDeadline } from "./changes/commit.ts";
+import { settleHeldAnswers } from "./changes/held-answers.ts";
 import { settleForwarded } from "./changes/plan-changes.ts";
 import { settleReload } from "./changes/reload.ts";
 import { keepUnshared, settleLosses } from "./changes/unshared-changes.ts";
@@ -115,6 +116,7 @@ const REPORT: readonly Pass[] = [
   settleLosses,
   shareFencings,
   settleExemptions,
+  settleHeldAnswers, // Must not overtake the report of the pass before.
   settlePauses,
   optional("status", settleWithheld),
   pingMember,
@@ -200,6 +202,7 @@ export function agentDeadline(state: AgentState, now: Instant): Instant | null {
     state.surveyEndsAt,
     state.kept.recheckAt ?? null,
     earliest(state.forwarded.map(({ endsAt }) => endsAt)),
+    earliest(state.heldAnswers.map(({ endsAt }) => endsAt)),
     earliest(state.inspections.checks.map(({ endsAt }) => endsAt)),
     meetingDeadline(state),
     announcingDeadline(state),

@@ -225,6 +225,9 @@ export function ask(sim: Simulation, side: Side, request: ApiRequest): boolean {
         host.name,
         `reply: applied ${reply.cibVersion}, saved on ${reply.savedOn.join(" ")}`,
       );
+      // Of the warnings, only those about the witness lease depend on the course of a run.
+      const warnings = reply.notes.filter((note) => note.includes("the witness stops"));
+      for (const warning of warnings) sim.write(host.name, warning);
     } else if (reply.kind === "aside") {
       sim.write(host.name, `reply: ${reply.progress.phase} ${reply.progress.reason}`.trimEnd());
     } else if (reply.kind === "refused") {

@@ -33,6 +33,7 @@ function explainHost({ agent, disk, isUp, isPaused }: Host): string | null {
   if (state.isDropping || state.survey !== "done") return "is dropping or looking around";
   if (state.walk !== null) return "a transition is under way";
   if (state.openCommit !== null || state.adopting !== null) return "a change is being written";
+  if (state.heldAnswers.length > 0) return "an answer is held back";
   if (state.commits.length > 0 || state.forwarded.length > 0) return "requests are waiting";
   const { held, looking } = state.deepQueries;
   if (held.length > 0 || looking !== null) return "a deep check is being judged";

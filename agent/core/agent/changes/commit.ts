@@ -48,6 +48,7 @@ import { answer, answerEach } from "../updates/answer.ts";
 import { inTurn, log, perform, takeId, withoutEffects } from "../updates/effects.ts";
 import { withPlanDue } from "../updates/plan-updates.ts";
 import { send } from "../updates/ring-updates.ts";
+import { holdAnswer } from "./held-answers.ts";
 import { warnOfLoneMaintenance } from "./lone-maintenance.ts";
 import { AGAIN_REQUEST_ID, giveWay, keepOverridden, withUnshared } from "./unshared-changes.ts";
 import { warnOfWeakOptions } from "./weak-options.ts";
@@ -209,7 +210,8 @@ function finishCommit(state: AgentState, end: CommitEnd): AgentStep {
     { ...noted, openCommit: null, cib: open.next, unshared },
     "configuration",
   );
-  const { by, asked } = open.commit;
+  const { asker, by, asked } = open.commit;
+  const isHeld = savedOn.length > 1 && (open.unmanaged ?? []).length > 0;
   const command = asked === undefined || asked.command === "" ? {} : { command: asked.command };
   const terminal = asked?.terminal === undefined ? {} : { terminal: asked.terminal };
   const fields = { version: cibVersion, by, savedOn: savedOn.join(" "), ...command, ...terminal };
@@ -219,7 +221,8 @@ function finishCommit(state: AgentState, end: CommitEnd): AgentStep {
   return inTurn(changed, [
     (next) => perform(next, log("info", "cibCommitted", { ...fields, ...news })),
     (next) => keepOverridden(next, open.commit, state.cib),
-    (next) => answer(next, open.commit.asker, reply, end.now),
+    (next) =>
+      isHeld ? holdAnswer(next, { asker, reply }, end.now) : answer(next, asker, reply, end.now),
   ]);
 }
 
@@ -232,13 +235,15 @@ function listStandby({ nodes }: Cib): string {
 export function changesAfterRing({
   commits,
   openCommit,
+  heldAnswers,
   adopting,
   reload,
-}: ChangesPart): Pick<ChangesPart, "commits" | "openCommit" | "adopting" | "reload"> {
+}: ChangesPart): Partial<ChangesPart> {
   const forget = (commit: Commit): Commit => ({ ...commit, asker: withoutPeer(commit.asker) });
   return {
     commits: commits.map(forget),
     openCommit: openCommit && { ...openCommit, commit: forget(openCommit.commit) },
+    heldAnswers: heldAnswers.map((one) => ({ ...one, asker: withoutPeer(one.asker) })),
     // It may reach the disk at any moment, and is then in force even though no client waits for it.
     adopting: adopting && { ...adopting, commitId: null },
     reload: reload && { ...reload, asker: withoutPeer(reload.asker) },

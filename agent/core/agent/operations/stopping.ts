@@ -137,7 +137,8 @@ function awaitRecord(state: AgentState, unbound: readonly ResourceId[], now: Ins
 }
 
 function isBusy(state: AgentState): boolean {
-  const isWriting = state.openCommit !== null || state.adopting !== null;
+  const isWriting =
+    state.openCommit !== null || state.adopting !== null || state.heldAnswers.length > 0;
   const isSurveying = state.survey !== "done" && state.ring !== null;
   // The goodbye would overtake earlier messages, and end the ring in which they count.
   const isTalking = state.channel !== null && !isQuiet(state.channel) && !isPeerDeaf(state);

@@ -5,6 +5,7 @@
 
 import type { Instant } from "../../../../base/index.ts";
 import {
+  type ApiReply,
   type Asked,
   type Change,
   type Cib,
@@ -47,6 +48,13 @@ export interface OpenCommit {
   readonly unmanaged?: readonly ResourceId[];
   /** The write on this disk has ended; `isCibUnwritten` says whether it failed. */
   readonly isWrittenHere: boolean;
+}
+
+/** The answer to a change that is in force, while the exemptions that follow from it are stored. */
+export interface HeldAnswer {
+  readonly asker: Asker;
+  readonly reply: ApiReply & { readonly kind: "applied" };
+  readonly endsAt: Instant;
 }
 
 /** A request that was passed on to the DC; its answer comes as a message. */
@@ -99,6 +107,7 @@ export interface ChangesPart {
   readonly takeBackAt: Deadline;
   readonly openCommit: OpenCommit | null;
   readonly commits: readonly Commit[];
+  readonly heldAnswers: readonly HeldAnswer[];
   /** The peer's CIB that is being written here before it is adopted. */
   readonly adopting: {
     readonly writeId: number;
@@ -130,6 +139,7 @@ export function initialChanges(start: AgentStart, now: Instant, wallMs: number):
     takeBackAt: endOfWait(cibNotes, now, wallMs - now),
     openCommit: null,
     commits: [],
+    heldAnswers: [],
     adopting: null,
     unshared: start.unshared ?? [],
     unsharedOnDisk: start.unshared ?? [],
