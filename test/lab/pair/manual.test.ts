@@ -43,9 +43,10 @@ suite("pair: the commands of the operators' pages", function () {
       assert.notEqual(commands.length, 0, "the page has no such section with commands");
       await untilStatus(
         pair.first,
-        "ip2 is ready, and nothing is wrong",
-        ({ readiness, pending, findings }) =>
+        "ip2 is ready, the hosts were compared, and nothing is wrong",
+        ({ readiness, drift, pending, findings }) =>
           pending.length === 0 &&
+          drift.comparedAtWallMs > 0 &&
           findings.every(({ affects }) => affects === "nothing") &&
           readiness.some(({ node, state }) => node === "ip2" && state === "ready"),
       );
