@@ -26,6 +26,7 @@ export const RELEASES = [
   "7c47e93a",
   "7c312d45",
   "85cacd08",
+  "df674357",
 ].map((commit, index) => ({ commit, folder: join(SHARED, "released", index === 0 ? "" : commit) }));
 
 /** Leaves room for one other part: the agent of 0.1.0 gives its address up on a crowded machine. */

@@ -18,6 +18,7 @@ import type { AgentProcess } from "./world/agent-process.ts";
 import type { Side } from "./world/network.ts";
 
 const RELEASES = {
+  "0.9.0": "df674357",
   "0.8.0": "85cacd08",
   "0.7.0": "7c312d45",
   "0.6.0": "7c47e93a",

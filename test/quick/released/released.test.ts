@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { parseCib } from "../../../agent/core/configuration/index.ts";
 import { openDisk } from "../../../agent/shell/cluster-disk.ts";
@@ -31,21 +31,39 @@ interface Surface {
 }
 
 const RELEASES = readdirSync(KEPT);
-/** The folders of the stored pairs. A release may have a second one, whose server is a unit. */
-const PAIRS = RELEASES.flatMap((release) => [release, `${release}/unit`]).filter((pair) =>
-  existsSync(join(KEPT, pair)),
-);
+/** The folders of the stored pairs. A release may have further ones, in folders below its own. */
+const PAIRS = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
+  .filter((path) => basename(path) === "configuration.xml")
+  .map((path) => dirname(path))
+  .toSorted();
 const NODES = ["ip1", "ip2"];
 
-const readJson = (path: string): unknown => JSON.parse(readFileSync(join(KEPT, path), "utf8"));
+const readJson = (path: string): unknown => JSON.parse(readFileSync(resolve(KEPT, path), "utf8"));
 
-/** The configuration as the release itself put it out: its export in JSON, or else its backup. */
-function readConfiguration(pair: string): unknown {
-  const exported = `${pair}/configuration.json`;
+/** The configuration as the release itself wrote it: in its export, its backup, or else on disk. */
+function readConfiguration(pair: string, folder: string): unknown {
+  const [exported, backup] = [`${pair}/configuration.json`, `${pair}/backup.json`];
   if (existsSync(join(KEPT, exported))) return readJson(exported);
-  const { content } = asObject(readJson(`${pair}/backup.json`));
-  const { cib } = asObject(content);
-  return cib;
+  const contentOf = (record: unknown) => {
+    const { content } = asObject(record);
+    return asObject(content);
+  };
+  if (existsSync(join(KEPT, backup))) {
+    const { cib } = contentOf(readJson(backup));
+    return cib;
+  }
+  // On disk, the properties are spread over three records.
+  const stored = asObject(readJson(join(folder, "ip1/var/lib/lb-cluster/cib.json")));
+  const { newer, later } = stored;
+  const early = [stored, newer].map(contentOf).map(({ properties }) => properties);
+  return { ...contentOf(stored), properties: Object.assign({}, ...early, contentOf(later)) };
+}
+
+/** The commands that worked in a release, but that its manual did not promise. */
+function listUndocumented(release: string): readonly unknown[] {
+  const path = `${release}/undocumented.json`;
+  const { commands } = existsSync(join(KEPT, path)) ? asObject(readJson(path)) : { commands: [] };
+  return Array.isArray(commands) ? commands : [];
 }
 
 function isSurface(value: unknown): value is Surface {
@@ -100,7 +118,7 @@ for (const release of PAIRS) {
         const parsed = parseCib(cib.kind === "found" ? cib.cib : null);
         assert.equal(parsed.kind, "cib", JSON.stringify(parsed));
         assert.deepEqual(
-          lost(readConfiguration(release), parsed.kind === "cib" ? parsed.cib : null),
+          lost(readConfiguration(release, folder), parsed.kind === "cib" ? parsed.cib : null),
           [],
         );
       });
@@ -123,7 +141,7 @@ for (const release of PAIRS) {
       const imported = readCibDocument(
         readFileSync(join(KEPT, release, "configuration.xml"), "utf8"),
       );
-      const parsed = parseCib(readConfiguration(release));
+      const parsed = parseCib(readConfiguration(release, folder));
       assert.ok(imported.kind === "cib" && parsed.kind === "cib");
       const written = writeCib(parsed.cib);
       assert.ok(written.kind === "text");
@@ -143,9 +161,10 @@ for (const release of RELEASES) {
       const known = new Map(
         flatten(readCommandTree()).map((each) => [["lbctl", ...each.path].join(" "), each]),
       );
+      const undocumented = listUndocumented(release);
       const missing = surface.commands.flatMap(({ command, aliases, options }) => {
         const found = known.get(command);
-        if (found === undefined) return [command];
+        if (found === undefined) return undocumented.includes(command) ? [] : [command];
         const names = new Set([...found.aliases, ...found.options.flatMap((each) => each.names)]);
         const wanted = [...aliases, ...options.flatMap((each) => each.match(/--?[\w-]+/g) ?? [])];
         return wanted.filter((name) => !names.has(name)).map((name) => `${command} ${name}`);
