@@ -135,6 +135,7 @@ export {
   type BackupGap,
   COPY_LISTS,
   type ListedReason,
+  type MissingData,
   type Remark,
   type SiteDifference,
   type SiteReport,

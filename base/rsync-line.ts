@@ -20,6 +20,8 @@ export interface RsyncCopy {
   readonly hasLabels?: boolean;
   /** Paths that this host lacks are removed. */
   readonly removes?: boolean;
+  /** The folder on the other host that gets the files which the copy replaces. */
+  readonly keepsIn?: string;
 }
 
 /** The folders above the paths stay as the other host has them, also if they are links. */
@@ -32,6 +34,7 @@ export function renderRsync(copy: RsyncCopy): string {
     ...["rsync", flags, "--no-implied-dirs"],
     ...(guards.length === 0 ? [] : [`--rsync-path=${[...guards, "rsync"].join(" && ")}`]),
     ...(copy.removes ? ["--delete-missing-args", "--force"] : []),
+    ...(copy.keepsIn === undefined ? [] : ["-b", `--backup-dir=${copy.keepsIn}`]),
     ...("list" in paths ? ["--from0", `--files-from=${paths.list}`, "/"] : paths),
     to.includes(":") ? `[${to}]:/` : `${to}:/`,
   ];

@@ -83,6 +83,18 @@ export interface SiteDifference {
   readonly isNew?: true;
 }
 
+/** A file or folder of data that one host has filled while it served, and the other never got. */
+export interface MissingData {
+  /** The path by which the site knows it, and its real path on the host that has it. */
+  readonly name: string;
+  readonly path: string;
+  readonly from: "here" | "there";
+  readonly sinceWallMs: number;
+  readonly hasDatabase: boolean;
+  /** The folders above it that keep other users out. */
+  readonly gates: readonly ClosedFolder[];
+}
+
 /** The comparison of one server's files. */
 export interface SiteReport {
   readonly resource: string;
@@ -95,6 +107,9 @@ export interface SiteReport {
   readonly commented?: readonly string[];
   /** The folders and other paths of the site that the server does not load at its start. */
   readonly places: readonly string[];
+  readonly missingData?: readonly MissingData[];
+  /** True for a unit with data on either host. Absent: that is not known yet. */
+  readonly restartsInPlace?: boolean;
   /** The folder of `COPY_LISTS` on each host; "": the comparison has not finished. */
   readonly folder: string;
 }

@@ -15,6 +15,7 @@ import {
   hasManyResources,
   hasSameStrayContext,
   hasSameWatchContext,
+  holdsAddress,
   initialAgent,
   isMoveUnderWay,
   isPartOff,
@@ -28,6 +29,7 @@ import {
   mayRepairHere,
   needsPing,
   planUnitStop,
+  restartAttributeOf,
   restingResources,
 } from "../core/agent/index.ts";
 import { listPrimitives, type OperationReport } from "../core/model/index.ts";
@@ -126,6 +128,12 @@ export function openCore(
     handle: requests.handle,
     executor,
     planStop: (resource) => askCore(parts, planUnitStop, resource),
+    keepsAddresses: async (resource) => {
+      const isActive = askCore(parts, (state) => holdsAddress(state, true), resource) === true;
+      return isActive && (await parts.sites?.restartsInPlace(resource)) !== false;
+    },
+    markRestart: (resource, isUnderWay) =>
+      given.writeAttributes({ [restartAttributeOf(resource)]: isUnderWay ? "true" : "" }),
     awaitsRepair: (resource) => askCore(parts, awaitsRepair, resource) === true,
   });
   const strays = openStrays(parts, addresses);

@@ -8,6 +8,7 @@ import type { ResourceAgent } from "../../resource-agents/contract.ts";
 import { describeSite, listSharedMounts, type ScanInput, SiteComparer } from "../../site/index.ts";
 import {
   type AgentState,
+  holdsAddress,
   isWorkUnderWay,
   listComparedServers,
   listResourceProbes,
@@ -19,6 +20,7 @@ import {
   readProperty,
   renderResourceAgentName,
   splitDriftEntries,
+  withoutNumber,
 } from "../core/model/index.ts";
 import { type ActionPorts, queryContext } from "../shell/executor/index.ts";
 import { SideChannel } from "./side-channel.ts";
@@ -39,7 +41,7 @@ export class SiteKeeper {
   readonly #ports: KeeperPorts;
   readonly #comparer: SiteComparer;
   #seen: Pick<AgentState, "inspections" | "cib"> | null = null;
-  /** Changes with the servers to compare, and with the differences that inspections have found. */
+  /** Changes with the servers, the active host, and the differences that inspections have found. */
   #news = "";
 
   constructor(ports: KeeperPorts) {
@@ -59,6 +61,7 @@ export class SiteKeeper {
       isDeploying: () => existsSync(join(stateFolder, REVISIONS_FOLDER, OPEN_DEPLOYMENT)),
       isBusy: () => isWorkUnderWay(state()),
       send: (text) => this.channel.send(text),
+      listServing: () => listServing(state()),
       wallMs: () => Date.now(),
     });
   }
@@ -70,7 +73,8 @@ export class SiteKeeper {
     if (this.channel.follow(state.channel?.ends)) this.#comparer.noteNewRing();
     // A change of the configuration is followed by an inspection, once the cluster is stable.
     if (inspections !== this.#seen?.inspections) {
-      const news = [...listComparedServers(state), ...inspections.differsSince.keys()].join();
+      const servers = [...listComparedServers(state), ...listServing(state)];
+      const news = [...servers, ...inspections.differsSince.keys()].join();
       if (news !== this.#news || cib !== this.#seen?.cib) this.#comparer.noteChange();
       else if (inspections.here !== this.#seen.inspections.here) this.#comparer.compareIfDue();
       [this.#seen, this.#news] = [{ inspections, cib }, news];
@@ -80,6 +84,10 @@ export class SiteKeeper {
 
   compareNow(): Promise<void> {
     return this.#comparer.compareNow();
+  }
+
+  restartsInPlace(resource: string): Promise<boolean> {
+    return this.#comparer.restartsInPlace(withoutNumber(resource));
   }
 
   async #describe(resource: string): Promise<ScanInput | null> {
@@ -99,4 +107,8 @@ export class SiteKeeper {
     const hostNames = [...nodes, hostname(), ...hostname().split(".", 1)];
     return source && { source, hostNames, mounts: listSharedMounts() };
   }
+}
+
+function listServing(state: AgentState) {
+  return (["here", "there"] as const).filter((side) => holdsAddress(state, side === "here"));
 }

@@ -1,6 +1,7 @@
 /**
  * Makes a planned move of a stop or restart that somebody else asks of a server's unit. The unit
- * lb-handover@ holds the stop up, with a note in a folder, until the note is removed here.
+ * lb-handover@ holds the stop up, with a note in a folder, until the note is removed here. A server
+ * with data keeps the addresses instead, unless it then fails to start.
  */
 import { randomUUID } from "node:crypto";
 import { existsSync, type FSWatcher, mkdirSync, rmSync, watch } from "node:fs";
@@ -20,6 +21,7 @@ import type { Watch } from "../../resource-agents/contract.ts";
 import { signalOne } from "../../resource-agents/server-process/processes/end-server.ts";
 import { decideUnitStop, stepUnitStop, type UnitStop } from "../core/execution/index.ts";
 import { type ApiReply, isAsideSettled, type ResourceId } from "../core/model/index.ts";
+import { withinMs } from "./clock.ts";
 import type { ActionPorts, Executor } from "./executor/index.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { UnitStarts } from "./unit-starts.ts";
@@ -37,6 +39,10 @@ export interface UnitStopPorts extends Pick<ActionPorts, "runCommand" | "log" | 
   readonly executor: Pick<Executor, "interrupt">;
   /** Null: the cluster leaves the resource alone, so the stop is none of its business. */
   readonly planStop: (resource: ResourceId) => "aside" | "inPlace" | null;
+  /** True if this host has an address, and the server has data here. */
+  readonly keepsAddresses: (resource: ResourceId) => Promise<boolean>;
+  /** Tells the service watch of both hosts that the closed port is no reason to move. */
+  readonly markRestart: (resource: ResourceId, isUnderWay: boolean) => Promise<unknown>;
   /** True while the service is down because of a failure of this resource. */
   readonly awaitsRepair: (resource: ResourceId) => boolean;
 }
@@ -153,18 +159,20 @@ export class UnitStops {
     }
   }
 
-  async #follow(server: Guarded, stepsAside: boolean): Promise<void> {
-    const { node, handle, log, executor, planStop } = this.#ports;
+  async #follow(server: Guarded, hasTwin: boolean): Promise<void> {
+    const { node, handle, log, executor, planStop, markRestart } = this.#ports;
     const { resource, unit } = server;
     log({ level: "info", event: "unitStops", fields: { resource, unit } });
+    const keeps = hasTwin && (await this.#keepsAddresses(resource));
     const times = { waitMs: TURN_MAX_MS, drainMs: 0 };
     const order = { id: randomUUID(), node, cause: "unit-restart", by: unit, ...times } as const;
     const send = (forMs: number) => handle({ kind: "stepAside", order: { ...order, forMs } });
-    const held = stepsAside ? holdAside(send) : null;
+    const held = hasTwin && !keeps ? holdAside(send) : null;
     const isWanted = (): boolean => this.#guarded.has(resource) && planStop(resource) !== null;
     let releasedAt: number | null = null;
     let isStopped = false;
     try {
+      if (keeps) await markRestart(resource, true);
       const isAside = held !== null && (await this.#stepAside(held, server));
       if (!isAside) held?.forget();
       const isBack = await executor.interrupt(resource, async () => {
@@ -179,7 +187,17 @@ export class UnitStops {
     } finally {
       if (releasedAt === null) this.#release(unit);
       void held?.release();
+      if (keeps) await markRestart(resource, false);
     }
+  }
+
+  /** In doubt it does: that costs what a restart costs a single server, and splits no data. */
+  async #keepsAddresses(resource: ResourceId): Promise<boolean> {
+    const asked = this.#ports.keepsAddresses(resource).catch((error: unknown) => {
+      this.#complain(resource, error);
+      return true;
+    });
+    return (await withinMs(asked, ANSWER_MAX_MS)) !== false;
   }
 
   /** False: the other host cannot take the address, or the server has ended meanwhile. */

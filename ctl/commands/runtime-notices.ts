@@ -41,10 +41,20 @@ export async function warnOfStop(agent: AgentClient, nodes: readonly string[]) {
 /** The warnings before a server is reloaded or restarted on both nodes. */
 export async function warnOfReload(
   agent: AgentClient,
+  plan: Pick<ShownPlan, "resource" | "needsRestart" | "isOfCertificates" | "move">,
+) {
+  const status = await agent.getStatus();
+  const ofData = status.findings
+    .filter(({ code }) => code === "data-missing" && plan.move !== "none")
+    .map(({ summary }) => visibleLine(`Warning: the virtual IP moves, and ${summary}`));
+  return [...ofData, ...describeLosses(await readRuntime(agent, status), plan)];
+}
+
+function describeLosses(
+  all: readonly NodeRuntime[],
   plan: Pick<ShownPlan, "resource" | "needsRestart" | "isOfCertificates">,
 ) {
   const { resource, needsRestart, isOfCertificates } = plan;
-  const all = await readRuntime(agent, await agent.getStatus());
   const own = all.filter((one) => one.resource === withoutNumber(resource));
   if (needsRestart || !isOfCertificates) return describeReloadLosses(own, needsRestart);
   // After a reload for a certificate, the changes that can be copied are restored.

@@ -2,6 +2,7 @@
 
 import { listDrills, type PastDrill } from "../../agent/core/journal/index.ts";
 import type { DrillScenario } from "../../agent/core/model/index.ts";
+import { visibleLine } from "../../base/index.ts";
 import { type AgentClient, readHistory } from "../agent-client/connect.ts";
 import { failed, refused } from "../ctl-error.ts";
 import { ENDING_SIGNALS, onSignals } from "../host/own-process.ts";
@@ -74,6 +75,8 @@ export async function tryFailover(
     return null;
   }
   tell(text);
+  for (const { code, summary } of status.findings)
+    if (code === "data-missing") terminal.err(`Warning: ${visibleLine(summary)}`);
   if (!request.isAgreed) {
     if (terminal.ask === undefined) {
       throw refused("there is no terminal to confirm on; use --yes");

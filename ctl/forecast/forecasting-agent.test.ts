@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { suite, test } from "mocha";
 import { applyChanges } from "../../agent/core/configuration/index.ts";
-import type { SchedulerInput } from "../../agent/core/model/index.ts";
+import { findingOf, type SchedulerInput } from "../../agent/core/model/index.ts";
 import { scheduleTransition } from "../../agent/core/scheduler/index.ts";
 import { changingAgent } from "../../test/support/ctl/changing-agent.ts";
 import { exampleObstacle } from "../../test/support/ctl/example-obstacle.ts";
@@ -126,6 +126,36 @@ suite("what a command stops or moves", () => {
       assert.match(err, /^Warning: ip2 is not ready for server: port 80: taken by python3$/m);
       // The agent must not refuse what the person has just agreed to.
       assert.deepEqual([exitCode, made, asked.length], answer ? [0, [true], 1] : [1, [], 1]);
+    });
+  }
+
+  for (const line of ["node standby ip1", "node standby ip1 --drain 1m", "resource ban web ip1"]) {
+    test(`${line}: asks before clients leave their data, and warns a script`, async () => {
+      const about = { node: "ip2", resource: "server", text: "ip2 has never got the data in /a" };
+      const [resource = assert.fail()] = EXAMPLE_STATUS.resources;
+      const status = {
+        ...{ ...EXAMPLE_STATUS, localNode: "ip1", findings: [findingOf("data-missing", about)] },
+        nodes: NODES.map((name) => ({ ...EXAMPLE_NODE, name })),
+        resources: [{ ...resource, id: "address", address: "192.0.2.9", nodes: ["ip1"] }],
+        readiness: [{ node: "ip2", state: "ready", reason: "", checkedAtWallMs: 1, findings: [] }],
+      } as const;
+      const results = [];
+      for (const answers of [[false], []]) {
+        const { agent, made, ask } = agentWith(exampleInput(), { answers });
+        const seen: Partial<AgentClient> = {
+          ...agent,
+          inspectNow: async () => {},
+          getStatus: async () => status,
+          stepAside: async ({ node }) => {
+            made.push(node);
+            return { phase: "aside", reason: "", text: "", connections: 0 };
+          },
+        };
+        const { err } = await runWithAgent(line, seen, {}, ask);
+        assert.match(err, /^Warning: ip2 has never got the data in \/a\./m);
+        results.push(made.length > 0);
+      }
+      assert.deepEqual(results, [false, true]);
     });
   }
 

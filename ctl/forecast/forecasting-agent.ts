@@ -10,13 +10,14 @@ import {
   isForResourceAgents,
   type SchedulerInput,
 } from "../../agent/core/model/index.ts";
-import { messageOf } from "../../base/index.ts";
+import { messageOf, visibleLine } from "../../base/index.ts";
 import type { AgentClient, Applied, ApplyOptions } from "../agent-client/connect.ts";
-import { CtlError, failed, orError } from "../ctl-error.ts";
+import { CtlError, EXIT, failed, orError } from "../ctl-error.ts";
 import type { Terminal } from "../session.ts";
 import { intentOfChanges } from "./intent.ts";
 import {
   type Disruption,
+  findDataHazards,
   findHazards,
   type Hazard,
   type Impact,
@@ -53,10 +54,21 @@ export interface Audience {
   readonly isAgreed: boolean;
 }
 
+/** The person has answered no when a host was about to step aside. */
+export class MoveDeclined extends CtlError {}
+
 /** The same agent, but the effects of changes and commands are announced first. */
 export function forecastingAgent(agent: AgentClient, audience: Audience): AgentClient {
+  // An order to step aside is repeated while it lasts, and announced once.
+  const announced = new Map<string, Promise<void>>();
   return {
     ...agent,
+    stepAside: async (order) => {
+      if (!announced.has(order.id))
+        announced.set(order.id, announceLeaving(agent, order.node, audience));
+      await announced.get(order.id);
+      return agent.stepAside(order);
+    },
     apply: async (changes, how = {}) => {
       if (how.isDryRun === true) return agent.apply(changes, how);
       if (how.isUndo === true) return agent.apply(changes, { ...how, isAgreed: true });
@@ -67,6 +79,18 @@ export function forecastingAgent(agent: AgentClient, audience: Audience): AgentC
       return agent.runCommand(command);
     },
   };
+}
+
+/** Warns, and asks if a person can answer, before clients leave the node that has their data. */
+async function announceLeaving(agent: AgentClient, node: string, audience: Audience) {
+  const { terminal, isAgreed } = audience;
+  const { resources, findings, nodes } = await agent.getStatus();
+  if (!resources.some((one) => one.address && one.nodes.includes(node))) return;
+  const others = nodes.filter(({ name }) => name !== node);
+  const hazards = others.flatMap(({ name }) => findDataHazards(findings, name));
+  for (const { text } of hazards) terminal.err(`Warning: ${visibleLine(text)}`);
+  if (hazards.length > 0 && !isAgreed && (await terminal.ask?.("Continue? [y/N] ")) === false)
+    throw new MoveDeclined(EXIT.failed, `not done: the virtual IP stays on ${node}`);
 }
 
 async function announceThenApply(

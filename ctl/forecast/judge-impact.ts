@@ -146,7 +146,8 @@ export interface Hazard {
  */
 export function findHazards(
   starts: readonly Disruption[],
-  status: Pick<ClusterStatus, "readiness" | "nodes" | "resources">,
+  status: Pick<ClusterStatus, "readiness" | "nodes" | "resources"> &
+    Partial<Pick<ClusterStatus, "findings">>,
 ): readonly Hazard[] {
   const hazards = status.readiness.flatMap((target) => {
     const { node, state, reason, findings } = target;
@@ -171,10 +172,28 @@ export function findHazards(
       }),
     ];
   });
-  const distinct = [...new Map(hazards.map((one) => [one.text, one])).values()];
+  const arrivals = starts.filter(({ what }) => what !== "restart");
+  const ofData = status.readiness.flatMap(({ node }) => {
+    const moved = arrivals.flatMap(({ to, resource }) => (to === node ? baseOf(resource) : []));
+    const hasClients = status.resources.some(({ id, address }) => address && moved.includes(id));
+    return findDataHazards(status.findings ?? [], node).filter(
+      ({ resource }) => hasClients || moved.includes(resource),
+    );
+  });
+  const distinct = [...new Map([...ofData, ...hazards].map((one) => [one.text, one])).values()];
   return distinct
     .toSorted((a, b) => Number(b.isOfStart) - Number(a.isOfStart))
     .slice(0, HAZARDS_MAX);
+}
+
+/** The hazards of clients that move to a node which has never got their data. */
+export function findDataHazards(findings: ClusterStatus["findings"], target: NodeName) {
+  return findings
+    .filter(({ code, node }) => code === "data-missing" && node === target)
+    .map(({ resource, summary }) => {
+      const text = `${summary}. Clients will miss it there; "lbctl status" says how to copy it`;
+      return { resource, text, isOfStart: false };
+    });
 }
 
 /** True for a resource that runs on the other node only, as that of an unrelated service does. */

@@ -69,6 +69,8 @@ const MEETING_MAX_MS = 60_000;
 const ANSWER_MAX_MS = 30_000;
 const READY_MAX_MS = 60_000;
 const DEPLOYMENT_MAX_MS = 900_000;
+/** The reasons for which the status does not warn of a path yet. */
+const UNDECIDED = ["new", "pending"];
 const JOIN = command("lbctl", "cluster", "join", "-");
 
 export async function runJoin(call: Call, words: readonly string[]): Promise<void> {
@@ -331,7 +333,9 @@ export async function reportPair(
   let status = await call.getStatus();
   const isSettled = async (): Promise<boolean> => {
     // The hosts are known to be equal only after an inspection of the new files.
-    const isEqual = status.drift.differenceCount === 0;
+    const { differenceCount, listed = [], uncompared = [] } = status.drift;
+    const isOpen = [...listed, ...uncompared].some(({ reason }) => UNDECIDED.includes(reason));
+    const isEqual = differenceCount === 0 && !isOpen;
     if (isEqual && isReady(status) && judgeStatus(status).tone === "good") return true;
     await call.withAgent((agent) => inspectNodes(agent, { ...terminal, err: () => {} }));
     status =
@@ -357,10 +361,14 @@ export async function reportPair(
   const warned = ["readiness-warning", "standby-cannot-serve", NEVER_ANSWERED];
   for (const found of causesOf(status).filter(({ code }) => warned.includes(code)))
     terminal.out(`Warning: ${visibleLine(renderFinding(found))}`);
+  const missing = status.findings.filter(({ code }) => code === "data-missing");
+  for (const { text, fix } of missing) {
+    terminal.out(`Warning: ${visibleLine(text)}`);
+    if (fix !== "") terminal.out(`  To copy it: ${visibleLine(fix)}`);
+  }
   if (sites.findings.length > 0) {
     terminal.out(`Serving on ${holder}. ${standby} would not serve the same sites.`);
-    terminal.out("To compare the hosts again: lbctl doctor");
-    return;
+    throw failed("the pair is set up, but its hosts differ; to compare them again: lbctl doctor");
   }
   terminal.out(tone === "good" ? `Serving on ${holder}. ${standby} is ready.` : state);
   const { differenceCount } = status.drift;
@@ -371,6 +379,7 @@ export async function reportPair(
         `Differences between the hosts: ${differenceCount}. To list them: lbctl drift`,
       ),
     );
+  if (missing.length > 0) return;
   terminal.out(`To try a move: lbctl node standby ${holder}, then lbctl node unstandby ${holder}`);
   if (servers.length > 0)
     terminal.out(

@@ -8,6 +8,7 @@ import type { Call } from "../commands/call.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";
 import { whileAside } from "../commands/step-aside.ts";
 import { CtlError, failed, orError } from "../ctl-error.ts";
+import { MoveDeclined } from "../forecast/forecasting-agent.ts";
 import { describeReturn, resumeCertbot, returnCertbot } from "./adopt-certbot.ts";
 import { isAlone, isQuiet, STOPPED, untilStatus } from "./carry-out.ts";
 import {
@@ -52,7 +53,8 @@ export async function stopKeepingServers(call: Call, stop: () => Promise<void>):
   if (!isAlone(status)) {
     const wanted = { node, cause: "standby", drainMs: 0 } as const;
     const release = () => setMaintenance("on");
-    await orError(call.withAgent((agent) => whileAside(agent, wanted, () => {}, release)));
+    const end = await orError(call.withAgent((one) => whileAside(one, wanted, () => {}, release)));
+    if (end instanceof MoveDeclined) throw end;
     // An address comes back if the other host is destroyed at the same time. It must not be left.
     const { resources } = (await untilStatus(call, isQuiet)) ?? status;
     if (resources.some(({ id, nodes }) => !kept.includes(id) && nodes.includes(node))) {

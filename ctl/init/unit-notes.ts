@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Cib } from "../../agent/core/model/index.ts";
 import { isLiteralWord, isWithin, NOT_OF_A_SERVER, nameFirst } from "../../base/index.ts";
-import { listFolder, readText, statOf } from "../../linux/host-checks/index.ts";
+import { listFolder, statOf } from "../../linux/host-checks/index.ts";
 import {
   listTexts,
   readStatements,
@@ -11,6 +11,7 @@ import {
 import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
 import { withoutPackaged } from "../../site/inventory/choose-files.ts";
+import { listHomes } from "../../site/inventory/find-stores.ts";
 import { findTree, restartsInPlace, type SiteSource } from "../../site/inventory/index.ts";
 import { commandLine } from "../command-line.ts";
 import type { Paths } from "../paths.ts";
@@ -37,11 +38,7 @@ export function noteUnit({ source, unit }: FoundServer, all: readonly FoundServe
     .filter(
       (path) => path !== STOCK_ROOT && listFolder(path).length > 0 && !folders.includes(path),
     );
-  const homes = readText("/etc/passwd")
-    .split("\n")
-    .map((line) => line.split(":"))
-    .flatMap(([name = "", , , , , home = ""]) => (writer.users.includes(name) ? home : []))
-    .filter((home) => home.startsWith("/var/lib/") && listFolder(home).length > 0);
+  const homes = listHomes(writer.users).filter((home) => listFolder(home).length > 0);
   const own = listTexts(source.configs.map(findTree), () => true).filter((path) =>
     namesThisHost(readStatements([path])),
   );
@@ -98,7 +95,7 @@ function isUncopied({ configs, included }: SiteSource, path: string): boolean {
 /** True if one of these servers is restarted in place, because it has data. */
 export async function hasDataInPlace(cib: Cib, ids: readonly string[], paths: Paths) {
   for (const server of listServers(cib).filter(({ id }) => ids.includes(id))) {
-    if (restartsInPlace((await readServer(server, paths)).source, server.parameters)) return true;
+    if (restartsInPlace((await readServer(server, paths)).source)) return true;
   }
   return false;
 }

@@ -149,9 +149,8 @@ async function chooseMethod(
     stale.some(({ unread }) => unread?.needsRestart) ||
     hosts.some((one) => isRestartDue(store, restartFacts(server, one), one.fallback, files));
   if (!isUnit) return { needsRestart };
-  const { parameters } = cluster.order;
   return needsRestart
-    ? { needsRestart, isInPlace: restartsInPlace(await server.readSource(), parameters) }
+    ? { needsRestart, isInPlace: cluster.hasData || restartsInPlace(await server.readSource()) }
     : { needsRestart, isOnlyReloaded: site.changes.length + stale.length > 0 };
 }
 

@@ -5,7 +5,7 @@ import { messageOf, type SiteDifference, type SiteReport } from "../../base/inde
 import { type JobPorts, LocalSite, SiteError } from "./local-site.ts";
 import type { Occasion, PeerCalls, SiteCall } from "./peer-calls.ts";
 import { isReverted, readInForce, readPeerMark } from "./reverted-host.ts";
-import type { ManifestVersion } from "./site-jobs.ts";
+import type { CompareJob, ManifestVersion } from "./site-jobs.ts";
 import { MANIFESTS, PATCH_NAME, RECORDS, siteFolder } from "./site-store.ts";
 
 /** A publication has this long to reach both hosts. */
@@ -17,6 +17,7 @@ const ATTEMPTS_MAX = 3;
 export interface SitePorts extends JobPorts {
   readonly calls: Pick<PeerCalls, "call">;
   readonly wallMs: () => number;
+  readonly listServing: () => CompareJob["serving"];
 }
 
 /** One server's files on both hosts. */
@@ -27,6 +28,8 @@ export class ComparedSite {
   readonly #folder: string;
   /** The last comparison, and the versions that it was made of. */
   #last: { readonly own: string; readonly peer: string; readonly report: SiteReport } | null = null;
+  /** The hosts that served at the last comparison. */
+  #serving = "";
   /** The digest of the peer's manifest on this host's disk. */
   #fetched = "";
   /** The differences that have outlasted their grace period, or that an operator has asked for. */
@@ -42,6 +45,10 @@ export class ComparedSite {
   /** True if the last comparison was made with this version of the peer's manifest. */
   knows(peer: ManifestVersion): boolean {
     return this.#last?.peer === keyOf(peer);
+  }
+
+  restartsInPlace(): Promise<boolean> {
+    return this.#local.restartsInPlace();
   }
 
   /** Never rejects: a failure is part of the report. One call at a time. */
@@ -97,7 +104,8 @@ export class ComparedSite {
     const occasion = given === "routine" && !isCalm ? "change" : given;
     const call = { kind: "version", resource: this.#resource, own, occasion } as const;
     const peer = await this.#ports.calls.call<ManifestVersion>(call);
-    if (last?.peer === keyOf(peer)) return last.report;
+    const serving = this.#ports.listServing();
+    if (last?.peer === keyOf(peer) && serving.join() === this.#serving) return last.report;
     const isSame = peer.digest === digest;
     if (!isSame && !(await this.#fetch(peer.digest))) return null;
     const isPeerReverted = !isSame && (await this.#fetchRevertedRecord(own, peer));
@@ -112,7 +120,9 @@ export class ComparedSite {
         patches,
         peerMark: peer.marks?.at(-1) ?? 0,
         isPeerReverted,
+        serving,
       });
+      this.#serving = serving.join();
       this.#last = { own: keyOf(scan), peer: keyOf(peer), report };
       return report;
     });

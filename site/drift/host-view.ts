@@ -19,9 +19,11 @@ export class HostView {
   readonly targets: ReadonlyMap<string, string>;
   readonly unfollowed: readonly string[];
   readonly ends: readonly LinkEnd[];
+  readonly data: Manifest["data"];
   readonly #children: ReadonlyMap<string, readonly string[]>;
 
-  constructor({ items, entries, unfollowed = [], ends = [] }: Manifest) {
+  constructor({ items, entries, unfollowed = [], ends = [], data }: Manifest) {
+    this.data = data;
     this.ends = ends;
     this.unfollowed = unfollowed;
     this.items = items;

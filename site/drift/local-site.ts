@@ -69,6 +69,13 @@ export class LocalSite {
     return this.inTurn(() => this.#runJob({ ...about, kind: "record", peerId }));
   }
 
+  /** Reads the present state. It does not wait for a scan, because a stop of the server waits. */
+  async restartsInPlace(): Promise<boolean> {
+    const input = await this.#ports.describe(this.#resource);
+    if (input?.source.writer === undefined) return false;
+    return this.#runJob({ ...input, kind: "restart" });
+  }
+
   /** Runs work that needs the manifest to stay as it is. */
   inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#queue.then(work);

@@ -2,6 +2,7 @@
 import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import type { ClosedFolder, UncomparedReason } from "../../base/index.ts";
 import type { InventoryItem, LinkEnd } from "../inventory/inventory-item.ts";
+import type { SiteData } from "./sample-stores.ts";
 
 /** The `anonymous` of a distribution's welcome page, and of a page with only a host's name. */
 export const PLACEHOLDER = "placeholder";
@@ -30,6 +31,8 @@ export interface Manifest {
   readonly unfollowed?: readonly string[];
   /** Release 0.6.0 does not say. */
   readonly ends?: readonly LinkEnd[];
+  /** Release 0.9.0 does not say. */
+  readonly data?: SiteData;
   /** True: the server refuses its configuration, so the items may be incomplete. */
   readonly isRefused: boolean;
 }

@@ -46,6 +46,8 @@ export function reportSite(
   const places = [...hosts.here.items, ...hosts.there.items]
     .filter(({ role }) => !LOADED.includes(role) && role !== "module" && role !== "folder")
     .flatMap(({ path, names }) => [path, ...names]);
+  const ofData = [hosts.here, hosts.there].flatMap(({ data }) => data?.places ?? []);
+  places.unshift(...ofData.map(({ name }) => name));
   return {
     differences: [
       ...listUnmounted(hosts),

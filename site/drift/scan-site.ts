@@ -13,6 +13,8 @@ import type { SiteSource } from "../inventory/site-source.ts";
 import { isUnnameable } from "../plan/content-layout.ts";
 import { type FileDigest, type HeldFile, openDigester } from "./digest-file.ts";
 import type { Manifest, ManifestEntry, ManifestItem } from "./manifest.ts";
+import { sampleData } from "./sample-stores.ts";
+import { readStored } from "./site-store.ts";
 import { stampOf, UNSTABLE, type WatchedPaths } from "./watch-paths.ts";
 
 /** Larger files are compared by samples. */
@@ -45,6 +47,8 @@ export interface ScanInput {
   readonly mounts: readonly string[];
   readonly hostNames: readonly string[];
   readonly entriesMax?: typeof ENTRIES_MAX;
+  /** The file with the names of the other host's places of data. */
+  readonly askedFile?: string;
 }
 
 export interface Scan {
@@ -95,9 +99,18 @@ class SiteScanner {
       entries: withLabels([...this.#entries]),
       ...(unfollowed.length > 0 && { unfollowed }),
       ...(ends.length > 0 && { ends }),
+      data: this.#sampleData(items),
       isRefused: source.paths === null,
     };
     return { manifest, cache: this.#cache, watched: this.#watched };
+  }
+
+  #sampleData(items: readonly InventoryItem[]) {
+    const { source, mounts, askedFile } = this.#input;
+    const watch = (path: string, group: keyof WatchedPaths) => void this.#stat(path, group);
+    if (askedFile !== undefined) watch(askedFile, "site");
+    const asked = askedFile === undefined ? null : readStored<readonly string[]>(askedFile);
+    return sampleData({ source, mounts, items, asked: asked ?? [], watch });
   }
 
   #describe({ files: _files, bytes: _bytes, ...item }: InventoryItem): ManifestItem {

@@ -9,6 +9,7 @@ function openComparer() {
   const events = new EventEmitter();
   const reasons: string[] = [];
   const comparer = new SiteComparer({
+    listServing: () => [],
     stateFolder: "/nonexistent",
     program: ["lb-site"],
     run: () => assert.fail("no round gets as far as a job"),

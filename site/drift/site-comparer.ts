@@ -85,6 +85,11 @@ export class SiteComparer {
     this.#reportPending();
   }
 
+  /** True for a unit with data on this host. Rejects if its files cannot be read. */
+  restartsInPlace(resource: string): Promise<boolean> {
+    return this.#siteOf(resource).restartsInPlace();
+  }
+
   #reportPending(): void {
     const servers = this.#ports.listServers();
     this.#report(servers.map((id) => this.#siteOf(id).describeUnfinished("pending")));

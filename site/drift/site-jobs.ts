@@ -4,11 +4,13 @@ import { dirname, join } from "node:path";
 import { COPY_LISTS, type SiteDifference, type SiteReport } from "../../base/index.ts";
 import { readText } from "../../linux/host-checks/read-files.ts";
 import { listAdoptedRoots } from "../inventory/adopted-roots.ts";
+import { restartsInPlace } from "../inventory/stateful-servers.ts";
 import { fromStored, readCommonState, toStored, writeCommonState } from "./baseline.ts";
 import { compareManifests } from "./compare-manifests.ts";
 import { HostView } from "./host-view.ts";
 import { remarkOnHtaccess } from "./htaccess-files.ts";
 import type { Manifest } from "./manifest.ts";
+import { ASKED_FILE, findMissingData } from "./missing-stores.ts";
 import { reportSite } from "./report-site.ts";
 import { markManifest, writePeerMark } from "./reverted-host.ts";
 import { type DigestCache, type ScanInput, scanSite } from "./scan-site.ts";
@@ -59,6 +61,8 @@ export interface CompareJob extends Job {
   readonly peerMark: number;
   /** True: the peer has gone back in time, and its common state was fetched to replace this one. */
   readonly isPeerReverted: boolean;
+  /** The hosts that have a virtual IP. */
+  readonly serving: readonly ("here" | "there")[];
 }
 
 /** Writes the common state into one file, which the peer then fetches. */
@@ -67,10 +71,16 @@ export interface RecordJob extends Job {
   readonly peerId: string;
 }
 
-export type SiteJob = ScanJob | CompareJob | RecordJob;
+/** Tells whether the server keeps the virtual IP while it restarts. */
+export interface RestartJob extends ScanInput {
+  readonly kind: "restart";
+}
+
+export type SiteJob = ScanJob | CompareJob | RecordJob | RestartJob;
 
 /** Gives the result of any job. */
-export function runJob(job: SiteJob, nowWallMs: number): ScanResult | SiteReport | null {
+export function runJob(job: SiteJob, nowWallMs: number): ScanResult | SiteReport | boolean | null {
+  if (job.kind === "restart") return restartsInPlace(job.source, job.mounts);
   if (job.kind === "scan") return runScan(job);
   if (job.kind === "compare") return runCompare(job, nowWallMs);
   const { stateFolder, resource, peerId } = job;
@@ -86,7 +96,7 @@ function runScan(job: ScanJob): ScanResult {
   if (readText(idFile) === "") replaceFile(idFile, randomUUID());
   const source = { ...job.source, contentRoots: listAdoptedRoots(job.stateFolder, job.resource) };
   const { manifest, cache, watched } = scanSite(
-    { ...job, source },
+    { ...job, source, askedFile: join(folder, ASKED_FILE) },
     readStored<DigestCache>(cacheFile) ?? [],
   );
   writeStored(cacheFile, cache);
@@ -141,7 +151,13 @@ function runCompare(job: CompareJob, nowWallMs: number): SiteReport {
     ...report.uncompared,
     ...remarkOnHtaccess([...here.entries.keys()]),
   ];
-  return { ...report, uncompared, resource, folder };
+  const { common } = comparison;
+  const missingData = findMissingData({ ...job, folder, hosts, common }, nowWallMs);
+  return {
+    ...{ ...report, uncompared, resource, folder },
+    ...(missingData.length > 0 && { missingData }),
+    restartsInPlace: [own, other].some(({ data }) => data?.restartsInPlace),
+  };
 }
 
 function readManifest(path: string): Manifest {

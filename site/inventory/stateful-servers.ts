@@ -1,39 +1,28 @@
 /** Tells whether clients would miss data of a server if its virtual IP moved. */
-import { isOfOneHost } from "../../agent/core/deployment/index.ts";
-import { parseBoolean } from "../../base/index.ts";
-import { DATABASE_NAME, isDatabase } from "../files/databases.ts";
-import { lstatOf } from "../files/real-paths.ts";
-import { walk } from "../files/walk.ts";
-import { isGenerated } from "../plan/by-products.ts";
-import { ENTRIES_MAX, takeInventory } from "./inventory.ts";
+
+import { type DataPlace, findDataPlaces, openLocalPaths } from "./find-stores.ts";
+import { takeInventory } from "./inventory.ts";
+import { listSharedMounts } from "./shared-mounts.ts";
 import type { SiteSource } from "./site-source.ts";
+import { listDataPaths, readDataFile } from "./stored-files.ts";
 
 /**
- * True for a unit that is restarted in place, because it has data. Without `deploy_restart` only a
- * database counts: such a pair may be an older one, whose restarts have lost no request so far.
+ * True for a unit that keeps the virtual IP while it restarts, because it has data on this host. A
+ * caller that has found the places of its data passes them.
  */
 export function restartsInPlace(
   source: SiteSource,
-  parameters: Readonly<Record<string, string>>,
+  mounts = listSharedMounts(),
+  places?: readonly DataPlace[],
 ): boolean {
   if (source.writer === undefined) return false;
-  const { stores = [] } = source.writer;
-  const included = takeInventory(source).items.flatMap(({ path, data }) =>
-    data === undefined || isOfOneHost(path) || isGenerated(path) ? [] : path,
-  );
-  if (parseBoolean(parameters["deploy_restart"] ?? "")) return stores.length + included.length > 0;
-  return stores.some((path) => DATABASE_NAME.test(path)) || included.some(hasDatabase);
-}
-
-function hasDatabase(top: string): boolean {
-  let isFound = false;
-  walk(top, {
-    ...{ entriesMax: ENTRIES_MAX.writable, isData: true, onUnread: () => "pass" },
-    visit: (path, held) => {
-      const stat = lstatOf(held);
-      isFound = isDatabase(path, stat);
-      return isFound ? "stop" : stat?.isDirectory() ? "enter" : "pass";
-    },
-  });
-  return isFound;
+  const { isShared, locate } = openLocalPaths(source, mounts);
+  // An empty folder of state counts too, because a server may write its data only when it stops.
+  if (source.writer.stores?.some((store) => !isShared(locate(store).path))) return true;
+  const isFilled = ({ path }: DataPlace): boolean => {
+    const { files, isPastLimit } = listDataPaths(path, isShared);
+    return isPastLimit || files.some((file) => readDataFile(file) !== null);
+  };
+  const all = places ?? findDataPlaces(source, takeInventory(source, mounts).items, mounts).places;
+  return all.some((place) => place.isWritten && isFilled(place));
 }

@@ -18,6 +18,7 @@ import {
   repairRequests,
   TWO,
   WARM,
+  WARM_UNIT,
   WATCHDOG_CHANGES,
 } from "./faults/workload.ts";
 import { explainUnstable } from "./judge/stability.ts";
@@ -220,6 +221,7 @@ const COMMANDS: readonly Command[] = [
   },
   { form: /^restart agent of (a|b)$/, run: (sim, [node]) => sim.restartAgent(sideOf(node)) },
   { form: /^create warm on (a|b)$/, run: (sim, [node]) => create(sim, sideOf(node), WARM) },
+  { form: /^create unit on (a|b)$/, run: (sim, [node]) => create(sim, sideOf(node), WARM_UNIT) },
   {
     form: /^create protected (warm|pair) on (a|b)(, without constraints)?$/,
     run: (sim, [layout, node, loose]) => {

@@ -22,15 +22,26 @@ const CASES: Readonly<Record<string, string>> = {
     | ${MOVED}`,
 };
 
+/** A server with data needs no order for that. */
+const UNIT_CASES: Readonly<Record<string, string>> = {
+  "is awaited for a unit with data": `${RESTART} | ${STAYS}`,
+  "is awaited if that unit has crashed": `copy dies on S | run 8 s | ${STAYS}`,
+  "is awaited if that unit has crashed twice": `copy start works again on S | copy dies on S
+    | run 5 s | copy start hangs on S | copy dies on S | run 8 s | ${STAYS}`,
+  "of that unit ends in a failover if it times out": `copy dies on S | run 40 s | ${MOVED}`,
+};
+
 suite("a slow start of the active host's server", () => {
-  for (const [name, steps] of Object.entries(CASES)) {
+  for (const [name, steps] of Object.entries({ ...CASES, ...UNIT_CASES })) {
     for (const [role, source, target] of [
       ["the DC", "b", "a"],
       ["not the DC", "a", "b"],
     ] as const) {
+      const layout = name in UNIT_CASES ? "unit" : "warm";
       test(`${name}, where that host is ${role}`, () => {
         const script = `cluster of token 1000 ms, supervised | start a | start b
-          | run until dcChanged dc=b | run 100 ms | create warm on a | ask a: move ip to S | run 4 s
+          | run until dcChanged dc=b | run 100 ms | create ${layout} on a
+          | ask a: move ip to S | run 4 s
           | ask a: default resource-stickiness is 100 | ask a: property auto-recovery is true
           | ask a: clear ip | run 4 s | copy start hangs on S | # | ${steps}`;
         const commands = script.replaceAll(/\bS\b/g, source).replaceAll(/\bT\b/g, target);

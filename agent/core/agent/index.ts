@@ -66,12 +66,14 @@ export {
   planUnitStop,
   withServerDefaults,
 } from "./queries/servers.ts";
+export { restartAttributeOf } from "./queries/stateful-units.ts";
 export { needsPing } from "./queries/takeover-evidence.ts";
 export { listProviderPaths } from "./queries/tended-paths.ts";
 export {
   describeWatched,
   findPeerClients,
   hasSameWatchContext,
+  holdsAddress,
   isPeerSteady,
   isTakeoverNear,
 } from "./queries/watched-service.ts";

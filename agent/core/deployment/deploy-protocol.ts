@@ -30,6 +30,8 @@ export interface DeployedServer {
   /** True while operations or a transition are under way. */
   readonly isBusy: boolean;
   readonly isCloned: boolean;
+  /** True for a unit with data on either host. */
+  readonly hasData?: boolean;
   readonly runsOn: readonly NodeName[];
   /** The addresses of the service, and for each that is active its node. */
   readonly addresses: readonly string[];

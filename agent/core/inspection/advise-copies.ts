@@ -49,7 +49,7 @@ function adviseData(own: readonly Difference[], { report }: AdviceFacts): DriftR
   const text =
     `the hosts have different data, which a pair does not replicate: ${namePaths(own, false)} ` +
     `("lbctl resource deploy ${resource}" on the active host copies new files, but no database; ` +
-    "to accept the difference, add it to drift-ignore)";
+    "to accept the difference, add data:PATH to drift-ignore)";
   return { resource, count: own.length, node: "", text, fix: "", choices: [] };
 }
 

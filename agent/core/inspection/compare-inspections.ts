@@ -137,7 +137,7 @@ export function listUnusedEntries(
   places: readonly string[] = [],
 ): readonly string[] {
   const mayMatch = (entry: string): boolean => {
-    const path = entry.replace(/^(?:file|link|folder):/, "");
+    const path = entry.replace(/^(?:file|link|folder|data):/, "");
     return places.some(
       (place) => path[0] === "*" || isWithin(path, place) || coversPath(path, place),
     );

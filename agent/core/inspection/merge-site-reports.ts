@@ -10,7 +10,12 @@ import {
   type SiteReport,
   type UncomparedReason,
 } from "../../../base/index.ts";
-import { type Difference, type Inspection, splitDriftEntries } from "../model/index.ts";
+import {
+  acceptsData,
+  type Difference,
+  type Inspection,
+  splitDriftEntries,
+} from "../model/index.ts";
 import { type Comparison, compareInspections, pathOfFact } from "./compare-inspections.ts";
 import { withServed } from "./compare-served.ts";
 
@@ -45,6 +50,8 @@ function compareFiles(hosts: ComparedHosts): Comparison {
       const names = [one.path, ...one.names];
       // A report may be older than the property.
       if (entries.some((entry) => names.some((name) => coversPath(entry, name)))) continue;
+      const mayBeData = one.isData || one.siteKind === "content";
+      if (mayBeData && entries.some((is) => names.some((name) => acceptsData(is, name)))) continue;
       const known = names.filter((name) => differing.has(name));
       for (const name of known) causes.set(name, [...(causes.get(name) ?? []), one]);
       const isCompared = (name: string): boolean => own.has(name) && other.has(name);

@@ -384,6 +384,7 @@ export {
   UNMAILED_REASONS,
 } from "./status/finding-codes.ts";
 export {
+  acceptsData,
   type ComparedFact,
   type DeepFinding,
   type DeepQuery,

@@ -36,7 +36,10 @@ export function listTurns(status: ClusterStatus, { resource, node }: Restart): r
 /** True for a unit with data, which keeps the virtual IP, unless the operator asks for a drain. */
 export async function isInPlace(call: Call, status: ClusterStatus, resource: string) {
   const units = resourcesOf(status, resource).filter((one) => identifyServer(one)?.kind === "unit");
-  if (units.length === 0 || !isRoot() || parseDrain(call.text("drain")) > 0) return false;
+  if (units.length === 0 || parseDrain(call.text("drain")) > 0) return false;
+  // The status knows both hosts, and the files of this one may have newer data.
+  if (units.some(({ hasData }) => hasData)) return true;
+  if (!isRoot()) return false;
   const { hasDataInPlace } = await import("../../init/unit-notes.ts");
   return hasDataInPlace(
     await call.getCib(),

@@ -17,7 +17,7 @@ import {
   type ReadinessStatus,
   type ResourceStatus,
 } from "../../../agent/core/model/index.ts";
-import { visibleLine } from "../../../base/index.ts";
+import { nameFirst, visibleLine } from "../../../base/index.ts";
 import { listWords } from "../../list-words.ts";
 import { renderDay, renderLasted, renderTime } from "../history/render-timeline.ts";
 import { counted } from "../listing-parts.ts";
@@ -420,11 +420,23 @@ function describeReadiness(seen: Seen, { node, state, reason, findings }: Readin
   const slow = dangers.find((one) => one.code === "slow-start" && one.node === node);
   if (slow !== undefined)
     return { state: `${name} is still starting`, detail: ` ${slow.resource}` };
+  const missing = dangers.find(({ code }) => code === "data-missing");
+  if (missing !== undefined) return describeMissingData(seen, node, missing);
   if (isShared(seen)) {
     const warnings = dangers.length === 0 ? "" : `, with ${counted(dangers.length, "warning")}`;
     return { state: `Both are ready${warnings}` };
   }
   return { state: `${name} is ready${describeWarnings(seen, node, dangers)}` };
+}
+
+/** A standby without the data is still ready. After a move, the serving host is the one without. */
+function describeMissingData(seen: Seen, standby: string, { node, paths = [] }: Finding): Clause {
+  const ofOther = seen.isTight ? "data is missing" : `${node} lacks data`;
+  const lack = node === standby ? "lacks data" : ofOther;
+  return {
+    state: `${nameOf(seen, standby)} is ready, but ${lack}`,
+    detail: `: ${nameFirst(paths, 1)}`,
+  };
 }
 
 /** Counts the warnings about the serving host apart from those that concern the standby. */

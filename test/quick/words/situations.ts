@@ -133,6 +133,13 @@ function pathIs(kind: string, text: string): Edit {
   return within("localHistory", { attributes: { [`#path-${kind}-${VIP.id}`]: text } });
 }
 
+function missing(from: "here" | "there", path: string, hasDatabase: boolean): Edit {
+  const missingData = [{ name: path, path, from, hasDatabase, sinceWallMs: 1, gates: [] }];
+  const none = { differences: [], moreCount: 0, listed: [], uncompared: [], places: [] };
+  const folder = "/var/lib/lb-cluster/site/webserver";
+  return within("inspections", { sites: [{ ...none, resource: WEB.id, folder, missingData }] });
+}
+
 function fencingFailed(reason: string): Edit {
   const attempt = { target: "ip2", method: "reboot", client: "root", by: ["power"] } as const;
   const end = { isOk: false, reason, endedAtWallMs: 1, tookMs: 1 };
@@ -143,6 +150,9 @@ function fencingFailed(reason: string): Edit {
 export const SITUATIONS: Readonly<Record<string, readonly Edit[]>> = {
   "all is well": [],
   "a new cluster": [configured({ resources: [] }), STOPPED],
+  "the standby has never got the uploads": [missing("here", "/var/www/html/uploads", false)],
+  "the standby has never got the database": [missing("here", "/var/lib/shop", true)],
+  "the address has moved away from the database": [missing("there", "/var/lib/shop", true)],
   "the agent starts": [set({ ring: null, dc: null }), STOPPED],
   "the route is not announced": [pathIs("down", "the BGP session with 192.0.2.1 is down")],
   "the provider does not answer": [pathIs("unknown", "owner_command failed: throttled (status 1)")],

@@ -73,6 +73,8 @@ export const CLONES: Layout = {
   ],
 };
 
+const UNIT_AGENT = { standard: "systemd", provider: null, type: "shop" } as const;
+
 /** The recommended form: a server on both nodes, and an address that is handed over. */
 export const WARM: Layout = {
   name: "warm",
@@ -85,6 +87,16 @@ export const WARM: Layout = {
     { ...createResource("ip", { group: null, intervalS: 30 }), meta: { "allow-migrate": "true" } },
     ...tie("ip", "copy-clone"),
   ],
+};
+
+/** The same with a unit as the server. No files are simulated, so it may have data. */
+export const WARM_UNIT: Layout = {
+  ...WARM,
+  changes: WARM.changes.map((change) =>
+    change.kind === "createResource" && change.id === "copy"
+      ? { ...change, agent: UNIT_AGENT, parameters: { ports: "80" } }
+      : change,
+  ),
 };
 
 /** Addresses that follow one another, as those of many sites do, with a server behind them. */

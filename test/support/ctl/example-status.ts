@@ -26,6 +26,7 @@ const RESOURCE = {
   repairs: 0,
   slowOn: [],
   isServerUnit: false,
+  hasData: false,
   why: "",
   address: "",
   impact: "",

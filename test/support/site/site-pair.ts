@@ -19,6 +19,7 @@ export class SitePair {
   readonly site: SiteFolder;
   wallMs = 1_000_000;
   isDeploying = false;
+  active: Host = "ip1";
   /** The number of jobs so far. */
   jobCount = 0;
   /** What each host's server names; by default the root `www`. */
@@ -142,6 +143,7 @@ export class SitePair {
       stateFolder: this.stateFolder(host),
       program: ["lb-site"],
       isDeploying: () => this.isDeploying,
+      listServing: () => [host === this.active ? "here" : "there"],
       wallMs: () => this.wallMs,
       calls: { call: async (call) => JSON.parse(JSON.stringify(await peer().serve(call))) },
       describe: async () => ({

@@ -55,6 +55,7 @@ import {
   isMeetingOver,
   isRingOfTwo,
 } from "../queries/ring-members.ts";
+import { keepsAddresses } from "../queries/stateful-units.ts";
 import { listProbeTargets } from "../queries/takeover-evidence.ts";
 import { listWatchedIds } from "../queries/watched-service.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -455,10 +456,11 @@ function passSlowStarts(state: AgentState, now: Instant): AgentState {
 }
 
 /**
- * True while the other node is aside, unless the copy has failed since then. That is how a server
- * with data is restarted: its clients had better wait than write to the other node's older data.
+ * True for a server with data: its clients had better wait than write to the other node's older
+ * data. Also true while the other node is aside, unless the copy has failed since then.
  */
 function isRestartInPlace(state: AgentState, { action, resource }: Start): boolean {
+  if (keepsAddresses(state, resource)) return true;
   const { localHistory, peerHistory } = state;
   const isHere = action.node === localHistory.node;
   const [own, other] = isHere ? [localHistory, peerHistory] : [peerHistory, localHistory];

@@ -2,7 +2,7 @@
  * A server that runs on both nodes and hangs on one: the resources that depend on it go to the
  * other node first, and the copy that hangs is stopped and started again after that. A server that
  * hangs may take the whole timeout of a stop to end, and clients need not wait for that if another
- * copy answers.
+ * copy answers. A server with data is always restarted in place.
  */
 
 import { type Instant, OCF_STATUS } from "../../../../base/index.ts";
@@ -20,13 +20,16 @@ import type { SlowServer } from "../state/checks-part.ts";
 import { hasSucceeded, latestResultOf, newestRecordOf } from "./active.ts";
 import { isAutoRecovering, isForEveryNode } from "./effective-values.ts";
 import { hasPeer } from "./ring-members.ts";
+import { keepsAddresses } from "./stateful-units.ts";
 
 /** A copy that fails this soon after its recovery is not worth another try with clients waiting. */
 const AGAIN_WITHIN_MS = 60_000;
 
 /** Copies that have failed while their clients waited, where the other copy works. */
-export function listHanging({ cib, localHistory, peerHistory, slowServers }: AgentState) {
+export function listHanging(state: AgentState) {
+  const { cib, localHistory, peerHistory, slowServers } = state;
   return slowServers.filter(({ resource, isHere }) => {
+    if (keepsAddresses(state, resource)) return false;
     const [own, other] = isHere ? [localHistory, peerHistory] : [peerHistory, localHistory];
     const isOtherSlow = slowServers.some(
       (one) => one.resource === resource && one.isHere !== isHere,
@@ -51,7 +54,7 @@ export function listCrashing(
       const there = hasPeer(state) && isOtherWell ? [] : [resource];
       const isBetter = isPeerBetter({ here: [resource], there });
       const isMeant = isBetter && isForEveryNode(cib, resource) && isAutoRecovering(state, now);
-      return isMeant ? [{ resource, isHere }] : [];
+      return isMeant && !keepsAddresses(state, resource) ? [{ resource, isHere }] : [];
     });
   });
 }

@@ -33,6 +33,7 @@ import {
 } from "./effective-values.ts";
 import { isWorkUnderWay } from "./inspected.ts";
 import { hasPeer, isMeetingOver } from "./ring-members.ts";
+import { hasData } from "./stateful-units.ts";
 import { listWatchedIds } from "./watched-service.ts";
 
 /** The facts that a deployment needs of a primitive or its clone; null: it is not one resource. */
@@ -62,6 +63,7 @@ export function describeDeployed(
     isSettled: state.survey === "done" && state.dc !== null && isMeetingOver(state),
     isBusy: isWorkUnderWay(state),
     isCloned: cloneOf(cib, id) !== null,
+    ...(hasData(state, id) && { hasData: true }),
     runsOn: nodesOf(id),
     addresses: addresses.map(({ parameters }) => parameters["ip"] ?? ""),
     holders: addresses.flatMap((one) => nodesOf(one.id)),

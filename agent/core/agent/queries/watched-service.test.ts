@@ -18,6 +18,7 @@ import { settleServiceWatch } from "../checks/watch-service.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import { explainService } from "../status/describe-service.ts";
 import { placementsOf } from "./ask-scheduler.ts";
+import { restartAttributeOf } from "./stateful-units.ts";
 import { describeWatched, hasSameWatchContext } from "./watched-service.ts";
 
 const NOW = 5_000_000;
@@ -95,6 +96,16 @@ suite("the verdict of the service watch", () => {
     assert.deepEqual(runs("ip2", "unit-restart", "aside"), { ...changed, runsThere: false });
     assert.deepEqual(runs("ip1", "unit-restart", "draining"), both);
     assert.deepEqual(runs("ip2", "deployment", "aside"), both);
+    // A server with data stays where it is, and its host has an attribute meanwhile.
+    const attributes = { [restartAttributeOf("web")]: "true" };
+    const inPlace = (["localHistory", "peerHistory"] as const).map((side) => {
+      const next = { ...running, [side]: { ...running[side], attributes } };
+      return describeWatched(next, 1).servers.flatMap((one) => [one.runsHere, one.runsThere]);
+    });
+    assert.deepEqual(inPlace, [
+      [false, true],
+      [true, false],
+    ]);
   });
 
   test("the avoidance of a host also ends while no peer takes part in the watch", () => {

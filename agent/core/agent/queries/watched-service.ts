@@ -28,6 +28,7 @@ import { isWell } from "./hanging-copies.ts";
 import { isWorkUnderWay } from "./inspected.ts";
 import { traitsIn } from "./network-paths.ts";
 import { hasPeer } from "./ring-members.ts";
+import { isRestartingInPlace } from "./stateful-units.ts";
 
 const NOTHING: WatchedService = {
   ...{ servers: [], addresses: [], peerAddresses: [] },
@@ -76,14 +77,17 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
     return [{ ip, nic: nic.replace(/:.*/, ""), holder: holderOf(one.id), ...via }];
   });
   const { local, peer } = state.identity;
+  const { localHistory, peerHistory } = state;
   const restarting = findRestartingNode(state);
   const servers = primitives
     .filter(({ id, agent }) => !ids.has(id) && agent.standard !== "stonith")
     .map(({ id: resource }) => {
       // The kernel drops connections when a queue is full, as a firewall does.
       const isCrowded = state.slowServers.some((one) => !one.isHere && one.resource === resource);
-      const isThere = restarting !== peer.name && isWell(state.peerHistory, resource);
-      const runsHere = restarting !== local.name && isRunning(state.localHistory, resource);
+      const stays = (name: string, history: NodeHistory): boolean =>
+        restarting !== name && !isRestartingInPlace(history, resource);
+      const isThere = stays(peer.name, peerHistory) && isWell(peerHistory, resource);
+      const runsHere = stays(local.name, localHistory) && isRunning(localHistory, resource);
       const hasWaiting = state.slowServers.some((one) => one.isHere && one.resource === resource);
       return { resource, runsHere, runsThere: isPeerAsked && !isCrowded && isThere, hasWaiting };
     });

@@ -62,6 +62,7 @@ import { isStonithEnabled } from "../queries/fencing-due.ts";
 import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
 import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import { listFailures, listOperations } from "../queries/shown-history.ts";
+import { hasData } from "../queries/stateful-units.ts";
 import { hasSpareLevels, listUnfenceable } from "../queries/usable-devices.ts";
 import { usesWatchdog } from "../queries/watchdog-wait.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -236,7 +237,7 @@ function withKinds(state: AgentState, all: readonly ResourceStatus[], now: Insta
   return all.map((one): ResourceStatus => {
     const primitive = primitives.get(one.id) ?? primitives.get(withoutNumber(one.id));
     if (primitive && identifyServer(primitive)?.kind === "unit")
-      return { ...one, isServerUnit: true };
+      return { ...one, isServerUnit: true, ...(hasData(state, one.id) && { hasData: true }) };
     const address = primitives.get(one.id)?.parameters["ip"];
     return address !== undefined && isAddressName(one.agent) ? { ...one, address } : one;
   });

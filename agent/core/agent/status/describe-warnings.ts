@@ -54,6 +54,7 @@ import {
 import { explainRuntime } from "./describe-runtime.ts";
 import { explainSelinux } from "./describe-selinux.ts";
 import { explainService } from "./describe-service.ts";
+import { explainMissingData } from "./describe-stores.ts";
 import { explainUnfinished } from "./describe-unfinished.ts";
 import { explainWitnessChecks } from "./describe-witness-checks.ts";
 
@@ -74,6 +75,7 @@ export function findTroubles(state: AgentState, now: Instant): readonly Finding[
     ...explainUnsteadyPeer(state),
     ...explainFailedParts(state),
     ...explainFiles(state),
+    ...explainMissingData(state),
     ...explainProtection(state, now),
     ...explainUnfenceable(state, now),
     ...explainFailedFencing(state),

@@ -248,6 +248,11 @@ const ROWS = {
     "soon",
     "a mechanism that a failover or a planned move needs does not work on a host",
   ],
+  "data-missing": [
+    "failover",
+    "later",
+    "data or uploads fill a folder on one host, and the other host has never got them",
+  ],
   "backend-refused": [
     "failover",
     "soon",

@@ -24,6 +24,7 @@ const COMPARED_KINDS = [
   "folder",
   "page",
   "application",
+  "data",
 ] as const;
 
 /**
@@ -291,6 +292,7 @@ const KINDS_OF_PATHS: ReadonlySet<string> = new Set([
   "certificate",
   "key",
   "folder",
+  "data",
 ]);
 
 const FORM = "expected names or KIND:NAME, separated by blanks; * stands for any characters";
@@ -326,6 +328,11 @@ export function fitsDriftEntry(
 ): boolean {
   const isInFolder = /^(?:folder:)?\//.test(entry) && coversPath(entry, name);
   return isInFolder || fitsPattern(entry, name) || fitsPattern(entry, `${kind}:${name}`);
+}
+
+/** True if the entry accepts that the hosts have different data at this path. Backups keep it. */
+export function acceptsData(entry: string, path: string): boolean {
+  return entry.startsWith("data:") && coversPath(entry.slice("data:".length), path);
 }
 
 const KIB = 1024;

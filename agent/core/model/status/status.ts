@@ -299,6 +299,8 @@ export interface ResourceStatus {
   readonly impact?: ResourceImpact | "";
   /** True for a `systemd:` resource that is a server by its parameter `ports`. */
   readonly isServerUnit?: boolean;
+  /** True for such a server with data on either host. It keeps the addresses while it restarts. */
+  readonly hasData?: boolean;
 }
 
 /**

@@ -129,7 +129,12 @@ async function changeWhileWriting(hosts: Hosts, row: Row): Promise<string> {
   try {
     await change(hosts, row, async () => {
       await must(hosts, hosts.ip1, `echo '# A second release.' >>${row.edited} && ${DEPLOY}`);
-      await must(hosts, hosts.ip1, "lbctl resource restart webserver");
+      await must(hosts, hosts.ip2, "lbctl resource restart webserver");
+      for (const verb of ["restart", "try-restart", "stop", "kill --signal=KILL"]) {
+        await must(hosts, hosts.ip1, `systemctl ${verb} ${row.unit}`);
+        await until("it is back", LIMIT_MS, async () => (await row.ask(FIRST)) === "two");
+        await untilReady(hosts);
+      }
     });
   } finally {
     await end();
@@ -140,7 +145,7 @@ async function changeWhileWriting(hosts: Hosts, row: Row): Promise<string> {
   for (const [at, was] of before.entries())
     assert.ok((after[at] ?? 0) >= was + served, `${after} after ${before} and ${served} orders`);
   await move(hosts, row);
-  return `all ${served} orders are kept; ${faults.length} failed in four restarts in place`;
+  return `all ${served} orders are kept; ${faults.length} failed in eight restarts in place`;
 }
 
 /** Asks again and again. The returned function ends that, and gives the counts. */
