@@ -423,7 +423,10 @@ export async function lookAtServer(
     return pid === 0 ? "fine" : "unread";
   };
   // `init` restarts no server, so a reload has to do here.
-  const { deploy_restart: _restart, ...parameters } = server.parameters;
+  const parameters = {
+    ...server.parameters,
+    ...(isUnit(server.name) && { deploy_restart: "false" }),
+  };
   const touched = isNew && unit !== "" ? await listTouched({ ...server, parameters }, paths) : [];
   const hasPlace = server.statusFile !== "" && existsSync(resolve(server.statusFile, ".."));
   return {

@@ -452,7 +452,8 @@ function planCopy({ peer }: Pair, servers: Recipe["servers"]): InitStep {
 function planDeployment(server: Recipe["servers"][number], { peer }: Pair): InitStep {
   const copied = namePaths(listCopied([server]));
   const run = [command("lbctl", "resource", "deploy", server.id, "--yes")];
-  const restarts = parseBoolean(server.parameters["deploy_restart"] ?? "");
+  const restarts =
+    isUnit(server.name) && parseBoolean(server.parameters["deploy_restart"] ?? "") !== false;
   const effect = restarts ? "; that may restart it, and move the virtual IP" : "";
   return { text: `copy its configuration to ${peer.name}: ${copied}${effect}`, run };
 }

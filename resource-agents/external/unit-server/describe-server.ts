@@ -49,6 +49,9 @@ import { readWriter } from "./unit-writes.ts";
 /** The files of units, also those that this host does not have yet. */
 const OF_SYSTEMD = /^\/etc\/(?:containers\/)?systemd\//;
 
+/** Programs of a unit that are not the server itself: init scripts and shells. */
+const STARTS_OTHERS = /\/init\.d\/|(?:^|\/)(?:(?:ba|da)?sh|env)$/;
+
 /** The clocks of files and of systemd differ by less than this. */
 const LATE_MS = 50;
 
@@ -131,6 +134,7 @@ export async function describeFiles(server: UnitServer): Promise<ServerFiles> {
   const facts = await recallUnit(context, unit);
   const listPaths = async () => listSitePaths(facts, settings);
   const unitFiles = listUnitFiles(facts);
+  const restarts = distrustsReload(facts, settings);
   let roots: readonly string[] | undefined;
   const isPage = (path: string): boolean => {
     roots ??= pathsOf(listSitePaths(facts, settings), "root");
@@ -140,16 +144,25 @@ export async function describeFiles(server: UnitServer): Promise<ServerFiles> {
     configs: settings.config.filter(isInOwnFolder),
     needsRestart: () => facts?.canReload !== true,
     isReadAtStart: (path) =>
-      unitFiles.includes(path) || OF_SYSTEMD.test(path) || (settings.restarts && !isPage(path)),
+      unitFiles.includes(path) || OF_SYSTEMD.test(path) || (restarts && !isPage(path)),
     readErrors: async (sinceWallMs) => pickErrors(await readJournal(context, unit, sinceWallMs)),
     listPaths,
-    needsRoots: settings.restarts && settings.pages.length === 0,
+    needsRoots: restarts && settings.pages.length === 0,
     readWriter: () => readWriter(facts, settings),
     readNeeds: async () => ({
       ...{ undefinedNames: [], plainBackends: [], gapMs: 0, closedPaths: [] },
       ...toNeededPaths(await listPaths()),
     }),
   };
+}
+
+/**
+ * A signal or a script reports success whatever the server does, even if it reads no file. Only the
+ * server's own program can tell, as in `caddy reload`.
+ */
+function distrustsReload(facts: UnitFacts | null, { restarts }: UnitSettings): boolean {
+  if (restarts !== null || !facts?.canReload) return restarts === true;
+  return STARTS_OTHERS.test(facts.program) || facts.reloaders.at(-1) !== facts.program;
 }
 
 export async function describeLoaded(server: UnitServer): Promise<LoadedServer | null> {
@@ -159,9 +172,10 @@ export async function describeLoaded(server: UnitServer): Promise<LoadedServer |
   if (facts === null || pid === 0) return null;
   const loadedAtMs = facts.hasReloadFailed ? facts.startedAtMs : facts.changedAtMs;
   const atWallMs = Date.now() - ageOf({ startedAtMs: loadedAtMs });
+  const restarts = distrustsReload(facts, settings);
   // Where a reload is not trusted, a file that has changed since is to be read by a restart.
   const needsStart = (path: string): boolean =>
-    !facts.canReload || (settings.restarts && (statOf(path)?.ctimeMs ?? 0) > atWallMs + LATE_MS);
+    !facts.canReload || (restarts && (statOf(path)?.ctimeMs ?? 0) > atWallMs + LATE_MS);
   return {
     pid,
     generation: `${facts.invocation} ${loadedAtMs}`,

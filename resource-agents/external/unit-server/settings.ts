@@ -38,7 +38,8 @@ export const SERVER_PARAMETERS: readonly ResourceAgentParameter[] = [
     type: "boolean",
     longDescription:
       "True: a changed configuration restarts the server, the standby first. Only a start shows " +
-      "that the files are good and in force. Otherwise it is reloaded, if its unit has a reload.",
+      "that the files are good and in force. False: it is reloaded, if its unit has a reload. " +
+      "Not set: it is reloaded only if its own program does the reload, and so can refuse it.",
   }),
   ...DEPLOY_PARAMETERS,
 ];
@@ -55,7 +56,8 @@ export interface UnitSettings {
   readonly pages: readonly UnitPage[];
   readonly checkCommand: readonly string[];
   readonly included: readonly string[];
-  readonly restarts: boolean;
+  /** Null: `deploy_restart` is not set. */
+  readonly restarts: boolean | null;
   /** One line for each word that was left out. A forced typo must not stop a running server. */
   readonly problems: readonly string[];
 }
@@ -82,7 +84,8 @@ export function readSettings(context: ParameterSource): UnitSettings {
   }
   const checkCommand = readWords(reading, "check_command");
   const included = readWords(reading, "deploy_include");
-  const restarts = readFlag(reading, "deploy_restart");
+  const isChosen = Boolean(context.parameters["deploy_restart"]);
+  const restarts = isChosen ? readFlag(reading, "deploy_restart") : null;
   return { ports, config, pages, checkCommand, included, restarts, problems: reading.problems };
 }
 

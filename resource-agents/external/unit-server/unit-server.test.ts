@@ -152,13 +152,27 @@ suite("a unit that is a server", () => {
 
   test("a change of its unit needs a restart, as does any without a reload", async () => {
     const rules = async (shown: string) => {
-      const { agent, context } = open({ ports: "80" }, shown);
+      const { agent, context } = open({ ports: "80", deploy_restart: "false" }, shown);
       const { needsRestart, isReadAtStart } = (await agent.describeFiles?.(context)) ?? {};
       const paths = ["/etc/systemd/system/front.service.d/new.conf", "/etc/front/a.conf"];
       return [needsRestart?.("", ""), ...paths.map((path) => isReadAtStart?.(path))];
     };
     assert.deepEqual(await rules(SHOWN), [true, true, false]);
     assert.deepEqual(await rules(`CanReload=yes\n${SHOWN}`), [false, true, false]);
+  });
+
+  test("without deploy_restart only a reload by the server's own program is trusted", async () => {
+    const restarts = async (program: string, reloader: string) => {
+      const lines = [`ExecStart={ path=${program} ; argv`, `ExecReload={ path=${reloader} ; argv`];
+      const { agent, context } = open(
+        { ports: "80" },
+        `CanReload=yes\n${lines.join("\n")}\n${SHOWN}`,
+      );
+      return (await agent.describeFiles?.(context))?.isReadAtStart?.("/etc/front/a.conf");
+    };
+    assert.equal(await restarts("/usr/sbin/dnsmasq", "/bin/kill"), true);
+    assert.equal(await restarts("/etc/init.d/front", "/etc/init.d/front"), true);
+    assert.equal(await restarts("/usr/bin/caddy", "/usr/bin/caddy"), false);
   });
 
   test("with deploy_restart every file needs a restart, except the pages", async () => {
