@@ -15,7 +15,7 @@ suite("what may differ between the nodes", () => {
     assert.ok(result.kind === "refused");
     assert.deepEqual(result.problems.map(renderProblem), [
       'property "drift-ignore": "files:/x": no kind "files": kinds are file, link, certificate, ' +
-        "key, modules, version, sysctl, unit, hosts, runtime, folder, page, application",
+        "key, modules, version, sysctl, unit, hosts, runtime, folder, page, application, data",
     ]);
   });
 
