@@ -92,6 +92,18 @@ const LEFT = [
   "daemon-reload",
 ];
 
+/** Places of the last copies of a site's files, below the state folder. */
+const LAST_COPIES = ["before-1.backup/a", "removed-files/srv/a", "revisions/kept/web-1/a"];
+
+/** Fills the state folder, removes the package, and returns the files that are left there. */
+function leftBy(removal: string, host: Overlay): readonly string[] {
+  const files = [...LAST_COPIES, "cib.json", "revisions/objects/a", "site/web/a"];
+  host.must(`cd /var/lib/lb-cluster
+    for file in ${files.join(" ")}; do mkdir -p $(dirname $file) && echo x >$file; done`);
+  host.must(`rm -f /etc/lb-cluster/cluster.yaml; ${removal} 2>&1`);
+  return host.must("find /var/lib/lb-cluster -type f -printf '%P\\n'").trim().split("\n").sort();
+}
+
 suite("packages", function () {
   this.timeout(600_000);
   let built: BuiltPackages;
@@ -178,6 +190,15 @@ END
         /^\/etc\/sysconfig\/lb-agent.rpmsave$/m,
       );
     });
+
+    test("a removal keeps the last copies of replaced files", () => {
+      install("-i");
+      const left = leftBy("rpm -e lb-cluster", host);
+      assert.ok(
+        LAST_COPIES.every((file) => left.includes(file)),
+        left.join(" "),
+      );
+    });
   });
 
   suite("the Debian package", () => {
@@ -249,6 +270,11 @@ END
       assert.deepEqual(host.added(), ["/etc/default/lb-agent", ...CONFIGURATION]);
       host.must("dpkg -P lb-cluster 2>&1");
       assert.deepEqual(host.added(), []);
+    });
+
+    test("a purge keeps the last copies of replaced files, and nothing else", () => {
+      install();
+      assert.deepEqual(leftBy("dpkg -P lb-cluster", host), LAST_COPIES);
     });
   });
 

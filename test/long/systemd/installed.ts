@@ -342,7 +342,11 @@ async function purge(pair: Pair): Promise<Outcome> {
   const at = monotonicMs();
   for (const machine of pair.machines) await removeFrom(pair, machine, "purge");
   const complaints = pair.machines.map(async (machine) => {
-    const files = await machine.run(["sh", "-c", `ls -d ${OUR_FOLDERS} /usr/lib/lb-cluster`]);
+    // The copies of replaced files stay on purpose.
+    const copies =
+      "-e '^/var/lib/lb-cluster\\(/revisions\\)\\?$' -e /removed-files -e /kept -e .backup";
+    const list = `find ${OUR_FOLDERS} /usr/lib/lb-cluster | grep -v ${copies}`;
+    const files = await machine.run(["sh", "-c", list]);
     const known = await machine.run(["dpkg", "-s", "lb-cluster"]);
     const left = await machine.run(["pgrep", "-f", "apache2|lb-agent|lb-heartbeat"]);
     return [
