@@ -28,6 +28,16 @@ export interface AddressRequest {
 /** A tool or the heartbeat process has not answered in time. Asking again may work. */
 export class LateAnswerError extends Error {}
 
+/** This host cannot send an ARP or NDP request for an address until `program` is installed. */
+export class CannotProbeError extends Error {
+  readonly program: string;
+
+  constructor(nic: string, program: string) {
+    super(`cannot ask who has it on ${nic}: no datagram gets there, and ${program} is missing`);
+    this.program = program;
+  }
+}
+
 /**
  * The kernel's addresses, through long-lived `ip` children in the daemon, through single `ip`
  * commands when an agent runs as an OCF executable. All promises settle; failures are values. Only

@@ -13,6 +13,7 @@ import { findFixedMac, isInSubnet, parseArping } from "../host-checks/index.ts";
 import { recallInterfaces, shownIpv6 } from "../host-checks/local-addresses.ts";
 import { readText } from "../host-checks/read-files.ts";
 import { parseJsonRecords } from "../json-records.ts";
+import { CannotProbeError } from "../kernel-addresses.ts";
 
 const ARP_TABLE_FILE = "/proc/net/arp";
 const POLL_MIN_MS = 3;
@@ -49,7 +50,7 @@ export interface NeighbourTable {
   listAsked?(nic: string): Promise<readonly Neighbour[]>;
   /**
    * Makes the kernel ask the link for an address, without a new process or socket. False: it was
-   * refused. Only a table with a long-lived `ip` has it.
+   * refused, or `ip` is older than 5.16. Only a table with a long-lived `ip` has it.
    */
   request?(ip: string, nic: string): Promise<boolean>;
   /** Sets the hardware address of a NIC to the value that it has; otherwise like `request`. */
@@ -121,12 +122,16 @@ export async function whoHas(
     const hasSender = nics[nic]?.some(({ family }) => family === "IPv4") === true;
     if (!hasSender) throw new Error(`arping -I ${nic}: no request was sent`);
   }
+  const isRouted = isInside || (await hasLinkRoute(query));
   const count = query.requests ?? 1;
   const gapMs = query.waitMs / count;
   const beganAt = performance.now();
   for (let turn = 1; ; turn++) {
     await forget(query, neighbours);
-    if (isInside || !(await solicit(query, neighbours))) await sendRequest(query, neighbours);
+    if (!(await sendRequest(query, neighbours, isRouted))) {
+      if (!isIPv6(ip)) return askWithoutKernel(query);
+      await solicit(query);
+    }
     // The time counts from the request on: on a busy host its preparation alone may take as long
     // as the wait. All requests but the last wait less, to make up for that.
     const askedAt = performance.now();
@@ -149,20 +154,19 @@ async function forget(query: WhoHasQuery, neighbours: NeighbourTable): Promise<v
   if ((await asked).some((each) => each.ip === ip)) await neighbours.forget(ip, nic);
 }
 
-/** Sends a datagram, which makes the kernel ask for the receiver's hardware address. */
-async function sendRequest(query: WhoHasQuery, neighbours: NeighbourTable): Promise<void> {
-  const { ip, nic } = query;
+/**
+ * Makes the kernel ask for the hardware address, by a datagram if one can get there. False: no
+ * request has gone out.
+ */
+async function sendRequest(
+  { ip, nic }: WhoHasQuery,
+  neighbours: NeighbourTable,
+  isRouted: boolean,
+): Promise<boolean> {
   const to = ip.startsWith("fe80:") ? `${ip}%${nic}` : ip;
-  const fate = await sendEmptyDatagram({ to, from: null });
-  if (fate === "noSocket") await requestByTable(query, neighbours);
   // The kernel resolves no address for a datagram that this host's firewall drops.
-  if (fate === "filtered") await neighbours.request?.(ip, nic);
-}
-
-/** For a host that has no process or descriptor to spare. Rejects when no request goes out. */
-async function requestByTable({ ip, nic }: WhoHasQuery, neighbours: NeighbourTable): Promise<void> {
-  if ((await neighbours.request?.(ip, nic)) === true) return;
-  throw new Error(`cannot ask who has it on ${nic}: no free process or file descriptor`);
+  if (isRouted && (await sendEmptyDatagram({ to, from: null })) === "passed") return true;
+  return (await neighbours.request?.(ip, nic)) === true;
 }
 
 async function awaitAnswer(
@@ -256,8 +260,8 @@ function readOwnLinks(): OwnLinks {
   return ownLinks;
 }
 
-// Requests for an address outside the interface's subnets. A datagram to it would go to a gateway
-// or nowhere, and the silence that follows would prove nothing.
+// Requests for an address that no datagram reaches: it is outside the interface's subnets, or this
+// host's firewall drops the datagram. The silence that follows would prove nothing.
 
 const SILENCES = 3;
 const ROUND_MIN_MS = 25;
@@ -266,6 +270,7 @@ const COMMAND_TIMEOUT_MS = 5000;
 /** Interfaces on which nobody can answer. */
 const NO_LINK = /is down|not ARPable|not available|No such device/;
 const NOT_STARTED = Symbol("not started");
+const NO_ROOM = "no free process or file descriptor";
 
 /**
  * Asks from 0.0.0.0: with `rp_filter` the holder would ignore a sender from another network.
@@ -294,21 +299,35 @@ async function askByArping(
   return null;
 }
 
-/** Makes the kernel ask the link. False: a route leads there, so a datagram does it. */
-async function solicit(query: WhoHasQuery, neighbours: NeighbourTable): Promise<boolean> {
-  const { ip, nic } = query;
-  const run = (...words: string[]) => runCommand("ip", words, { timeoutMs: COMMAND_TIMEOUT_MS });
-  if (isIPv6(ip) && isDone(await run("neigh", "replace", ip, "dev", nic, "use"))) return true;
-  const route = await run("route", "get", ip);
-  if (route.kind === "notSpawned") {
-    await requestByTable(query, neighbours);
-    return true;
-  }
-  if (isDone(route) && !/ via /.test(route.stdout) && route.stdout.includes(` dev ${nic} `)) {
-    return false;
-  }
-  const needed = isIPv6(ip) ? "a newer iproute2" : "arping";
-  throw new Error(`cannot ask who has it on ${nic}: expected ${needed}, or a route to it`);
+/** Asks for an IPv4 address by `arping`, whose packets pass no firewall of this host. */
+async function askWithoutKernel({ ip, nic, waitMs }: WhoHasQuery): Promise<string | null> {
+  if (findProgram("arping") === null) throw new CannotProbeError(nic, "arping");
+  const heard = await askByArping(ip, nic, waitMs);
+  if (heard === NOT_STARTED) throw new Error(`cannot ask who has it on ${nic}: ${NO_ROOM}`);
+  return heard;
+}
+
+/** Sends a neighbour solicitation by a new process. The answer goes into the kernel's table. */
+async function solicit({ ip, nic }: WhoHasQuery): Promise<void> {
+  const entry = ["neigh", "replace", ip, "dev", nic];
+  const used = await run("ip", ...entry, "use");
+  if (isDone(used)) return;
+  if (used.kind === "notSpawned") throw new Error(`cannot ask who has it on ${nic}: ${NO_ROOM}`);
+  if (findProgram("ndptool") === null) throw new CannotProbeError(nic, "ndptool");
+  // The kernel ignores an answer unless it has an entry that has not failed.
+  const isAwaited = isDone(await run("ip", ...entry, "nud", "none"));
+  const isSent = isAwaited && isDone(await run("ndptool", "-t", "ns", "-i", nic, "-T", ip, "send"));
+  if (!isSent) throw new Error(`ndptool -i ${nic}: no request was sent`);
+}
+
+/** True if a datagram to the address would leave by this interface, and not to a gateway. */
+async function hasLinkRoute({ ip, nic }: WhoHasQuery): Promise<boolean> {
+  const route = await run("ip", "route", "get", ip);
+  return isDone(route) && !/ via /.test(route.stdout) && route.stdout.includes(` dev ${nic} `);
+}
+
+function run(program: string, ...words: readonly string[]) {
+  return runCommand(program, words, { timeoutMs: COMMAND_TIMEOUT_MS });
 }
 
 // Datagrams that only make the kernel resolve the address of their receiver.

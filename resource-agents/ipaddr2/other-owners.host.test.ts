@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import type { AddressTable, KernelAddress } from "../../linux/kernel-addresses.ts";
+import {
+  type AddressTable,
+  CannotProbeError,
+  type KernelAddress,
+} from "../../linux/kernel-addresses.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { IPADDR2_AGENT } from "./index.ts";
 import { askTogether } from "./other-owners.ts";
@@ -80,6 +84,22 @@ suite("IPaddr2: machines that have the address beside its owner", () => {
       );
     });
   }
+
+  test("a host that cannot probe the address is not ready", async () => {
+    const context = contextOf({ answers: [] });
+    const own = { ...OWN, ip: "2001:db8::2", prefixLength: 64 };
+    const whoHas = () => Promise.reject(new CannotProbeError("eth0", "ndptool"));
+    const findings = await IPADDR2_AGENT.checkReadiness?.({
+      ...context,
+      parameters: { ip: "2001:db8::10" },
+      addresses: { ...context.addresses, list: async () => [own], whoHas },
+    });
+    const blocking = findings?.filter(({ severity }) => severity === "blocks");
+    assert.deepEqual(
+      blocking?.map(({ remedy }) => remedy),
+      ["install ndptool"],
+    );
+  });
 
   test("an address that the peer lets go of after a planned move is no finding", async () => {
     const answers = [PEER];

@@ -11,7 +11,7 @@ import {
 } from "../../linux/host-checks/index.ts";
 import { listOwnMacs } from "../../linux/host-checks/local-addresses.ts";
 import { oncePerTurn } from "../../linux/in-rounds.ts";
-import type { AddressRequest } from "../../linux/kernel-addresses.ts";
+import { type AddressRequest, CannotProbeError } from "../../linux/kernel-addresses.ts";
 import { blocks } from "../../linux/obstacles.ts";
 import type { ResourceAgentContext } from "../contract.ts";
 import { awaitRequest, checkInTurn } from "./routine-requests.ts";
@@ -117,7 +117,13 @@ export async function findOtherOwners(
   const { ip, nic } = request;
   // The kernel does not ask for an address that it has itself, so this one needs no turn.
   if (nic === "lo" || (own.isHeld && isIPv6(ip))) return [];
-  return checkInTurn(context, `${nic} ${ip}`, () => askForOwners(context, request, own));
+  return checkInTurn(context, `${nic} ${ip}`, () =>
+    askForOwners(context, request, own).catch((error: unknown) => {
+      if (!(error instanceof CannotProbeError)) throw error;
+      const problem = `ip "${ip}": ${error.message}, so nothing is taken over from a lost node`;
+      return [blocks(problem, `install ${error.program}`)];
+    }),
+  );
 }
 
 async function askForOwners(

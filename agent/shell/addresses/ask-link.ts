@@ -196,6 +196,7 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
     lists.set(words, { askedAt: now, neighbours });
     return neighbours;
   };
+  const knowsUse = findOutUse();
   const change = together((lines) => ask(lines.join("\n"), SHOW_LOOPBACK));
   const setStates = async ({ ip, nic }: Place, mac: string, states: readonly string[]) => {
     if (isIP(ip) === 0 || !NIC_NAME.test(nic) || !MAC.test(mac) || !hasNeighbours(nic)) return;
@@ -218,6 +219,7 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
     listAsked: (nic) => list(nic, Number.NEGATIVE_INFINITY),
     request: async (ip, nic) => {
       if (isIP(ip) === 0 || !NIC_NAME.test(nic) || !hasNeighbours(nic)) return false;
+      if (!(await knowsUse)) return false;
       const { problem } = await batch.ask(`neigh replace ${ip} dev ${nic} use`, SHOW_LOOPBACK);
       return problem === "";
     },
@@ -230,6 +232,15 @@ function batchedNeighbours(batch: IpQueries): AskableNeighbours {
       return (await batch.ask(`link set dev ${nic} address ${mac}`)).problem === "";
     },
   };
+}
+
+/**
+ * True if `ip neigh` has the word `use`, which came with iproute2 5.16. It cannot be tried in the
+ * long-lived child: an unknown word ends that, and fails the requests that wait.
+ */
+async function findOutUse(): Promise<boolean> {
+  const help = await runCommand("ip", ["neigh", "help"], { timeoutMs: START_MAX_MS });
+  return help.kind === "exited" && help.stderr.includes("[ use ]");
 }
 
 /**

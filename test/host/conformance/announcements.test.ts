@@ -143,6 +143,38 @@ suite("announcements, also where the usual way is missing", function () {
     );
   });
 
+  /** A stand-in for iproute2 before 5.16: the machine's `ip`, which ends at the word `use`. */
+  const WITHOUT_USE = `#!/bin/bash
+    [ "$*" != "neigh help" ] || { echo "Usage: ip neigh [ router ]" >&2; exit 255; }
+    [[ $* != *-batch* ]] || exec ${IP} "$@" < <(sed -u 's/ use$/ unknown/')
+    exec ${IP} "\${@/#use/unknown}"`;
+
+  for (const [name, programs, expected] of [
+    ["is still heard", ["arping", "ndptool"], "true true false false"],
+    ["is not taken for silent without the programs", [], "arping ndptool arping ndptool"],
+  ] as const) {
+    test(`with an old ip and a firewall that drops all datagrams, an owner ${name}`, () => {
+      const path = join(host.folder, `old-ip-${programs.length}`);
+      mkdirSync(path);
+      writeFileSync(join(path, "ip"), WITHOUT_USE, { mode: 0o755 });
+      for (const program of ["sed", "timeout", ...programs]) {
+        symlinkSync(whereIs(program), join(path, program));
+      }
+      const ips = JSON.stringify(["10.99.0.2", "fd99::2", "10.99.0.80", "fd99::80"]);
+      const work = `for (const ip of ${ips})
+        console.log(await link.whoHas(ip, "eth0", 500).then(Boolean, (error) => error.program))`;
+      const chain = "chain out { type filter hook output priority 0; meta l4proto udp drop; }";
+      const load = `${whereIs("nft")} 'table inet egress { ${chain}; }'`;
+      const drop = `require("child_process").execSync("${load}")`;
+      try {
+        const said = host.command("env", `PATH=${path}`, ...withLink(drop, work));
+        assert.equal(said.trim().split(/\s+/).join(" "), expected);
+      } finally {
+        host.command("nft", "delete table inet egress");
+      }
+    });
+  }
+
   function whereIs(program: string): string {
     return host.command("sh", "-c", `command -v ${program}`).trim();
   }
