@@ -97,6 +97,7 @@ export {
 export {
   HIDDEN,
   hasHiddenPart,
+  hasOpenArguments,
   hideSecrets,
   isSecretName,
   isShownValue,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
+import { oneLine, shellWord } from "./index.ts";
 import {
   hideSecrets,
   isSecretName,
@@ -34,6 +35,29 @@ suite("secret values", () => {
       });
     }
   }
+
+  for (const [name, value, shown] of [
+    ["script", "/usr/bin/curl -fu admin:WORD http://localhost/", "/usr/bin/curl (hidden)"],
+    ["script", "MYSQL_PWD=WORD mysqladmin ping", "(hidden)"],
+    ["script", "  check\n-pWORD", "  check\n(hidden)"],
+    ["master", "/bin/tell it's WORD", "/bin/tell (hidden)"],
+    ["assign_command", "cloud --key WORD", "cloud (hidden)"],
+  ] as const) {
+    test(`of ${name}=${JSON.stringify(value)} at most the program is shown`, () => {
+      assert.deepEqual(hideSecrets({ [name]: value }), { [name]: shown });
+      assert.equal(shownValue(name, shown), shown);
+      assert.ok(isShownValue(shown, name));
+      assert.equal(withoutSecret(`${name}=${value}`), `${name}=${shown}`);
+      const typed = `lbctl resource update app ${shellWord(`${name}=${oneLine(value)}`)} fall=2`;
+      assert.match(shownCommands(typed), /^[^W]*\(hidden\)' fall=2$/);
+    });
+  }
+
+  test("a script without arguments is shown, and so is a description", () => {
+    const values = { script: "/usr/local/bin/check", description: "stays (hidden)" };
+    assert.deepEqual(hideSecrets(values), values);
+    assert.equal(isShownValue(values.description, "description"), false);
+  });
 
   const rows = [
     ["hunter2", "login root:hunter2@host failed", "login root:(hidden)@host failed"],

@@ -37,6 +37,14 @@ const AFTER_HOST = /^(https?:\/\/[^/?#\s]*[/?#])(.+)$/is;
 /** A shorter path may be a plain word, and is hidden only together with its address. */
 const PATH_ALONE_MIN_CHARACTERS = 12;
 
+/**
+ * Names of the parameters that hold a line for the shell; the last five are those of
+ * `ocf:lb:notify`. Any argument may be a password, so only the program is shown.
+ */
+const SCRIPT_NAME = /(?:^|_)script$|_command$|^(?:master|backup|fault|stop|any)$/;
+/** The program of such a line. A first word with `=` sets a variable, and is none. */
+const PROGRAM = /^\s*[^\s=]+(?:\s+|$)/;
+
 /** Name of the members that hold a typed command. */
 const COMMAND_NAME = "command";
 /** `name=value` in a command line, within single quotation marks or without any. */
@@ -54,8 +62,8 @@ export function isSecretName(name: string): boolean {
 }
 
 /**
- * The value for display: a secret is hidden completely, a URL loses its user and password, and that
- * of a webhook all but its host.
+ * The value for display: a secret is hidden completely, a URL loses its user and password, that of
+ * a webhook all but its host, and a script its arguments.
  */
 export function shownValue(name: string, value: string): string {
   if (value !== "" && isSecretName(name)) return HIDDEN;
@@ -68,20 +76,30 @@ export function shownCommands(text: string): string {
   return shownValue(COMMAND_NAME, text);
 }
 
-/** Replaces the path of a webhook, and the secrets in a command. */
+/** Replaces the path of a webhook, the arguments of a script, and the secrets in a command. */
 function replaceByName(name: string, value: string, standIn: (secret: string) => string): string {
-  if (name !== COMMAND_NAME) return replacePath(name, value, standIn);
+  if (name !== COMMAND_NAME) return replaceEnd(name, value, standIn);
   return value.replace(IN_COMMAND, (word) => {
     const at = word.indexOf("=");
     const [key, given] = [word.slice(0, at), word.slice(at + 1)];
     const isWhole = isSecretName(key) && given !== "" && given !== HIDDEN;
-    return `${key}=${isWhole ? standIn(given) : replacePath(key, given, standIn)}`;
+    return `${key}=${isWhole ? standIn(given) : replaceEnd(key, given, standIn)}`;
   });
 }
 
-function replacePath(name: string, value: string, standIn: (secret: string) => string): string {
-  const path = webhookPath(name, value);
-  return path === "" || path === HIDDEN ? value : `${value.slice(0, -path.length)}${standIn(path)}`;
+function replaceEnd(name: string, value: string, standIn: (secret: string) => string): string {
+  const end = webhookPath(name, value) || scriptArguments(name, value);
+  return end === "" || end === HIDDEN ? value : `${value.slice(0, -end.length)}${standIn(end)}`;
+}
+
+/** What follows the program in a script's line; "": nothing, or this is another value. */
+function scriptArguments(name: string, value: string): string {
+  return SCRIPT_NAME.test(name) && /\s/.test(value) ? value.replace(PROGRAM, "") : "";
+}
+
+/** True for the line of a script, or a typed command, with an argument that has to be hidden. */
+export function hasOpenArguments(name: string, value: string): boolean {
+  return (name === COMMAND_NAME || SCRIPT_NAME.test(name)) && shownValue(name, value) !== value;
 }
 
 /** The part of a webhook's address after its host; "": none, or this is another value. */
@@ -106,8 +124,9 @@ export function replaceSecret(
   });
 }
 
-/** True for the placeholder of a secret, and for a URL that contains the placeholder. */
-export function isShownValue(value: string): boolean {
+/** True for the placeholder of a secret, and for a URL or a script that contains it. */
+export function isShownValue(value: string, name = ""): boolean {
+  if (scriptArguments(name, value) === HIDDEN) return true;
   return value === HIDDEN || value.includes(`//${HIDDEN}@`) || hasHiddenPart(value);
 }
 

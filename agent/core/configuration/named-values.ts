@@ -108,7 +108,7 @@ export function checkValues(
 
 export function checkFreeValues(path: string, values: NameValues): readonly Problem[] {
   const hidden = Object.entries(values)
-    .filter(([, text]) => isShownValue(text))
+    .filter(([name, text]) => isShownValue(text, name))
     .map(([name, found]): Problem => {
       const expected = "only marks a hidden secret; give the value itself";
       return { code: "hidden-value", path: `${path} ${quote(name)}`, found, expected };
