@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
 import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../test/support/agent/example-start.ts";
 import { initialAgent, stepAgent } from "../core/agent/index.ts";
 import { applyChanges, stampOf } from "../core/configuration/index.ts";
 import type { AgentEvent, Change, HeartbeatReport, MessagePacket } from "../core/model/index.ts";
+import { copyForReport } from "./copy-for-report.ts";
+import { PublicTexts } from "./public-texts.ts";
 import { Recorder } from "./recorder.ts";
 import { replayRecording } from "./replay-recording.ts";
 import { openLine, sealLine } from "./step-lines.ts";
@@ -366,5 +369,64 @@ suite("a file that is no whole recording", () => {
     );
     assert.ok(result.kind === "damaged");
     assert.equal(result.problem, "format 2, this release reads 1");
+  });
+});
+
+suite("copy of a recording for a report", () => {
+  const openTexts = (): PublicTexts => {
+    const names = readdirSync("agent", { recursive: true, encoding: "utf8" });
+    const sources = names.filter((name) => /^(core|recording|wire)\/.*(?<!\.test)\.ts$/.test(name));
+    const program = sources.map((name) => readFileSync(`agent/${name}`, "utf8")).join("\n");
+    return new PublicTexts(program, () => false);
+  };
+  /** The same file, as a release wrote it whose head lacks this member. */
+  const without = (member: string, file: string): string => {
+    const [first = "", ...rest] = file.split("\n");
+    const head = openLine(first);
+    assert.ok(head !== null);
+    return sealLine({ ...head, [member]: undefined }) + rest.join("\n");
+  };
+  const recordScript = (script: string): string => {
+    const { step, close } = openAgent();
+    step(report(ALONE), 2);
+    const agent = { standard: "ocf", provider: "lb", type: "track" } as const;
+    const lists = { meta: {}, operations: [], defaultOperations: [] };
+    const empty = { ...lists, group: null, before: null, after: null };
+    step(
+      apply(1, { kind: "createResource", id: "app", agent, parameters: { script }, ...empty }),
+      3,
+    );
+    return close()[0] ?? "";
+  };
+
+  test("has nothing that an inspection quotes, here or in a message, and replays", () => {
+    const { step, close } = openAgent();
+    startPair(step);
+    const problem = `line 2: unknown "MARK é" ${"MARK ".repeat(400)}`;
+    const findings = [{ severity: "blocks", problem, remedy: "" }] as const;
+    const facts = [{ kind: "file", name: "/srv/MARK", value: "MARK" }] as const;
+    const inspection = { resources: [{ resource: "web", findings, facts }] };
+    step({ kind: "inspected", inspection, wallMs: 0, askId: 0 }, 3);
+    for (const packet of packetsOf({ kind: "later", "/s/MARK": [problem] }, 1000)) {
+      step({ kind: "packetReceived", packet }, 4);
+    }
+    const [file = ""] = close();
+    const copy = copyForReport(file, openTexts()) ?? assert.fail("left out");
+    assert.deepEqual([file.includes("MARK"), copy.includes("MARK")], [true, false]);
+    const steps = (text: string) => ({ ...replayRecording(text), head: null });
+    assert.deepEqual(steps(copy), { ...steps(file), kind: "same" });
+  });
+
+  test("the arguments of a script are not recorded", () => {
+    const file = recordScript("/bin/check -u admin:MARK");
+    assert.deepEqual([file.includes("/bin/check "), file.includes("MARK")], [true, false]);
+    assert.equal(replayRecording(copyForReport(file, openTexts()) ?? "").kind, "same");
+  });
+
+  test("a file of an earlier release is left out if its configuration may hold a secret", () => {
+    const isCopied = (file: string) => copyForReport(file, openTexts()) !== null;
+    assert.equal(isCopied(without("hidesArguments", recordScript("/bin/check"))), true);
+    assert.equal(isCopied(without("hidesArguments", recordScript("/bin/check -v"))), false);
+    assert.equal(isCopied(without("hidesWebhooks", recordScript("/bin/check"))), false);
   });
 });

@@ -201,6 +201,7 @@ export class Recorder implements StepRecorder {
       kind: "recording",
       format: RECORDING_FORMAT,
       hidesWebhooks: true,
+      hidesArguments: true,
       release: identity.release,
       node: identity.local.name,
       began: new Date(at + wallAheadMs).toISOString(),

@@ -12,6 +12,7 @@ import {
   type RecordingLine,
   type WrittenEvent,
   withoutBulk,
+  withoutDigest,
   wordsOf,
 } from "./step-lines.ts";
 
@@ -129,19 +130,30 @@ class Replay {
     this.steps += 1;
     const decided = decide(this.#state, this.#events.restore(step.event), step.at);
     this.#state = decided.state;
+    const [was, is] = [this.#compared(step), this.#compared(decided)];
     const isSame =
-      step.failed === undefined && decided.failed === undefined
-        ? step.effects.join("\n") === decided.effects.join("\n")
-        : step.failed !== undefined && decided.failed !== undefined;
+      was.failed === undefined && is.failed === undefined
+        ? was.effects.join("\n") === is.effects.join("\n")
+        : was.failed !== undefined && is.failed !== undefined;
     if (isSame) return null;
     const difference = {
       step: this.steps,
       line,
       time: new Date(step.at + this.#known().wallAheadMs).toISOString(),
       event: nameEvent(step.event),
-      ...describeBoth(step, decided),
+      ...describeBoth(was, is),
     };
     return { kind: "differs", head: this.#known(), difference };
+  }
+
+  /**
+   * What is compared of a step. The stand-ins of a report change the texts that the core makes of
+   * them, and so also whether it has logged such a text before.
+   */
+  #compared(decided: Decided): Decided {
+    if (this.#head?.isForReport !== true) return decided;
+    const effects = decided.effects.filter((mark) => !mark.startsWith("log "));
+    return { ...decided, effects: effects.map(withoutDigest) };
   }
 
   #known(): HeadLine {

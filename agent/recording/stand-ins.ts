@@ -157,7 +157,7 @@ function sameLength(secret: string, count: number): string {
 }
 
 /** Bytes of a text within JSON, without its quotes. */
-function jsonBytes(text: string): number {
+export function jsonBytes(text: string): number {
   return new TextEncoder().encode(JSON.stringify(text)).length - 2;
 }
 

@@ -32,6 +32,10 @@ export type RecordingLine =
       readonly release: string;
       /** Absent in older files, which may hold IPMI keys and the addresses of webhooks. */
       readonly hidesWebhooks?: true;
+      /** Absent in older files, which may hold the arguments of scripts. */
+      readonly hidesArguments?: true;
+      /** True in the copy for a report. Its marks have no digests. */
+      readonly isForReport?: true;
       readonly node: string;
       /** The wall clock at the first step, and how far it is ahead of the steps' times. */
       readonly began: string;
@@ -176,6 +180,11 @@ export function withoutBulk(effect: AgentEffect): AgentEffect {
 /** The mark without its digest, for people. */
 export function wordsOf(mark: string): string {
   return mark.slice(0, -MARK_CHARACTERS - 1);
+}
+
+/** The mark with dashes in the place of its digest, from which a text could be guessed. */
+export function withoutDigest(mark: string): string {
+  return `${wordsOf(mark)} ${"-".repeat(MARK_CHARACTERS)}`;
 }
 
 function textOf(effect: AgentEffect, showBytes: ShowBytes): string {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import {
   mkdirSync,
   mkdtempSync,
@@ -11,11 +12,31 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
+import { findingOf } from "../../agent/core/model/index.ts";
+import { EXAMPLE_STATUS } from "../../test/support/ctl/example-status.ts";
 import { ownPaths } from "../../test/support/ctl/own-paths.ts";
-import { collectHost } from "./collect-host.ts";
+import { NOBODY } from "../../test/support/ctl/run-with-agent.ts";
+import type { AgentClient } from "../agent-client/connect.ts";
+import { runProgram } from "../program.ts";
+import { collectHost, takePart } from "./collect-host.ts";
+import { showJournal } from "./command-outputs.ts";
+import { openReportTexts } from "./report-texts.ts";
 
 const NOON = Date.parse("2026-12-23T12:00:00Z");
 const HOUR_MS = 3_600_000;
+/** In the place of the built programs. */
+const PROGRAM = 'at event x fields kind reason problem stack command "it was killed"';
+/**
+ * What release 0.9.0 has sent of a standby with nginx. The site had words that begin with `MARK`
+ * in its configuration, in a syntax error, in the names of files and in the requests of clients.
+ */
+const OLDER_PART = "ctl/report/part-of-0.9.0.tar.gz";
+
+function readSources(folder: string): string {
+  const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
+  const sources = names.filter((name) => /(?<!\.test)\.ts$/.test(name));
+  return sources.map((name) => readFileSync(join(folder, name), "utf8")).join("\n");
+}
 
 suite("what a host has for a report", () => {
   let folder: string;
@@ -29,9 +50,12 @@ suite("what a host has for a report", () => {
 
   teardown(() => rmSync(folder, { recursive: true }));
 
-  const collect = (sinceMs = 0, untilMs = NOON) =>
+  const collect = (sinceMs = 0, untilMs = NOON, agent?: AgentClient) =>
     collectHost(
       {
+        terminal: { out: assert.fail, data: assert.fail, err: assert.fail },
+        runProgram: agent && runProgram,
+        withAgent: (use) => use(agent ?? NOBODY),
         paths: ownPaths({
           LB_CLUSTER_ETC: join(folder, "etc"),
           LB_CLUSTER_LIB: join(folder, "lib"),
@@ -40,9 +64,10 @@ suite("what a host has for a report", () => {
       },
       join(folder, "to"),
       { sinceMs, untilMs },
-      async () => {},
+      openReportTexts(agent === undefined ? PROGRAM : readSources("agent/core")),
     );
   const textOf = (name: string): string => readFileSync(join(folder, "to", name), "utf8");
+  const allTexts = (): string => readdirSync(join(folder, "to")).map(textOf).join("");
 
   test("the configuration has no passwords and no digests that give them away", async () => {
     const agent = { standard: "ocf", provider: "test", type: "Web" };
@@ -52,23 +77,81 @@ suite("what a host has for a report", () => {
     assert.deepEqual(await collect(), []);
     assert.match(textOf("cib.json"), /"password": "\(hidden\)"/);
     assert.doesNotMatch(textOf("cib.json"), /hunter2|0123456789abcd|f00/);
-    assert.deepEqual(readdirSync(join(folder, "to")), ["cib.json", "cluster.yaml", "versions.txt"]);
+    assert.doesNotMatch(allTexts(), /^secret$/m);
   });
 
-  test("logs and recordings of an earlier build give no secret away", async () => {
+  test("a log keeps our words and the places of a stack, and no other text", async () => {
     writeFileSync(join(folder, "lib/cib.json"), "{}");
-    const command = "lbctl x hexadecimal_kg=SECRET 'value=https://chat.example/SECRET?a=SECRET'";
-    writeFileSync(join(folder, "log/agent.log"), JSON.stringify({ command }));
-    const [older, newer] = ["080000", "090000"].map((at) => `recording-2026-12-23T${at}.000Z.rec`);
-    writeFileSync(join(folder, `log/${older}`), '{}\n{"hexadecimal_kg":"SECRET"}\n');
-    writeFileSync(join(folder, `log/${newer}`), '{"hidesWebhooks":true}\n{"hexadecimal_kg":"*"}\n');
+    const at = "2026-12-23T10:00:00.000Z";
+    const command = "lbctl x hexadecimal_kg=MARK 'value=https://a.example/MARK' 'script=/a MARK'";
+    const stack = "Error: MARK\n at step (/usr/lib/lb-cluster/lb-agent.cjs:12:34)";
+    const entries = [
+      { at, command },
+      { at, reason: "it was killed: MARK", MARK: 1, stack },
+    ];
+    const log = [...entries.map((entry) => JSON.stringify(entry)), '{"at":"MARK'].join("\n");
+    writeFileSync(join(folder, "log/agent.log"), log);
     await collect();
-    const names = readdirSync(join(folder, "to"));
-    assert.doesNotMatch(names.map(textOf).join(""), /SECRET/);
-    assert.deepEqual(
-      names.filter((name) => name.endsWith(".rec")),
-      [newer],
+    assert.doesNotMatch(allTexts(), /MARK/);
+    assert.match(textOf("agent.log"), /"lbctl x .*\n.*"it was killed: \(withheld \d\)"/);
+    assert.match(textOf("agent.log"), /"stack":"lb-agent.cjs:12:34"/);
+  });
+
+  test("the outputs of lbctl have nothing that the agent quotes", async () => {
+    writeFileSync(join(folder, "lib/cib.json"), "{}");
+    const text = 'unknown directive "MARK"';
+    const sides = EXAMPLE_STATUS.nodes.map(({ name }) => ({ node: name, value: "MARK" }));
+    const differences = ["/etc/passwd", "/srv/uploads/MARK", "/etc/MARK"].map(
+      (name) => ({ kind: "file", name, resources: [], sides, sinceWallMs: 1 }) as const,
     );
+    const status = {
+      ...EXAMPLE_STATUS,
+      warnings: [text],
+      findings: [findingOf("malfunction", { text, fix: "rm /srv/uploads/MARK" })],
+      drift: { ...EXAMPLE_STATUS.drift, comparedAtWallMs: 1, differences, differenceCount: 3 },
+    };
+    await collect(0, NOON, {
+      ...NOBODY,
+      getStatus: async () => status,
+      readFiles: async (node, names) =>
+        names.map((name) => ({ name, text: `MARK ${node}`, problem: "" })),
+      listEvents: async (node) => {
+        const times = { atWallMs: Date.now(), atMonotonicMs: 1 };
+        const fields = { problem: text };
+        const event = { id: `${node}-1`, node, code: "readinessWarned", ...times, fields } as const;
+        return { events: [event], hasMore: false };
+      },
+    });
+    assert.doesNotMatch(allTexts(), /MARK/);
+    assert.match(textOf("status.txt"), new RegExp(`Cluster name: ${status.clusterName}`));
+    assert.match(textOf("status.json"), /"code": "malfunction"/);
+    assert.match(textOf("drift.txt"), /file \/etc\/passwd/);
+    assert.match(textOf("timeline.txt"), /readinessWarned problem="\(withheld \d+\)"/);
+  });
+
+  test("the journal keeps the lines of systemd, and our words in the others", () => {
+    const [bySystemd, byAgent] = ["systemd[1]", "lb-agent[70]"].map(
+      (program) => `2026-12-23T10:00:00+0000 ip1 ${program}: `,
+    );
+    const first = `${bySystemd}lb-agent.service: Failed with result 'watchdog'.`;
+    const journal = [first, `${byAgent}it was killed: MARK`, "   MARK"].join("\n");
+    assert.deepEqual(showJournal(journal, openReportTexts(PROGRAM)).split("\n"), [
+      first,
+      `${byAgent}it was killed: (withheld 1)`,
+      "(withheld 2)",
+    ]);
+  });
+
+  test("the part of a node with release 0.9.0 loses all texts of the site", async () => {
+    const from = join(folder, "log");
+    execFileSync("tar", ["-xzf", OLDER_PART, "-C", from]);
+    const [recording = ""] = readdirSync(from).filter((name) => name.endsWith(".rec"));
+    assert.match(readFileSync(join(from, recording), "utf8"), /\/s\/MARKshare/);
+    const openTexts = () => openReportTexts(readSources("agent"));
+    assert.equal((await takePart(from, join(folder, "to"), openTexts)).length, 1);
+    assert.doesNotMatch(allTexts(), /MARK|markname/);
+    assert.match(textOf(recording), /"run webserver start /);
+    assert.match(textOf("agent.log"), /"event":"operationFinished".*"resource":"webserver"/);
   });
 
   test("what is missing or damaged is named, and the rest is there", async () => {
@@ -76,8 +159,8 @@ suite("what a host has for a report", () => {
     rmSync(join(folder, "log"), { recursive: true });
     const problems = await collect();
     assert.equal(problems.length, 2);
-    assert.match(problems[0] ?? "", /no such file.*log/);
-    assert.match(problems[1] ?? "", /JSON/);
+    assert.match(problems[1] ?? "", /no such file.*log/);
+    assert.match(problems[0] ?? "", /JSON/);
     assert.match(textOf("versions.txt"), /^lbctl .*\nNode\.js v/);
   });
 
@@ -97,7 +180,7 @@ suite("what a host has for a report", () => {
       utimesSync(path, endedAtMs / 1000, endedAtMs / 1000);
     }
     await collect(NOON - 2 * HOUR_MS, NOON);
-    assert.equal(textOf("agent.log"), line("10"));
+    assert.equal(textOf("agent.log"), `${line("10")}\n`);
     const found = readdirSync(join(folder, "to")).filter((name) => name.endsWith(".rec"));
     assert.deepEqual(found, ["recording-2026-12-23T090000.000Z.rec"]);
   });

@@ -1,74 +1,97 @@
-/** The parts of a report: those of this host, and the peer's. */
+/**
+ * One host's part of a report. Only the cluster's own configuration and the kernel's tables are
+ * copied; every text of an agent passes through `ReportTexts`.
+ */
 import {
-  appendFileSync,
   copyFileSync,
+  existsSync,
   mkdirSync,
-  readdirSync,
   readFileSync,
-  statSync,
+  renameSync,
   writeFileSync,
 } from "node:fs";
 import { release, version } from "node:os";
-import { join } from "node:path";
-import { execa } from "execa";
-import { isReleasedWord, RELEASE, reportPartName } from "../../agent/core/model/index.ts";
-import { asObject, messageOf, shownCommands } from "../../base/index.ts";
-import type { AgentClient } from "../agent-client/connect.ts";
-import { CtlError, orError, systemCode } from "../ctl-error.ts";
+import { dirname, join } from "node:path";
+import { RELEASE } from "../../agent/core/model/index.ts";
+import { asObject, messageOf } from "../../base/index.ts";
+import { systemCode } from "../ctl-error.ts";
 import { clusterFilePaths } from "../host/cluster-texts.ts";
 import { hideParameterSecrets } from "../parameter-secrets.ts";
 import type { Session } from "../session.ts";
 import { renderJson } from "../shown-facts.ts";
+import { KERNEL_TABLES, writeOutputs } from "./command-outputs.ts";
+import { copyLogs, type Period } from "./copy-logs.ts";
+import { openReportTexts, type ReportTexts } from "./report-texts.ts";
 
-// Everything that this host knows of the cluster, as files without passwords and keys.
-
-/** The period that a report covers, in wall-clock milliseconds. */
-export interface Period {
-  readonly sinceMs: number;
-  readonly untilMs: number;
-}
-
-const LOG_NAME = /^agent\d*\.log$/;
-const RECORDING_NAME = /^recording-(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d+Z)\.rec$/;
-const LEFT_OUT = "An earlier build made this recording. It may hold an IPMI key or a webhook.\n";
-const TIME_OF_LINE = /^\{"at":"([^"]+)"/;
-
-/** Commands of `lbctl` and of the host; if one is missing or fails, its file says so. */
-const COMMANDS: Outputs = {
-  "status.txt": ["lbctl", "status", "--full"],
-  "configuration.txt": ["lbctl", "config"],
-  "drift.txt": ["lbctl", "drift"],
-  "timeline.txt": ["lbctl", "timeline", "--full", "--since", "31d"],
-  "addresses.txt": ["ip", "-details", "address"],
-  "routes.txt": ["ip", "route", "show", "table", "all"],
-  "journal.txt": ["journalctl", "--unit=lb-agent", "--lines=5000", "--no-pager"],
-};
+/** A part without this file comes from a release that copied all texts. */
+const ABOUT_NAME = "README.txt";
+const ABOUT = `Texts that may come from the site's files, from clients or from other programs are
+replaced: by "(withheld N)", and in recordings by tildes. Equal texts have the same number.
+"lbctl status", "lbctl timeline" and "lbctl drift" show them on the host.
+status.json has the code of each warning.
+`;
+const OLDER_RELEASE = "its release is older, so its status, timeline and journal are left out";
+const ALL_TIME: Period = { sinceMs: 0, untilMs: Number.POSITIVE_INFINITY };
 
 /** Writes the files; the agent may be down. Returns what could not be read, one line each. */
 export async function collectHost(
-  { paths }: Pick<Session, "paths">,
+  session: Session,
   folder: string,
   period: Period,
-  run: typeof runForReport,
+  texts = openReportTexts(),
 ): Promise<readonly string[]> {
-  mkdirSync(folder, { recursive: true });
-  const kept = [
+  const { paths } = session;
+  const problems = await writeFiles(folder, [
     () => writeFileSync(join(folder, "versions.txt"), describeVersions()),
     () => copyFileSync(clusterFilePaths(paths.etc).config, join(folder, "cluster.yaml")),
-    () => copyLogs(paths.log, folder, period),
-    () => writeCib(paths.lib, folder),
-  ];
+    async () => writeCib(readJson(join(paths.lib, "cib.json"))["content"], folder, texts),
+    () => copyLogs({ from: paths.log, to: folder }, period, texts),
+  ]);
+  await writeOutputs(session, folder, texts);
+  return problems;
+}
+
+/** Takes the part that a node has sent into the report. Returns warnings, one line each. */
+export async function takePart(
+  from: string,
+  folder: string,
+  openTexts: () => ReportTexts = openReportTexts,
+): Promise<readonly string[]> {
+  if (existsSync(join(from, ABOUT_NAME))) {
+    mkdirSync(dirname(folder), { recursive: true });
+    renameSync(from, folder);
+    return [];
+  }
+  // Its rendered outputs mix our words with quoted ones, and cannot be filtered afterwards.
+  const texts = openTexts();
+  const copied = ["versions.txt", "cluster.yaml", ...Object.keys(KERNEL_TABLES)];
+  const problems = await writeFiles(folder, [
+    ...copied.map((name) => () => copyFileSync(join(from, name), join(folder, name))),
+    async () => writeCib(readJson(join(from, "cib.json")), folder, texts),
+    () => copyLogs({ from, to: folder }, ALL_TIME, texts),
+  ]);
+  return [OLDER_RELEASE, ...problems];
+}
+
+/** Runs each writer, and describes the part. Returns the problems of those that failed. */
+async function writeFiles(
+  folder: string,
+  writers: readonly (() => void | Promise<void>)[],
+): Promise<readonly string[]> {
+  mkdirSync(folder, { recursive: true });
   const problems: string[] = [];
-  for (const keep of kept) {
+  for (const write of writers) {
     try {
-      await keep();
+      await write();
     } catch (error) {
-      // The other files are still useful; if the folder takes no file at all, `run` below fails.
+      // The other files are still useful.
       if (systemCode(error) === "" && !(error instanceof SyntaxError)) throw error;
-      problems.push(messageOf(error));
+      // A parser's message quotes the damaged text.
+      problems.push(error instanceof SyntaxError ? "cib.json: not valid JSON" : messageOf(error));
     }
   }
-  await run(COMMANDS, folder);
+  const missing = problems.map((problem) => `Missing: ${problem}\n`);
+  writeFileSync(join(folder, ABOUT_NAME), [ABOUT, ...missing].join(""));
   return problems;
 }
 
@@ -83,96 +106,13 @@ function describeVersions(): string {
   ].join("\n");
 }
 
-function copyLogs(from: string, folder: string, { sinceMs, untilMs }: Period): void {
-  for (const name of readdirSync(from)) {
-    const path = join(from, name);
-    const isOver = statSync(path).mtimeMs < sinceMs;
-    if (LOG_NAME.test(name) && !isOver) {
-      const lines = readFileSync(path, "utf8").split("\n");
-      const wanted = lines.filter((line) => {
-        const at = Date.parse(TIME_OF_LINE.exec(line)?.[1] ?? "");
-        return !(at < sinceMs || at > untilMs);
-      });
-      writeFileSync(join(folder, name), shownCommands(wanted.join("\n")));
-    }
-    const [, hour, minute, second] = RECORDING_NAME.exec(name) ?? [];
-    if (hour === undefined || isOver) continue;
-    if (Date.parse(`${hour}:${minute}:${second}`) > untilMs) continue;
-    if (mayHoldSecrets(readFileSync(path, "utf8"))) {
-      writeFileSync(join(folder, `${name}.left-out`), LEFT_OUT);
-    } else copyFileSync(path, join(folder, name));
-  }
+function readJson(path: string) {
+  return asObject(JSON.parse(readFileSync(path, "utf8")));
 }
 
-/** A recording cannot be cleaned afterwards: its digests are made of the secrets. */
-function mayHoldSecrets(recording: string): boolean {
-  if (/^.*"hidesWebhooks":true/.test(recording)) return false;
-  const hasWebhook = /recipient/i.test(recording) && /https?:\/\//.test(recording);
-  return hasWebhook || /hexadecimal[_-]kg/.test(recording);
-}
-
-/** The configuration on this disk, without its digests: they would allow guessing passwords. */
-async function writeCib(lib: string, folder: string): Promise<void> {
-  const record: unknown = JSON.parse(readFileSync(join(lib, "cib.json"), "utf8"));
-  const content = { ...asObject(asObject(record)["content"]), lineage: undefined };
-  const shown = await hideParameterSecrets(content);
-  writeFileSync(join(folder, "cib.json"), `${renderJson(shown)}\n`);
-}
-
-/** Longest time for each command; the report is made without those that hang. */
-const COMMAND_MAX_MS = 15_000;
-const OUTPUT_MAX_BYTES = 32 * 1024 * 1024;
-
-/** Commands by the names of the files that get their output. */
-type Outputs = Readonly<Record<string, readonly [string, ...string[]]>>;
-
-/** Runs all commands at once, each into its file. `lbctl` means the running program. */
-export async function runForReport(outputs: Outputs, folder: string): Promise<void> {
-  const own = [...process.execArgv, process.argv[1] ?? ""];
-  const runs = Object.entries(outputs).map(async ([name, [program, ...rest]]) => {
-    const isOwn = program === "lbctl";
-    const args = isOwn ? [...own, ...rest] : rest;
-    const text = await outputOf(isOwn ? process.execPath : program, args);
-    writeFileSync(join(folder, name), isOwn ? text : shownCommands(text));
-  });
-  await Promise.all(runs);
-}
-
-/** A command's whole output, and the reason for a failure that it did not report itself. */
-async function outputOf(program: string, args: readonly string[]): Promise<string> {
-  const { stdout, stderr, failed, timedOut, shortMessage } = await execa(program, args, {
-    stdin: "ignore",
-    reject: false,
-    stripFinalNewline: false,
-    timeout: COMMAND_MAX_MS,
-    killSignal: "SIGKILL",
-    maxBuffer: OUTPUT_MAX_BYTES,
-  });
-  const isExplained = !failed || (stderr !== "" && !timedOut);
-  return `${stdout}${stderr}${isExplained ? "" : `${shortMessage}\n`}`;
-}
-
-/** More parts than the largest archive that a node can produce. */
-const PARTS_MAX = 4000;
-
-/** Fetches a node's own archive, part by part. Returns "" on success, otherwise the reason. */
-export async function fetchReport(
-  agent: AgentClient,
-  node: string,
-  { path, sinceMs, untilMs }: Period & { readonly path: string },
-): Promise<string> {
-  for (let number = 0; number < PARTS_MAX; number++) {
-    const name = reportPartName({ number, sinceMs, untilMs });
-    const files = await orError(agent.readFiles(node, [name]));
-    if (files instanceof CtlError) {
-      return isReleasedWord("unknown-files", files.message)
-        ? "its release cannot create reports"
-        : files.message;
-    }
-    const [part] = files;
-    if (part === undefined || part.problem !== "") return part?.problem ?? "no answer";
-    if (part.text === "") return number === 0 ? "an empty answer" : "";
-    appendFileSync(path, Buffer.from(part.text, "base64"));
-  }
-  return `more than ${PARTS_MAX} parts`;
+/** The configuration without its digests, which would allow guessing passwords. */
+async function writeCib(content: unknown, folder: string, texts: ReportTexts): Promise<void> {
+  const cib = await hideParameterSecrets({ ...asObject(content), lineage: undefined });
+  texts.known.learn({ cib });
+  writeFileSync(join(folder, "cib.json"), `${renderJson(cib)}\n`);
 }

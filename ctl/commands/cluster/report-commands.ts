@@ -16,7 +16,7 @@ import { notWritten, readClusterConfig, requireLocalNode } from "../../host/clus
 import { ENDING_SIGNALS, onSignals } from "../../host/own-process.ts";
 import { runHost } from "../../host/run-host.ts";
 import { oneWord } from "../../parse/parse-values.ts";
-import type { Period } from "../../report/collect-host.ts";
+import type { Period } from "../../report/copy-logs.ts";
 import type { Session } from "../../session.ts";
 import { type Call, isRoot } from "../call.ts";
 import type { CommandSpec } from "../command-kit.ts";
@@ -37,13 +37,13 @@ interface ReportRequest {
 export const REPORT_COMMAND: CommandSpec = {
   name: "report",
   summary:
-    "pack logs, state and configuration of both nodes into one file, without passwords " +
-    "(root only)",
+    "pack logs, state and the cluster's configuration of both nodes into one file, without " +
+    "lines of the site's files or paths of clients (root only)",
   options: [
     ["--to <file>", "the file to write, a tar.gz; by default a timestamped file in this folder"],
     ["--since <time>", "leave out older logs and recordings: 1h, 10:41 or '2026-12-23 10:41'"],
     ["--until <time>", "leave out newer ones"],
-    ["--here", "cover only this host, without asking its agent, which may hang"],
+    ["--here", "cover only this host, and wait only briefly for its agent, which may hang"],
   ],
   progress: "Collecting logs and state",
   run: (call) => {
@@ -124,7 +124,7 @@ async function writeReport(
     pack(path, folder);
     session.terminal.out(
       `${resolve(path)}: recordings, logs, state, configuration and versions of ` +
-        `${had.join(" and ")}, without passwords and keys; only root can read it`,
+        `${had.join(" and ")}, without lines of the site's files; only root can read it`,
     );
   } catch (error) {
     throw notWritten(folder, error);
@@ -164,9 +164,9 @@ interface Work extends Pick<ReportRequest, "period" | "isHere"> {
 async function addLocal(session: Session, local: string, work: Work): Promise<void> {
   const { folder, period, isHere } = work;
   if (!isHere && (await fetchAndUnpack(session, local, work)) === "") return;
-  const { collectHost, runForReport } = await import("../../report/collect-host.ts");
+  const { collectHost } = await import("../../report/collect-host.ts");
   const whole = { ...period, untilMs: period.untilMs === 0 ? Date.now() : period.untilMs };
-  const problems = await collectHost(session, join(folder, FOLDER, local), whole, runForReport);
+  const problems = await collectHost(session, join(folder, FOLDER, local), whole);
   for (const problem of problems) session.terminal.err(`Warning: ${local}: ${problem}`);
 }
 
@@ -189,14 +189,22 @@ async function fetchAndUnpack(
   { folder, period }: Work,
 ): Promise<string> {
   const path = join(folder, `${node}.tar.gz`);
-  const { fetchReport } = await import("../../report/collect-host.ts");
+  const { fetchReport } = await import("../../report/fetch-report.ts");
   const why = await orError(
     session.withAgent((agent) => fetchReport(agent, node, { ...period, path })),
   );
   if (why instanceof CtlError) return why.lines[0] ?? "";
   if (why !== "") return why;
-  const unpacked = runHost("tar", ["-xzf", path, "-C", folder]);
-  return unpacked.isDone ? "" : `its archive: ${unpacked.said}`;
+  const received = mkdtempSync(join(folder, "received-"));
+  const unpacked = runHost("tar", ["-xzf", path, "-C", received]);
+  if (!unpacked.isDone) return `its archive: ${unpacked.said}`;
+  const part = join(received, FOLDER, node);
+  if (!existsSync(part)) return `its archive has no folder ${node}`;
+  const { takePart } = await import("../../report/collect-host.ts");
+  for (const warning of await takePart(part, join(folder, FOLDER, node))) {
+    session.terminal.err(`Warning: ${node}: ${warning}`);
+  }
+  return "";
 }
 
 function pack(path: string, folder: string): void {

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
+import { VIRTUAL_IP } from "../index.ts";
+import { byRole, DEPLOY, MEMBER, openSite, type Site, statusAt } from "./deploy-site.ts";
 import {
   formGuidePair,
   must,
@@ -34,10 +36,7 @@ suite("pair: lbctl report, and the recordings", function () {
   test("a report has what both nodes know now, for root alone, without passwords", async () => {
     const standby = pair.lab.peerOf(pair.lab.host(await whoServes(pair)));
     const said = await must(standby, "lbctl report --to /tmp/both.tar.gz");
-    assert.match(
-      said,
-      /^\/tmp\/both\.tar\.gz: recordings, .* of ip[12] and ip[12], without passwords/,
-    );
+    assert.match(said, /^\/tmp\/both\.tar\.gz: recordings, .* of ip[12] and ip[12], without lines/);
     assert.match(await must(standby, "stat -c %a /tmp/both.tar.gz"), /^600$/m);
     await must(standby, "mkdir /tmp/both && tar -xzf /tmp/both.tar.gz -C /tmp/both");
     for (const { name } of pair.lab.hosts) {
@@ -95,6 +94,55 @@ suite("pair: lbctl report, and the recordings", function () {
       );
       const files = await must(standby, `tar -tzf ${file}`);
       assert.match(files, new RegExp(`^lb-cluster-report/${standby.name}/recording-.*rec$`, "m"));
+    }
+  });
+});
+
+suite("pair: a report of a site that is full of markers", function () {
+  this.timeout(240_000);
+  let site: Site;
+
+  suiteSetup(async () => {
+    site = await openSite("nginx");
+  });
+  suiteTeardown(() => site?.close());
+
+  test("has none of them, and its recordings replay", async () => {
+    const [active, standby] = await byRole(site);
+    const file = site.tenantFile("t2");
+    const lines = [
+      "access_log /var/log/httpd/MARKlog.log;",
+      "add_header X-Key MARKheader;",
+      `location /MARKprefix/ { proxy_pass http://${MEMBER}:8082/MARKbackend/; }`,
+      `location /dead/ { proxy_pass http://${MEMBER}:8099; } # MARKcomment`,
+    ];
+    await must(active, `cat >${file}`, `${lines.join("\n")}\n`);
+    await must(active, `${DEPLOY} --force`);
+    const track = "ocf:lb:track 'script=/bin/echo -u admin:MARKargument' clone";
+    await must(active, `lbctl resource create app ${track} --wait`);
+    for (let round = 0; round < 10; round++) {
+      for (const path of ["/t1/MARKshare", "/dead/MARKbroken?MARKquery"]) {
+        await statusAt(site, VIRTUAL_IP, path);
+      }
+    }
+    await must(active, "echo MARKpage >/var/www/html/MARKfile.html");
+    await must(active, `echo 'add_header X-Edit MARKedit;' >>${file}`);
+    await must(standby, `echo 'MARKdirective on;' >>${file}`);
+    assert.match((await run(active, "lbctl resource check")).stdout, /MARKdirective/);
+    assert.match((await run(active, "lbctl drift")).stdout, /MARKedit/);
+    assert.match((await run(standby, `${DEPLOY} --overwrite`)).stderr, /MARKdirective/);
+
+    await must(active, "lbctl report --to /tmp/site.tar.gz && tar -xzf /tmp/site.tar.gz -C /tmp");
+    const folder = "/tmp/lb-cluster-report";
+    const found = await run(active, `grep -rao 'MARK[a-z]*' ${folder}`);
+    assert.deepEqual([found.status, found.stdout], [1, ""]);
+    for (const { name } of site.lab.hosts) {
+      await must(active, `grep -F '${file}' ${folder}/${name}/drift.txt`);
+      await must(active, `grep -F '${file}:' ${folder}/${name}/timeline.txt`);
+      await must(
+        active,
+        `for one in ${folder}/${name}/*.rec; do lb-agent replay $one || exit; done`,
+      );
     }
   });
 });

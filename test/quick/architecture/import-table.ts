@@ -232,6 +232,7 @@ const IMPORT_TABLE: readonly Row[] = [
     mayImport: [CORE, WIRE, "ctl/", "resource-agents/server-process/expand-glob.ts", ...OUTSIDE],
   },
   { files: "ctl/drill/", mayImport: [API, CORE, WIRE, "ctl/", PAGES, ...OUTSIDE] },
+  { files: "ctl/report/", mayImport: [CORE, RECORDING, "ctl/", ...OUTSIDE] },
   { files: "ctl/", mayImport: [API, CORE, WIRE, ...OUTSIDE] },
   // Runs in a browser: of the product it has types and pure functions alone.
   {
