@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { appendFileSync, chownSync, readFileSync, statSync } from "node:fs";
+import {
+  appendFileSync,
+  chownSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { setup, suite, teardown, test } from "mocha";
@@ -178,6 +186,20 @@ db = sqlite3.connect(sys.argv[1]); db.executescript(sys.argv[2]); os._exit(0)`;
     pair.put("both", pictures("www/media", 3));
     give("ip1", "www/media");
     assert.deepEqual([await missing(), keepsAddress()], [[], false]);
+  });
+
+  test("a folder of the unit's user in /srv counts, although no file names it", () => {
+    const folder = mkdtempSync("/srv/lb-test-");
+    try {
+      writeFileSync(join(folder, "orders"), "an order");
+      const paths = [{ path: "/etc/systemd/system/lb-test.service", role: "unit" }] as const;
+      use({}, { paths, writer: { users: [`${POOL}`], open: [], code: [] } });
+      assert.equal(keepsAddress(), false);
+      chownSync(folder, POOL, POOL);
+      assert.equal(keepsAddress(), true);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
   });
 
   test("an empty folder of state keeps the address, unless it is on shared storage", () => {

@@ -3,7 +3,7 @@
  * docs/reference/missing-data.md has the rules. Nothing is ever changed because of this list.
  */
 import type { Stats } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { findInnermost, isWithin, listParents, NOT_OF_A_SERVER } from "../../base/index.ts";
 import { listFolder, readText } from "../../linux/host-checks/index.ts";
 import type { ServerWriter } from "../../resource-agents/server-process/server-files.ts";
@@ -25,8 +25,11 @@ import {
 /** Most places of one server. */
 export const DATA_PLACES_MAX = 500;
 const WRITABLE_BY_OTHERS = 0o022;
-const NEVER_DATA = /^\/(?:etc|proc|sys|dev|run|var\/(?:run|log|cache|lib\/lb-cluster))(?:\/|$)/;
+export const NEVER_DATA =
+  /^\/(?:etc|proc|sys|dev|run|var\/(?:run|log|cache|lib\/lb-cluster))(?:\/|$)/;
 const OF_ALL_PROGRAMS = /^\/(?:tmp|root|home|opt|srv|(?:usr|var)(?:\/[^/]+)?)?$/;
+/** An application may know its folder of data in one of these without any setting. */
+const USUAL_PARENTS = ["/", "/srv", "/var/lib", "/var/opt", "/var/www"];
 /** A unit that the operator has written, and so probably runs the operator's own application. */
 const OWN_UNIT = /^\/etc\/systemd\/system\/[^/]+\.service$/;
 
@@ -103,9 +106,11 @@ class PlaceFinder {
     const paths = this.#source.paths ?? [];
     for (const store of stores.map(locate))
       if (!findInnermost(this.#places, store.path)) this.#add(store, { isWritten: true });
-    const isOwn = pathsOf(paths, "unit").some((path) => OWN_UNIT.test(path));
+    const ownUnit = pathsOf(paths, "unit").find((path) => OWN_UNIT.test(path));
+    const isOwn = ownUnit !== undefined;
+    const usual = isOwn ? this.#listUsual(basename(ownUnit, ".service"), users) : [];
     const programs = code.map((path) => locate(path).path);
-    for (const name of [...pathsOf(paths, "folder", "guessed"), ...listHomes(users)]) {
+    for (const name of [...pathsOf(paths, "folder", "guessed"), ...listHomes(users), ...usual]) {
       const named = locate(name);
       const stat = this.#look(named.path);
       if (stat === null || findInnermost(this.#places, named.path)) continue;
@@ -118,6 +123,17 @@ class PlaceFinder {
       if (isData && this.#mayUnitWrite(named.path, stat)) this.#add(named, { isWritten: true });
       else if (stat.isDirectory()) this.#search(named, { isContent: false, isWatched: false });
     }
+  }
+
+  /** The folder in /var/lib with the unit's name, and those of its user in the usual places. */
+  #listUsual(unit: string, users: readonly string[]): readonly string[] {
+    const isOfUser = (path: string): boolean => {
+      const stat = this.#items.has(path) ? null : this.#look(path);
+      return stat !== null && stat.uid !== 0 && this.#mayUnitWrite(path, stat);
+    };
+    const all = USUAL_PARENTS.filter((top) => users.length > 0 && !this.#local.isShared(top));
+    const owned = all.flatMap((top) => listFolder(top).map((name) => join(top, name)));
+    return [`/var/lib/${unit}`, ...owned.filter(isOfUser)];
   }
 
   #addItem(item: InventoryItem): void {

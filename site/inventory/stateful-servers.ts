@@ -1,6 +1,6 @@
 /** Tells whether clients would miss data of a server if its virtual IP moved. */
 
-import { type DataPlace, findDataPlaces, openLocalPaths } from "./find-stores.ts";
+import { type DataPlace, findDataPlaces, NEVER_DATA, openLocalPaths } from "./find-stores.ts";
 import { takeInventory } from "./inventory.ts";
 import { listSharedMounts } from "./shared-mounts.ts";
 import type { SiteSource } from "./site-source.ts";
@@ -18,7 +18,8 @@ export function restartsInPlace(
   if (source.writer === undefined) return false;
   const { isShared, locate } = openLocalPaths(source, mounts);
   // An empty folder of state counts too, because a server may write its data only when it stops.
-  if (source.writer.stores?.some((store) => !isShared(locate(store).path))) return true;
+  const isOwn = (store: string) => !NEVER_DATA.test(store) && !isShared(locate(store).path);
+  if (source.writer.stores?.some(isOwn)) return true;
   const isFilled = ({ path }: DataPlace): boolean => {
     const { files, isPastLimit } = listDataPaths(path, isShared);
     return isPastLimit || files.some((file) => readDataFile(file) !== null);

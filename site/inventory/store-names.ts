@@ -10,7 +10,7 @@ import { databaseOf, isByProduct, isChallenge, isGenerated } from "../plan/by-pr
 const DISPOSABLE = /cached?$|^cache|(?:^|[-_.])(?:caches|logs?|sessions?|te?mp|locks?|pids?)$/i;
 /** The same under the names that well-known programs use, and their stores of certificates. */
 const DISPOSABLE_FOLDERS: ReadonlySet<string> = new Set(
-  `templates_c compiled typo3temp wflogs framework thumbs thumbnails varnish squid caddy acme
+  `templates_c compiled typo3temp wflogs thumbs thumbnails varnish squid caddy .acme.sh
   certificates letsencrypt lost+found .git .config .npm .pki .ssh`.split(/\s+/),
 );
 const LIBRARIES = /^(?:node_modules|vendor|\.?venv|site-packages|tests?|fixtures)$/;
@@ -26,7 +26,9 @@ const DATA_FILE = /\.(?:sqlite3?|db|jsonl|ndjson|rdb|aof|bolt)$/;
 export function isDisposableFolder(path: string): boolean {
   const name = basename(path);
   const isKnown = isOfOneHost(path) || isGenerated(path) || isChallenge(path);
-  return isKnown || DISPOSABLE.test(name) || DISPOSABLE_FOLDERS.has(name);
+  // Laravel has its caches, sessions and compiled views there.
+  if (isKnown || path.endsWith("/storage/framework")) return true;
+  return DISPOSABLE.test(name) || DISPOSABLE_FOLDERS.has(name);
 }
 
 /** The same for a file. The journal of a database is nothing without that database. */
