@@ -368,7 +368,8 @@ export async function reportPair(
   }
   if (sites.findings.length > 0) {
     terminal.out(`Serving on ${holder}. ${standby} would not serve the same sites.`);
-    throw failed("the pair is set up, but its hosts differ; to compare them again: lbctl doctor");
+    terminal.out("It has joined, and takes over after a failure. To compare again: lbctl doctor");
+    return;
   }
   terminal.out(tone === "good" ? `Serving on ${holder}. ${standby} is ready.` : state);
   const { differenceCount } = status.drift;
