@@ -280,8 +280,8 @@ async function deployAll(
 }
 
 function deploy(session: Session, id: string, isForced: boolean): Promise<void> {
-  // Whatever the joining host has, it is to become a copy.
-  const options = ["--yes", "--overwrite", "--overwrite-content"];
+  // The joining host gets this configuration, whatever it has. Its other files may be data.
+  const options = ["--yes", "--overwrite"];
   return runStep(
     command("lbctl", "resource", "deploy", id, ...options, ...(isForced ? ["--force"] : [])),
     session,

@@ -154,7 +154,8 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
     // The other host may be gone, and the files that it has brought the last copies.
     const keptFolder = key === BROUGHT ? join(paths.lib, REMOVED_FOLDER) : null;
     // After a join that was interrupted, it is not known what the server has written since.
-    const spared = key === BROUGHT && entry.after === "" ? listDataPlaces(paths.lib) : [];
+    const isUnknown = key === BROUGHT && entry.after === "";
+    const spared = isUnknown ? listDataPlaces(paths.lib, entry.files) : [];
     const former = { folder, listing: readListing(folder), tops: entry.files, spared };
     if (spared.length > 0)
       terminal.out(visibleLine(`Left in place, because it may have data: ${namePaths(spared)}`));

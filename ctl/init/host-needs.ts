@@ -278,11 +278,6 @@ function noteLeftOut({ source }: FoundServer, peer: string): readonly Note[] {
       "data of the server. The other host gets it when it joins, but a pair does not replicate " +
         "data: after a move, clients miss what was written since",
     ),
-    ...note(
-      source.writer === undefined ? [] : (scope.mixed ?? []),
-      "the server may write anywhere in it, so only SQLite files, logs and open files are known " +
-        "to be data there. A rollback removes nothing in it",
-    ),
   ];
 }
 

@@ -86,8 +86,11 @@ export async function listSite(
         files,
         bytes,
         isPastLimit,
+        isOutside,
       }): ListedItem => ({
-        ...{ path, form, kind, compared, isMissing, files, bytes },
+        ...{ path, form },
+        kind: kind === "configuration" && isOutside && notCopied === null ? "content" : kind,
+        ...{ compared, isMissing, files, bytes },
         ...(isPastLimit && { isPastLimit }),
         notCopied: isDeployed ? notCopied : "unit",
       }),

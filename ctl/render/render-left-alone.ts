@@ -125,24 +125,17 @@ export function renderDropped(id: string, former: string, value: string): string
 }
 
 function renderData(
-  { skipped, mixed = [], written = [] }: LeftAlone,
+  { skipped }: LeftAlone,
   isRollback: boolean,
   renderPaths: (paths: readonly string[]) => string,
 ): readonly string[] {
   const data = skipped.filter(({ isData }) => isData);
   const differing = data.filter((one) => one.differing?.length !== 0 && !isOfOneHost(one.path));
-  const line = (text: string, paths: readonly string[]) =>
-    paths.length === 0 ? [] : [`${text}: ${renderPaths(paths)}`];
-  return [
-    ...line(
-      isRollback
-        ? "Data is not rolled back"
-        : "A pair does not replicate data, and each host keeps its own",
-      (isRollback ? data : differing).map(({ path }) => path),
-    ),
-    ...line("Removes nothing, and saves what it replaces, where the server may keep data", mixed),
-    ...line("Left as each host has it, because the server may have written it", written),
-  ];
+  const paths = (isRollback ? data : differing).map(({ path }) => path);
+  const text = isRollback
+    ? "Data is not rolled back"
+    : "A pair does not replicate data, and each host keeps its own";
+  return paths.length === 0 ? [] : [`${text}: ${renderPaths(paths)}`];
 }
 
 function renderUncopied(

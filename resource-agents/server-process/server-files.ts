@@ -36,6 +36,8 @@ export interface ServerWriter {
   readonly code: readonly string[];
   /** Its folders of state and its open databases, whether they are included or not. */
   readonly stores?: readonly string[];
+  /** The folders that systemd makes for its state, caches and logs. */
+  readonly managed?: readonly string[];
   /** True if it does not run, so that only the user of its unit is known. */
   readonly isStopped?: true;
 }

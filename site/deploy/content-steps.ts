@@ -6,7 +6,6 @@ import {
   type FileEntry,
   hasReached,
   isData,
-  isMixed,
   type LeftPath,
   listChanges,
   type Revision,
@@ -45,10 +44,8 @@ export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putCont
   if (plan.content === undefined || changes.length === 0) return { isKept: false, left: [] };
   const { common } = readShared(host, plan.resource);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
-  const { layout } = plan.content;
-  const mayBeData = (path: string) => plan.revision.restores !== 0 && isMixed(layout, path);
   const keeping = {
-    known: [...common.values()].filter(({ path }) => !mayBeData(path)),
+    known: [...common.values()],
     common: plan.revision.restores === 0 ? common : undefined,
     keptFolder,
     folders,
@@ -70,6 +67,7 @@ export function undoContent(host: Host, plan: Plan): void {
     keptFolder,
     mayExpose: true,
     isUndo: true,
+    onLateEdit: "leave",
   });
 }
 

@@ -5,11 +5,11 @@ import {
   type Deployment,
   type DeployRequest,
   type DeployStop,
+  type FileChange,
   type FileEntry,
   type FileScope,
   isContent,
   isExcluded,
-  isMixed,
   type PageAnswer,
   type PageRequest,
   type ProbedPage,
@@ -30,14 +30,21 @@ import type { ServerNeeds } from "../../resource-agents/server-process/server-fi
 import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
 import { readMarks } from "../drift/reverted-host.ts";
-import { checkContent, readContent, scanContent, storeContent } from "../files/content-files.ts";
-import { digestFile, readBytes } from "../files/read-entry.ts";
-import { inFolder, placeOf, unlessChanged, withOpen } from "../files/real-paths.ts";
+import {
+  checkContent,
+  locateContent,
+  readContent,
+  scanContent,
+  storeContent,
+} from "../files/content-files.ts";
+import { digestFile } from "../files/read-entry.ts";
+import { inFolder, lstatOf, placeOf, unlessChanged, withOpen } from "../files/real-paths.ts";
 import { listContents, type RevisionStore } from "../files/revision-store.ts";
 import { findFiles, listSeeds, scanFiles } from "../files/scan-files.ts";
+import { listStockFiles } from "../files/stock-files.ts";
 import { Stopped } from "../files/stopped.ts";
 import { readUndated } from "../files/time-of-writing.ts";
-import type { SiteSource } from "../inventory/index.ts";
+import { openConfigurationTest, type SiteSource } from "../inventory/index.ts";
 import type { ContentLayout, HostContent } from "../plan/content-layout.ts";
 import type { AgentLink } from "./agent-link.ts";
 import { writePages } from "./differing-pages.ts";
@@ -120,8 +127,10 @@ export interface Plan {
   /** The files of the revision in force; "": there is none. */
   readonly inForce: string;
   readonly gone: readonly string[];
-  /** See `listWritten`. */
+  /** From a leader of release 0.9.0: paths of the revision that stay as each host has them. */
   readonly written?: readonly string[];
+  /** The first changes of the leader that are neither configuration, nor pages, nor known data. */
+  readonly code?: readonly FileChange[];
   /** The leader and the follower. */
   readonly hosts: readonly [PlannedHost, PlannedHost];
   readonly first: string;
@@ -154,7 +163,12 @@ interface Requests {
   /** Only a host that sends `marks`, as releases after 0.6.0 do, answers `common` and `undated`. */
   readonly list: [
     { readonly resource: string },
-    RevisionList & { readonly hasLayouts?: true; readonly marks?: readonly number[] },
+    RevisionList & {
+      readonly hasLayouts?: true;
+      readonly marks?: readonly number[];
+      /** It answers `origins`, which release 0.9.0 does not. */
+      readonly hasOrigins?: true;
+    },
   ];
   /** The digest of its `StoredCommon`. */
   readonly common: [{ readonly resource: string }, string];
@@ -180,6 +194,15 @@ interface Requests {
       readonly withData?: boolean;
     },
     { readonly scan: string; readonly existing: readonly string[] },
+  ];
+  /** The time at which each of these paths was written, and those that a distribution has put. */
+  readonly origins: [
+    {
+      readonly layout: ContentLayout;
+      readonly entries: readonly FileEntry[];
+      readonly withStock: boolean;
+    },
+    { readonly writtenAtMs: readonly number[]; readonly stock: readonly string[] },
   ];
   /** Stores files of the content. The answer has the paths that have changed meanwhile. */
   readonly keep: [
@@ -250,7 +273,7 @@ const ANSWERS: {
   list: async ({ store, link, stateFolder }, asked) => {
     const { resource } = (await link.describe(asked.resource)).order;
     const marks = readMarks(stateFolder, resource);
-    return { ...store.readList(resource), hasLayouts: true, marks };
+    return { ...store.readList(resource), hasLayouts: true, hasOrigins: true, marks };
   },
   common: async ({ store, stateFolder }, { resource }) =>
     store.write(toStored(readCommonState(stateFolder, resource))),
@@ -278,6 +301,12 @@ const ANSWERS: {
     const data = withData ? readContent(layout, found.data, pack, found.databases) : found.data;
     const scan = host.store.write({ ...found, data });
     return { scan, existing: paths.filter((path) => fs.existsSync(path)) };
+  },
+  origins: async (_host, { layout, entries, withStock }) => {
+    const locate = locateContent(layout);
+    const timeOf = ({ path }: FileEntry) => unlessChanged(() => lstatOf(locate(path)))?.mtimeMs;
+    const writtenAtMs = entries.map((one) => timeOf(one) ?? 0);
+    return { writtenAtMs, stock: withStock ? listStockFiles(entries) : [] };
   },
   keep: async ({ store, closed }, { layout, entries }) => {
     checkContent(
@@ -364,15 +393,10 @@ export async function serverOf(host: Host, resource: string) {
 /** Lists the files of this host and stores them. Gives the digest of the list. */
 export function storeFiles(host: Host, scope: FileScope, names: readonly string[]) {
   const { files, outside } = scanFiles(scope, names, true);
-  const stored = files.flatMap((entry): FileEntry | [] => {
-    const add = () => host.store.addFile(entry.path, entry.content);
-    if (entry.kind !== "file") return entry;
-    if ((isMixed(scope, entry.path) ? unlessChanged(add) : add()) !== null) return entry;
-    // The server is writing it.
-    const bytes = unlessChanged(() => readBytes(entry.path));
-    return bytes === null ? [] : { ...entry, content: host.store.addBytes(bytes) };
-  });
-  return { files: host.store.write(stored), outside };
+  for (const { kind, path, content } of files) {
+    if (kind === "file") host.store.addFile(path, content);
+  }
+  return { files: host.store.write(files), outside };
 }
 
 /** Gets what this host lacks of a revision from the other one. */
@@ -457,9 +481,10 @@ async function readSurvey(
     ({ kind, path }) => !isOfRelease(path) && (kind !== "content" || !isContent(scope, path)),
   );
   const own = pathsOf(source.paths ?? [], ...LOADED_ROLES);
+  const isConfiguration = openConfigurationTest(source);
   const read = [
     ...asked.names,
-    ...own,
+    ...own.filter((path) => isConfiguration(path) || !isContent(scope, path)),
     ...(asked.withData ? listSeeds(scope) : []),
     ...needed.flatMap((one) => (one.kind === "data" ? one.path : [])),
   ];

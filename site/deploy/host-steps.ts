@@ -7,9 +7,7 @@ import {
   type DeployedServer,
   type Deployment,
   decideUndo,
-  type FileScope,
   hasReached,
-  isMixed,
   type LeftPath,
   listChanges,
   type StepNote,
@@ -34,14 +32,7 @@ import {
   readSharedAcls,
   undoContent,
 } from "./content-steps.ts";
-import {
-  fetchObjects,
-  fetchRevision,
-  type Host,
-  type Plan,
-  serverOf,
-  storeFiles,
-} from "./deploy-host.ts";
+import { fetchRevision, type Host, type Plan, serverOf, storeFiles } from "./deploy-host.ts";
 import { closeDrafts, keepDraft } from "./drafts.ts";
 
 const POLL_MS = 50;
@@ -68,18 +59,8 @@ export async function prepare(context: StepContext): Promise<void> {
   const scope = await (await serverOf(host, plan.resource)).readScope(plan.content?.layout);
   const list = store.readList(plan.resource);
   const isLatest = list.revisions.every(({ number }) => number < plan.revision.number);
-  // What the server writes meanwhile is no reason to stop.
-  const isFixed = (path: string): boolean => !isMixed(scope, path);
-  const fixedOf = (one: FileScope) => ({ ...one, data: one.data?.filter(isFixed) });
-  if (!isLatest || !isDeepStrictEqual(fixedOf(scope), fixedOf(own.scope)))
-    throw new Stopped("changed");
-  const present = storeFiles(host, scope, own.names).files;
-  // This host may have dropped its survey while it was idle. The leader still has it.
-  if (scope.mixed !== undefined) await fetchObjects(host, [own.files]);
-  const [before, now] = [own.files, present].map((digest) =>
-    store.readFiles(store.has(digest) ? digest : "").filter(({ path }) => isFixed(path)),
-  );
-  if (!isDeepStrictEqual(before, now)) throw new Stopped("changed");
+  if (!isLatest || !isDeepStrictEqual(scope, own.scope)) throw new Stopped("changed");
+  if (storeFiles(host, scope, own.names).files !== own.files) throw new Stopped("changed");
   for (const digest of [plan.revision.files, own.fallback, plan.inForce]) {
     await fetchRevision(host, digest);
   }
@@ -267,8 +248,6 @@ function replaceFiles(
     mayExpose: isUndo || plan.wish.isForced,
     isUndo,
     written: plan.written,
-    // An undo on the other host removes only copies that this deployment has brought.
-    goesBack: isUndo ? host.node === deployment.leader : plan.revision.restores !== 0,
     common: isUndo || plan.revision.restores !== 0 ? undefined : readSharedAcls(host, plan),
     surveyed: { files: judged, onEdit: isUndo ? "leave" : "stop" } as const,
   };

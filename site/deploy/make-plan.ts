@@ -6,16 +6,15 @@ import {
   type DeployedServer,
   type DeployRequest,
   type DeployStop,
+  type FileChange,
   findStepBack,
   isContent,
   isExcluded,
   isInTree,
-  isMixed,
   joinRevisions,
   listChanges,
   type NewRoot,
   type PageRequest,
-  type Revision,
   type ShownPlan,
   withoutEdits,
 } from "../../agent/core/deployment/index.ts";
@@ -29,8 +28,9 @@ import { openGateLister, openResolver, realOf } from "../files/real-paths.ts";
 import { Stopped } from "../files/stopped.ts";
 import { restartsInPlace } from "../inventory/index.ts";
 import { withSharedAcl } from "../plan/choose-acl.ts";
+import { isPage, listCodeChanges } from "../plan/code-changes.ts";
 import { toFileChange } from "../plan/content-changes.ts";
-import { listOutermost, targetOfLink } from "../plan/content-layout.ts";
+import { targetOfLink } from "../plan/content-layout.ts";
 import { listRevisions, NAMED_MAX } from "../plan/list-revisions.ts";
 import { type PairSurvey, planSite, type SitePlan } from "../plan/plan-site.ts";
 import { isSameEntry } from "../plan/three-way.ts";
@@ -44,6 +44,7 @@ import {
 } from "./deploy-host.ts";
 import { listDrafts, noteRefused } from "./drafts.ts";
 import { canEject } from "./ejecting-pages.ts";
+import { findOutdated } from "./joining-host.ts";
 import { listObjections, nameWays, tryAhead } from "./look-ahead.ts";
 import { findNewRoots, findSharedRoots } from "./new-roots.ts";
 import { chooseBackends, planProbes, probeFormer, runTrials } from "./probes.ts";
@@ -96,13 +97,14 @@ export async function makePlan(host: Host, request: DeployRequest) {
     { ...found, request, changes, edited, undefinedNames, patch, configCount: configured.length },
     { node, id: randomUUID(), atWallMs: Date.now() },
   );
-  const method = await chooseMethod(host, { ...found, cluster, request, hosts, stale });
+  const code = listCodeChanges(found.pair.content, content.patch);
+  const method = await chooseMethod(host, { ...found, cluster, request, hosts, stale, code });
   const plan: Plan = {
     ...{ resource, inForce: found.inForce, gone, hosts, first, ...method, ...listed },
     sparesLeader: isCopy && first !== node && !request.isRestart && files === here.files,
     ...{ wish: request, wishes: listRequests(request, cluster) },
     ...(content.planned && { content: content.planned }),
-    ...(found.written.length > 0 && { written: found.written }),
+    ...(code.length > 0 && { code: code.slice(0, NAMED_MAX) }),
     ...(isEqual && stale.length === 0 && { untouched: listUntouched(found, request) }),
   };
   const unread = stale.flatMap((one) =>
@@ -138,20 +140,22 @@ async function chooseMethod(
     readonly request: DeployRequest;
     readonly hosts: Plan["hosts"];
     readonly stale: readonly Survey[];
+    readonly code: readonly FileChange[];
   },
 ): Promise<Pick<Plan, "needsRestart" | "isInPlace" | "isOnlyReloaded">> {
-  const { server, cluster, request, hosts, stale, files, lists, site } = given;
+  const { server, cluster, request, hosts, stale, files, lists, site, code } = given;
   const isUnit = server.readWriter !== undefined;
   const needsRestart =
     request.isRestart === true ||
     // Only a start shows that a new host's unit runs with these files.
     (isUnit && lists.some(({ inForce }) => inForce === 0)) ||
     stale.some(({ unread }) => unread?.needsRestart) ||
+    code.some(({ path }) => server.isReadAtStart?.(path)) ||
     hosts.some((one) => isRestartDue(store, restartFacts(server, one), one.fallback, files));
   if (!isUnit) return { needsRestart };
   return needsRestart
     ? { needsRestart, isInPlace: cluster.hasData || restartsInPlace(await server.readSource()) }
-    : { needsRestart, isOnlyReloaded: site.changes.length + stale.length > 0 };
+    : { needsRestart, isOnlyReloaded: site.changes.length + code.length + stale.length > 0 };
 }
 
 /** The sites that need no comparison, if both servers have loaded this configuration before. */
@@ -220,11 +224,18 @@ async function surveyContent(
     .flatMap(({ changes }) => changes)
     .flatMap(({ from }) => (from?.kind === "link" ? targetOfLink(from) : []));
   const scans = await scanHosts(host, { ...agreed, resource }, links, list.inForce === 0);
+  // Half of a release must not start, so code is never left out as large pages are.
+  const large = scans.source.scan.large.find(
+    (path) => agreed.layout.tops.includes(path) && !isPage(agreed.source, path),
+  );
+  if (large !== undefined && pair.restored === undefined) throw new Stopped("tooLarge", large);
   const isUndeployed = pair.current === undefined;
   const isRecent = (path: string): boolean => hasChangedSince(path, pair.current?.atWallMs ?? 0);
   const content = { ...scans, list, isUndeployed, moving: new Set<string>(), isRecent };
   const isTargetServing = holders.includes(agreed.target.node);
-  return { ...pair, published, content: { ...content, isTargetServing } };
+  const history = { revisions: pair.revisions, hasOrigins: lists[0].hasOrigins === true };
+  const outdated = list.inForce === 0 && { outdated: await findOutdated(host, content, history) };
+  return { ...pair, published, content: { ...content, isTargetServing, ...outdated } };
 }
 
 /** The content's part of the plan, in the form that both hosts store. */
@@ -303,7 +314,7 @@ function isDueAnyway(
 
 async function describeLeft(
   { peer }: Host,
-  { here, there, content, renewals, site, pair, server, restored, written }: Found,
+  { here, there, content, renewals, site, pair, server, restored }: Found,
 ): Promise<Pick<ShownPlan, "data" | "left">> {
   const hasChanges = site.changes.length + content.patch.length > 0;
   const uncopied = restored ? [] : listUncopied(await server.readSource(), hasChanges);
@@ -314,7 +325,6 @@ async function describeLeft(
     ...content.skipped.map((one) => ({ ...one, gates: listGates(one.path) })),
   ];
   const kept = { kept: content.kept.slice(0, NAMED_MAX), keptCount: content.kept.length };
-  const mixed = listOutermost([here, there].flatMap(({ scope }) => scope.mixed ?? []));
   return {
     data: skipped.flatMap(({ path, why }) => (why === "writable" ? path : [])).slice(0, NAMED_MAX),
     left: {
@@ -325,8 +335,6 @@ async function describeLeft(
         pair.content?.target.existing.includes(path),
       ),
       unfollowed: pair.content?.source.unfollowed ?? [],
-      ...(restored && mixed.length > 0 && { mixed }),
-      ...(written.length > 0 && { written: listOutermost(written).slice(0, NAMED_MAX) }),
       ...(uncopied.length > 0 && { uncopied: uncopied.slice(0, NAMED_MAX) }),
     },
   };
@@ -477,11 +485,11 @@ export function isRunningAlready({
 }
 
 /** What was edited on the leader since its files served. */
-export function listOwnChanges({ store }: Host, { hosts: [own] }: Plan): Revision["changes"] {
-  const all = listChanges(store.readFiles(own.fallback), store.readFiles(own.files));
-  // New files where the server writes are mostly uploads, and would crowd the edit out.
-  const edits = all.filter(({ path, how }) => how !== "added" || !isMixed(own.scope, path));
-  return edits.length > 0 ? edits : all;
+export function listOwnChanges({ store }: Host, { hosts: [own], code = [] }: Plan) {
+  const edits = listChanges(store.readFiles(own.fallback), store.readFiles(own.files));
+  // New files beside the code may be uploads, and would crowd the edit out.
+  const all = [...edits, ...code.filter(({ how }) => how !== "added")];
+  return all.length > 0 ? all : code;
 }
 
 function listRequests(

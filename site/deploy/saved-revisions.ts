@@ -9,7 +9,6 @@ import {
   byPath,
   type FileEntry,
   type FileScope,
-  isMixed,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
 import { type BackupGap, isWithin } from "../../base/index.ts";
@@ -146,7 +145,6 @@ export function restoreRevisions(
         ...keeping,
         scope: withPresentData(scope, files, content?.site),
         files,
-        goesBack: true,
         gone: [],
         isFirst: true,
       }),
@@ -190,7 +188,7 @@ function planRestore(saved: SavedContent, limits: Parameters<typeof scanContent>
       links: [],
       served: { source: layout.tops.filter((top) => !unlisted.includes(top)), target: [] },
     },
-    isOverwritten: (path) => wanted.has(path) || !isMixed(own, path),
+    isOverwritten: (path) => wanted.has(path),
   });
   checkContent(layout, changes, limits.closed);
   return { layout, changes };
@@ -206,8 +204,6 @@ function withPresentData(scope: FileScope, files: readonly FileEntry[], site?: S
   const owners = files.flatMap(({ kind, owner }) => (kind === "folder" ? owner.split(":", 1) : []));
   const users = [...new Set(owners)].filter((name) => name !== "root");
   const { writer = { users, open: [], code: [] }, included } = site;
-  const { data: own = [], mixed = [] } = readScope({ ...source, paths: [], included, writer });
-  if (site.writer !== undefined) return { ...scope, data: [...data, ...own], mixed };
-  // Without the server's user, as in a backup of release 0.8.0, any owner of a folder may be it.
-  return { ...scope, data, mixed: users.length === 0 ? [] : [...own, ...mixed] };
+  const { data: own = [] } = readScope({ ...source, paths: [], included, writer });
+  return { ...scope, data: site.writer === undefined ? data : [...data, ...own] };
 }

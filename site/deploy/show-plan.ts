@@ -5,7 +5,6 @@ import {
   findWithdrawal,
   type ShownPlan,
 } from "../../agent/core/deployment/index.ts";
-import { coversPath } from "../../base/index.ts";
 import { showChange } from "../files/read-changes.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import { toFileChange } from "../plan/content-changes.ts";
@@ -49,20 +48,12 @@ export function showChanges(
   const folders = plan.common.filter(({ kind }) => kind === "folder");
   const old = byPath([...folders, ...site.base, ...patch.flatMap(({ from }) => from ?? [])]);
   const next = byPath([...folders, ...site.files, ...patch.flatMap(({ to }) => to ?? [])]);
-  const named = pair.included.flatMap((word) => (word.endsWith("/") ? word.slice(0, -1) : []));
-  const isPage = ({ path }: { readonly path: string }): boolean =>
-    !pair.texts.has(path) &&
-    !path.startsWith("/etc/") &&
-    named.some((one) => coversPath(one, path));
-  const pages = [...site.changes.filter(isPage), ...patch.map(toFileChange)];
-  const all = [
-    ...site.changes.filter((one) => !isPage(one)),
-    ...pages.map((one) => ({ ...one, isContent: true }) as const),
-  ];
+  const pages = patch.map(toFileChange);
+  const all = [...site.changes, ...pages.map((one) => ({ ...one, isContent: true }) as const)];
   const changes = (isFull ? all : all.slice(0, NAMED_MAX)).map((one, at) => ({
     ...one,
     lines: isFull || at < SHOWN_MAX ? showChange(store, one.path, old, next) : [],
   }));
-  const tops = [...(pair.content?.layout.tops ?? []), ...named];
+  const tops = pair.content?.layout.tops ?? [];
   return { changes, changeCount: all.length, content: sumUpByFolder(pages, tops) };
 }

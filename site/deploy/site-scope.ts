@@ -53,18 +53,16 @@ export function readScope(source: SiteSource, layout?: ContentLayout): FileScope
   const whole = { ...scope, trees, data: [...new Set(data)].sort() };
   if (layout === undefined) return whole;
   const open = scope.trees.filter((tree) => !trees.includes(tree) && !isInRelease(layout, tree));
-  // The layout has what both hosts have found, by real paths.
+  // Only a leader of release 0.9.0 takes such a folder into a revision. It removes nothing there.
+  const itemOf = openItemFinder(items);
   const follow = openResolver();
-  const mixed = [...(scope.mixed ?? []), ...(layout.mixed ?? [])].flatMap((folder) => [
-    folder,
-    ...trees.flatMap((tree) => {
-      const { real } = follow(tree);
-      return isWithin(folder, real) ? tree + folder.slice(real.length) : [];
-    }),
-  ]);
+  const mixed = trees.filter((tree) => {
+    const item = itemOf(follow(tree).real);
+    return item?.isOutside === true && item.form === "tree";
+  });
   return {
     ...{ ...whole, shared: [...scope.shared, ...open], content },
-    ...(mixed.length > 0 && { mixed: [...new Set(mixed)].sort() }),
+    ...(mixed.length > 0 && { mixed }),
   };
 }
 
@@ -85,19 +83,27 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
   const links = [...new Set([...roots, ...assumed])]
     .map(follow)
     .flatMap(({ real, links }) => links.map((link) => [link, real] as const));
-  const switches = [...new Set(links.map(([link]) => link))].filter((link) =>
+  const own = source.configs.map(findTree);
+  const ofCode = [...(source.writer?.code ?? []), ...inventory.scope.trees]
+    .map(follow)
+    .flatMap((one) => one.links)
+    .filter((link) => isFolderOutside(itemOf(follow(link).real), follow(link).real));
+  const switches = [...new Set([...links.map(([link]) => link), ...ofCode])].filter((link) =>
     isBeside(link, follow(link).real),
   );
-  const own = source.configs.map(findTree);
   const included = inventory.scope.trees.map((path): IncludedPlace => {
     const { real, links } = follow(path);
     const item = itemOf(real);
     const isFolder = (one: string): boolean =>
       follow(one).real === one && (itemOf(one)?.kind === "shared" || !!lstatOf(one)?.isDirectory());
-    const mayBeContent = !own.includes(path) && item?.isNamed !== true;
-    const isKnown = hints.former.includes(path) || isInRelease({ switches }, path);
     const folder = [...listParents(path), path].findLast(isFolder) ?? "";
-    return { path, real, links, folder, isContent: mayBeContent && (isKnown || isServed(item)) };
+    if (own.includes(path)) return { path, real, links, folder, isContent: false };
+    const isKnown = hints.former.includes(path) || isInRelease({ switches }, path);
+    // A server that refuses its configuration does not say which single files it reads.
+    const mayBeRead = source.paths === null && item?.form === "file";
+    const isOutside = isKnown || isServed(item) || (item?.isOutside === true && !mayBeRead);
+    const isContent = item?.isNamed !== true && (isKnown || isServed(item));
+    return { path, real, links, folder, isContent, ...(isOutside && { isOutside }) };
   });
   const data = [...new Set(items.flatMap((item) => listNamedData(item, included)))];
   const places = [
@@ -116,7 +122,6 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
     .map(({ real }): LeftContent => ({ path: real, why: "unsafe" }));
   return {
     ...{ places, roots, links, switches },
-    ...(inventory.scope.mixed && { mixed: inventory.scope.mixed }),
     served: roots.map((root) => follow(root).real),
     unfollowed: inventory.scope.trees
       .map(follow)
@@ -126,6 +131,11 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
     ),
     left: [...unsafe, ...written, ...items.flatMap((item) => (item.data ? [] : toLeft(item)))],
   };
+}
+
+/** True for a folder that is deployed as content, as a release of an application is. */
+function isFolderOutside(item: InventoryItem | undefined, real: string): boolean {
+  return item?.isOutside === true && item.notCopied === null && !!lstatOf(real)?.isDirectory();
 }
 
 /** The real paths of data. A database has journals that come and go. */
@@ -138,7 +148,7 @@ function listDataPaths({ path, data }: InventoryItem): readonly string[] {
 function listNamedData(item: InventoryItem, included: readonly IncludedPlace[]) {
   if (item.data === undefined) return [];
   const around = included.filter(({ real }) => isWithin(item.path, real));
-  if (around.some(({ real, isContent }) => isContent && real !== item.path)) return [];
+  if (around.some(({ real, isOutside }) => isOutside && real !== item.path)) return [];
   return around.flatMap(({ path: name, real }) =>
     listDataPaths(item).map((path) => name + path.slice(real.length)),
   );
@@ -154,18 +164,19 @@ function isServed(item: InventoryItem | undefined): boolean {
 function listInnerRoots({ items }: Inventory, included: readonly IncludedPlace[]) {
   const placeOf = openItemFinder(included);
   return items
-    .filter(
-      ({ kind, role, isNamed }) => kind === "content" && ROOT_ROLES.includes(role) && !isNamed,
-    )
-    .filter(({ path }) => placeOf(path)?.isContent === false && placeOf(path)?.path !== path)
+    .filter(({ kind, role }) => kind === "content" && ROOT_ROLES.includes(role))
+    .filter(({ path }) => {
+      const place = placeOf(path);
+      return place !== undefined && !place.isOutside && place.path !== path;
+    })
     .map(
       ({ path }): IncludedPlace => ({ path, real: path, links: [], folder: "", isContent: true }),
     );
 }
 
-function toLeft({ path, role, notCopied, isNamed }: InventoryItem): readonly LeftContent[] {
+function toLeft({ path, role, notCopied }: InventoryItem): readonly LeftContent[] {
   const isQuiet = notCopied === "shared" || notCopied === "excluded" || role === "state";
-  if (isQuiet || isNamed || role === "server-folder") return [{ path, why: "other" }];
+  if (isQuiet || role === "server-folder") return [{ path, why: "other" }];
   return notCopied === "too-large" || notCopied === "writable" ? [{ path, why: notCopied }] : [];
 }
 

@@ -7,12 +7,12 @@ import {
   listChanges,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
-import { isWithin } from "../../base/index.ts";
+import { isWithin, listParents } from "../../base/index.ts";
 import { openWriteTest } from "../../resource-agents/server-process/written-folders.ts";
 import { listContents } from "../files/revision-store.ts";
 import { Stopped } from "../files/stopped.ts";
 import type { SiteSource } from "../inventory/index.ts";
-import { type ContentChange, diffContent } from "../plan/content-changes.ts";
+import type { ContentChange } from "../plan/content-changes.ts";
 import {
   type ContentLayout,
   type ContentScan,
@@ -21,14 +21,7 @@ import {
 } from "../plan/content-layout.ts";
 import type { ContentPlan, ScannedHost } from "../plan/plan-content.ts";
 import type { PairSurvey, PublishedPages } from "../plan/plan-site.ts";
-import {
-  ask,
-  askTogether,
-  fetchObjects,
-  fetchRevision,
-  type Host,
-  isStillStored,
-} from "./deploy-host.ts";
+import { ask, askTogether, fetchObjects, type Host, isStillStored } from "./deploy-host.ts";
 
 /** Pages that both hosts have changed, and that are looked into. */
 const RIVALS_MAX = 20;
@@ -175,31 +168,42 @@ export async function listPublished(
     await fetchObjects(host, listContents(changes.flatMap(({ from }) => from ?? [])));
     return changes;
   };
-  const read = async (revision: Revision): Promise<PublishedPages> => {
-    const { content, pages, files, replaces } = revision;
-    const before = revisions.find(({ number }) => number === replaces);
-    const isFirstCopy = before === undefined || (before.state === "found" && before.replaces === 0);
-    const named = revision.changes.map(({ path }) => path).filter(back.isContent);
-    const none = { changes: [], isAlone: false, lost: isFirstCopy || pages === "" ? [] : named };
-    if (content) return { changes: await readStored(content), isAlone: true, lost: [] };
-    if (pages) {
-      try {
-        return { changes: await readStored(pages), isAlone: false, lost: [] };
-      } catch (error) {
-        // A host that has run release 0.5.0 since has swept these objects.
-        if (error instanceof Stopped && error.stop.code === "failed") return none;
-        throw error;
-      }
+  const readPatch = async ({ content, pages }: Revision) => {
+    try {
+      return content || pages ? await readStored(content || pages || "") : [];
+    } catch (error) {
+      // A host that has run release 0.5.0 since has swept these objects.
+      if (!content && error instanceof Stopped && error.stop.code === "failed") return [];
+      throw error;
     }
-    // Up to release 0.4.0, each revision has the whole content.
-    if (content === "" || before === undefined || before.content !== undefined) return none;
-    for (const digest of [before.files, files]) await fetchRevision(host, digest);
-    const [from, to] = [store.readFiles(before.files), store.readFiles(files)];
-    const changed = new Set(listChanges(from, to).map(({ path }) => path));
-    const changes = diffContent(byPath(from), byPath(to)).filter(
-      ({ path }) => changed.has(path) && back.isContent(path),
+  };
+  /** Up to release 0.9.0, the files of a revision may lie outside the configuration. */
+  const readAmongFiles = async (before: Revision, revision: Revision) => {
+    const [from, to] = await Promise.all(
+      [before, revision].map(async ({ files }) => {
+        await fetchObjects(host, [files]);
+        return store.readFiles(files).filter((one) => !one.isSingle && back.isContent(one.path));
+      }),
     );
-    return { changes, isAlone: [...changed].every(back.isContent), lost: [] };
+    const [old, next] = [byPath(from ?? []), byPath(to ?? [])];
+    const wasDeployed = (path: string) => [path, ...listParents(path)].some((one) => old.has(one));
+    const changes = listChanges(from ?? [], to ?? [])
+      .filter(({ path }) => wasDeployed(path))
+      .map(({ path }) => ({ path, from: old.get(path) ?? null, to: next.get(path) ?? null }));
+    await fetchObjects(host, listContents(changes.flatMap((one) => one.from ?? [])));
+    return changes;
+  };
+  const read = async (revision: Revision): Promise<PublishedPages> => {
+    const before = revisions.find(({ number }) => number === revision.replaces);
+    const isFirstCopy = before === undefined || (before.state === "found" && before.replaces === 0);
+    const isOfFiles = before !== undefined && before.files !== revision.files;
+    const changes = [
+      ...(await readPatch(revision)),
+      ...(isOfFiles ? await readAmongFiles(before, revision) : []),
+    ];
+    const isKnown = changes.length > 0 || isFirstCopy || revision.pages === "";
+    const lost = isKnown ? [] : revision.changes.map(({ path }) => path).filter(back.isContent);
+    return { changes, isAlone: true, lost };
   };
   const published: PublishedPages[] = [];
   for (const one of revisions) {

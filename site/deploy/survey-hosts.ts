@@ -17,7 +17,6 @@ import {
   type Revision,
   type RevisionList,
 } from "../../agent/core/deployment/index.ts";
-import { coversPath } from "../../base/index.ts";
 import {
   isRenewal,
   keepRenewals,
@@ -39,7 +38,6 @@ import type { ContentLayout } from "../plan/content-layout.ts";
 import type { PairSurvey } from "../plan/plan-site.ts";
 import { COMMENTED_BYTES_MAX } from "../plan/same-meaning.ts";
 import { isSameEntry } from "../plan/three-way.ts";
-import { listWritten, type WrittenFacts } from "../plan/written-files.ts";
 import {
   ask,
   fetchObjects,
@@ -55,7 +53,7 @@ export interface Known {
   readonly current: Revision | undefined;
   readonly restored: Revision | undefined;
   readonly lists: readonly [
-    other: RevisionList & Partial<Pick<HostHistory, "marks">>,
+    other: RevisionList & Partial<Pick<HostHistory, "marks">> & { readonly hasOrigins?: true },
     own: RevisionList,
   ];
 }
@@ -78,7 +76,7 @@ export async function surveyHosts(
   const [here, there] = await askBoth(host, request, known, { singles, layout });
   const sides = { here: readAll(here.files), there: readAll(there.files) };
   const present = byPath([...sides.there, ...sides.here]);
-  // Up to release 0.4.0, revisions have the content too.
+  // Revisions of earlier releases have files outside the configuration too.
   const withoutContent = (revision: Revision | undefined): readonly FileEntry[] =>
     store.readFiles(revision?.files ?? "").flatMap((one) => {
       if (!isContent(scope, one.path) || isSingleOf(revision, one)) return one;
@@ -98,7 +96,10 @@ export async function surveyHosts(
     restored: withoutContent(restored),
   });
   const wanted = byPath(chosen.files);
-  const gone = singles.filter(
+  const amongContent = deployed.flatMap(({ path, kind }) =>
+    kind !== "folder" && isContent(scope, path) ? path : [],
+  );
+  const gone = [...new Set([...singles, ...amongContent])].filter(
     (one) => !wanted.has(one) && (restored ? isContent(scope, one) : !existsSync(one)),
   );
   const owned = await findOwned(host, [here, there], (one) =>
@@ -110,9 +111,7 @@ export async function surveyHosts(
     here: describeHost(here, sides.here, own === true),
     there: describeHost(there, sides.there, other === true),
   };
-  const states = { revision: byPath(deployed), common, removed, wanted: chosen.files };
-  const written = findWritten(hosts, { ...known, request, texts }, states);
-  const staying = new Set([...owned.map(({ path }) => path), ...written]);
+  const staying = new Set(owned.map(({ path }) => path));
   // A data folder itself is created where it is missing.
   const isLeft = (path: string): boolean =>
     isData(there.scope, path) || (isData(here.scope, path) && !here.scope.data?.includes(path));
@@ -126,7 +125,7 @@ export async function surveyHosts(
   const pair: PairSurvey = {
     ...{ ...hosts, texts },
     ...{ revisions: joinRevisions(known.lists), current, restored, gone, removed, isDeployed },
-    ...{ deployed: renewed.files, wanted: chosen.files, included: here.included ?? [] },
+    ...{ deployed: renewed.files, wanted: chosen.files },
     renewed: new Set([...diffContent(before, wanted).map(({ path }) => path), ...chosen.outdated]),
     readText: (entry) =>
       store.has(entry.content) ? readText(store, entry, COMMENTED_BYTES_MAX) : "",
@@ -136,7 +135,7 @@ export async function surveyHosts(
   // Both hosts have got the renewals, also if no comparison has seen that yet.
   const shared = applyChanges(common, diffContent(byPath(deployed), byPath(renewed.files)));
   const found = { pair, renewals, server, scope, here, there };
-  return { ...found, read, owned, written, inForce, common: shared };
+  return { ...found, read, owned, inForce, common: shared };
 }
 
 function openRevisionReader(store: RevisionStore, scope: FileScope) {
@@ -160,30 +159,7 @@ type NamedSurvey = Survey & { readonly node: string };
 function describeHost(survey: NamedSurvey, files: readonly FileEntry[], isCurrent: boolean) {
   const { node, identity = [node], problem, isRefused = false, unread } = survey;
   const isUnread = (unread?.paths.length ?? 0) > 0;
-  const { scope, included = [] } = survey;
-  return {
-    ...{ node, files, identity, isCurrent, isBroken: problem !== "", isRefused, isUnread },
-    ...{ included, ...(scope.mixed && { mixed: scope.mixed }) },
-  };
-}
-
-/** The paths that a server may have written, and that stay as each host has them. */
-function findWritten(
-  { here, there }: Record<"here" | "there", ReturnType<typeof describeHost>>,
-  given: Known & { readonly request: DeployRequest; readonly texts: ReadonlySet<string> },
-  states: Omit<WrittenFacts, "isRollback" | "isEdit" | "isNamed">,
-): readonly string[] {
-  const { current, restored, request, texts } = given;
-  const named = here.included.flatMap((word) => (word.endsWith("/") ? word.slice(0, -1) : []));
-  // Whoever asks for the revision in force, or has files that cannot serve, wants no edit kept.
-  const isRepair = restored && (restored === current || here.isBroken || here.isRefused);
-  const discardsEdits = request.overwrites === true || isRepair === true;
-  const toHost = (one: typeof here) => ({ ...one, isCurrent: one.isCurrent && !!current });
-  return listWritten(toHost(here), toHost(there), {
-    ...{ ...states, isRollback: restored !== undefined },
-    isEdit: (path) => discardsEdits || texts.has(path),
-    isNamed: (path) => named.some((one) => coversPath(one, path)),
-  });
+  return { node, files, identity, isCurrent, isBroken: problem !== "", isRefused, isUnread };
 }
 
 /** The files that the server reads as text, by their names and their real paths. */

@@ -92,7 +92,7 @@ suite("the data of a server", () => {
       order("ip1", "second");
       pair.put("ip1", { "app/code": "bad" });
       assert.equal((await pair.deploy("ip1", { breaksOn: "ip1" })).stop?.code, "pageBroken");
-      assert.deepEqual(onBoth("app/code"), ["one", "one"]);
+      assert.deepEqual(onBoth("app/code"), ["bad", "one"], "the undo takes back its own copy");
       assert.equal(read("ip1", "app/uploads/second"), "second");
       assert.equal(read("ip1", DATABASE), database("second"));
     });

@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { readText } from "../../linux/host-checks/read-files.ts";
 import { digestFile, digestSamples, PART_BYTES } from "../files/read-entry.ts";
+import { WELCOME_PAGES } from "../files/stock-files.ts";
 import {
   DATED_BYTES_MAX,
   digestUndated,
@@ -12,11 +13,6 @@ import {
 import { COMMENTED_BYTES_MAX, openNameRemover, withoutComments } from "../plan/same-meaning.ts";
 import { type ManifestEntry, PLACEHOLDER } from "./manifest.ts";
 
-/** The welcome pages that Debian's packages copy into the stock root, and so do not own. */
-export const WELCOME_PAGES = [
-  "/usr/share/apache2/default-site/index.html",
-  "/usr/share/nginx/html/index.html",
-];
 /** A larger file is not there to show which host serves. */
 const ANONYMOUS_MAX_BYTES = 16 * 1024;
 

@@ -7,6 +7,7 @@ import { lstatSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { byPath, type FileEntry, REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
 import { compareText, findInnermost, isWithin } from "../../base/index.ts";
+import { openConfigurationTest } from "../inventory/configuration.ts";
 import { COPIED_MAX, takeInventory } from "../inventory/inventory.ts";
 import { listSharedMounts } from "../inventory/shared-mounts.ts";
 import { listOutermost } from "../plan/content-layout.ts";
@@ -169,14 +170,14 @@ export function restoreFormer(
   return { isKept, left };
 }
 
-/** The places that have data or may have it, for all servers that were deployed on this host. */
-export function listDataPlaces(stateFolder: string): readonly string[] {
+/** Those of these places, and of the parts in them, that may have an application's data. */
+export function listDataPlaces(stateFolder: string, tops: readonly string[]): readonly string[] {
   const store = new RevisionStore(join(stateFolder, REVISIONS_FOLDER));
-  return store.listResources().flatMap((resource) => {
-    const { site } = store.readList(resource);
-    const { items = [], scope } = site === undefined ? {} : takeInventory(site);
-    return [...items.flatMap(({ path, data }) => (data ? path : [])), ...(scope?.mixed ?? [])];
-  });
+  const sites = store.listResources().flatMap((resource) => store.readList(resource).site ?? []);
+  const tests = [{ configs: [], paths: [] }, ...sites].map((site) => openConfigurationTest(site));
+  const outside = tops.filter((top) => lstatOf(top) && !tests.some((test) => test(top)));
+  const items = sites.flatMap((site) => takeInventory(site).items);
+  return listOutermost([...outside, ...items.flatMap(({ path, data }) => (data ? path : []))]);
 }
 
 function hasCopy(folder: string, { path, kind, content }: FileEntry): boolean {

@@ -9,7 +9,6 @@ import {
   findForbidden,
   isData,
   isExcluded,
-  isMixed,
   listChanges,
 } from "../../agent/core/deployment/index.ts";
 import { groupBy, listParents } from "../../base/index.ts";
@@ -35,10 +34,8 @@ export interface Putting
   readonly gone: readonly string[];
   /** True for a host's first files: it also gets the data that it lacks. */
   readonly isFirst?: boolean;
-  /** Paths that stay as this host has them, because its server may have written them. */
+  /** Paths that stay as this host has them; see `Plan`. */
   readonly written?: readonly string[] | undefined;
-  /** True if the files go back in time. Nothing that may be data is then removed, or lost. */
-  readonly goesBack?: boolean;
   /** The files before and after the plan. Another state is a later edit: it stops, or stays. */
   readonly surveyed?: { readonly files: readonly FileEntry[]; readonly onEdit: "stop" | "leave" };
 }
@@ -78,25 +75,21 @@ export function putFiles(store: RevisionStore, putting: Putting): boolean {
   const [old, next] = [byPath(found), byPath(files)];
   const isSeed = (path: string): boolean =>
     putting.isFirst === true && !fs.existsSync(path) && !fs.existsSync(databaseOf(path));
-  const mayBeData = (path: string): boolean => putting.goesBack === true && isMixed(scope, path);
   const spared = new Set(putting.written);
   const all = listChanges(found, files, gone).filter(({ path, how }) => {
-    if (spared.has(path) || (how === "removed" && mayBeData(path) && !isTemporary(path)))
-      return false;
+    if (spared.has(path)) return false;
     return !isData(scope, path) || (how === "added" && isSeed(path));
   });
   const owned = findPackages(all.flatMap(({ path, how }) => (how === "removed" ? path : [])));
   const isEdited = openEditTest(putting, next);
   const edits = new Set(all.filter(({ path }) => isEdited(path, old.get(path))));
-  const isEdit = [...edits].some(({ path }) => !isMixed(scope, path));
-  if (isEdit && putting.surveyed?.onEdit === "stop") throw new Stopped("changed");
+  if (edits.size > 0 && putting.surveyed?.onEdit === "stop") throw new Stopped("changed");
   const changes = all.filter((one) => owned[one.path] === undefined && !edits.has(one));
   const lost = changes.flatMap(({ path, how }) => (how === "access" ? [] : (old.get(path) ?? [])));
   const written = changes.flatMap(({ path }) => next.get(path) ?? []);
   const onLateEdit = putting.surveyed?.onEdit === "stop" ? "stop" : undefined;
   const locate = locateIn(scope);
-  const known = putting.known.filter(({ path }) => !mayBeData(path));
-  const replacing = { ...putting, known, files, written, lost, locate, onLateEdit } as const;
+  const replacing = { ...putting, files, written, lost, locate, onLateEdit } as const;
   return replaceEntries(store, replacing).isKept;
 }
 
@@ -113,7 +106,7 @@ export function checkPutting(
 }
 
 /** Returns a test for a path that somebody has written or removed since the survey. */
-function openEditTest({ surveyed, scope }: Putting, next: ReadonlyMap<string, FileEntry>) {
+function openEditTest({ surveyed }: Putting, next: ReadonlyMap<string, FileEntry>) {
   const states = groupBy(surveyed?.files ?? [], ({ path }) => path);
   const isFolder = (path: string): boolean => (next.get(path)?.kind ?? "folder") === "folder";
   return (path: string, entry: FileEntry | undefined): boolean => {
@@ -126,7 +119,7 @@ function openEditTest({ surveyed, scope }: Putting, next: ReadonlyMap<string, Fi
     const { kind, content, isSingle } = entry;
     // Among other programs' files, the survey has looked only for those that this host uses.
     if (isTemporary(path) || (isSingle && !states.has(path))) return false;
-    if (isByProduct(path) && !isMixed(scope, path)) return false;
+    if (isByProduct(path)) return false;
     if (states.get(path)?.some((one) => one.kind === kind && one.content === content)) return false;
     // An undo has to end, so what is in its way goes, with a copy.
     const fits = !next.has(path) || isFolder(path) === (kind === "folder");

@@ -10,7 +10,6 @@ import {
   isData,
   isExcluded,
   isInTree,
-  isMixed,
   REVISION_BYTES_MAX,
   REVISION_FILES_MAX,
   sortEntries,
@@ -108,9 +107,8 @@ export function scanFiles(scope: FileScope, names: readonly string[], isLimited 
     ([path]) => locate(path),
     (held, [, stat]) => readEntry(held, stat, nameOf),
   );
-  const files = [...found.keys()].flatMap((path, at): FileEntry | [] => {
+  const files = [...found.keys()].map((path, at): FileEntry => {
     const entry = entries[at];
-    if (!entry && isMixed(scope, path)) return [];
     if (!entry) throw new Stopped("changed");
     return {
       path,

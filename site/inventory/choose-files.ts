@@ -10,7 +10,7 @@ import { listFolder, readLink, readText, statOf } from "../../linux/host-checks/
 import { expandGlob } from "../../resource-agents/server-process/expand-glob.ts";
 import { pathsOf } from "../../resource-agents/server-process/site-path.ts";
 import { openWriteTest, STOCK_ROOT } from "../../resource-agents/server-process/written-folders.ts";
-import { WELCOME_PAGES } from "../drift/digest-file.ts";
+import { WELCOME_PAGES } from "../files/stock-files.ts";
 import { COPIED_MAX, type InventoryItem, type SiteSource, takeInventory } from "./index.ts";
 
 /** Files of the host rather than of the balancer. */

@@ -1,5 +1,6 @@
 export { listAdoptedRoots, withFormerWriter } from "./adopted-roots.ts";
-export { ACME_STATE, COPIED_MAX, ENTRIES_MAX, SEED_MAX, takeInventory } from "./inventory.ts";
+export { ACME_STATE, openConfigurationTest } from "./configuration.ts";
+export { COPIED_MAX, ENTRIES_MAX, SEED_MAX, takeInventory } from "./inventory.ts";
 export {
   type Inventory,
   type InventoryItem,

@@ -2,7 +2,7 @@
 import { findInnermost } from "../../base/index.ts";
 import type { PathRole } from "../../resource-agents/server-process/site-path.ts";
 
-/** The kind of an item decides what `deploy` and `rollback` do with it. */
+/** The kind of an item decides whether it is copied, and how it is compared. */
 export type SiteKind = "configuration" | "certificates" | "content" | "writable" | "shared";
 
 /** Why a path is in the inventory. `linked`: a link in a document root leads to it. */
@@ -36,8 +36,10 @@ export interface InventoryItem {
    * lacks the item.
    */
   readonly compared: "yes" | "listed" | "presence" | "no";
-  /** True: the operator has included it with a final slash. */
+  /** True: it is included with a final slash, and so deployed even if the server can write it. */
   readonly isNamed: boolean;
+  /** It lies outside the configuration, so deployments treat it as content, whatever its kind. */
+  readonly isOutside?: true;
   /** For included data of the server, which no revision has. A journal counts as its database. */
   readonly data?: "database" | "files";
   /** For a root of which only parts are served: patterns of their paths below it. */
@@ -66,7 +68,6 @@ export interface Inventory {
     readonly shared: readonly string[];
     readonly excluded: readonly string[];
     readonly data: readonly string[];
-    readonly mixed?: readonly string[];
   };
   /** Links of other users that lead elsewhere. They are copied, and their targets are not read. */
   readonly unfollowed: readonly string[];

@@ -23,6 +23,7 @@ import { DATABASE_NAME } from "../files/databases.ts";
 import { isBeside, lstatOf, openResolver, type RealPath } from "../files/real-paths.ts";
 import { walk } from "../files/walk.ts";
 import { databaseOf, isGenerated } from "../plan/by-products.ts";
+import { ACME_STATE, type ConfigurationTest, openConfigurationTest } from "./configuration.ts";
 import { findPlaces, type Place, plainPath } from "./find-places.ts";
 import type { Inventory, InventoryItem, ItemRole, SiteKind } from "./inventory-item.ts";
 import { openDataTest } from "./server-writes.ts";
@@ -51,8 +52,6 @@ const SYSTEM_TREE =
   /^\/(?:proc|sys|dev|run|var\/log|usr\/share\/doc|(?:etc|var\/lib)\/lb-cluster)\//;
 /** Roots that come with packages, and so differ while one host is upgraded. */
 const OF_PACKAGES = /^\/usr\/(?:share|lib|lib64)\/(?!nginx\/html(?:\/|$))/;
-/** The folders of ACME clients. */
-export const ACME_STATE = /\/(?:letsencrypt|\.?acme\.sh|dehydrated|\.?lego)(?:\/|$)/;
 const ROOT_ROLES: readonly ItemRole[] = ["root", "variable-root", "linked"];
 const KINDS: Partial<Record<ItemRole, SiteKind>> = {
   certificate: "certificates",
@@ -88,9 +87,8 @@ class InventoryReader {
   readonly #follow: (path: string) => RealPath;
   readonly #found: ReturnType<typeof findPlaces>;
   readonly #isWritable: WriteTest;
-  readonly #data: ReturnType<typeof openDataTest>;
-  /** The outermost folders in which data cannot be told from other files. */
-  readonly #mixed = new Map<string, true>();
+  readonly #dataOf: ReturnType<typeof openDataTest>;
+  readonly #isConfiguration: ConfigurationTest;
   readonly #isQuick: boolean;
   readonly #isIncluded: (path: string) => boolean;
   readonly #isNamed: (path: string) => boolean;
@@ -121,6 +119,7 @@ class InventoryReader {
     this.#follow = openResolver((path) => this.#isShared(path));
     this.#found = findPlaces(source, this.#follow);
     this.#isWritable = openWriteTest(source.configs);
+    this.#isConfiguration = openConfigurationTest(source, this.#follow);
     this.#excluded = [...source.ignored, ...source.excluded.map(plainPath)];
     const { places, trees, named } = this.#found;
     const having = (roles: readonly ItemRole[]): readonly string[] =>
@@ -141,11 +140,12 @@ class InventoryReader {
     );
     const local = (paths: readonly string[]) =>
       paths.map((path) => this.#follow(path).real).filter((path) => !this.#isShared(path));
-    this.#data = openDataTest({
+    this.#dataOf = openDataTest({
       ...{ writer: source.writer, isWritable: this.#isWritable, isNamed: this.#isNamed },
       tops: local(trees.filter((path) => path[0] === "/")),
       roots: source.writer ? local(having(ROOT_ROLES)) : [],
       code: local(source.writer?.code ?? []),
+      managed: local(source.writer?.managed ?? []),
     });
   }
 
@@ -186,8 +186,7 @@ class InventoryReader {
       notCopied === "writable" && this.#isIncluded(path) ? path : [],
     );
     const excluded = [...NEVER_COPIED, ...this.#excluded];
-    const mixed = this.#mixed.size === 0 ? {} : { mixed: [...this.#mixed.keys()].sort() };
-    const scope = { trees, shared: CERTIFICATE_FOLDERS, excluded, data, ...mixed };
+    const scope = { trees, shared: CERTIFICATE_FOLDERS, excluded, data };
     const links = new Map(unfollowed.map((one) => [one.real, one.end]));
     const ends = [...links].flatMap(([link, path]) =>
       path === undefined || this.#isShared(path) ? [] : { link, path, isMissing: !lstatOf(path) },
@@ -266,12 +265,12 @@ class InventoryReader {
       compared: this.#howCompared(place, warns ? null : notCopied),
       ...(data && { data }),
       isNamed: this.#isNamed(path),
+      ...(!this.#isConfiguration(path) && { isOutside: true }),
       ...(served.length > 0 && !served.includes("*") && { served }),
       files: stat === null || isTree ? 0 : 1,
       bytes: stat?.isFile() ? stat.size : 0,
     };
     this.#items.set(path, item);
-    this.#noteMixed(item, path, stat);
     if (stat?.isDirectory() && item.compared !== "no" && !findInnermost(this.#unentered, path))
       this.#items.set(path, { ...item, ...this.#walk(item) });
   }
@@ -281,12 +280,7 @@ class InventoryReader {
     const isUpload = kind === "writable" && (!this.#source.writer || this.#isInRoot(place.real));
     if (isUpload || kind === "shared" || place.role === "state") return undefined;
     const isCopied = this.#whyNotCopied(place, "content") === null;
-    return isCopied ? this.#data.findData(place.real, stat) : undefined;
-  }
-
-  #noteMixed({ notCopied }: InventoryItem, path: string, stat: Stats | null): void {
-    if (notCopied !== null || !stat?.isDirectory() || findInnermost(this.#mixed, path)) return;
-    if (this.#data.isMixed(path, stat)) this.#mixed.set(path, true);
+    return isCopied ? this.#dataOf(place.real, stat) : undefined;
   }
 
   #kindOf({ real, role }: Place, isTree: boolean): SiteKind {
@@ -383,14 +377,13 @@ class InventoryReader {
     if (
       isShared ||
       isData ||
-      (tree.notCopied === null && stat !== null && this.#data.findData(path, stat)) ||
+      (tree.notCopied === null && stat !== null && this.#dataOf(path, stat)) ||
       (patterns.length > 0 && matchesAny(patterns, [path, ...listNames()]))
     ) {
       const inner = { real: path, links: [], role: tree.role, names: listNames(), served: [] };
       this.#add(inner, isData ? "writable" : tree.kind);
       return null;
     }
-    this.#noteMixed(tree, path, stat);
     // Whoever can write to a folder must not choose what else is read, so only content counts.
     const isServed = tree.kind === "content" && tree.compared === "yes";
     if (isServed && stat?.isSymbolicLink() && !this.#isAdopted(path)) this.#servedLinks.push(path);

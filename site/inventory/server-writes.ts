@@ -26,11 +26,15 @@ export interface DataFacts {
   readonly tops: readonly string[];
   readonly roots: readonly string[];
   readonly code: readonly string[];
+  /** The folders of `writer.managed`. */
+  readonly managed: readonly string[];
   /** True in a folder that is included with a final slash. */
   readonly isNamed: (path: string) => boolean;
 }
 
-export function openDataTest({ writer, isWritable, tops, roots, code, isNamed }: DataFacts) {
+/** Returns a function that gives the kind of data at a path, if it is known to be data. */
+export function openDataTest(facts: DataFacts) {
+  const { writer, isWritable, tops, roots, code, managed, isNamed } = facts;
   const isRoot = writer?.users.length === 0;
   const mayWrite = writer === undefined ? isWritable : openUserTest(writer.users);
   const ownCode = code.filter(
@@ -43,12 +47,6 @@ export function openDataTest({ writer, isWritable, tops, roots, code, isNamed }:
   ];
   const isOwned = (path: string) => isRoot || owned.some((top) => isWithin(path, top));
 
-  /** True for a folder in which the server may write files that are not known to be data. */
-  const isMixed = (path: string, stat: Stats | null): boolean =>
-    !isWithin(path, "/etc") &&
-    stat?.isDirectory() === true &&
-    (isOwned(path) || mayWrite(path, stat));
-
   /** A database that the server cannot write to is a table that the operator deploys. */
   const isWrittenDatabase = (path: string, stat: Stats | null): boolean => {
     if (stat === null || !isDatabase(path, stat)) return false;
@@ -58,14 +56,15 @@ export function openDataTest({ writer, isWritable, tops, roots, code, isNamed }:
     return !isOfRoot || (writer === undefined && !isWithin(path, "/etc"));
   };
 
-  const findData = (path: string, stat: Stats | null): InventoryItem["data"] => {
+  return (path: string, stat: Stats | null): InventoryItem["data"] => {
     const main = databaseOf(path);
     if (isWrittenDatabase(main, main === path ? stat : lstatOf(main))) return "database";
     if (writer === undefined || stat === null || code.includes(path)) return undefined;
     if (writer.open.includes(path)) return "files";
+    // With `DynamicUser=`, such a folder belongs to the unit's user only inside of the unit.
+    if (managed.some((folder) => isWithin(path, folder))) return "files";
     if (isWithin(path, "/etc") || (stat.isFile() && tops.includes(path))) return undefined;
     if (!isOwned(path) && !isNamed(path)) return mayWrite(path, stat) ? "files" : undefined;
     return isGenerated(path) && (isRoot || mayWrite(path, stat)) ? "files" : undefined;
   };
-  return { findData, isMixed };
 }

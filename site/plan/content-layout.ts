@@ -21,7 +21,10 @@ export interface IncludedPlace {
   readonly links: readonly string[];
   /** The longest start of the path that is a real folder. */
   readonly folder: string;
+  /** True for pages, which are content for every release. */
   readonly isContent: boolean;
+  /** It is no configuration either, such as the code of an application. */
+  readonly isOutside?: true;
   /** It is data, and stays out of the revision even if only this host says so. */
   readonly isData?: true;
 }
@@ -34,15 +37,13 @@ export interface HostContent {
   readonly served: readonly string[];
   /** The links on the way to the roots, each with the real path of a root behind it. */
   readonly links: readonly (readonly [link: string, root: string])[];
-  /** Those of the links that select a release beside them. All behind them is content. */
+  /** The links that select a release of pages or code beside them. All behind them is content. */
   readonly switches: readonly string[];
   readonly left: readonly LeftContent[];
   /** The links of other users at which the way to an included path ends. */
   readonly unfollowed?: readonly string[];
   /** What its included releases share, and what is not included itself. */
   readonly ofReleases?: readonly string[];
-  /** See `FileScope`. */
-  readonly mixed?: readonly string[];
 }
 
 /** The content of one host, as it is read. */
@@ -71,8 +72,6 @@ export interface ContentLayout {
   readonly followed: readonly string[];
   readonly switches: readonly string[];
   readonly left: readonly LeftContent[];
-  /** See `FileScope`. */
-  readonly mixed?: readonly string[];
 }
 
 /**
@@ -84,16 +83,25 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
   // The target's configuration may be a stock one, so only its roots count.
   const isServed = (other: IncludedPlace | undefined): boolean =>
     other?.isContent === true && target.served.some((root) => isWithin(root, other.real));
-  const own = source.places.filter((one) => one.isContent || isServed(others.get(one.path)));
+  const own = source.places.filter(
+    (one) => one.isContent || one.isOutside || isServed(others.get(one.path)),
+  );
   const known = new Set(own.map(({ path }) => path));
   const places = [
     ...own,
     ...target.places.filter(({ path, isData }) => isData && !known.has(path)),
   ];
-  const mixed = listOutermost([...(source.mixed ?? []), ...(target.mixed ?? [])]);
+  // A target of release 0.9.0 keeps a folder with a final slash out of the content.
+  const mirrored = own.flatMap(({ path, isOutside }) => {
+    const other = others.get(path);
+    return isOutside && other && !other.isContent && !other.isOutside ? other.real : [];
+  });
+  const ofTarget = target.left.filter(
+    ({ path, why }) => why !== "other" || !mirrored.some((top) => isWithin(path, top)),
+  );
   const left: readonly LeftContent[] = [
     ...source.left,
-    ...target.left.map((one) => ({ ...one, isOfTarget: true }) as const),
+    ...ofTarget.map((one) => ({ ...one, isOfTarget: true }) as const),
   ];
   const byName = places.filter((one) => {
     const other = others.get(one.path);
@@ -123,7 +131,6 @@ export function joinLayouts(source: HostContent, target: HostContent): ContentLa
     included: [...new Set([...source.places.map(({ path }) => path), ...others.keys()])],
     content: places.map(({ path }) => path),
     tops,
-    ...(mixed.length > 0 && { mixed }),
     followed: byName.map(({ path }) => path),
     switches: [...new Set([...source.switches, ...target.switches])],
     left: [...new Map(reasons.map((one) => [one.path, one])).values()].sort((a, b) =>

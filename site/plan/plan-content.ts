@@ -5,7 +5,6 @@ import {
   type FileEntry,
   isData,
   isInTree,
-  isMixed,
   isOfOneHost,
   type KeptContent,
   type RevisionList,
@@ -15,6 +14,7 @@ import { compareText, findInnermost, isWithin, listParents } from "../../base/in
 import { isChallenge, isGenerated } from "./by-products.ts";
 import { withSharedAcl } from "./choose-acl.ts";
 import type { UncopiedChange } from "./choose-unmet.ts";
+import { isPage } from "./code-changes.ts";
 import {
   applyChanges,
   type ContentChange,
@@ -49,8 +49,10 @@ export interface ContentSurvey {
   readonly layout: ContentLayout;
   readonly source: ScannedHost;
   readonly target: ScannedHost;
-  /** The target's revisions. One that has had none gets the source's content as a whole. */
+  /** The target's revisions. One that has had none gets all that it lacks. */
   readonly list: RevisionList;
+  /** For such a target, the files that may be replaced or removed; see `findOutdated`. */
+  readonly outdated?: ReadonlySet<string>;
   /** True if neither host has had one. They may have served the site together all the same. */
   readonly isUndeployed: boolean;
   /** True if clients use the target. It then gets none of the source's data. */
@@ -155,7 +157,8 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
     ),
   };
   const rewritten = [...moving].filter(
-    (path) => !isGenerated(path) && !placeOf(path) && !isMixed(layout, path),
+    // An application may write beside its code all the time.
+    (path) => !isGenerated(path) && !placeOf(path) && isPage(survey.source, path),
   );
   const unmet = [
     ...parts.flatMap((one) => one.unmet),
@@ -251,20 +254,17 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
   const added = survey.source.places.flatMap(({ path, real }) =>
     wasDeployed(path) ? [] : [path, real],
   );
+  const isJoin = list.inForce === 0;
+  // Clients may have written to the host that serves them.
   const isAdded = (path: string): boolean =>
-    source.files.has(path) && !common.has(path) && added.some((top) => isWithin(path, top));
-  const shared = survey.isUndeployed
-    ? [...common.values()].filter(({ kind }) => kind !== "folder")
-    : [];
-  const known = layout.tops.filter((top) => shared.some(({ path }) => isWithin(path, top)));
-  const isNew = (path: string): boolean =>
-    list.inForce === 0 && !known.some((top) => isWithin(path, top));
-  // A host that joins again may have files that its server has written.
-  const mayBeData = (path: string): boolean =>
-    list.inForce === 0 && isMixed(layout, path) && !source.files.has(path);
+    !isJoin &&
+    !(survey.isTargetServing && target.files.get(path)?.kind === "file") &&
+    source.files.has(path) &&
+    !common.has(path) &&
+    added.some((top) => isWithin(path, top));
+  const givesWay = isJoin ? openJoinTest(survey, scans, common) : () => false;
   const seeded = byPath(listSeeds(survey, scans, added));
-  const isChosen = (path: string): boolean =>
-    list.inForce !== 0 && added.some((top) => isWithin(path, top));
+  const isChosen = (path: string): boolean => !isJoin && added.some((top) => isWithin(path, top));
   const carried = survey.isTargetServing ? [] : listCarried(layout, scans, common, isChosen);
   const isOfHost = ({ path, from, to }: ContentChange): boolean => {
     if (isGenerated(path) || isChallenge(path)) return true;
@@ -281,9 +281,8 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
       target: survey.target.served,
     },
     isOverwritten: (path) =>
-      seeded.has(path) ||
-      (!mayBeData(path) && (isNew(path) || request.overwrites === "all" || isAdded(path))),
-    winsConflict: (change) => request.overwrites === "conflicts" && !isOfHost(change),
+      seeded.has(path) || request.overwrites === "all" || isAdded(path) || givesWay(path),
+    winsConflict: (change) => !isJoin && request.overwrites === "conflicts" && !isOfHost(change),
   });
   const toChange = ({ path }: Pick<FileEntry, "path">): ContentChange => ({
     path,
@@ -312,6 +311,21 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
     (a, b) => compareText(a.path, b.path),
   );
   return { ...merged, changes, node: target.node, unmet, uncopied, rivals };
+}
+
+/** Returns a test for the paths at which a joining host takes the source's state. */
+function openJoinTest(survey: ContentSurvey, { source, target }: Scans, common: Files) {
+  const { layout, outdated, isUndeployed } = survey;
+  // Hosts that have served the site together may have removed a page on purpose.
+  const shared = isUndeployed ? [...common.values()].filter(({ kind }) => kind !== "folder") : [];
+  const known = layout.tops.filter((top) => shared.some(({ path }) => isWithin(path, top)));
+  return (path: string): boolean => {
+    const [from, to] = [target.files.get(path), source.files.get(path)];
+    if (outdated?.has(path)) return !isUndeployed || !common.has(path);
+    if (to === undefined || known.some((top) => isWithin(path, top))) return false;
+    const isHarmless = from === undefined || from.kind === "folder" || from.content === to.content;
+    return isHarmless || layout.switches.includes(path);
+  };
 }
 
 /** Folders whose changes are left alone only because the target's server can write there. */
@@ -374,7 +388,6 @@ function planRevert(
   const permanent = [
     ...[...layout.tops, ...source.served].filter((path) => created.has(path)),
     ...writableRoots,
-    ...(layout.mixed ?? []),
   ];
   const reverted = revertContent(patches, {
     ...scan,

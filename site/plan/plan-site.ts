@@ -11,7 +11,7 @@ import {
   listEdits,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
-import { coversPath, isWithin } from "../../base/index.ts";
+import { isWithin } from "../../base/index.ts";
 import { isByProduct } from "./by-products.ts";
 import { chooseUnmet } from "./choose-unmet.ts";
 import type { ContentChange } from "./content-changes.ts";
@@ -74,9 +74,8 @@ export interface PairSurvey {
   readonly gone: readonly string[];
   /** False for a path that stays as each host has it: excluded, written to, or of a package. */
   readonly isDeployed: (path: string) => boolean;
-  /** The files that the server reads as text, and the words of `deploy_include`. */
+  /** The files that the server reads as text. */
   readonly texts: ReadonlySet<string>;
-  readonly included: readonly string[];
   /** The text of a file; "" if it is not at hand. */
   readonly readText: (entry: FileEntry) => string;
   /** Absent if there is none, or a host runs release 0.4.0 or older. */
@@ -200,7 +199,6 @@ function chooseFiles(survey: PairSurvey, known: Bases, request: SiteRequest) {
 /** A deployment protects the other host's edits; a rollback all that came after the revision. */
 function listConflicts(survey: PairSurvey, next: readonly FileEntry[], known: Bases) {
   const { here, there, restored, current } = survey;
-  const named = survey.included.flatMap((word) => (word.endsWith("/") ? word.slice(0, -1) : []));
   const states = { here: byPath(here.files), there: byPath(there.files) };
   // Whoever asks for the revision in force, or has files that cannot serve, wants to be rid of
   // them.
@@ -224,7 +222,7 @@ function listConflicts(survey: PairSurvey, next: readonly FileEntry[], known: Ba
     const present = byPath(files);
     return (
       [...new Set(records.flatMap((one) => listLostEdits(files, next, one)))]
-        .filter((path) => !survey.renewed.has(path) && !named.some((one) => coversPath(one, path)))
+        .filter((path) => !survey.renewed.has(path))
         // A file without which a server cannot start was lost, and not removed on purpose.
         .filter((path) => (!isBroken || present.has(path)) && !isHarmless(path))
         .map((path) => ({ node, path }))

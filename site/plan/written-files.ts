@@ -1,17 +1,10 @@
-/** Decides what a deployment does with the data of a server, and with files that may be data. */
-import {
-  byPath,
-  type FileEntry,
-  type FileScope,
-  isMixed,
-  isOfOneHost,
-  listChanges,
-} from "../../agent/core/deployment/index.ts";
+/** Decides what a deployment does with the files that are known to be a server's data. */
+import { type FileEntry, isOfOneHost } from "../../agent/core/deployment/index.ts";
 import { findInnermost, isWithin } from "../../base/index.ts";
 import { databaseOf, isGenerated } from "./by-products.ts";
 import { type ContentChange, diffContent } from "./content-changes.ts";
 import type { ContentLayout, ContentScan } from "./content-layout.ts";
-import { isSameEntry, type Shared, whoChangedPath } from "./three-way.ts";
+import { whoChangedPath } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
 
@@ -59,44 +52,4 @@ export function listCarried(
 export function lacksWhole(present: { has(path: string): boolean }, path: string): boolean {
   const main = databaseOf(path);
   return ![path, main, `${main}-wal`, `${main}-journal`].some((one) => present.has(one));
-}
-
-/** The configuration of one host. `isCurrent`: it has had the revision in force. */
-export interface WritingHost extends Pick<FileScope, "mixed"> {
-  readonly files: readonly FileEntry[];
-  readonly isCurrent: boolean;
-}
-
-export interface WrittenFacts extends Shared<FileEntry> {
-  readonly revision: Files;
-  readonly wanted: readonly FileEntry[];
-  readonly isRollback: boolean;
-  /** True for a file whose change on a host counts as an edit, and not as data. */
-  readonly isEdit: (path: string) => boolean;
-  /** True in a folder that deployments are to make identical. */
-  readonly isNamed: (path: string) => boolean;
-}
-
-/**
- * The paths in mixed folders that stay as each host has them. A deployment leaves what only the
- * other host has written. A rollback removes nothing, and leaves what was written since.
- */
-export function listWritten(here: WritingHost, there: WritingHost, facts: WrittenFacts) {
-  const { wanted, revision, isRollback } = facts;
-  const next = byPath(wanted);
-  const paths = (isRollback ? [here, there] : [there]).flatMap((host) => {
-    if (host.mixed === undefined) return [];
-    const own = byPath(host.files);
-    return listChanges(host.files, wanted).filter(({ path, how }) => {
-      if (!isMixed(host, path) || (!isRollback && facts.isNamed(path))) return false;
-      const states = { here: next.get(path), there: own.get(path) };
-      if (how === "removed")
-        return isRollback || !host.isCurrent || whoChangedPath(path, states, facts) !== "here";
-      if (!host.isCurrent || facts.isEdit(path) || states.here?.kind === "folder") return false;
-      return isRollback
-        ? !isSameEntry(states.there, revision.get(path))
-        : whoChangedPath(path, states, facts) === "there";
-    });
-  });
-  return [...new Set(paths.map(({ path }) => path))];
 }

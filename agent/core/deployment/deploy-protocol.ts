@@ -133,9 +133,6 @@ export interface LeftAlone {
   /** Folders that releases share, which both hosts have and which are not included. */
   readonly ofReleases?: readonly string[];
   readonly uncopied?: readonly UncopiedPages[];
-  /** Folders in which data cannot be told from other files, and the paths there that stay. */
-  readonly mixed?: readonly string[];
-  readonly written?: readonly string[];
 }
 
 /** A document root, or a part of one, that is not in `deploy_include`. */

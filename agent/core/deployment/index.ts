@@ -80,7 +80,6 @@ export {
   isData,
   isExcluded,
   isInTree,
-  isMixed,
   isOfOneHost,
   joinRevisions,
   type KeyedEntry,

@@ -58,7 +58,7 @@ export interface FileScope {
   readonly excluded: readonly string[];
   /** Folders that the server writes to. Nothing in them is replaced or removed. */
   readonly data?: readonly string[];
-  /** Folders in which the server may write data that cannot be told from the other files. */
+  /** For a leader of release 0.9.0: those of the trees that lie outside the configuration. */
   readonly mixed?: readonly string[];
   /** The places of content. A revision has only those files of them that the server reads. */
   readonly content?: readonly string[];
@@ -127,11 +127,6 @@ export function isData({ data = [], trees }: FileScope, path: string): boolean {
   const isNamedBelow = (folder: string): boolean =>
     trees.some((tree) => tree.length > folder.length && isWithin(path, tree));
   return data.some((folder) => isWithin(path, folder) && !isNamedBelow(folder));
-}
-
-/** True for a path that may be data of the server, although it is deployed. */
-export function isMixed({ mixed = [] }: Pick<FileScope, "mixed">, path: string): boolean {
-  return mixed.some((folder) => isWithin(path, folder));
 }
 
 /** The outermost allowed folder that has the path. Only these folders may be links themselves. */

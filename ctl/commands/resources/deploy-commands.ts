@@ -198,7 +198,7 @@ async function listUnmet(call: Call, dialogue: Dialogue): Promise<readonly strin
 
 /** A join compares files and pages by itself afterwards, and reports the differences. */
 async function isOfJoin(call: Call): Promise<boolean> {
-  if (!call.has("overwriteContent")) return false;
+  if (!call.has("overwrite")) return false;
   const { listHolds } = await import("../../init/await-join.ts");
   return listHolds(await call.getCib()).length > 0;
 }

@@ -19,7 +19,8 @@ import { splitWords } from "../../server-process/read-parameters.ts";
 const PROPERTIES = `Id LoadState ActiveState SubState Result ReloadResult CanReload NeedDaemonReload
   InvocationID MainPID ControlGroup ExecStart ExecReload User Group DynamicUser WorkingDirectory
   Environment EnvironmentFiles FragmentPath SourcePath DropInPaths TriggeredBy
-  StateDirectory  InactiveExitTimestampMonotonic StateChangeTimestampMonotonic`.split(/\s+/);
+  StateDirectory CacheDirectory LogsDirectory
+  InactiveExitTimestampMonotonic StateChangeTimestampMonotonic`.split(/\s+/);
 /** Where systemd's control groups are mounted: version 2, then version 1. */
 const GROUP_ROOTS = ["/sys/fs/cgroup", "/sys/fs/cgroup/systemd"];
 /** Clients of container engines. The container's processes and ports are outside of their unit. */
@@ -70,6 +71,9 @@ export function parseUnitFacts(text: string) {
   const isFailed = (line: string): boolean =>
     line.includes(" ; ignore_errors=no ; ") && !/ ; code=exited ; status=0\b/.test(line);
   const mainPid = Number(one("MainPID"));
+  const foldersOf = (setting: string, parent: string): readonly string[] =>
+    splitWords(one(setting)).map((name) => `${parent}/${name.split(":")[0]}`);
+  const stateFolders = foldersOf("StateDirectory", "/var/lib");
   // It also hides a variable with a blank.
   const assigned = splitWords(one("Environment"));
   const hidden = assigned.includes(UNPRINTABLE) ? readText(`/proc/${mainPid}/environ`) : "";
@@ -96,7 +100,13 @@ export function parseUnitFacts(text: string) {
     user: isOwnUser ? one("User") : "",
     group: isOwnUser ? one("Group") : "",
     workingFolder: /^[!-]?(\/.*)/.exec(one("WorkingDirectory"))?.[1] ?? "/",
-    stateFolders: splitWords(one("StateDirectory")).map((name) => `/var/lib/${name.split(":")[0]}`),
+    stateFolders,
+    /** All folders that systemd makes for it, and that outlast a boot. */
+    managedFolders: [
+      ...stateFolders,
+      ...foldersOf("CacheDirectory", "/var/cache"),
+      ...foldersOf("LogsDirectory", "/var/log"),
+    ],
     assignments: [
       ...hidden.split("\0").filter((word) => /\s/.test(word)),
       ...assigned.filter((word) => word !== UNPRINTABLE),

@@ -35,6 +35,7 @@ export async function readWriter(
       ...listStateFolders(facts, settings),
       ...new Set(open.filter((path) => /\.(?:sqlite3?|db)$/.test(path))),
     ],
+    ...(facts?.managedFolders.length && { managed: facts.managedFolders }),
     ...(pids.length === 0 && { isStopped: true }),
   };
 }

@@ -1,0 +1,43 @@
+/**
+ * Finds the content of a joining host that may be replaced or removed. The rest stays, because the
+ * host may have served before, and may have the only copy of what an application has written.
+ */
+import { byPath, type Revision } from "../../agent/core/deployment/index.ts";
+import { diffContent } from "../plan/content-changes.ts";
+import type { ContentSurvey } from "../plan/plan-content.ts";
+import { isSameEntry } from "../plan/three-way.ts";
+import { ask, type Host } from "./deploy-host.ts";
+import { listPublished } from "./survey-content.ts";
+
+/**
+ * These are the files of its distribution, and versions that a deployment has replaced since. In a
+ * pair that has never been deployed, a file that is older than the source's counts too.
+ */
+export async function findOutdated(
+  host: Host,
+  { layout, source, target, isUndeployed }: ContentSurvey,
+  given: { readonly revisions: readonly Revision[]; readonly hasOrigins: boolean },
+): Promise<ReadonlySet<string>> {
+  const own = byPath(target.scan.files);
+  const differing = diffContent(own, byPath(source.scan.files)).flatMap(({ from, to }) =>
+    from === null || from.kind === "folder" ? [] : { from, to },
+  );
+  if (differing.length === 0) return new Set();
+  // A peer of release 0.9.0 cannot tell. As under that release, the source's files count.
+  if (!given.hasOrigins)
+    return new Set(differing.flatMap(({ from, to }) => (to && isUndeployed ? from.path : [])));
+  const entries = differing.map(({ from }) => from);
+  const [ours, theirs] = await Promise.all([
+    ask(host, source.node, { kind: "origins", layout, entries, withStock: false }),
+    ask(host, target.node, { kind: "origins", layout, entries, withStock: true }),
+  ]);
+  const older = differing.flatMap(({ from, to }, at) => {
+    const isOlder = (theirs.writtenAtMs[at] ?? 0) <= (ours.writtenAtMs[at] ?? 0);
+    return to !== null && isUndeployed && isOlder ? from.path : [];
+  });
+  const published = await listPublished(host, given.revisions, { to: 0, isContent: () => false });
+  const replaced = published
+    .flatMap(({ changes }) => changes)
+    .flatMap(({ path, from }) => (from !== null && isSameEntry(from, own.get(path)) ? path : []));
+  return new Set([...theirs.stock, ...older, ...replaced]);
+}
