@@ -72,6 +72,7 @@ suite("what the page in Cockpit can do", () => {
       "resource reload webserver",
       "resource restart webserver --wait",
       "resource rollback webserver --yes",
+      "resource rollback webserver --with-content --yes",
     ]);
   });
 

@@ -166,11 +166,14 @@ export function listServerTasks({ resources }: ClusterStatus): readonly Task[] {
       words: ["resource", "reload", id],
     },
     taskOf(`Restart ${id}`, ["resource", "restart", id]),
-    {
-      ...taskOf(`Roll ${id} back`, ["resource", "rollback", id]),
-      words: ["resource", "rollback", id, "--yes"],
-    },
+    rollbackOf(`Roll ${id}'s configuration back`, [id]),
+    rollbackOf(`Roll ${id} back with its pages`, [id, "--with-content"]),
   ]);
+}
+
+function rollbackOf(name: string, given: readonly string[]): Task {
+  const words = ["resource", "rollback", ...given];
+  return { name, planWords: [...words, "--plan"], words: [...words, "--yes"] };
 }
 
 export function listCleanupTasks({ failures, failcounts }: ClusterStatus): readonly Task[] {

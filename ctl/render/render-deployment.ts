@@ -15,7 +15,13 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { coversPath, visibleLine } from "../../base/index.ts";
 import { firstLines, renderChanges } from "./render-changes.ts";
-import { hasLeftDifferences, renderInclude, renderLeft } from "./render-left-alone.ts";
+import {
+  hasLeftDifferences,
+  renderInclude,
+  renderLeft,
+  renderLeftCode,
+  renderStaying,
+} from "./render-left-alone.ts";
 import { renderWallTime } from "./wall-time.ts";
 
 /** Changed files that the list of revisions names for each. */
@@ -33,6 +39,7 @@ const INPUT_STOPS: readonly StopCode[] = [
   "badCheck",
   "tooLarge",
   "notAllowed",
+  "notContent",
   "namesHost",
 ];
 
@@ -137,6 +144,14 @@ const STOPS: Readonly<Record<StopCode, (stop: DeployStop, id: string) => readonl
       (detail === "1" ? "." : ` and ${Number(detail) - 1} more.`),
     "Add --overwrite to discard all later edits, or undo the change by hand and deploy that.",
   ],
+  onlyContent: ({ staying = [] }, id) => [
+    "The deployment has changed nothing that this rollback takes back.",
+    ...renderStaying(staying, id),
+  ],
+  notContent: ({ subject }, id) => [
+    `--with-content "${subject}": expected a deployed path outside the configuration.`,
+    `See: lbctl resource files ${id}`,
+  ],
   behind: ({ node, subject }, id) => [
     `${node} has never had revision ${subject}, which is in force.`,
     `To get it: lbctl resource rollback ${id} ${subject}`,
@@ -214,7 +229,8 @@ export function renderCause(stop: DeployStop, id: string): string {
 }
 
 /** One line: the cause, the state of the hosts, and what to do. */
-export function renderStop({ stop, revision, edit }: DeployNews & { kind: "stopped" }, id: string) {
+export function renderStop(news: DeployNews & { kind: "stopped" }, id: string) {
+  const { stop, revision, edit, code } = news;
   const [cause = "", ...advice] = wordsOf(stop, id);
   const mayForce = DOUBTFUL.includes(stop.code) && advice.length === 0;
   const next = mayForce ? ["To deploy anyway, add --force."] : advice;
@@ -226,7 +242,8 @@ export function renderStop({ stop, revision, edit }: DeployNews & { kind: "stopp
     inPlace: ["Nothing was deployed, and your edit is still in place.", ...next],
     takenBack: [`Revision ${revision} was taken back, with your edit.`, renderRestore(id)],
   }[edit];
-  return visibleLine([cause, ...end].join(" "));
+  const left = code === undefined ? [] : [renderLeftCode(code.paths, code.revision, id)];
+  return visibleLine([cause, ...end, ...left].join(" "));
 }
 
 /** The drafts of a host, each with the command that brings it back. */

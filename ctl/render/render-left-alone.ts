@@ -5,6 +5,7 @@ import {
   type KeptContent,
   type LeftAlone,
   type SkippedContent,
+  type StayingFiles,
 } from "../../agent/core/deployment/index.ts";
 import {
   coversPath,
@@ -80,14 +81,7 @@ export function renderLeft(
     ...(edits.length === 0
       ? []
       : [`Keeps later edits: ${renderPaths(edits)}`, "  To discard them, add --overwrite"]),
-    ...pages.flatMap(({ paths, revision, isLost }) =>
-      isLost
-        ? [`Cannot take back these pages, of which no earlier copy was kept: ${renderPaths(paths)}`]
-        : [
-            `Leaves the pages that were deployed with it: ${renderPaths(paths)}`,
-            `  To take them back too: lbctl resource rollback ${id} ${revision} --with-content`,
-          ],
-    ),
+    ...renderStaying(pages, id, renderPaths),
     ...keptLines,
     ...renderData(left, isRollback, renderPaths),
     ...(unfollowed.length === 0
@@ -103,6 +97,40 @@ export function renderLeft(
     ...(keptCount > kept.length ? [`More paths that are kept: ${keptCount - kept.length}`] : []),
     ...skipped.flatMap((one) => renderSkipped(one, left, id)),
   ].map(visibleLine);
+}
+
+/** The files that a rollback leaves, with the command that takes them back. One line, or none. */
+export function renderStaying(
+  staying: readonly StayingFiles[],
+  id: string,
+  renderPaths: (paths: readonly string[]) => string = namePaths,
+): readonly string[] {
+  const [lost = [], others = []] = [true, false].map((isLost) =>
+    staying.filter((one) => one.isLost === isLost),
+  );
+  const pathsOf = (groups: readonly StayingFiles[]) =>
+    renderPaths(groups.flatMap(({ paths }) => paths));
+  const command = `lbctl resource rollback ${id} ${staying[0]?.revision} --with-content`;
+  const advice = others.every(({ why }) => why === "changed")
+    ? `To take them back too: ${command}`
+    : others.some(({ why }) => why === "changed")
+      ? `To take back those that were changed, and not written since: ${command}`
+      : `They are new, or were written since. To take one back: ${command} PATH`;
+  const sentences = [
+    ...(lost.length === 0 ? [] : [`No earlier copy was kept of these pages: ${pathsOf(lost)}.`]),
+    ...(others.length === 0
+      ? []
+      : [`These files of the deployment stay: ${pathsOf(others)}. ${advice}`]),
+  ];
+  return sentences.length === 0 ? [] : [visibleLine(sentences.join(" "))];
+}
+
+/** The code that a failed deployment leaves on this host, and the way back. */
+export function renderLeftCode(paths: readonly string[], revision: number, id: string): string {
+  return (
+    `This host keeps its changes of ${namePaths(paths)}. To take one back: ` +
+    `lbctl resource rollback ${id} ${revision} --with-content PATH`
+  );
 }
 
 /** The command that sets `deploy_include`. */

@@ -79,7 +79,7 @@ suite("deployments between two trees", () => {
       const { changes = [] } = pair.store(host).readList("web").revisions.at(-1) ?? {};
       assert.deepEqual(changes, [{ path: pair.site.at("www/b"), how: "changed" }]);
     }
-    await pair.deploy("ip1", { revision: 0 });
+    await pair.deploy("ip1", { revision: 0, withContent: true });
     assert.deepEqual([read("ip2", "www/a"), read("ip2", "www/b")], ["new", "1"]);
   });
 

@@ -18,6 +18,7 @@ import {
   type ShownPlan,
   withoutEdits,
 } from "../../agent/core/deployment/index.ts";
+import { isWithin } from "../../base/index.ts";
 import type { ServerFiles } from "../../resource-agents/server-process/server-files.ts";
 import { isRenewal, keepRenewals } from "../certificates/renewals.ts";
 import { listLoneCertificates, reviewCertificates } from "../certificates/review-deployment.ts";
@@ -30,7 +31,7 @@ import { restartsInPlace } from "../inventory/index.ts";
 import { withSharedAcl } from "../plan/choose-acl.ts";
 import { isPage, listCodeChanges } from "../plan/code-changes.ts";
 import { toFileChange } from "../plan/content-changes.ts";
-import { targetOfLink } from "../plan/content-layout.ts";
+import { type ContentLayout, targetOfLink } from "../plan/content-layout.ts";
 import { listRevisions, NAMED_MAX } from "../plan/list-revisions.ts";
 import { type PairSurvey, planSite, type SitePlan } from "../plan/plan-site.ts";
 import { isSameEntry } from "../plan/three-way.ts";
@@ -74,6 +75,7 @@ export async function makePlan(host: Host, request: DeployRequest) {
   const isRestartUnread = [here, there].some(({ unread }) => unread?.needsRestart);
   const isEqual = configured.length === 0;
   const stale = isEqual || isRestartUnread ? await listStale(host, resource, [here, there]) : [];
+  if (isEqual && stale.length === 0) refuseIfOnlyContent(found);
   const sharedRoots = await offerShared(request, found);
   if (isEqual && stale.length + sharedRoots.length === 0 && !isDueAnyway(request, found)) {
     await recordEqual(host, resource, found);
@@ -183,8 +185,9 @@ async function readSites(host: Host, cluster: DeployedServer, request: DeployReq
   const outside = Object.keys(here.outside).filter(
     (one) => here.outside[one] !== there.outside[one],
   );
-  const asked = { ...request, protectsEdits: cluster.protectsEdits === true };
-  let pair = agreed ? await surveyContent(host, cluster, found, agreed) : found.pair;
+  const contentPaths = findContentPaths(request, agreed?.layout);
+  const asked = { ...request, contentPaths, protectsEdits: cluster.protectsEdits === true };
+  let pair = agreed ? await surveyContent(host, cluster, { ...found, asked }, agreed) : found.pair;
   let site = planSite(pair, common, asked);
   const contested = [...site.conflicts, ...site.content.rivals].map(({ path }) => path);
   if (contested.length > 0 && other.marks !== undefined && other.inForce !== 0) {
@@ -208,7 +211,7 @@ async function readSites(host: Host, cluster: DeployedServer, request: DeployReq
 async function surveyContent(
   host: Host,
   { order: { resource }, holders }: DeployedServer,
-  { pair, lists, here }: Known & Surveyed,
+  { pair, lists, here, asked }: Known & Surveyed & { readonly asked: DeployRequest },
   agreed: AgreedLayout,
 ): Promise<PairSurvey> {
   if (agreed.layout.tops.length === 0) return pair;
@@ -219,6 +222,7 @@ async function surveyContent(
       : await listPublished(host, pair.revisions, {
           to: pair.restored.number,
           isContent: (path) => isContent(here.scope, path),
+          stoppedAfter: asked.contentPaths?.length ? pair.current?.number : undefined,
         });
   const links = published
     .flatMap(({ changes }) => changes)
@@ -361,6 +365,25 @@ async function addFallbacks(
     keeps: (rivalry) => isRenewal(rivalry) && rivalry.hasAllNames,
   });
   return [{ ...here, fallback: store.write(files) }, follower];
+}
+
+/** Throws for a rollback that would leave all that the undone deployments have changed. */
+function refuseIfOnlyContent({ content, site, lists, current }: Found): void {
+  const { pages: staying, unmet } = site.content;
+  const isBehind = lists.some(({ inForce }) => inForce !== current?.number);
+  if (staying.length > 0 && content.patch.length + unmet.length === 0 && !isBehind)
+    throw new Stopped("onlyContent", "", { staying });
+}
+
+/** The paths of `--with-content`, also without their links. Throws for one that is not deployed. */
+function findContentPaths({ contentPaths = [] }: DeployRequest, layout?: ContentLayout) {
+  const follow = openResolver();
+  return contentPaths.flatMap((path) => {
+    const names = [...new Set([path, follow(path).real])];
+    const overlaps = (top: string) => names.some((one) => isWithin(one, top) || isWithin(top, one));
+    if (!layout?.tops.some(overlaps)) throw new Stopped("notContent", path);
+    return names;
+  });
 }
 
 /** Throws if an edit would be lost. */

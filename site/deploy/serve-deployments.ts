@@ -55,6 +55,15 @@ export function serveDeployments(given: Omit<Host, "link" | "openServer">): void
   new DeploymentDriver({ ...given, openServer, link: new AgentLink(given.peer) }).begin();
 }
 
+/** An undo leaves the leader's files outside the configuration, although they may be the cause. */
+function describeLeftCode({ code = [], revision, hosts }: Plan, stop: DeployStop) {
+  const paths = code.flatMap(({ path, how }) => (how === "added" ? [] : path));
+  const isLeft = paths.length > 0 && revision.restores === 0 && revision.replaces !== 0;
+  return isLeft && blamesEdit(stop, hosts[0].node)
+    ? { code: { paths, revision: revision.replaces } }
+    : {};
+}
+
 class DeploymentDriver {
   readonly #host: LinkedHost;
   readonly #certificates: CertificateService;
@@ -308,7 +317,7 @@ class DeploymentDriver {
             hasStaticSites: hasStaticSites(plan),
             ...(plan.isOnlyReloaded && { isOnlyReloaded: true }),
           }
-        : { kind: "stopped", stop, revision, edit },
+        : { kind: "stopped", stop, revision, edit, ...describeLeftCode(plan, stop) },
     );
     led?.client.socket.end();
   }

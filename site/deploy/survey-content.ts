@@ -155,11 +155,18 @@ export async function secureContent(
   return moving;
 }
 
-/** The changes of the content by the deployments since a revision, oldest first. */
+/**
+ * The changes of the content by the deployments since a revision, oldest first. Those after
+ * `stoppedAfter` count even if they were stopped, because their leader has kept its files.
+ */
 export async function listPublished(
   host: Host,
   revisions: readonly Revision[],
-  back: { readonly to: number; readonly isContent: (path: string) => boolean },
+  back: {
+    readonly to: number;
+    readonly isContent: (path: string) => boolean;
+    readonly stoppedAfter?: number | undefined;
+  },
 ): Promise<readonly PublishedPages[]> {
   const { store } = host;
   const readStored = async (digest: string): Promise<readonly ContentChange[]> => {
@@ -203,11 +210,14 @@ export async function listPublished(
     ];
     const isKnown = changes.length > 0 || isFirstCopy || revision.pages === "";
     const lost = isKnown ? [] : revision.changes.map(({ path }) => path).filter(back.isContent);
-    return { changes, isAlone: true, lost };
+    return { changes, lost };
   };
   const published: PublishedPages[] = [];
   for (const one of revisions) {
-    if (one.number > back.to && one.state === "deployed") published.push(await read(one));
+    const isLeftBehind =
+      one.state === "stopped" && one.restores === 0 && one.number > (back.stoppedAfter ?? Infinity);
+    if (one.number > back.to && (one.state === "deployed" || isLeftBehind))
+      published.push(await read(one));
   }
   return published;
 }

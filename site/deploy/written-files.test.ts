@@ -6,6 +6,7 @@ import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
 import type { Host } from "../../test/support/site/site-pair.ts";
 import { restoreRevisions, saveRevisions } from "./saved-revisions.ts";
 
+const WITH_CODE = { revision: 0, withContent: true };
 const DATABASE = "app/shop.store";
 const database = (rows: string): string => `SQLite format 3\0${rows}`.padEnd(512);
 
@@ -57,7 +58,7 @@ suite("the data of a server", () => {
       await release("two");
       await release("three");
       const beforePut = () => order("ip1", "last");
-      const { status, left } = await pair.deploy("ip1", { revision: 0, beforePut });
+      const { status, left } = await pair.deploy("ip1", { ...WITH_CODE, beforePut });
       assert.deepEqual([status, ...onBoth("app/code")], [0, "two", "two"]);
       assert.deepEqual(onBoth(DATABASE), [database("last"), database("first")]);
       for (const name of [
@@ -139,7 +140,7 @@ suite("the data of a server", () => {
       [database("third"), "third"],
     );
     runAs("nobody");
-    assert.equal((await pair.deploy("ip1", { revision: 0 })).status, 0);
+    assert.equal((await pair.deploy("ip1", WITH_CODE)).status, 0);
     assert.deepEqual(onBoth("app/code"), ["one", "one"]);
     assert.deepEqual(onBoth(DATABASE), [database("third"), "second"]);
     assert.deepEqual(onBoth("app/uploads/second"), ["", ""]);
@@ -158,7 +159,7 @@ suite("the data of a server", () => {
     assert.deepEqual(all("ip2"), ["2", "its own", false, "its own"]);
     pair.put("ip1", { "app/uploads/a": "3" });
     await pair.deploy("ip1");
-    await pair.deploy("ip1", { revision: 0 });
+    await pair.deploy("ip1", WITH_CODE);
     assert.deepEqual(onBoth("app/uploads/a"), ["3", "3"]);
     order("ip1", "second");
     assert.match((await pair.compare()).warnings.join(), /different data.*shop\.store/);
@@ -183,26 +184,25 @@ suite("the data of a server", () => {
     pair.writer = { users: [], open: [pair.site.at("app/state")], code: [] };
     pair.put("ip1", { "app/state": "2" });
     await release("two");
-    await pair.deploy("ip1", { revision: 0 });
+    await pair.deploy("ip1", WITH_CODE);
     assert.deepEqual(onBoth("app/state"), ["2", "2"]);
   });
 
-  test("where data is not known, a rollback says where it has saved what it replaces", async () => {
-    pair.put("ip1", { "app/state": "1" });
-    runAs();
+  test("a folder that systemd makes for the unit is data, whoever owns it", async () => {
+    pair.put("ip1", { "app/state/orders": "1" });
+    pair.writer = { users: ["61234"], open: [], code: [], managed: [pair.site.at("app/state")] };
     await pair.deploy("ip1");
-    pair.put("ip1", { "app/state": "2" });
+    pair.put("ip1", { "app/state/orders": "2" });
     await release("two");
-    const { notes } = await pair.deploy("ip1", { revision: 0 });
-    const { value = "" } = notes.find(({ code, node }) => code === "kept" && node === "ip1") ?? {};
-    assert.equal(readFileSync(join(value, pair.site.at("app/state")), "utf8"), "2");
+    await pair.deploy("ip1", { revision: 0, contentPaths: [pair.site.at("app")] });
+    assert.deepEqual([...onBoth("app/state/orders"), ...onBoth("app/code")], ["2", "2", "one", "one"]);
   });
 
   test("a database beside a built-in server is data, whatever its name", async () => {
     await pair.deploy("ip1");
     pair.put("ip1", { [DATABASE]: database("second"), "app/code": "two" });
     await pair.deploy("ip1");
-    assert.equal((await pair.deploy("ip1", { revision: 0 })).status, 0);
+    assert.equal((await pair.deploy("ip1", WITH_CODE)).status, 0);
     assert.deepEqual(onBoth(DATABASE), [database("second"), database("first")]);
   });
 });

@@ -121,6 +121,8 @@ export interface RevertedHost {
   readonly unlisted: readonly string[];
   /** True for a new path that has to stay. */
   readonly isPermanent: (path: string) => boolean;
+  /** True for a path that goes back although it has changed since. */
+  readonly isForced?: (path: string) => boolean;
   /** True if a root's link would lead nowhere, or would no longer be a link. */
   readonly isDangling: (entry: FileEntry) => boolean;
 }
@@ -132,7 +134,7 @@ export function revertContent(patches: readonly (readonly ContentChange[])[], ho
   const later = new Set<string>();
   for (const { path, from, to } of patches.toReversed().flat()) {
     if (isSameEntry(wanted.get(path), from) || (from === null && host.isPermanent(path))) continue;
-    if (!isSameEntry(wanted.get(path), to)) later.add(path);
+    if (!isSameEntry(wanted.get(path), to) && !host.isForced?.(path)) later.add(path);
     else if (from === null) wanted.delete(path);
     else wanted.set(path, from);
   }

@@ -32,6 +32,7 @@ import {
   targetOfLink,
 } from "./content-layout.ts";
 import { isOpenToAll } from "./new-readers.ts";
+import { listWrittenSince, type Reach } from "./take-back.ts";
 import { isSameEntry, whoChangedPath } from "./three-way.ts";
 import { lacksWhole, listCarried, openDataFinder } from "./written-files.ts";
 
@@ -73,8 +74,13 @@ export interface ContentRequest {
   readonly overwrites: "nothing" | "conflicts" | "all";
   /** True for two versions of a page that each host has for itself. */
   readonly isOwnPage: (a: FileEntry, b: FileEntry) => boolean;
-  /** For a rollback, the changes that it takes back, oldest first. */
-  readonly undone?: readonly (readonly ContentChange[])[];
+  readonly undone?: Undone;
+}
+
+/** For a rollback, the changes of the undone deployments, oldest first, and how far it goes. */
+interface Undone {
+  readonly patches: readonly (readonly ContentChange[])[];
+  readonly reach: Reach;
 }
 
 /** The part of a plan that concerns content. */
@@ -114,7 +120,7 @@ export function planContent(survey: ContentSurvey, request: ContentRequest) {
   const parts =
     undone === undefined
       ? [planCopy(survey, request, scans)]
-      : [source, target].map((one) => planRevert(survey, undone, one));
+      : planRevert(survey, undone, [source, target]);
   const changes = Object.fromEntries(
     parts.map((one) => [one.node, one.changes.filter(({ path }) => !moving.has(path))]),
   );
@@ -203,15 +209,16 @@ function groupUncopied(places: readonly string[], changed: readonly FileEntry[])
 /** The places in which a rollback has changes to take back, and which can no longer be read. */
 function listUnreverted(
   { layout, source, target }: ContentSurvey,
-  undone: readonly (readonly ContentChange[])[],
+  { patches, reach }: Undone,
 ): readonly string[] {
+  const due = patches.flat().filter(reach.takes);
   const writable = layout.left.flatMap(({ path, why }) => (why === "writable" ? path : []));
   const unread = [
     ...layout.left.flatMap(({ path, why }) => (why === "too-large" ? path : [])),
     ...[source, target].flatMap(({ scan }) => [...scan.large, ...scan.unsafe]),
   ];
   return unread.filter(
-    (top) => !writable.includes(top) && undone.flat().some(({ path }) => isWithin(path, top)),
+    (top) => !writable.includes(top) && due.some(({ path }) => isWithin(path, top)),
   );
 }
 
@@ -375,30 +382,50 @@ function listSeeds(survey: ContentSurvey, { source, target }: Scans, added: read
 
 function planRevert(
   { layout, source, writableRoots }: ContentSurvey,
-  undone: readonly (readonly ContentChange[])[],
-  scan: Scans["source"],
+  { patches: all, reach }: Undone,
+  scans: readonly Scans["source"][],
 ) {
-  const isListed = ({ path }: ContentChange): boolean =>
+  const isListed = (scan: Scans["source"], { path }: ContentChange): boolean =>
     layout.tops.some((top) => isWithin(path, top)) &&
     !scan.unlisted.some((one) => isWithin(path, one));
-  const patches = undone.map((patch) => patch.filter(isListed));
-  const created = new Set(patches.flat().flatMap(({ path, from }) => (from === null ? path : [])));
-  const restored = new Set(patches.flat().flatMap(({ path, from }) => (from === null ? [] : path)));
-  // A release that was copied as a whole stays beside its link, and so do possible uploads.
+  const taken = all.map((patch) => patch.filter(reach.takes));
+  const written = scans.flatMap((scan) => {
+    const patches = taken.map((patch) => patch.filter((one) => isListed(scan, one)));
+    const paths = [...listWrittenSince(patches, scan.files)].filter((one) => !reach.replaces(one));
+    return paths.map((path) => ({ node: scan.node, path }));
+  });
+  // Such a file stays on both hosts: after a failover, clients have only the other copy.
+  const later = new Set(written.map(({ path }) => path));
+  const created = new Set(all.flat().flatMap(({ path, from }) => (from === null ? path : [])));
+  const releases = all
+    .flat()
+    .flatMap(({ path, to }) => (to && layout.switches.includes(path) ? targetOfLink(to) : []));
+  // A folder or a release that was copied as a whole stays, and so do possible uploads.
   const permanent = [
-    ...[...layout.tops, ...source.served].filter((path) => created.has(path)),
+    ...[...layout.tops, ...source.served, ...releases].filter((path) => created.has(path)),
     ...writableRoots,
   ];
-  const reverted = revertContent(patches, {
-    ...scan,
-    isPermanent: (path) => permanent.some((top) => isWithin(path, top)),
-    isDangling: (link) =>
-      source.links.some(([path]) => path === link.path) &&
-      (link.kind !== "link" ||
-        !(scan.existing.includes(targetOfLink(link)) || restored.has(targetOfLink(link)))),
+  const links = [...layout.switches, ...source.links.map(([link]) => link)];
+  return scans.map((scan) => {
+    const patches = taken.map((patch) =>
+      patch.filter((one) => isListed(scan, one) && !later.has(one.path)),
+    );
+    const restored = new Set(patches.flat().flatMap(({ path, from }) => (from ? path : [])));
+    const { changes, kept } = revertContent(patches, {
+      ...scan,
+      isPermanent: (path) => !reach.removes(path) || permanent.some((top) => isWithin(path, top)),
+      isForced: reach.replaces,
+      isDangling: (link) =>
+        links.includes(link.path) &&
+        (link.kind !== "link" ||
+          !(scan.existing.includes(targetOfLink(link)) || restored.has(targetOfLink(link)))),
+    });
+    const own = written.flatMap(({ node, path }): readonly KeptContent[] =>
+      node === scan.node ? [{ path, why: "later" }] : [],
+    );
+    const unmet = kept.flatMap(({ path, why }) => (why === "no-target" ? path : []));
+    return { changes, kept: [...own, ...kept], node: scan.node, unmet, uncopied: [], rivals: [] };
   });
-  const unmet = reverted.kept.flatMap(({ path, why }) => (why === "no-target" ? path : []));
-  return { ...reverted, node: scan.node, unmet, uncopied: [], rivals: [] };
 }
 
 function listSkipped(

@@ -100,7 +100,6 @@ function plan(given: Situation) {
       wanted: under("/etc", states[to - 1] ?? here),
       renewed: new Set(),
       gone: [],
-      included: [],
     },
     ...{ isDeployed: () => true, texts: new Set(["/etc/a", "/etc/b"]) },
     readText: ({ content }) => content.replaceAll(",", "\n"),
@@ -117,7 +116,7 @@ function plan(given: Situation) {
     published: states.slice(to || states.length).map((next, at) => {
       const all = diffContent(byPath(states[to + at - 1] ?? []), byPath(next));
       const changes = all.filter(({ path }) => path.startsWith("/www"));
-      return { changes, isAlone: changes.length === all.length, lost: [] };
+      return { changes, lost: [] };
     }),
   };
   const common = byPath(tree(given.common ?? given.history.at(-1) ?? ""));
@@ -217,7 +216,8 @@ suite("the plan of a deployment", () => {
     const { unmet, unread } = plan(given).content;
     assert.deepEqual([unmet, unread], [[], ["/www"]]);
     assert.deepEqual(plan({ ...given, here: "www/a=2 etc/a=1" }).content.unread, []);
-    assert.deepEqual(plan({ ...given, revision: 0 }).content.unmet, ["/www"]);
+    assert.deepEqual(plan({ ...given, revision: 0, withContent: true }).content.unmet, ["/www"]);
+    assert.deepEqual(plan({ ...given, revision: 0 }).content.pages[0]?.paths, ["/www"]);
   });
 
   for (const [rule, here, there, conflicts] of [
@@ -269,12 +269,12 @@ suite("the plan of a rollback", () => {
       const made = plan({ ...onBoth("etc/a=2 etc/b=new etc/d/c=1 www/p=2"), protectsEdits });
       assert.deepEqual(
         made.ip2,
-        tree(`etc/a=1 etc/b=new etc/d/c=1 www/p=${protectsEdits ? 2 : 1}`),
+        tree("etc/a=1 etc/b=new etc/d/c=1 www/p=2"),
       );
       assert.deepEqual(made.conflicts, []);
       assert.deepEqual(
         made.content.pages.flatMap(({ paths }) => paths),
-        protectsEdits ? ["/www/p"] : [],
+        ["/www/p"],
       );
     });
   }

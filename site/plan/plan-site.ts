@@ -6,10 +6,10 @@ import {
   byPath,
   type DeployRequest,
   type FileEntry,
-  type LeftAlone,
   listChanges,
   listEdits,
   type Revision,
+  type StayingFiles,
 } from "../../agent/core/deployment/index.ts";
 import { isWithin } from "../../base/index.ts";
 import { isByProduct } from "./by-products.ts";
@@ -26,6 +26,7 @@ import {
 import { type ContentSurvey, NO_CONTENT, planContent } from "./plan-content.ts";
 import { listPatch } from "./record-outcome.ts";
 import { openNameRemover } from "./same-meaning.ts";
+import { chooseReach, EVERYTHING, type Reach } from "./take-back.ts";
 import { isSameButForTime, isSameEntry } from "./three-way.ts";
 
 type Files = ReadonlyMap<string, FileEntry>;
@@ -48,8 +49,6 @@ export interface SurveyedHost {
 /** The changes of the content by one deployment. */
 export interface PublishedPages {
   readonly changes: readonly ContentChange[];
-  /** True if it has changed nothing else. */
-  readonly isAlone: boolean;
   /** Its pages whose former state is not stored. */
   readonly lost: readonly string[];
 }
@@ -86,7 +85,7 @@ export interface PairSurvey {
 
 export type SiteRequest = Pick<
   DeployRequest,
-  "revision" | "overwrites" | "overwritesContent" | "withContent"
+  "revision" | "overwrites" | "overwritesContent" | "withContent" | "contentPaths"
 > & { readonly protectsEdits: boolean };
 
 export type SitePlan = ReturnType<typeof planSite>;
@@ -111,10 +110,7 @@ export function planSite(surveyed: PairSurvey, common: Files, request: SiteReque
   const staying = byPath(files);
   const gone = survey.gone.filter((path) => !staying.has(path));
   const sinceRevision = listChanges(inForce, next, gone).filter(({ path }) => !later.has(path));
-  const content = planPages(surveyed, common, {
-    ...request,
-    undoesConfiguration: sinceRevision.some(({ path }) => !survey.renewed.has(path)),
-  });
+  const content = planPages(surveyed, common, request);
   const onHost = [there, here]
     .map(({ files }) => ({ files, changes: listChanges(files, next, gone) }))
     .find(({ changes }) => changes.length > 0);
@@ -242,14 +238,10 @@ function findEdits(present: readonly FileEntry[], next: readonly FileEntry[], kn
   return { edits, lost: edits.filter(({ path }) => differing.has(path)), wasOnBoth };
 }
 
-/** With `protect-edits`, a rollback of the configuration leaves the pages unless it is told. */
-function planPages(
-  survey: PairSurvey,
-  common: Files,
-  request: SiteRequest & { readonly undoesConfiguration: boolean },
-) {
+/** The plan of the content. `pages`: the files of the undone deployments that a rollback leaves. */
+function planPages(survey: PairSurvey, common: Files, request: SiteRequest) {
   const { content, restored, published, here, there } = survey;
-  const pages: NonNullable<LeftAlone["pages"]>[number][] = [];
+  const pages: readonly StayingFiles[] = [];
   if (content === undefined)
     return { plan: NO_CONTENT, unmet: [], uncopied: [], unread: [], rivals: [], patch: [], pages };
   const withoutNames = openNameRemover([...here.identity, ...there.identity]);
@@ -258,7 +250,8 @@ function planPages(
       kind === "folder" ? [] : path,
     ),
   );
-  const plan = (undone?: readonly PublishedPages[]) => {
+  const patches = published.map(({ changes }) => changes);
+  const plan = (reach?: Reach) => {
     const made = planContent(content, {
       ...{ common, configured },
       overwrites: request.overwritesContent
@@ -272,23 +265,46 @@ function planPages(
           one !== "" && other !== "" && one !== other && withoutNames(one) === withoutNames(other)
         );
       },
-      ...(undone && { undone: undone.map(({ changes }) => changes) }),
+      ...(reach && { undone: { patches, reach } }),
     });
     return { ...made, patch: listPatch(made.plan) };
   };
   // A new host fetches the site with a rollback.
   if (restored === undefined || content.list.inForce === 0) return { ...plan(), pages };
-  const takesAll = !request.protectsEdits || request.withContent === true;
-  const whole = plan(published);
-  const made = takesAll
-    ? whole
-    : plan(request.undoesConfiguration ? [] : published.filter(({ isAlone }) => isAlone));
-  const taken = new Set(made.patch.map(({ path }) => path));
-  const left = whole.patch.map(({ path }) => path).filter((path) => !taken.has(path));
+  const reach = chooseReach(request, patches, content.layout.switches);
+  const made = plan(reach);
   const lost = [...new Set(published.flatMap((one) => one.lost))].filter(
     (path) => !configured.has(path),
   );
-  if (left.length > 0) pages.push({ paths: left, revision: restored.number, isLost: false });
-  if (lost.length > 0) pages.push({ paths: lost, revision: restored.number, isLost: true });
-  return { ...made, unmet: [...made.unmet, ...(takesAll ? lost : [])], pages };
+  const harmless = plan({ ...EVERYTHING, replaces: () => false });
+  const staying = listStaying(made, { harmless, all: plan(EVERYTHING) });
+  const groups = [...staying, { why: "lost", paths: lost } as const].flatMap(({ why, paths }) =>
+    paths.length === 0 ? [] : { paths, revision: restored.number, why, isLost: why === "lost" },
+  );
+  const asked = lost.filter((path) => request.withContent === true || reach.removes(path));
+  return { ...made, unmet: [...made.unmet, ...asked], pages: groups };
+}
+
+interface Outcome {
+  readonly patch: readonly ContentChange[];
+  readonly unmet: readonly string[];
+}
+
+/** The files that a wider rollback would change. `harmless` spares those written since. */
+function listStaying(made: Outcome, { harmless, all }: Record<"harmless" | "all", Outcome>) {
+  const pathsOf = ({ patch }: Outcome) => new Set(patch.map(({ path }) => path));
+  const [taken, unwritten] = [pathsOf(made), pathsOf(harmless)];
+  const left = all.patch.filter(
+    ({ path, from, to }) => !taken.has(path) && (from ?? to)?.kind !== "folder",
+  );
+  const whyOf = ({ path, to }: ContentChange) =>
+    !unwritten.has(path) ? "later" : to === null ? "added" : "changed";
+  const having = (why: StayingFiles["why"]) =>
+    left.flatMap((one) => (whyOf(one) === why ? one.path : []));
+  const unread = all.unmet.filter((path) => !made.unmet.includes(path));
+  return [
+    { why: "changed", paths: [...having("changed"), ...unread] },
+    { why: "added", paths: having("added") },
+    { why: "later", paths: having("later") },
+  ] as const;
 }

@@ -9,7 +9,7 @@ import type {
   ResourceId,
 } from "../model/index.ts";
 import type { PageRequest, Unseen } from "./compare-answers.ts";
-import type { DeployStop } from "./deploy-stop.ts";
+import type { DeployStop, StayingFiles } from "./deploy-stop.ts";
 import type { FileChange, RevisionList, ShownDraft } from "./revision.ts";
 import type { SiteComparison } from "./site-differences.ts";
 import type { DeployStep } from "./step-deployment.ts";
@@ -62,8 +62,10 @@ export interface DeployRequest {
   /** Replace the other host's changes of the configuration, and those of the content. */
   readonly overwrites?: boolean;
   readonly overwritesContent?: boolean;
-  /** A rollback takes back the pages of a deployment that has changed the configuration too. */
+  /** A rollback takes back all content that needs no removal, and was not written since. */
   readonly withContent?: boolean;
+  /** It takes back these files, and all in these folders that was not written since. */
+  readonly contentPaths?: readonly string[];
   /** True: the plan has all changes. */
   readonly isFull?: boolean;
   /** True: the plan may offer new roots. Its client includes them, and asks again. */
@@ -122,12 +124,8 @@ export interface LeftAlone {
   readonly unread?: readonly string[];
   /** Later edits of the configuration, which a rollback keeps. */
   readonly edits?: readonly string[];
-  /** Pages that a rollback to `revision` leaves. `isLost`: no copy of the former ones exists. */
-  readonly pages?: readonly {
-    readonly paths: readonly string[];
-    readonly revision: number;
-    readonly isLost: boolean;
-  }[];
+  /** The files of the undone deployments that a rollback leaves. */
+  readonly pages?: readonly StayingFiles[];
   /** Included links of other users, which are copied without their targets. */
   readonly unfollowed?: readonly string[];
   /** Folders that releases share, which both hosts have and which are not included. */
@@ -262,6 +260,8 @@ export type DeployNews =
       readonly stop: DeployStop;
       readonly revision: number;
       readonly edit: EditFate;
+      /** Changes of code that stay on this host, and the revision from before them. */
+      readonly code?: { readonly paths: readonly string[]; readonly revision: number };
     };
 
 /** From the agent to `lb-deploy`. `client` comes with a socket. */

@@ -20,6 +20,8 @@ export type StopCode =
   | "leftOut"
   | "otherEdit"
   | "laterEdit"
+  | "onlyContent"
+  | "notContent"
   | "behind"
   | "busy"
   | "peerAway"
@@ -51,4 +53,16 @@ export interface DeployStop {
   readonly copy?: string;
   /** The answer of the host that serves, and that of the new revision. */
   readonly answers?: readonly [before: string, after: string];
+  /** For `onlyContent`, the files that the rollback would leave. */
+  readonly staying?: readonly StayingFiles[];
+}
+
+/** Files outside the configuration that a rollback to `revision` leaves. */
+export interface StayingFiles {
+  readonly paths: readonly string[];
+  readonly revision: number;
+  /** What the deployment has done. `later`: the file was written since. `lost`: see `isLost`. */
+  readonly why: "changed" | "added" | "later" | "lost";
+  /** True: no copy of the former files exists. */
+  readonly isLost: boolean;
 }

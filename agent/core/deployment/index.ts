@@ -56,7 +56,7 @@ export {
   type ToDeployer,
   type UncopiedPages,
 } from "./deploy-protocol.ts";
-export type { DeployStop, StopCode } from "./deploy-stop.ts";
+export type { DeployStop, StayingFiles, StopCode } from "./deploy-stop.ts";
 export { findOwnLine, findUnmet, type Wanted } from "./objections.ts";
 export {
   type Access,

@@ -32,6 +32,7 @@ import {
 import {
   hasLeftDifferences,
   renderLeft,
+  renderStaying,
   renderUncompared,
   renderUnmet,
 } from "../../render/render-left-alone.ts";
@@ -45,6 +46,12 @@ import { DRAIN, parseDrain } from "../step-aside.ts";
 import { followTransfer } from "../transfer-progress.ts";
 import { inspectNodes, listPageWarnings } from "./agent-commands.ts";
 import { findOnlyServer } from "./only-server.ts";
+import {
+  askForContent,
+  type ContentChoice,
+  parseContentChoice,
+  WITH_CONTENT,
+} from "./rollback-content.ts";
 import { listUnitServers, refuseUnit } from "./unit-advice.ts";
 import { listUnreadChanges } from "./unread-content.ts";
 
@@ -94,15 +101,16 @@ export const DEPLOY_COMMANDS: readonly CommandSpec[] = [
   },
   {
     name: "rollback [ID] [REVISION]",
-    summary: "deploy an earlier revision again, by default one step further back each time",
-    options: [
-      ...OPTIONS,
-      ["--with-content", "also take back pages that were deployed together with the configuration"],
-    ],
+    summary:
+      "take the configuration and release links back to an earlier revision, by default one " +
+      "step further each time",
+    options: [...OPTIONS, WITH_CONTENT],
     progress: PLANNING,
-    run: (call, words) => {
-      const { resource, revision } = parseWords(words, "resource rollback [ID] [REVISION]");
-      return begin(call, { kind: "deploy", resource, revision: revision ?? 0 });
+    run: (call, typed) => {
+      const { choice, words } = parseContentChoice(call, typed);
+      const usage = "resource rollback [ID] [REVISION] [--with-content [/PATH...]]";
+      const { resource, revision } = parseWords(words, usage);
+      return begin(call, { kind: "deploy", resource, revision: revision ?? 0, ...choice });
     },
   },
   {
@@ -143,6 +151,10 @@ interface Dialogue {
   readonly agreed: ShownPlan | undefined;
   /** A plan with new roots, once the operator has agreed to it. */
   including?: ShownPlan;
+  /** The content that the operator has added to a rollback when asked. */
+  widened?: ContentChoice | null;
+  /** The plan that is carried out. */
+  plan?: ShownPlan;
   /** Ends the count of files in the progress line. */
   endTransfer?: () => void;
   /** The paths that stay as they are, although the command is about them. */
@@ -151,7 +163,7 @@ interface Dialogue {
   readonly unread: string[];
 }
 
-type Wanted = Pick<DeployRequest, "kind" | "resource" | "revision">;
+type Wanted = Pick<DeployRequest, "kind" | "resource" | "revision"> & ContentChoice;
 
 async function begin(
   call: Call,
@@ -167,8 +179,13 @@ async function begin(
 /** New roots are included after the confirmation, and the deployment is then planned again. */
 async function talk(call: Call, wanted: Wanted, agreed?: ShownPlan): Promise<void> {
   const dialogue: Dialogue = { resource: wanted.resource, agreed, unmet: [], unread: [] };
+  // The questions about content are asked once.
+  if (wanted.withContent || wanted.contentPaths?.length) dialogue.widened = null;
   await converse(call, wanted, dialogue);
-  const { including } = dialogue;
+  const { including, widened, plan } = dialogue;
+  if (widened) return talk(call, { ...wanted, ...widened });
+  for (const line of renderStaying(plan?.left.pages ?? [], wanted.resource))
+    call.terminal.out(line);
   const unmet = await listUnmet(call, dialogue);
   if (unmet.length > 0) throw failed(renderUnmet(unmet));
   if (including === undefined) return;
@@ -212,7 +229,6 @@ async function converse(call: Call, wanted: Wanted, dialogue: Dialogue) {
     isRestart: call.has("restart"),
     overwrites: call.has("overwrite"),
     overwritesContent: call.has("overwriteContent"),
-    withContent: call.has("withContent"),
     isFull: call.has("full"),
     mayInclude: dialogue.agreed === undefined,
     isAgreed: call.has("yes") && !call.isPlanned(),
@@ -329,12 +345,14 @@ async function take(
       return "end";
     }
     case "stopped":
+      if (await isWidened(call, news.stop.staying, dialogue)) return "end";
       throw (isInputStop(news.stop) ? refused : failed)(renderStop(news, id));
   }
 }
 
 async function takePlan(call: Call, plan: ShownPlan, dialogue: Dialogue): Promise<true | "end"> {
   const { terminal } = call;
+  if (await isWidened(call, plan.left.pages, dialogue)) return "end";
   if (dialogue.agreed === undefined || !isCovered(plan, dialogue.agreed)) {
     call.show(plan, (shown) => renderDeployPlan(shown, call.has("full")));
     for (const line of await call.withAgent((agent) => warnOfReload(agent, plan)))
@@ -351,8 +369,15 @@ async function takePlan(call: Call, plan: ShownPlan, dialogue: Dialogue): Promis
     return "end";
   }
   noteLeft(dialogue, plan.left);
+  dialogue.plan = plan;
   dialogue.endTransfer = followTransfer(call.paths.run, "Copying the files");
   return true;
+}
+
+/** True if the operator wants more content to go back. The rollback is then planned again. */
+async function isWidened(call: Call, staying: LeftAlone["pages"] = [], dialogue: Dialogue) {
+  if (dialogue.widened === undefined) dialogue.widened = await askForContent(call, staying);
+  return dialogue.widened !== null;
 }
 
 /** An `lb-deploy` that has outlived an upgrade sends no `left`. */

@@ -1,0 +1,60 @@
+/**
+ * Decides how far a rollback reaches into the content. A deployment also carries what an
+ * application has written, so nothing there goes back unless the operator asks for it.
+ */
+import type { DeployRequest, FileEntry } from "../../agent/core/deployment/index.ts";
+import { groupBy, isWithin } from "../../base/index.ts";
+import type { ContentChange } from "./content-changes.ts";
+import { targetOfLink } from "./content-layout.ts";
+import { isSameEntry } from "./three-way.ts";
+
+type Files = ReadonlyMap<string, FileEntry>;
+/** The changes of each deployment, oldest first. */
+type Patches = readonly (readonly ContentChange[])[];
+
+/** The part of the undone deployments that a rollback takes back. */
+export interface Reach {
+  readonly takes: (change: ContentChange) => boolean;
+  /** True where it may remove what they have added. */
+  readonly removes: (path: string) => boolean;
+  /** True where it may replace what was written since. */
+  readonly replaces: (path: string) => boolean;
+}
+
+/** All that the operator could ask for. */
+export const EVERYTHING: Reach = { takes: () => true, removes: () => true, replaces: () => true };
+
+/** `switches` are the links that select a release. They always go back. */
+export function chooseReach(
+  { withContent, contentPaths = [] }: Pick<DeployRequest, "withContent" | "contentPaths">,
+  patches: Patches,
+  switches: readonly string[],
+): Reach {
+  const isSwitch = ({ path, from, to }: ContentChange): boolean =>
+    from?.kind === "link" && to?.kind === "link" && switches.includes(path);
+  const formerReleases = patches
+    .flat()
+    .flatMap((one) => (isSwitch(one) && one.from ? targetOfLink(one.from) : []));
+  const isNamed = (path: string): boolean => contentPaths.some((top) => isWithin(path, top));
+  // A link needs its release, and a file its folders, also if a deployment has removed them.
+  const isNeeded = ({ path, to }: ContentChange): boolean =>
+    to === null &&
+    (formerReleases.some((release) => isWithin(path, release)) ||
+      [...formerReleases, ...contentPaths].some((inner) => isWithin(inner, path)));
+  return {
+    takes: (one) => withContent === true || isSwitch(one) || isNamed(one.path) || isNeeded(one),
+    removes: isNamed,
+    replaces: (path) => contentPaths.includes(path),
+  };
+}
+
+/** The paths that a host has changed since the last of these deployments. */
+export function listWrittenSince(patches: Patches, files: Files): readonly string[] {
+  const written = [...groupBy(patches.flat(), ({ path }) => path)].filter(([path, changes]) => {
+    const known = [changes.at(-1)?.to, ...changes.flatMap(({ from }) => from ?? [])];
+    // A host that lacks an added file has not got it, or has been rolled back.
+    const states = changes[0]?.from === null ? [...known, null] : known;
+    return !states.some((one) => isSameEntry(files.get(path), one));
+  });
+  return written.map(([path]) => path);
+}
