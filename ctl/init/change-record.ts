@@ -4,7 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
 import { REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
@@ -18,7 +18,7 @@ import {
   type ValueOf,
 } from "../../agent/core/model/index.ts";
 import { parseJson, visibleLine } from "../../base/index.ts";
-import { readText } from "../../linux/host-checks/index.ts";
+import { listFolder, readText } from "../../linux/host-checks/index.ts";
 import {
   copyFormer,
   findTops,
@@ -35,7 +35,7 @@ import { CtlError, failed, orError } from "../ctl-error.ts";
 import { replaceFile } from "../host/cluster-texts.ts";
 import { makeSharedFolder } from "../host/shared-folder.ts";
 import type { Paths } from "../paths.ts";
-import { renderCause } from "../render/render-deployment.ts";
+import { renderCause, renderPutBack } from "../render/render-deployment.ts";
 import { openSession, type Session } from "../session.ts";
 import { namePaths } from "./host-needs.ts";
 import type { InitStep } from "./plan-steps.ts";
@@ -160,7 +160,8 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
     if (spared.length > 0)
       terminal.out(visibleLine(`Left in place, because it may have data: ${namePaths(spared)}`));
     const { isKept, left } = onFiles(() => restoreFormer(former, keptFolder));
-    if (isKept) terminal.out(`The files that the join had brought are in ${keptFolder}`);
+    if (isKept && keptFolder !== null)
+      terminal.out(`The files that the join had brought are ${renderPutBack([keptFolder])}`);
     for (const path of left)
       terminal.out(visibleLine(`Left in place, because its earlier copy is incomplete: ${path}`));
     await tryEach({ terminal }, entry.reload);
@@ -172,15 +173,10 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** Saves the copies that joins and deployments have kept, before the state folder is emptied. */
-export function saveKeptFiles({ paths, terminal }: Session): void {
-  const kept = join(paths.lib, REVISIONS_FOLDER, "kept");
-  if (!existsSync(kept)) return;
-  const time = new Date().toISOString().replace(/[-:]|\..*/g, "");
-  const folder = join(paths.lib, REMOVED_FOLDER, `replaced-${time}`);
-  mkdirSync(dirname(folder), { recursive: true, mode: 0o700 });
-  renameSync(kept, folder);
-  terminal.out(`The files that the join and deployments had replaced here are in ${folder}`);
+/** The folders with the copies that deployments have kept on this host. */
+export function listKeptFolders({ lib }: Paths): readonly string[] {
+  const kept = join(lib, REVISIONS_FOLDER, "kept");
+  return listFolder(kept).map((name) => join(kept, name));
 }
 
 function onFiles<Result>(work: () => Result): Result {

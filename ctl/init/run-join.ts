@@ -23,6 +23,7 @@ import {
   readHost,
   requireAuthkeys,
 } from "../host/cluster-texts.ts";
+import { renderPutBack } from "../render/render-deployment.ts";
 import { judgeStatus } from "../render/status/render-verdict.ts";
 import { causesOf } from "../render/status/status-sections.ts";
 import { openSession, type Session } from "../session.ts";
@@ -42,7 +43,7 @@ import {
   untilStatus,
   withClaim,
 } from "./carry-out.ts";
-import { BROUGHT, describeFiles, noteBegun, noteEnded, runStep, topOf } from "./change-record.ts";
+import { BROUGHT, describeFiles, listKeptFolders, noteBegun, noteEnded, runStep, topOf } from "./change-record.ts";
 import { answerFirstHost, notWaiting, provisionalName, renameNode } from "./greet-peer.ts";
 import { listUnmet, NO_NEEDS, namePaths, planNeeds } from "./host-needs.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
@@ -269,6 +270,7 @@ async function takeFiles(
   const { paths, terminal } = call;
   const first = status.nodes.find(({ name }) => name !== status.localNode)?.name ?? "";
   const isHeld = async (): Promise<boolean> => listHolds(await call.getCib()).length > 0;
+  const keptBefore = listKeptFolders(paths);
   let answer = "";
   if (await isHeld()) {
     showProgress("Making a backup of this host's files");
@@ -312,9 +314,9 @@ async function takeFiles(
         : `the site does not work here: ${cause} ${again}`,
     );
   }
-  if (changed.length === 0) return;
-  const kept = join(paths.lib, "revisions", "kept");
-  terminal.out(`Paths changed: ${changed.length}. Replaced files are kept in ${kept}.`);
+  const copies = listKeptFolders(paths).filter((folder) => !keptBefore.includes(folder));
+  if (changed.length > 0) terminal.out(`Paths changed: ${changed.length}.`);
+  if (copies.length > 0) terminal.out(`The files that were replaced are ${renderPutBack(copies)}`);
 }
 
 /** The verdict, once both hosts have been checked with the new files. */

@@ -25,9 +25,8 @@ import { packageOf } from "./look-at-servers.ts";
 import { command } from "./plan-steps.ts";
 import { listAddresses, listServers } from "./read-pair.ts";
 
-export { REMOVED_FOLDER } from "../commands/cluster/join-cluster.ts";
+export { REMOVED_FOLDER, saveKeptFiles } from "../commands/cluster/join-cluster.ts";
 export { stopWaiting } from "./await-join.ts";
-export { saveKeptFiles } from "./change-record.ts";
 export { keepSiteIfLast } from "./last-host.ts";
 
 /** Longest wait for a peer that may be leaving too. */

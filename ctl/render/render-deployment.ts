@@ -13,7 +13,7 @@ import {
   tellDraft,
   type Unseen,
 } from "../../agent/core/deployment/index.ts";
-import { coversPath, visibleLine } from "../../base/index.ts";
+import { coversPath, shellWord, visibleLine } from "../../base/index.ts";
 import { firstLines, renderChanges } from "./render-changes.ts";
 import {
   hasLeftDifferences,
@@ -212,7 +212,7 @@ const NOTES: Readonly<Record<StepNote["code"], (value: string) => string>> = {
   handedOver: () => "has taken the address, and serves the clients",
   stays: (why) => `keeps the address: ${why}`,
   restored: () => "rolled back to its previous files",
-  kept: (folder) => `the files that were replaced are kept in ${folder}`,
+  kept: (folder) => `the files that were replaced are ${renderPutBack([folder], " there")}`,
   skipped: (path) => `not replaced, because it has changed meanwhile: ${path}`,
   packaged: (path) => `not removed, because a package owns it. Remove it there by hand: ${path}`,
   stuck: (why) => `has its previous files again, but could not load them: ${why}`,
@@ -252,6 +252,19 @@ export function renderDrafts(drafts: readonly ShownDraft[], id: string): readonl
     const which = draft === drafts.at(-1) ? id : `${id} ${draft.revision}`;
     return visibleLine(`${tellDraft(draft)}. ${renderRestore(which)} (or --drop)`);
   });
+}
+
+/** The end of a sentence about copies, with the command that brings them back on their host. */
+export function renderPutBack(folders: readonly string[], where = ""): string {
+  const command = ["lbctl resource put-back", ...folders.map(shellWord)].join(" ");
+  return `kept. To bring them back${where}: ${command}`;
+}
+
+/** The command that undoes a rollback on both hosts. */
+export function renderWayBack({ resource, replaces, changes, changeCount }: ShownPlan): string {
+  const hasContent = changes.length < changeCount || changes.some(({ isContent }) => isContent);
+  const option = hasContent ? " --with-content" : "";
+  return `To undo this rollback: lbctl resource rollback ${resource} ${replaces}${option}`;
 }
 
 function renderRestore(which: string): string {

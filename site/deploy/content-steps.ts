@@ -44,8 +44,10 @@ export function putOwnContent(host: Host, plan: Plan): ReturnType<typeof putCont
   if (plan.content === undefined || changes.length === 0) return { isKept: false, left: [] };
   const { common } = readShared(host, plan.resource);
   const keptFolder = host.store.keptFolder(plan.resource, plan.revision.number);
+  // What goes back in time, or belongs to a joining host, may exist nowhere else afterwards.
+  const isUpdate = plan.revision.restores === 0 && host.store.readList(plan.resource).inForce !== 0;
   const keeping = {
-    known: [...common.values()],
+    known: isUpdate ? [...common.values()] : [],
     common: plan.revision.restores === 0 ? common : undefined,
     keptFolder,
     folders,

@@ -232,14 +232,15 @@ function replaceFiles(
   const { store } = host;
   // The leader keeps the edits of a deployment that is taken back; the follower has only copies.
   const copies = host.node === deployment.leader ? "" : plan.revision.files;
-  const known = [plan.inForce, copies].flatMap((one) => store.readFiles(one));
+  const isUndo = deployment.stop !== null;
+  const isFirst = host.node !== deployment.leader && store.readList(plan.resource).inForce === 0;
+  const known = isFirst && !isUndo ? [] : [plan.inForce, copies].flatMap((one) => store.readFiles(one));
   const keptFolder = store.keptFolder(plan.resource, plan.revision.number);
   const { scope, files: before } = ownPart(context);
   // An ACME client may have renewed since the plan, above all before an undo after a crash.
   const judged = [before, plan.revision.files].flatMap((one) =>
     store.readFiles(store.has(one) ? one : ""),
   );
-  const isUndo = deployment.stop !== null;
   const putting = {
     scope,
     files: withRenewals(store, scope, store.readFiles(digest), judged),
@@ -251,7 +252,6 @@ function replaceFiles(
     common: isUndo || plan.revision.restores !== 0 ? undefined : readSharedAcls(host, plan),
     surveyed: { files: judged, onEdit: isUndo ? "leave" : "stop" } as const,
   };
-  const isFirst = host.node !== deployment.leader && store.readList(plan.resource).inForce === 0;
   if (putFiles(store, { ...putting, keptFolder, isFirst }) || isKept) note("kept", keptFolder);
 }
 

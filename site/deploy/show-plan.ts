@@ -28,6 +28,7 @@ export function showPlan(
     resource,
     revision: revision.number,
     restores: revision.restores,
+    replaces: revision.replaces,
     withdrawnBy: revision.restores === 0 ? 0 : findWithdrawal(revisions, revision.restores),
     nodes: order.map((one) => one.node),
     needsRestart,

@@ -4,7 +4,7 @@
  *   objects/SHA256   contents of files, lists of files and plans, each once
  *   lists/RESOURCE   its revisions
  *   drafts/RESOURCE  the edits that deployments have stopped here
- *   kept/RESOURCE-N  plain copies of what people wrote and deployment N replaced; never swept
+ *   kept/RESOURCE-N  copies of what deployment N replaced, as in `kept-files.ts`; never swept
  *   open.json        the deployment under way
  *   certificate*     the records of `certificates/`
  */

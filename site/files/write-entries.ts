@@ -14,6 +14,7 @@ import { isByProduct } from "../plan/by-products.ts";
 import { checkReaders, hasClosedFile, type Readable } from "./check-readers.ts";
 import { flush, flushCreated } from "./flush.ts";
 import { type AclFacts, type PlannedAcl, planAcls, setAcl } from "./keep-acls.ts";
+import { copyToKept, indexKept } from "./kept-files.ts";
 import { listMissingParents } from "./parent-folders.ts";
 import {
   digestFile,
@@ -35,14 +36,12 @@ import {
   unlessChanged,
   withOpen,
 } from "./real-paths.ts";
-import { copyOut, type RevisionStore } from "./revision-store.ts";
-import { Stopped } from "./stopped.ts";
+import type { RevisionStore } from "./revision-store.ts";
+import { Stopped, unlessFull } from "./stopped.ts";
 import { walk } from "./walk.ts";
 
 /** With its dot, no pattern of a server includes such a file. */
 const TEMPORARY = ".lb-deploy-";
-/** Characters of a link's name that leave room for the endings of its copy. */
-const NAME_MAX = 60;
 const FOLDER_ITSELF = ITSELF | fs.constants.O_DIRECTORY;
 
 /** Where the contents of new files come from. */
@@ -150,7 +149,7 @@ export function isTemporary(path: string): boolean {
 /** What somebody has written in the way while the new files were prepared, which may take long. */
 function listLateEdits({ written, lost, locate }: Replacing): readonly FileEntry[] {
   return [...byPath([...written, ...lost]).values()].flatMap(({ path, content }) => {
-    const now = unlessChanged(() => readPlace(locate(path), () => ""));
+    const now = unlessChanged(() => readPlace(locate(path), ({ uid, gid }) => `${uid}:${gid}`));
     return now === null || now.content === content ? [] : { ...now, path };
   });
 }
@@ -307,47 +306,28 @@ function removeName(held: string, kind: FileEntry["kind"]): Outcome {
   }
 }
 
-/** Copies what a person may have written. A link becomes a file, so that none leads out of here. */
+/** Copies what a person or an application may have written. */
 function keepCopies(originals: Originals, { lost, known, keptFolder, locate }: Replacing): boolean {
   if (keptFolder === null) return false;
   const contents = new Set(known.map(({ content }) => content));
   const due = lost.filter(
     ({ path, kind, content }) => kind !== "folder" && !isTemporary(path) && !contents.has(content),
   );
-  const copies = due.flatMap(({ path, kind, content, mode }) => {
-    const part = join(keptFolder, TEMPORARY);
+  const placed = (entry: FileEntry): FileEntry => ({ ...entry, path: locate(entry.path) });
+  const copies = due.flatMap((entry) => {
     try {
-      fs.mkdirSync(keptFolder, { recursive: true, mode: 0o700 });
-      if (kind === "link") fs.writeFileSync(part, encodeTarget(`${content}\n`), { mode: 0o600 });
-      const digest = kind === "link" ? digestFile(part) : copyOut(locate(path), part);
-      if (kind === "file") fs.chmodSync(part, (mode & 0o777) | 0o600);
-      const name = join(dirname(path), basename(path).slice(0, NAME_MAX));
-      const copy = nameCopy(keptFolder, kind === "link" ? `${name}.symlink` : path, digest);
-      fs.renameSync(part, copy);
-      return [copy];
+      return [copyToKept(keptFolder, placed(entry), entry.path, locate(entry.path))];
     } catch (error) {
-      fs.rmSync(part, { force: true });
       // A full disk must not hold up an undo, if a revision has the file anyway.
-      if (codeOf(error) === "ENOSPC" && (kind === "link" || originals.has(content))) return [];
+      const isStored = entry.kind === "link" || originals.has(entry.content);
+      if (codeOf(error) === "ENOSPC" && isStored) return [];
       throw error;
     }
   });
-  flush([...copies, ...new Set(copies.map(dirname))]);
+  const above = new Set(due.flatMap(({ path }) => listParents(path)));
+  const folders = lost.filter(({ path, kind }) => kind === "folder" && above.has(path));
+  unlessFull(() => indexKept(keptFolder, copies, folders.map(placed)));
   return copies.length > 0;
-}
-
-/** Creates the folders of a copy. No earlier copy is replaced, also where the kinds differ. */
-function nameCopy(keptFolder: string, path: string, digest: string): string {
-  let folder = keptFolder;
-  for (const name of dirname(path).split("/")) {
-    const isFile = fs.lstatSync(join(folder, name), { throwIfNoEntry: false })?.isFile();
-    folder = join(folder, isFile ? `${name}.folder` : name);
-  }
-  fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const plain = join(folder, basename(path));
-  const there = fs.lstatSync(plain, { throwIfNoEntry: false });
-  const isFree = there === undefined || (there.isFile() && digestFile(plain) === digest);
-  return isFree ? plain : `${plain}.${digest.slice(0, 8)}`;
 }
 
 function run(words: readonly string[], paths: readonly string[], folder?: string): void {

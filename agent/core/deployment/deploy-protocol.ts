@@ -156,6 +156,8 @@ export interface ShownPlan {
   readonly resource: ResourceId;
   readonly revision: number;
   readonly restores: number;
+  /** The revision that is in force before it; 0: none. */
+  readonly replaces: number;
   /** The hosts in the order in which they get it. */
   readonly nodes: readonly NodeName[];
   /** The first changes, with the differences that may be shown, and the number of all. */

@@ -1,6 +1,8 @@
 /** `cluster join`: writes the cluster files on the second host, and backs up its old state. */
 
-import { join as pathOf } from "node:path";
+import { existsSync, mkdirSync, renameSync } from "node:fs";
+import { dirname, join as pathOf } from "node:path";
+import { REVISIONS_FOLDER } from "../../../agent/core/deployment/index.ts";
 import { type ClusterTexts, encodeJoinToken, parseAuthkeys } from "../../../agent/wire/index.ts";
 import { refused } from "../../ctl-error.ts";
 import {
@@ -97,5 +99,17 @@ function leaveState({ paths, terminal }: Session, texts: ClusterTexts): void {
     terminal.out(`Previous configuration: ${file}`);
     terminal.out(`  "${PROGRAM} config restore FILE" brings that cluster back`);
   }
+  saveKeptFiles({ paths, terminal });
   removeState(paths.lib, (name) => name.endsWith(BACKUP_ENDING) || name === REMOVED_FOLDER);
+}
+
+/** Saves the copies that joins and deployments have kept, before the state folder is emptied. */
+export function saveKeptFiles({ paths, terminal }: Pick<Session, "paths" | "terminal">): void {
+  const kept = pathOf(paths.lib, REVISIONS_FOLDER, "kept");
+  if (!existsSync(kept)) return;
+  const time = new Date().toISOString().replace(/[-:]|\..*/g, "");
+  const folder = pathOf(paths.lib, REMOVED_FOLDER, `replaced-${time}`);
+  mkdirSync(dirname(folder), { recursive: true, mode: 0o700 });
+  renameSync(kept, folder);
+  terminal.out(`The files that the join and deployments had replaced here are in ${folder}`);
 }

@@ -24,9 +24,11 @@ import {
   renderDrafts,
   renderNote,
   renderOutside,
+  renderPutBack,
   renderRevisions,
   renderStop,
   renderUnseen,
+  renderWayBack,
   renderWorse,
 } from "../../render/render-deployment.ts";
 import {
@@ -153,6 +155,8 @@ interface Dialogue {
   including?: ShownPlan;
   /** The content that the operator has added to a rollback when asked. */
   widened?: ContentChoice | null;
+  /** True for a rollback with paths, which may replace what only one host has. */
+  readonly hasPaths: boolean;
   /** The plan that is carried out. */
   plan?: ShownPlan;
   /** Ends the count of files in the progress line. */
@@ -178,12 +182,14 @@ async function begin(
 
 /** New roots are included after the confirmation, and the deployment is then planned again. */
 async function talk(call: Call, wanted: Wanted, agreed?: ShownPlan): Promise<void> {
-  const dialogue: Dialogue = { resource: wanted.resource, agreed, unmet: [], unread: [] };
+  const hasPaths = Boolean(wanted.contentPaths?.length);
+  const dialogue: Dialogue = { resource: wanted.resource, agreed, hasPaths, unmet: [], unread: [] };
   // The questions about content are asked once.
-  if (wanted.withContent || wanted.contentPaths?.length) dialogue.widened = null;
+  if (wanted.withContent || hasPaths) dialogue.widened = null;
   await converse(call, wanted, dialogue);
   const { including, widened, plan } = dialogue;
   if (widened) return talk(call, { ...wanted, ...widened });
+  if (plan?.restores && plan.replaces) call.terminal.out(renderWayBack(plan));
   for (const line of renderStaying(plan?.left.pages ?? [], wanted.resource))
     call.terminal.out(line);
   const unmet = await listUnmet(call, dialogue);
@@ -302,7 +308,7 @@ async function take(
       terminal.out(renderDrafts(news.drafts, id).join("\n") || `This host has no draft of ${id}.`);
       return "end";
     case "restored":
-      if (news.kept !== "") terminal.out(`Later changes of these files are kept in ${news.kept}`);
+      if (news.kept !== "") terminal.out(`Later changes are ${renderPutBack([news.kept])}`);
       terminal.out(
         `The edit of revision ${news.draft.revision} is in place again, and not loaded.`,
       );
@@ -317,7 +323,8 @@ async function take(
     case "plan":
       return takePlan(call, news.plan, dialogue);
     case "note":
-      terminal.out(renderNote(news.note));
+      if (news.note.code !== "kept" || !isUndoneByRollback(dialogue))
+        terminal.out(renderNote(news.note));
       if (isUnmetNote(news.note)) dialogue.unmet.push(news.note.value);
       showProgress("Testing, reloading and comparing pages");
       return null;
@@ -372,6 +379,11 @@ async function takePlan(call: Call, plan: ShownPlan, dialogue: Dialogue): Promis
   dialogue.plan = plan;
   dialogue.endTransfer = followTransfer(call.paths.run, "Copying the files");
   return true;
+}
+
+/** True if another rollback brings back all that this one replaces, so that it needs no copies. */
+function isUndoneByRollback({ plan, hasPaths }: Dialogue): boolean {
+  return Boolean(plan?.restores && plan.replaces) && plan?.replaced.length === 0 && !hasPaths;
 }
 
 /** True if the operator wants more content to go back. The rollback is then planned again. */

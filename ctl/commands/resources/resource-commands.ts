@@ -37,6 +37,7 @@ import { DEBUG_COMMANDS } from "./debug-commands.ts";
 import { DEPLOY_COMMANDS } from "./deploy-commands.ts";
 import { FAILURE_COMMANDS } from "./failure-commands.ts";
 import { FILES_COMMAND } from "./files-command.ts";
+import { PUT_BACK_COMMAND } from "./put-back-command.ts";
 import {
   deleteResources,
   enableResources,
@@ -224,6 +225,7 @@ export const RESOURCE_COMMAND: CommandSpec = {
     ...RESOURCE_AGENT_COMMANDS,
     CHECK_COMMAND,
     ...DEPLOY_COMMANDS,
+    PUT_BACK_COMMAND,
     FILES_COMMAND,
     PULL_RUNTIME_COMMAND,
     ...DEBUG_COMMANDS,

@@ -1,7 +1,7 @@
 /** The order of `lbctl resource --help`: the daily commands first. */
 export const RESOURCE_HEADINGS = {
   "Daily work:": ["status", "deploy", "rollback", "cleanup", "reload", "restart", "move", "clear"],
-  "The site's files:": ["revisions", "draft", "files", "pull-runtime"],
+  "The site's files:": ["revisions", "draft", "put-back", "files", "pull-runtime"],
   "Stop, start and keep away:": [
     ...["enable", "disable", "safe-disable", "manage", "unmanage"],
     ...["ban", "move-with-constraint", "relocate"],
