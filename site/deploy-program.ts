@@ -31,10 +31,14 @@ async function run(): Promise<void> {
   // A synchronous read fails with EAGAIN once a library has made the descriptor non-blocking.
   const input = await text(process.stdin);
   if (mode === "stage") process.stdout.write(await stageAndTest(store, host, JSON.parse(input)));
-  else if (mode === "restore") process.stdout.write(restoreRevisions(store, input, host));
   else if (mode === "acls") process.stdout.write(JSON.stringify(restoreAcls(JSON.parse(input))));
-  else
-    process.stdout.write(JSON.stringify(saveRevisions(store, closed, JSON.parse(input || "{}"))));
+  else if (mode === "restore") {
+    const { revisions, ...folders } = JSON.parse(input);
+    process.stdout.write(
+      JSON.stringify(restoreRevisions(store, revisions, { ...host, ...folders })),
+    );
+  } else
+    process.stdout.write(JSON.stringify(saveRevisions(store, { ...host, ...JSON.parse(input) })));
 }
 
 run().catch((error: unknown) => {

@@ -41,7 +41,8 @@ const ASKING = [
 // it has been done.
 const APART = new RegExp(
   [
-    "^lbctl (?:init|join|resource (?:check|reload|deploy|rollback|draft|put-back|pull-runtime|debug-\\w+)",
+    "^lbctl (?:init|join|resource (?:check|reload|deploy|rollback|draft|put-back",
+    "|pull-runtime|debug-\\w+)",
     "|certificate \\w+|config (?:backup|confirm|conflicts discard)",
     "|stonith (?:fence|confirm|(?:history|watchdog) \\w+)|quorum device \\w+|alert .+|drill .+)$",
   ].join(""),

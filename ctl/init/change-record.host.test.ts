@@ -105,9 +105,19 @@ suite("init: the record of changes", () => {
     assert.deepEqual(listFiles([site]), edited);
   });
 
+  test("after a join that was interrupted, files outside the configuration stay", async () => {
+    noteBegun(session.paths, { key: BROUGHT, files: [site] });
+    fs.writeFileSync(join(site, "order"), "written since");
+    await undoEntry(session, BROUGHT);
+    assert.equal(fs.readFileSync(join(site, "order"), "utf8"), "written since");
+  });
+
   test("a step that fails is undone at once", async () => {
     const before = listFiles([site]);
-    await assert.rejects(carryOut(session, [step(`${CHANGE}; echo full >&2; false`)]), /: full /);
+    await assert.rejects(
+      carryOut(session, [{ ...step(`${CHANGE}; echo full >&2; false`), key: "own step" }]),
+      /: full /,
+    );
     assert.deepEqual(listFiles([site]), before);
   });
 

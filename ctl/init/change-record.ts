@@ -173,6 +173,12 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
   rmSync(folder, { recursive: true, force: true });
 }
 
+/** A new folder for the copies of one command on this host. */
+export function nameKeptFolder({ lib }: Paths, command: string): string {
+  const time = new Date().toISOString().replace(/[-:Z]/g, "");
+  return join(lib, REVISIONS_FOLDER, "kept", `${command}-${time}`);
+}
+
 /** The folders with the copies that deployments have kept on this host. */
 export function listKeptFolders({ lib }: Paths): readonly string[] {
   const kept = join(lib, REVISIONS_FOLDER, "kept");

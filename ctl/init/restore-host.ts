@@ -14,6 +14,7 @@ import {
 } from "../../agent/core/model/index.ts";
 import { listParents } from "../../base/index.ts";
 import { readText, statOf } from "../../linux/host-checks/index.ts";
+import { keepFile } from "../../site/files/kept-files.ts";
 import type { Call } from "../commands/call.ts";
 import { CtlError, orError } from "../ctl-error.ts";
 import { readHost, replaceFile } from "../host/cluster-texts.ts";
@@ -108,17 +109,14 @@ export function checkSavedHost(
   const lacking = [
     ...new Set([...listWitnessFiles(config), ...saved.files.map(({ path }) => path)]),
   ].filter((path) => !isComing(path) && !existsSync(path));
-  const prepareHost = async (): Promise<void> => {
+  const prepareHost = async (keptFolder: string): Promise<void> => {
     await carryOut(call, [...planNeeds(saved.needs), ...(await planSelinux(saved.needs.selinux))]);
     for (const { path, mode, content } of files.filter(
       (one) => readText(one.path) !== one.content,
     )) {
-      const isReplaced = existsSync(path);
-      if (isReplaced) await runStep(command("cp", "-a", "--", path, `${path}.before-restore`));
+      keepFile(keptFolder, path);
       replaceFile(path, content, Number.parseInt(mode, 8));
-      call.terminal.out(
-        `Restored ${path}${isReplaced ? "; the former one ends in .before-restore" : ""}`,
-      );
+      call.terminal.out(`Restored ${path}`);
     }
     const missing = lacking.map((path) => ({
       text: `${path}: the backup has none for this host; put it in place`,

@@ -43,7 +43,15 @@ import {
   untilStatus,
   withClaim,
 } from "./carry-out.ts";
-import { BROUGHT, describeFiles, listKeptFolders, noteBegun, noteEnded, runStep, topOf } from "./change-record.ts";
+import {
+  BROUGHT,
+  describeFiles,
+  listKeptFolders,
+  noteBegun,
+  noteEnded,
+  runStep,
+  topOf,
+} from "./change-record.ts";
 import { answerFirstHost, notWaiting, provisionalName, renameNode } from "./greet-peer.ts";
 import { listUnmet, NO_NEEDS, namePaths, planNeeds } from "./host-needs.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";

@@ -27,7 +27,11 @@ import type { BackendStates } from "../../resource-agents/backend-states.ts";
 import type { ServedParts } from "../../resource-agents/contract.ts";
 import { isCostlyToTest } from "../../resource-agents/server-process/passed-tests.ts";
 import type { ServerNeeds } from "../../resource-agents/server-process/server-files.ts";
-import { LOADED_ROLES, pathsOf } from "../../resource-agents/server-process/site-path.ts";
+import {
+  LOADED_ROLES,
+  pathsOf,
+  type SitePath,
+} from "../../resource-agents/server-process/site-path.ts";
 import { readCommonState, recordCommonState, toStored } from "../drift/baseline.ts";
 import { readMarks } from "../drift/reverted-host.ts";
 import {
@@ -286,9 +290,11 @@ const ANSWERS: {
       contentRoots: [...new Set([...(own.contentRoots ?? []), ...adopted])],
     };
     const former = host.store.readList(resource).scope?.content ?? [];
-    const paths = source.paths?.filter(({ role }) =>
-      ["root", "variable-root", "state"].includes(role),
-    );
+    // Backups use this copy, and have to tell the configuration from the content by it.
+    const isTelling = ({ path, role }: SitePath): boolean =>
+      ["root", "variable-root", "state"].includes(role) ||
+      ([...LOADED_ROLES, "data"].includes(role) && (!!own.writer || !isWithin(path, "/etc")));
+    const paths = source.paths?.filter(isTelling);
     return {
       ...describeContent(source, { roots, included, former }),
       site: { ...source, paths: paths ?? null },

@@ -234,7 +234,8 @@ function replaceFiles(
   const copies = host.node === deployment.leader ? "" : plan.revision.files;
   const isUndo = deployment.stop !== null;
   const isFirst = host.node !== deployment.leader && store.readList(plan.resource).inForce === 0;
-  const known = isFirst && !isUndo ? [] : [plan.inForce, copies].flatMap((one) => store.readFiles(one));
+  const known =
+    isFirst && !isUndo ? [] : [plan.inForce, copies].flatMap((one) => store.readFiles(one));
   const keptFolder = store.keptFolder(plan.resource, plan.revision.number);
   const { scope, files: before } = ownPart(context);
   // An ACME client may have renewed since the plan, above all before an undo after a crash.

@@ -6,7 +6,6 @@ import { setup, suite, teardown, test } from "mocha";
 import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
 import type { Host } from "../../test/support/site/site-pair.ts";
 import { chooseIncluded } from "../inventory/choose-files.ts";
-import { saveRevisions } from "./saved-revisions.ts";
 
 const SHARED = "app/shared/downloads";
 
@@ -16,9 +15,7 @@ suite("a site whose releases link to a shared folder", () => {
     pair.on(host, () => execFileSync("sh", ["-ec", script], { cwd: pair.site.top }));
   const offer = () => pair.on("ip1", () => chooseIncluded({ ...pair.source(), included: [] }, []));
   const listGaps = () =>
-    pair
-      .on("ip1", () => saveRevisions(pair.store("ip1"), [], { web: pair.source() }))
-      .gaps.map(({ path, why }) => `${pair.site.short(path)} ${why}`);
+    pair.backUp("ip1").gaps.map(({ path, why }) => `${pair.site.short(path)} ${why}`);
 
   setup(async () => {
     // `init` includes nothing below /tmp.

@@ -5,6 +5,7 @@ import { DeployingPair, type Ending } from "../../test/support/site/deploying-pa
 
 suite("a rollback and the files outside the configuration", () => {
   let pair: DeployingPair;
+  let first = 0;
   const onBoth = (name: string) =>
     (["ip1", "ip2"] as const).map((host) => {
       const path = pair.site.at(name);
@@ -15,7 +16,7 @@ suite("a rollback and the files outside the configuration", () => {
       pair.site.short(`${why} ${paths}`),
     );
   const rollBack = (...paths: string[]) =>
-    pair.deploy("ip1", { revision: 1, contentPaths: paths.map(pair.site.at) });
+    pair.deploy("ip1", { revision: first, contentPaths: paths.map(pair.site.at) });
 
   /** The application writes as root, among the pages and beside its code. */
   setup(async () => {
@@ -23,6 +24,7 @@ suite("a rollback and the files outside the configuration", () => {
     pair.included = ["www", "app"];
     pair.put("ip1", { "conf/a": "1", "www/index": "1", "app/code": "1", "app/orders": "1" });
     await pair.deploy("ip1");
+    first = pair.store("ip1").readList("web").inForce;
     pair.put("ip1", { "www/index": "2", "www/upload": "2", "app/code": "2", "app/orders": "2" });
   });
   teardown(() => pair.remove());
@@ -45,7 +47,7 @@ suite("a rollback and the files outside the configuration", () => {
     await pair.deploy("ip1");
     const ending = await rollBack();
     assert.deepEqual([ending.stop?.code, listStaying(ending).length], ["onlyContent", 2]);
-    assert.equal(pair.store("ip1").readList("web").inForce, 2);
+    assert.equal(pair.store("ip1").readList("web").inForce, first + 1);
   });
 
   test("without paths, --with-content removes nothing and keeps later writes", async () => {
@@ -69,7 +71,7 @@ suite("a rollback and the files outside the configuration", () => {
   test("a rollback to the revision before it brings back what it has removed", async () => {
     await pair.deploy("ip1");
     await rollBack("www");
-    await pair.deploy("ip1", { revision: 2, withContent: true });
+    await pair.deploy("ip1", { revision: first + 1, withContent: true });
     assert.deepEqual([...onBoth("www/index"), ...onBoth("www/upload")], ["2", "2", "2", "2"]);
   });
 
@@ -98,6 +100,9 @@ suite("a rollback and the files outside the configuration", () => {
       pair.on("ip2", () => readlinkSync(pair.site.at("app/current"))),
       "r1",
     );
-    assert.deepEqual([...onBoth("app/current/code"), ...onBoth("app/r2/code")], ["1", "1", "2", "2"]);
+    assert.deepEqual(
+      [...onBoth("app/current/code"), ...onBoth("app/r2/code")],
+      ["1", "1", "2", "2"],
+    );
   });
 });

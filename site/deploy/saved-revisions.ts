@@ -1,36 +1,38 @@
 /**
- * The site as a part of `lbctl config backup`: the revision in force, with the certificates and the
- * content that the host has now. Both change without a deployment.
+ * The site as a part of `lbctl config backup`: the configuration that both hosts have, with the
+ * certificates and the content that this host has now. All three change without a deployment.
  */
 
 import { createHash } from "node:crypto";
-import { gunzipSync, gzipSync } from "node:zlib";
+import { gzipSync } from "node:zlib";
 import {
   byPath,
   type FileEntry,
   type FileScope,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
-import { type BackupGap, isWithin } from "../../base/index.ts";
-import { withRole } from "../../resource-agents/server-process/site-path.ts";
+import type { BackupGap } from "../../base/index.ts";
 import { withRenewals } from "../certificates/renewals.ts";
-import { recordCommonState } from "../drift/baseline.ts";
-import { checkContent, putContent, readContent, scanContent } from "../files/content-files.ts";
-import { withoutLostAcls } from "../files/keep-acls.ts";
-import { checkPutting, putFiles } from "../files/put-files.ts";
+import { readCommonState } from "../drift/baseline.ts";
+import { readContent, scanContent } from "../files/content-files.ts";
 import { readBytes } from "../files/read-entry.ts";
+import { unlessChanged } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
-import { scanFiles } from "../files/scan-files.ts";
 import type { SiteSource } from "../inventory/index.ts";
-import { mergeContent } from "../plan/content-changes.ts";
 import { type ContentLayout, joinLayouts } from "../plan/content-layout.ts";
-import { lacksWhole } from "../plan/written-files.ts";
 import { type Holdings, listAcls, listGaps } from "./backup-gaps.ts";
+import { withSharedEdits } from "./shared-edits.ts";
 import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
 
+/** Stands for the files of a server that has never been deployed. */
+const UNDEPLOYED: Revision = {
+  ...{ number: 0, id: "", state: "found", files: "", node: "", by: "", atWallMs: 0 },
+  ...{ replaces: 0, restores: 0, changes: [], changeCount: 0, content: "" },
+};
 const NOTHING: Holdings = { revision: null, content: [], large: [] };
 
-interface Saved {
+/** One site in a backup. */
+export interface Saved {
   readonly resource: string;
   readonly revision: Revision;
   readonly scope: FileScope;
@@ -40,35 +42,41 @@ interface Saved {
   readonly content?: SavedContent;
 }
 
-interface SavedContent {
+export interface SavedContent {
   readonly site: SiteSource;
   readonly layout: ContentLayout;
   readonly files: readonly FileEntry[];
   readonly data: readonly FileEntry[];
 }
 
-/**
- * The sites as JSON, and what it lacks of `sources`, which describe the servers as they are now. It
- * does not write to the store.
- */
-export function saveRevisions(
-  store: RevisionStore,
-  closed: readonly string[],
-  sources: Readonly<Record<string, SiteSource>>,
-) {
+/** The host that is saved. */
+export interface SavingHost {
+  readonly stateFolder: string;
+  /** The cluster's own folders. */
+  readonly closed: readonly string[];
+  /** The servers as they are now, by resource. */
+  readonly sources: Readonly<Record<string, SiteSource>>;
+  /** Those of them that have not loaded their files, on either host. */
+  readonly unread?: readonly string[];
+}
+
+/** The sites as JSON, and what it lacks of them. It does not write to the store. */
+export function saveRevisions(store: RevisionStore, host: SavingHost) {
+  const { closed, sources } = host;
   const holdings = new Map<string, Holdings>();
   const leftOut: string[] = [];
-  const saved = store.listResources().flatMap((resource): readonly Saved[] => {
-    const { inForce, revisions, scope, site } = store.readList(resource);
-    const known = revisions.find(({ number }) => number === inForce);
-    if (known === undefined || scope === undefined) return [];
+  const resources = new Set([...store.listResources(), ...Object.keys(sources)]);
+  const saved = [...resources].flatMap((resource): readonly Saved[] => {
+    const found = readConfiguration(store, resource, host);
+    if (found === null) return [];
+    const { revision: known, scope, site } = found;
     const objects = new Map<string, string>();
     const pack = (bytes: string | Buffer): string => {
       const digest = createHash("sha256").update(bytes).digest("hex");
       objects.set(digest, gzipSync(bytes).toString("base64"));
       return digest;
     };
-    const files = withRenewals(store, scope, store.readFiles(known.files)).map((one) =>
+    const files = found.files.map((one) =>
       one.kind === "file" ? { ...one, content: pack(readBytes(store.placeOf(one)) ?? "") } : one,
     );
     const revision = {
@@ -116,94 +124,29 @@ export function saveRevisions(
   };
 }
 
-/** Puts the files of saved sites in place, and says so in a line for each. */
-export function restoreRevisions(
-  store: RevisionStore,
-  text: string,
-  { stateFolder, closed }: { readonly stateFolder: string; readonly closed: readonly string[] },
-): string {
-  const saved: readonly Saved[] = JSON.parse(text);
-  const lines = saved.map(({ resource, revision, scope, objects, content: recorded }) => {
-    const content = recorded && {
-      ...recorded,
-      files: withoutLostAcls(recorded.files),
-      data: withoutLostAcls(recorded.data),
-    };
-    for (const one of objects) store.addBytes(gunzipSync(Buffer.from(one, "base64")));
-    store.settle();
-    const { number } = revision;
-    const keeping = { known: [], keptFolder: store.keptFolder(resource, number) };
-    const files = withoutLostAcls(withRenewals(store, scope, store.readFiles(revision.files)));
-    const singles = files.flatMap(({ path, isSingle }) => (isSingle ? path : []));
-    checkPutting({ scope, files }, scanFiles(scope, singles).files);
-    const restoring = content && planRestore(content, { excluded: scope.excluded, closed });
-    const folders = content?.files ?? [];
-    const copies = [
-      restoring &&
-        putContent(store, restoring.layout, restoring.changes, { ...keeping, folders }).isKept,
-      putFiles(store, {
-        ...keeping,
-        scope: withPresentData(scope, files, content?.site),
-        files,
-        gone: [],
-        isFirst: true,
-      }),
-    ];
-    const others = store.readList(resource).revisions.filter((one) => one.number !== number);
-    const revisions = [...others, revision].sort((a, b) => a.number - b.number);
-    store.writeList(resource, {
-      inForce: number,
-      revisions,
-      scope,
-      ...(content && { site: content.site }),
-    });
-    // The other host may have gone on since, and these files are then no edits.
-    recordCommonState(stateFolder, resource, [...files, ...folders], []);
-    // A deployment that a lost agent left open must not be taken back over these files.
-    store.writeOpen(null);
-    const kept = copies.includes(true)
-      ? `; those that it replaced are kept in ${keeping.keptFolder}`
-      : "";
-    return `The files of ${resource} are those of revision ${number}${kept}\n`;
-  });
-  return lines.join("");
-}
-
-/** The content becomes that of the backup. Of the uploads, the host gets those that it lacks. */
-function planRestore(saved: SavedContent, limits: Parameters<typeof scanContent>[1]) {
-  const { included, content: former } = saved.layout;
-  const own = describeContent(saved.site, { ...NO_HINTS, included, former });
-  const layout = { ...saved.layout, left: [...own.left, ...saved.layout.left] };
-  const { files, data, unlisted, unsafe } = scanContent(layout, limits);
-  const present = byPath(data);
-  const seeds = saved.data.filter(({ path }) => lacksWhole(present, path));
-  const isFree = ({ path }: FileEntry) =>
-    ![...unlisted, ...unsafe].some((one) => isWithin(path, one));
-  const wanted = byPath([...saved.files.filter(isFree), ...seeds]);
-  const { changes } = mergeContent({
-    ...{ source: wanted, target: byPath(files) },
-    ...{
-      common: new Map(),
-      unlisted,
-      links: [],
-      served: { source: layout.tops.filter((top) => !unlisted.includes(top)), target: [] },
-    },
-    isOverwritten: (path) => wanted.has(path),
-  });
-  checkContent(layout, changes, limits.closed);
-  return { layout, changes };
-}
-
-/** The saved scope has the data folders of another time, or of another host. */
-function withPresentData(scope: FileScope, files: readonly FileEntry[], site?: SiteSource) {
-  const { trees } = scope;
-  const roots = scope.data ?? trees.slice(1).filter((one) => !one.startsWith("/etc/"));
-  const source = { configs: [], paths: withRole("root", roots), excluded: [], ignored: [] };
-  const { data = [] } = readScope({ ...source, included: trees });
-  if (site === undefined) return { ...scope, data };
-  const owners = files.flatMap(({ kind, owner }) => (kind === "folder" ? owner.split(":", 1) : []));
-  const users = [...new Set(owners)].filter((name) => name !== "root");
-  const { writer = { users, open: [], code: [] }, included } = site;
-  const { data: own = [] } = readScope({ ...source, paths: [], included, writer });
-  return { ...scope, data: site.writer === undefined ? data : [...data, ...own] };
+/** The configuration of a server with the facts that find its content. Null: none is known. */
+function readConfiguration(store: RevisionStore, resource: string, host: SavingHost) {
+  const { inForce, revisions, scope, site } = store.readList(resource);
+  const revision = revisions.find(({ number }) => number === inForce);
+  const source = host.sources[resource];
+  const addEdits = (files: readonly FileEntry[], within: FileScope) => {
+    if (source === undefined) return null;
+    const isUnread = host.unread?.includes(resource) === true;
+    const state = readCommonState(host.stateFolder, resource);
+    return unlessChanged(() =>
+      withSharedEdits(files, { ...state, scope: within, source, isUnread }),
+    );
+  };
+  if (revision !== undefined && scope !== undefined) {
+    const deployed = withRenewals(store, scope, store.readFiles(revision.files));
+    return { revision, scope, site, files: addEdits(deployed, scope)?.files ?? deployed };
+  }
+  if (source === undefined) return null;
+  const own = describeContent(source, NO_HINTS);
+  const found = readScope(source, joinLayouts(own, own));
+  const edited = addEdits([], found);
+  if (edited === null || edited.files.length === 0) return null;
+  // A restore must neither write nor remove a file that the hosts do not share.
+  const excluded = [...found.excluded, ...edited.unshared];
+  return { revision: UNDEPLOYED, scope: { ...found, excluded }, site: source, files: edited.files };
 }

@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
 import { chmodSync, existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
 import type { Host } from "../../test/support/site/site-pair.ts";
-import { restoreRevisions, saveRevisions } from "./saved-revisions.ts";
 
 const WITH_CODE = { revision: 0, withContent: true };
 const DATABASE = "app/shop.store";
@@ -32,10 +30,6 @@ suite("the data of a server", () => {
     const { status, stop } = await pair.deploy(host, { meanwhile, beforePut });
     assert.deepEqual([status, stop, ...onBoth("app/code")], [0, null, name, name]);
   };
-  const restore = (host: Host, text: string) =>
-    pair.on(host, () =>
-      restoreRevisions(pair.store(host), text, { stateFolder: pair.stateFolder(host), closed: [] }),
-    );
 
   setup(() => {
     pair = new DeployingPair();
@@ -116,10 +110,10 @@ suite("the data of a server", () => {
       runAs(...users);
       await pair.deploy("ip1");
       order("ip1", "second");
-      const { text } = pair.on("ip1", () => saveRevisions(pair.store("ip1"), [], {}));
+      const { text } = pair.backUp("ip1");
       order("ip1", "third");
       pair.put("ip2", { app: null });
-      for (const host of ["ip1", "ip2"] as const) restore(host, text);
+      for (const host of ["ip1", "ip2"] as const) pair.restore(host, text);
       assert.deepEqual(onBoth(DATABASE), [database("third"), database("second")]);
       assert.deepEqual(onBoth("app/uploads/third"), ["third", false]);
     });
@@ -131,10 +125,10 @@ suite("the data of a server", () => {
     await pair.deploy("ip1");
     pair.put("ip1", { [DATABASE]: "second", "app/uploads/second": "", "app/code": "two" });
     await pair.deploy("ip1");
-    const { text } = pair.on("ip1", () => saveRevisions(pair.store("ip1"), [], {}));
+    const { text } = pair.backUp("ip1");
     pair.put("both", { "app/uploads": 0o777 });
     order("ip1", "third");
-    restore("ip1", text);
+    pair.restore("ip1", text);
     assert.deepEqual(
       [read("ip1", DATABASE), read("ip1", "app/uploads/third")],
       [database("third"), "third"],
@@ -195,7 +189,10 @@ suite("the data of a server", () => {
     pair.put("ip1", { "app/state/orders": "2" });
     await release("two");
     await pair.deploy("ip1", { revision: 0, contentPaths: [pair.site.at("app")] });
-    assert.deepEqual([...onBoth("app/state/orders"), ...onBoth("app/code")], ["2", "2", "one", "one"]);
+    assert.deepEqual(
+      [...onBoth("app/state/orders"), ...onBoth("app/code")],
+      ["2", "2", "one", "one"],
+    );
   });
 
   test("a database beside a built-in server is data, whatever its name", async () => {

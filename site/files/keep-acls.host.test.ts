@@ -4,7 +4,6 @@ import { dirname } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
 import { DeployingPair } from "../../test/support/site/deploying-pair.ts";
 import type { Host } from "../../test/support/site/site-pair.ts";
-import { restoreRevisions, saveRevisions } from "../deploy/saved-revisions.ts";
 import { restoreAcls, saveAcls } from "./saved-acls.ts";
 
 const GRANT = "setfacl -m u:daemon:r $f";
@@ -67,10 +66,9 @@ for (const name of ["conf/users", "www/page"]) {
       test(`a restore adds no reader before it sets the ACL that ${rule}`, async () => {
         for (const host of ["ip1", "ip2"] as const) run(host, acl);
         assert.equal((await pair.deploy("ip1")).stop, null);
-        const { text, acls } = pair.on("ip1", () => saveRevisions(pair.store("ip1"), [], {}));
+        const { text, acls } = pair.backUp("ip1");
         const saved = String(run("ip2", "getfacl -Rsp ${f%/*}"));
-        const host = { stateFolder: pair.stateFolder("ip2"), closed: [] };
-        const restore = () => pair.on("ip2", () => restoreRevisions(pair.store("ip2"), text, host));
+        const restore = () => pair.restore("ip2", text);
         restore();
         assert.deepEqual(listReaders(), ["daemon"], "a host that still has the ACL keeps it");
         pair.put("ip2", { conf: null, www: null });

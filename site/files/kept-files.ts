@@ -6,9 +6,10 @@ import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { FileEntry } from "../../agent/core/deployment/index.ts";
 import { parseJson } from "../../base/index.ts";
-import { readText } from "../../linux/host-checks/index.ts";
+import { openOwnerNames, readText } from "../../linux/host-checks/index.ts";
 import { flush } from "./flush.ts";
-import { digestFile, encodeTarget } from "./read-entry.ts";
+import { digestFile, encodeTarget, readPlace } from "./read-entry.ts";
+import { placeOf, unlessChanged } from "./real-paths.ts";
 import { copyOut } from "./revision-store.ts";
 
 /** One line of JSON for each copy and each folder, so that a crash damages at most the last one. */
@@ -26,7 +27,12 @@ export interface KeptEntry extends FileEntry {
  * Copies a file or link from the real place `from`. `name` is its path below the folder. A link
  * becomes a file, so that none leads out of there.
  */
-export function copyToKept(folder: string, entry: FileEntry, name: string, from: string): KeptEntry {
+export function copyToKept(
+  folder: string,
+  entry: FileEntry,
+  name: string,
+  from: string,
+): KeptEntry {
   const { kind, content, mode } = entry;
   const part = join(folder, PART);
   try {
@@ -43,6 +49,14 @@ export function copyToKept(folder: string, entry: FileEntry, name: string, from:
     fs.rmSync(part, { force: true });
     throw error;
   }
+}
+
+/** Keeps a copy of a single file, if it exists. */
+export function keepFile(folder: string, name: string): void {
+  const path = placeOf(name);
+  const found = unlessChanged(() => readPlace(path, openOwnerNames()));
+  if (found?.kind === "file")
+    indexKept(folder, [copyToKept(folder, { ...found, path }, path, path)]);
 }
 
 /** Makes the copies durable, and adds them to the index. `folders` have held some of them. */

@@ -15,7 +15,9 @@ import { replaceEntries } from "./write-entries.ts";
  * `copy` is a full path here. Empty if no index has them.
  */
 export function listKept(given: string): readonly KeptEntry[] {
-  const folder = [...listParents(given), given].findLast((one) => existsSync(join(one, KEPT_INDEX)));
+  const folder = [...listParents(given), given].findLast((one) =>
+    existsSync(join(one, KEPT_INDEX)),
+  );
   if (folder === undefined) return [];
   const all = readKeptIndex(folder).map((one) => ({ ...one, copy: one.copy && folder + one.copy }));
   const copies = all.filter(({ copy }) => copy !== "" && isWithin(copy, given) && existsSync(copy));

@@ -11,7 +11,8 @@ import {
   withoutEdits,
 } from "../../agent/core/deployment/index.ts";
 import { openReaderDescriber } from "../../linux/host-checks/index.ts";
-import { restoreRevisions, saveRevisions } from "../deploy/saved-revisions.ts";
+import { restoreRevisions } from "../deploy/restore-revisions.ts";
+import { saveRevisions } from "../deploy/saved-revisions.ts";
 import { readScope } from "../deploy/site-scope.ts";
 import { putFiles } from "./put-files.ts";
 import { RevisionStore } from "./revision-store.ts";
@@ -327,10 +328,9 @@ suite("the files of a revision", () => {
     store.writeList("web", { inForce: 7, revisions: [revision], scope });
     fs.rmSync(at("own"), { recursive: true });
     const fresh = new RevisionStore(at("fresh"));
-    restoreRevisions(fresh, saveRevisions(store, [], {}).text, {
-      stateFolder: at("state"),
-      closed: [],
-    });
+    const host = { stateFolder: at("state"), closed: [] };
+    const { text } = saveRevisions(store, { ...host, sources: {} });
+    restoreRevisions(fresh, text, { ...host, keptFolder: at("kept"), offeredFolder: at("other") });
     assert.deepEqual([take(), fresh.readList("web").inForce], [files, 7]);
   });
 });

@@ -267,10 +267,7 @@ suite("the plan of a rollback", () => {
   for (const protectsEdits of [true, false]) {
     test(`a later edit on both hosts stays; protected: ${protectsEdits}`, () => {
       const made = plan({ ...onBoth("etc/a=2 etc/b=new etc/d/c=1 www/p=2"), protectsEdits });
-      assert.deepEqual(
-        made.ip2,
-        tree("etc/a=1 etc/b=new etc/d/c=1 www/p=2"),
-      );
+      assert.deepEqual(made.ip2, tree("etc/a=1 etc/b=new etc/d/c=1 www/p=2"));
       assert.deepEqual(made.conflicts, []);
       assert.deepEqual(
         made.content.pages.flatMap(({ paths }) => paths),

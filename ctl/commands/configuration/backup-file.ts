@@ -43,15 +43,16 @@ export function sealBackup(
   texts: ClusterTexts,
   cib: Cib,
   lib: string,
-  { host, sites = {} }: { readonly host?: object; readonly sites?: object } = {},
+  given: { readonly host?: object; readonly sites?: object; readonly unread?: string[] } = {},
 ) {
+  const { host, sites = {}, unread = [] } = given;
   const hasRevisions = existsSync(join(lib, REVISIONS_FOLDER));
   const { text, gaps, acls }: SavedSites =
     hasRevisions || Object.keys(sites).length > 0
-      ? JSON.parse(runDeployer(["save", lib], JSON.stringify(sites)))
+      ? JSON.parse(runDeployer(["save", lib], JSON.stringify({ sources: sites, unread })))
       : { text: "", gaps: [], acls: [] };
   const more = {
-    ...(hasRevisions && { revisions: text }),
+    ...(text !== "" && text !== "[]" && { revisions: text }),
     ...(host && { host }),
     ...(gaps.length > 0 && { gaps }),
     ...(acls.length > 0 && { acls }),

@@ -17,7 +17,8 @@ import {
   parseAuthkeys,
   sealCib,
 } from "../../../agent/wire/index.ts";
-import { refuseAll, refused, refusedBy } from "../../ctl-error.ts";
+import { shellWord, visibleLine } from "../../../base/index.ts";
+import { CtlError, failed, orError, refuseAll, refused, refusedBy } from "../../ctl-error.ts";
 import { hasUnit } from "../../host/agent-process.ts";
 import {
   hasCluster,
@@ -26,11 +27,13 @@ import {
   replaceFile,
   requireLocalNode,
 } from "../../host/cluster-texts.ts";
+import { counted } from "../../render/listing-parts.ts";
+import { renderPutBack } from "../../render/render-deployment.ts";
 import type { Session } from "../../session.ts";
 import { withProgress } from "../../terminal/progress.ts";
 import { nameOf, readTextFile } from "../asking/read-text-file.ts";
 import type { Call } from "../call.ts";
-import { refuseUnlessRoot, refuseWhileRunning, writeTexts } from "../cluster/found-cluster.ts";
+import { refuseUnlessRoot, refuseWhileRunning } from "../cluster/found-cluster.ts";
 import { acceptGaps, canAccept, withoutAccepted } from "./accepted-gaps.ts";
 import {
   BYTES_MAX,
@@ -43,6 +46,7 @@ import {
 } from "./backup-file.ts";
 import { findInForce, readKept } from "./kept-configurations.ts";
 
+const LISTED_MAX = 50;
 const FOLDER_MODE = 0o750;
 const NO_UNIT =
   '--start: this host has no lb-agent.service; restore, then run "lbctl cluster start"';
@@ -52,10 +56,11 @@ const TEXTS = object({ config: TEXT, authkey: TEXT });
 
 /** Writes the backup into a file that only its owner can read, or to standard output. */
 export async function writeBackup(
-  { paths, terminal }: Session,
+  session: Session,
   file: string | undefined,
   { isForced, acceptsGaps }: Readonly<Record<"isForced" | "acceptsGaps", boolean>>,
 ): Promise<void> {
+  const { paths, terminal } = session;
   if (file === "") throw refused("the file name is empty");
   const { config, authkey } = readClusterTexts(paths.etc);
   const [{ cib }] = readKept(paths.lib);
@@ -65,7 +70,12 @@ export async function writeBackup(
     await saveHost(paths, parsed, cib),
     await describeSaved(paths, parsed, cib),
   ];
-  const { text, gaps } = sealBackup({ config, authkey }, cib, paths.lib, { host, sites });
+  const seal = (unread: string[]) =>
+    sealBackup({ config, authkey }, cib, paths.lib, { host, sites, unread });
+  // Without an edit, nothing depends on what the servers have loaded.
+  const plain = seal(Object.keys(sites));
+  const hasEdits = plain.gaps.some(({ why }) => why === "undeployed");
+  const { text, gaps } = hasEdits ? seal(await listUnread(session)) : plain;
   const path = file === "-" ? undefined : file;
   const there = path === undefined ? undefined : statSync(path, { throwIfNoEntry: false });
   if (there?.isFile() === false) throw refused(`${file}: is not a file`);
@@ -82,6 +92,21 @@ export async function writeBackup(
   }
   replaceFile(path, text, SECRET_MODE);
   terminal.out(`${file}: written; it holds the shared secret of the cluster: keep it safe`);
+}
+
+/** Has the hosts compared now, and lists the servers that have not loaded their files. */
+async function listUnread(session: Session): Promise<string[]> {
+  const { inspectNodes } = await import("../resources/agent-commands.ts");
+  const status = await orError(
+    session.withAgent(async (agent) => {
+      await inspectNodes(agent, session.terminal);
+      return agent.getStatus();
+    }),
+  );
+  // On a stopped pair the last comparison counts, and the next start loads the files.
+  if (status instanceof CtlError) return [];
+  const findings = status.readiness.flatMap((one) => one.findings);
+  return findings.flatMap(({ code, resource }) => (code === "files-unread" ? resource : []));
 }
 
 /** Restores this host while no agent is running. Everything is checked before it is written. */
@@ -107,13 +132,23 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   const { obstacles, prepareHost } = checkSavedHost(session, config, host, gaps.length > 0);
   if (session.has("start")) refuseAll([...obstacles, ...(hasUnit() ? [] : [NO_UNIT])]);
   const wasEmpty = !hasCluster(paths.etc);
-  const restored = revisions === "" ? "" : await restoreFiles(paths.lib, revisions);
-  if (restored !== "") terminal.out(restored.trimEnd());
+  const { nameKeptFolder } = await import("../../init/change-record.ts");
+  const keptFolder = nameKeptFolder(paths, "restore");
+  const offeredFolder = nameKeptFolder(paths, "backup");
+  const { lines, differing } = await restoreFiles(paths.lib, {
+    revisions,
+    keptFolder,
+    offeredFolder,
+  });
+  for (const line of lines) terminal.out(line);
   const left = restoreAcls(paths.lib, { gaps, acls });
   for (const line of renderGaps(left, "restoring")) terminal.err(line);
   writeCib(paths.lib, cib);
-  writeTexts(paths.etc, texts);
-  if (obstacles.length === 0) await prepareHost();
+  const { restoreTexts } = await import("../../init/restore-texts.ts");
+  await restoreTexts(session, { texts, config }, keptFolder);
+  if (obstacles.length === 0) await prepareHost(keptFolder);
+  if (existsSync(keptFolder))
+    terminal.out(`The files that were replaced are ${renderPutBack([keptFolder])}`);
   for (const line of obstacles) terminal.err(`Warning: ${line}; then restore again, with --start`);
   const other = names.find((name) => name !== local.name);
   terminal.out(`This host is node ${local.name} of cluster '${config.clusterName}' again`);
@@ -121,17 +156,32 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   // host, and only if the backup has brought all that the servers need.
   const isComplete = wasEmpty && obstacles.length === 0 && hasDeployedFiles(paths, cib);
   const starts = session.has("start") || (isComplete && !session.has("filesOnly") && hasUnit());
-  if (starts) return startRestored(session, config, cib);
-  // A node that is still serving must keep running: only one that lost its files is restored.
-  terminal.out(
-    `Next: "lbctl cluster start"; if ${other} was lost too, restore it the same way first`,
+  if (starts) await startRestored(session, config, cib);
+  else {
+    // A node that is still serving must keep running: only one that lost its files is restored.
+    terminal.out(
+      `Next: "lbctl cluster start"; if ${other} was lost too, restore it the same way first`,
+    );
+    if (wasEmpty && hasUnit()) terminal.out('To start at boot too: "lbctl cluster enable"');
+  }
+  if (differing.length === 0) return;
+  terminal.out("These files differ from the backup, and stay, because they may be newer data:");
+  for (const path of differing.slice(0, LISTED_MAX)) terminal.out(`  ${visibleLine(path)}`);
+  if (differing.length > LISTED_MAX) terminal.out(`  and ${differing.length - LISTED_MAX} more`);
+  throw failed(
+    `The restore has left ${counted(differing.length, "file")}. ` +
+      `To get the backup's versions: lbctl resource put-back ${shellWord(offeredFolder)}`,
   );
-  if (wasEmpty && hasUnit()) terminal.out('To start at boot too: "lbctl cluster enable"');
 }
 
-function restoreFiles(lib: string, revisions: string): Promise<string> {
-  const step = `Restoring the files: ${(revisions.length / 1e6).toFixed(1)} MB of the backup`;
-  return withProgress(step, async () => runDeployer(["restore", lib], revisions));
+async function restoreFiles(
+  lib: string,
+  given: Readonly<Record<"revisions" | "keptFolder" | "offeredFolder", string>>,
+): Promise<Readonly<Record<"lines" | "differing", readonly string[]>>> {
+  if (given.revisions === "") return { lines: [], differing: [] };
+  const step = `Restoring the files: ${(given.revisions.length / 1e6).toFixed(1)} MB of the backup`;
+  const restore = async () => runDeployer(["restore", lib], JSON.stringify(given));
+  return JSON.parse(await withProgress(step, restore));
 }
 
 function parseBackup(file: string) {

@@ -37,7 +37,6 @@ import { DEBUG_COMMANDS } from "./debug-commands.ts";
 import { DEPLOY_COMMANDS } from "./deploy-commands.ts";
 import { FAILURE_COMMANDS } from "./failure-commands.ts";
 import { FILES_COMMAND } from "./files-command.ts";
-import { PUT_BACK_COMMAND } from "./put-back-command.ts";
 import {
   deleteResources,
   enableResources,
@@ -48,6 +47,7 @@ import {
 } from "./manage-resources.ts";
 import { PLACEMENT_COMMANDS, RELOCATE_COMMAND } from "./placement-commands.ts";
 import { PULL_RUNTIME_COMMAND } from "./pull-runtime.ts";
+import { PUT_BACK_COMMAND } from "./put-back-command.ts";
 import { RESOURCE_HEADINGS } from "./resource-headings.ts";
 import { defaultsCommand, UTILIZATION_COMMAND } from "./value-commands.ts";
 

@@ -17,7 +17,7 @@ const RESERVED = [
   },
   {
     pattern: /\b(?:copyFile|cp|symlink|link|[fl]?chown|f?chmod|unlink|rmdir)Sync\(/g,
-    owners: ["files/write-entries.ts", "deploy/staged-test.ts"],
+    owners: ["files/write-entries.ts", "files/kept-files.ts", "deploy/staged-test.ts"],
     message: "a second writer: use replaceEntries of site/files/write-entries.ts",
   },
 ];

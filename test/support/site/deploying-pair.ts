@@ -18,6 +18,8 @@ import {
 import { ask, fetchObjects, type Host, type Plan } from "../../../site/deploy/deploy-host.ts";
 import { commit, prepare, put, undo } from "../../../site/deploy/host-steps.ts";
 import { listOwnChanges, makePlan } from "../../../site/deploy/make-plan.ts";
+import { restoreRevisions } from "../../../site/deploy/restore-revisions.ts";
+import { saveRevisions } from "../../../site/deploy/saved-revisions.ts";
 import { readScope } from "../../../site/deploy/site-scope.ts";
 import { RevisionStore } from "../../../site/files/revision-store.ts";
 import { Stopped, toStop } from "../../../site/files/stopped.ts";
@@ -100,6 +102,24 @@ export class DeployingPair extends SitePair {
       const made = await makePlan(host, REQUEST);
       return made.kind === "plan" ? listOwnChanges(host, made.plan) : [];
     });
+  }
+
+  /** The sites in a backup of a host. */
+  backUp(node: Node, unread: readonly string[] = []) {
+    const host = { stateFolder: this.stateFolder(node), closed: [], unread };
+    const sources = { [RESOURCE]: this.source() };
+    return this.on(node, () => saveRevisions(this.store(node), { ...host, sources }));
+  }
+
+  /** Restores them. `keptFolder` and `offeredFolder` are those of `RestoredHost`. */
+  restore(node: Node, text: string) {
+    const store = this.store(node);
+    const folders = {
+      keptFolder: store.keptFolder("restore", 1),
+      offeredFolder: store.keptFolder("backup", 1),
+    };
+    const host = { stateFolder: this.stateFolder(node), closed: [], ...folders };
+    return { ...this.on(node, () => restoreRevisions(store, text, host)), ...folders };
   }
 
   store(node: Node): RevisionStore {

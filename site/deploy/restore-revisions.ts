@@ -1,0 +1,197 @@
+/**
+ * Puts the sites of a backup in place. The configuration becomes that of the backup. Outside of it
+ * the host only gets what it lacks, because its own files may be an application's newer data.
+ */
+import { gunzipSync } from "node:zlib";
+import {
+  byPath,
+  type FileEntry,
+  type FileScope,
+  findTop,
+  isData,
+} from "../../agent/core/deployment/index.ts";
+import { isWithin, listParents } from "../../base/index.ts";
+import { withRole } from "../../resource-agents/server-process/site-path.ts";
+import { withRenewals } from "../certificates/renewals.ts";
+import { recordCommonState } from "../drift/baseline.ts";
+import { checkContent, locateContent, putContent, scanContent } from "../files/content-files.ts";
+import { isDatabase } from "../files/databases.ts";
+import { withoutLostAcls } from "../files/keep-acls.ts";
+import { copyToKept, indexKept } from "../files/kept-files.ts";
+import { checkPutting, putFiles } from "../files/put-files.ts";
+import { lstatOf, placeOf } from "../files/real-paths.ts";
+import type { RevisionStore } from "../files/revision-store.ts";
+import { scanFiles } from "../files/scan-files.ts";
+import { listStockFiles } from "../files/stock-files.ts";
+import { openConfigurationTest, type SiteSource } from "../inventory/index.ts";
+import { databaseOf, isGenerated } from "../plan/by-products.ts";
+import { diffContent, mergeContent } from "../plan/content-changes.ts";
+import { type ContentLayout, listOutermost } from "../plan/content-layout.ts";
+import { lacksWhole } from "../plan/written-files.ts";
+import type { Saved, SavedContent } from "./saved-revisions.ts";
+import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
+
+const NO_LAYOUT: ContentLayout = {
+  ...{ included: [], content: [], tops: [] },
+  ...{ followed: [], switches: [], left: [] },
+};
+
+/** The host that is restored. */
+export interface RestoredHost {
+  readonly stateFolder: string;
+  /** The cluster's own folders. */
+  readonly closed: readonly string[];
+  /** The folder for copies of the files that are replaced or removed. */
+  readonly keptFolder: string;
+  /** The folder for the backup's versions of the files that stay. */
+  readonly offeredFolder: string;
+}
+
+export interface Restored {
+  /** One for each site. */
+  readonly lines: readonly string[];
+  /** The files outside the configuration that stay, although the backup has other versions. */
+  readonly differing: readonly string[];
+}
+
+/** `text` is that of `saveRevisions`, of any release. */
+export function restoreRevisions(store: RevisionStore, text: string, host: RestoredHost): Restored {
+  const saved: readonly Saved[] = JSON.parse(text);
+  const sites = saved.map((one) => ({ ...one, differing: restoreSite(store, one, host) }));
+  const lines = sites.map(({ resource, revision: { number }, differing }) => {
+    const origin = number === 0 ? "the backup" : `revision ${number}`;
+    return differing.length === 0
+      ? `The files of ${resource} are those of ${origin}`
+      : `The configuration of ${resource} is that of ${origin}`;
+  });
+  return { lines, differing: sites.flatMap(({ differing }) => differing) };
+}
+
+function restoreSite(store: RevisionStore, saved: Saved, host: RestoredHost): readonly string[] {
+  const { resource, revision } = saved;
+  const { stateFolder, closed, keptFolder, offeredFolder } = host;
+  for (const one of saved.objects) store.addBytes(gunzipSync(Buffer.from(one, "base64")));
+  store.settle();
+  const { scope, files: stored, content } = separateContent(store, saved);
+  const files = withoutLostAcls(withRenewals(store, scope, stored));
+  const singles = files.flatMap(({ path, isSingle }) => (isSingle ? path : []));
+  checkPutting({ scope, files }, scanFiles(scope, singles).files);
+  const { layout, changes, staying } = planContent(content, { scope, files, closed });
+  const locate = locateContent(layout);
+  const offered = staying.map((one) => {
+    const from = one.kind === "file" ? placeOf(store.pathOf(one.content)) : "";
+    return copyToKept(offeredFolder, { ...one, path: locate(one.path) }, one.path, from);
+  });
+  indexKept(offeredFolder, offered);
+  const keeping = { known: [], keptFolder };
+  putContent(store, layout, changes, { ...keeping, folders: content.files, onLateEdit: "leave" });
+  const present = withPresentData(scope, saved.content?.site);
+  putFiles(store, { ...keeping, scope: present, files, gone: [], isFirst: true });
+  const { number } = revision;
+  const others = store.readList(resource).revisions.filter((one) => one.number !== number);
+  store.writeList(resource, {
+    inForce: number,
+    revisions: [...others, ...(number === 0 ? [] : [revision])].sort((a, b) => a.number - b.number),
+    scope: saved.scope,
+    ...(saved.content && { site: saved.content.site }),
+  });
+  // The other host may have gone on since, and these files are then no edits.
+  const written = changes.flatMap(({ to }) => to ?? []);
+  recordCommonState(stateFolder, resource, [...files, ...written], []);
+  // A deployment that a lost agent left open must not be taken back over these files.
+  store.writeOpen(null);
+  return staying.map(({ path }) => path);
+}
+
+/** Up to release 0.9.0, a revision may have folders outside the configuration. They are content. */
+function separateContent(store: RevisionStore, { revision, scope, content }: Saved) {
+  const all = store.readFiles(revision.files);
+  const { trees } = scope;
+  const site: SiteSource = content?.site ?? {
+    ...{ configs: [], paths: withRole("config", trees.slice(0, 1)) },
+    ...{ included: trees, excluded: [], ignored: [] },
+  };
+  const isConfiguration = openConfigurationTest(site);
+  const own = { ...scope, trees: trees.filter(isConfiguration) };
+  const outside = trees.filter((tree) => !isConfiguration(tree));
+  const isOutside = ({ path }: FileEntry): boolean =>
+    outside.some((tree) => isWithin(path, tree)) && findTop(own, path) === undefined;
+  const { layout = NO_LAYOUT, files = [], data = [] } = content ?? {};
+  // The content of the backup is newer than its revision.
+  const added = outside.filter((tree) => !layout.tops.some((top) => isWithin(placeOf(tree), top)));
+  const moved = all.filter((one) => isOutside(one) && added.some((top) => isWithin(one.path, top)));
+  const whole: SavedContent = {
+    site,
+    layout: {
+      ...layout,
+      content: [...layout.content, ...added],
+      tops: listOutermost([...layout.tops, ...added]),
+      followed: [...layout.followed, ...added],
+    },
+    files: withoutLostAcls([...moved.filter(({ path }) => !isData(scope, path)), ...files]),
+    data: withoutLostAcls([...moved.filter(({ path }) => isData(scope, path)), ...data]),
+  };
+  return { scope: own, files: all.filter((one) => !isOutside(one)), content: whole };
+}
+
+/** `staying`: the backup's versions of the files that the host keeps, except for known data. */
+function planContent(
+  saved: SavedContent,
+  given: { scope: FileScope; files: readonly FileEntry[]; closed: readonly string[] },
+) {
+  const { included, content: former } = saved.layout;
+  const own = describeContent(saved.site, { ...NO_HINTS, included, former });
+  const layout = { ...saved.layout, left: [...own.left, ...saved.layout.left] };
+  const scan = scanContent(layout, { excluded: given.scope.excluded, closed: given.closed });
+  const configured = new Set(given.files.flatMap((one) => (one.kind === "folder" ? [] : one.path)));
+  const isContent = ({ path }: FileEntry): boolean => !configured.has(path);
+  const [present, data] = [byPath(scan.files.filter(isContent)), byPath(scan.data)];
+  const onHost = { has: (path: string) => present.has(path) || data.has(path) };
+  const unlisted = [...scan.unlisted, ...configured];
+  const isFree = ({ path }: FileEntry): boolean =>
+    ![...scan.unlisted, ...scan.unsafe].some((one) => isWithin(path, one));
+  const isInData = ({ path }: FileEntry): boolean => listParents(path).some((one) => data.has(one));
+  const pages = saved.files.filter((one) => isContent(one) && isFree(one));
+  const seeds = [...saved.files.filter(isInData), ...saved.data];
+  const wanted = byPath([
+    // A journal is of use only with the database that it was saved with.
+    ...pages.filter(({ path }) => present.has(path) || lacksWhole(onHost, path)),
+    ...seeds.filter(({ path }) => lacksWhole(onHost, path)),
+  ]);
+  const differences = diffContent(present, wanted);
+  const stock = new Set(listStockFiles(differences.flatMap(({ from }) => from ?? [])));
+  const used = [...present.values()].filter(
+    ({ path, kind }) => kind !== "folder" && !stock.has(path),
+  );
+  const filled = new Set(used.flatMap(({ path }) => listParents(path)));
+  const isUnused = (path: string): boolean =>
+    present.get(path)?.kind === "folder" && wanted.has(path) && !filled.has(path);
+  const served = layout.tops.filter((top) => !scan.unlisted.includes(top));
+  const { changes } = mergeContent({
+    ...{ source: wanted, target: present, common: new Map(), unlisted },
+    ...{ links: [], served: { source: served, target: [] } },
+    isOverwritten: (path) => stock.has(path) || isUnused(path),
+  });
+  checkContent(layout, changes, given.closed);
+  const made = new Set(changes.map(({ path }) => path));
+  const locate = locateContent(layout);
+  const isKnownData = (path: string): boolean =>
+    isGenerated(path) || isDatabase(locate(databaseOf(path)), lstatOf(locate(databaseOf(path))));
+  const staying = differences.flatMap(({ path, from, to }) => {
+    if (from === null || to === null || to.kind === "folder" || made.has(path)) return [];
+    return (from.kind === to.kind && from.content === to.content) || isKnownData(path) ? [] : to;
+  });
+  return { layout, changes, staying };
+}
+
+/** The saved scope has the data folders of another time, or of another host. */
+function withPresentData(scope: FileScope, site: SiteSource | undefined): FileScope {
+  const source = { configs: [], included: scope.trees, excluded: [], ignored: [] };
+  const paths = withRole("root", scope.data ?? []);
+  const { data = [] } = readScope({
+    ...source,
+    paths,
+    ...(site?.writer && { writer: site.writer }),
+  });
+  return { ...scope, data };
+}
