@@ -50,12 +50,12 @@ suite("the last interruption, for a status", () => {
     `${START + 100} ip1 ${ended("start", "web")}`,
   );
 
-  test("is withdrawn when the events of the lost host show a split brain", async () => {
+  test("is withdrawn when the events of the lost host show that it kept its clients", async () => {
     await journal.keep("ip1", crash);
     await told();
     const there = [
       `${START} ip2 ringChanged reason=tokenLost silentForMs=1000 peer=ip1`,
-      `${START + 9000} ip2 ringChanged reason=joined`,
+      `${START + 9000} ip2 ringChanged reason=joined hasClients=true`,
     ];
     await journal.keep("ip2", exampleEvents(...there));
     // A slow search gives the previous answer meanwhile.

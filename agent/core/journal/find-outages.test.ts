@@ -87,9 +87,28 @@ suite("how long something was down", () => {
       `2001 ip2 ringChanged reason=tokenLost silentForMs=1000 peer=ip1 peerHad="${had}"`,
       `2030 ip2 ${ended("start", "vip")}`,
       ...more,
-      '9000 ip1 ringChanged members="ip1 ip2" reason=joined',
+      '9000 ip1 ringChanged members="ip1 ip2" reason=joined hasClients=true',
       `9020 ip1 ${ended("stop", "vip")}`,
     ];
+
+    test("leaves the time before the takeover unsure if the old host is not seen to serve", () => {
+      const spansOf = (lines: readonly string[]) =>
+        findOutages(exampleEvents(...lines), { ...FACTS, ...facts }).map(
+          ({ resource, fromWallMs, untilWallMs, unsureMs }) => [
+            resource,
+            fromWallMs,
+            untilWallMs,
+            unsureMs,
+          ],
+        );
+      const unseen = split("vip web", `2300 ip2 ${ended("start", "web")}`).map((line) =>
+        line.replace(" hasClients=true", ""),
+      );
+      assert.deepEqual(spansOf(unseen), [
+        ["vip", 1001, 2030, 1029],
+        ["web", 1001, 2300, 1029],
+      ]);
+    });
 
     test("is no outage if the old host served until it healed", () => {
       assert.deepEqual(outagesOf(split("copies vip"), facts), []);

@@ -13,6 +13,7 @@ import {
   type WatchTarget,
   withoutNumber,
 } from "../model/index.ts";
+import { hasClientsAtMeeting, withoutCutOffReports } from "./cut-off-hosts.ts";
 import { renderSeconds } from "./event-words.ts";
 import { findUnheardTakeover, hasServedThroughSplit } from "./healed-splits.ts";
 import { isFoundStopped, numberOf, readState } from "./read-facts.ts";
@@ -173,14 +174,16 @@ export function findOutages(
   const known = all.filter(
     ({ resource, untilWallMs }) => untilWallMs !== null || facts.topLevelOf(resource) !== null,
   );
-  const unserved = findUnserved(events, facts.address ?? null);
+  const reports = withoutCutOffReports(events, facts.addresses ?? []);
+  const unserved = findUnserved(reports, facts.address ?? null);
   const joined = joinOverlapping(blameFailures(known, unserved, events));
   return joined.toSorted((a, b) => a.fromWallMs - b.fromWallMs);
 }
 
 /**
  * In a split brain clients miss only a server that starts after its address. They miss nothing if
- * they have not followed the takeover.
+ * they have not followed the takeover. A host that is cut off may notice nothing of it, so the time
+ * before the takeover stays on record, as unsure, unless the old host is seen to have clients.
  */
 function withoutSplits({ outages, facts }: Picture, events: readonly ClusterEvent[]) {
   const losses = new Map(
@@ -200,6 +203,11 @@ function withoutSplits({ outages, facts }: Picture, events: readonly ClusterEven
     if (unheard === "decided") return [];
     const starts = events.slice(events.indexOf(loss), end + 1).filter(isOfAddress);
     const [first] = starts;
+    const isOfOldHost = ({ node }: ClusterEvent): boolean => node === outage.node;
+    if (loss.code === "ringChanged" && !hasClientsAtMeeting(events, end, isOfOldHost)) {
+      const untilMs = first?.atWallMs ?? outage.untilWallMs ?? outage.fromWallMs;
+      return [{ ...outage, unsureMs: Math.max(outage.unsureMs, untilMs - outage.fromWallMs) }];
+    }
     if (first === undefined || starts.at(-1)?.id === outage.endedBy) return [];
     return [{ ...outage, fromWallMs: first.atWallMs, unsureMs: 0 }];
   });

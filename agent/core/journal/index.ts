@@ -1,3 +1,4 @@
+export { wasCutOff } from "./cut-off-hosts.ts";
 export {
   CLUSTER,
   causeOf,

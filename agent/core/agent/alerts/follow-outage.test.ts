@@ -7,7 +7,13 @@ const UP = { level: "protected", basis: "none", summary: "" } as const;
 
 /** The codes that a node sends in each period of ten seconds, with this rating and role. */
 function play(...periods: readonly Pick<OutageContext, "rating" | "role">[]): readonly string[] {
-  const fixed = { isMoveTried: false, node: "ip2", wallAheadMs: 0, measure: () => null };
+  const fixed = {
+    isMoveTried: false,
+    node: "ip2",
+    wallAheadMs: 0,
+    measure: () => null,
+    isOverruled: () => false,
+  };
   let outage: FollowedOutage | null = null;
   return periods.map((period, index) => {
     const codes = Array.from({ length: 10 }, (_, second) => {
@@ -37,5 +43,17 @@ suite("the messages about an outage", () => {
       play({ rating: DOWN, role: "other" }, alone, alone, { ...alone, rating: UP }),
       ["", "clientsUnserved", "", "outage"],
     );
+  });
+
+  test("a host that was cut off takes its report back, and gives no length", () => {
+    const fixed = { isMoveTried: false, node: "ip1", wallAheadMs: 0, role: "alone" } as const;
+    const timeline = { measure: () => null, isOverruled: () => true };
+    let outage: FollowedOutage | null = null;
+    const texts = [DOWN, DOWN, UP, UP].flatMap((rating, turn) => {
+      const step = followOutage(outage, [], { ...fixed, ...timeline, rating, now: 10_000 * turn });
+      outage = step.outage;
+      return step.news.map(({ text }) => text);
+    });
+    assert.match(texts.at(-1) ?? "", /^clients are served; ip1 was cut off/);
   });
 });

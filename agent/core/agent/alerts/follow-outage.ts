@@ -49,6 +49,8 @@ export interface OutageContext {
   readonly wallAheadMs: number;
   /** The length of the outage with these bad ratings, by the timeline; null: it does not know. */
   readonly measure: (seen: { fromWallMs: number; untilWallMs: number }) => string | null;
+  /** True if the timeline shows that this node was cut off then, and saw nothing of the clients. */
+  readonly isOverruled: (atWallMs: number) => boolean;
 }
 
 /** The outage afterwards, the news to send now, and when to rate the pair again. */
@@ -140,6 +142,8 @@ function describeEnd({ bad, sinceAt, reported }: FollowedOutage, context: Outage
   const { rating, measure, wallAheadMs } = context;
   if (rating.level === "disabled") return `the outage is no longer reported: ${rating.summary}`;
   const { fromAt, untilAt } = bad ?? { fromAt: sinceAt, untilAt: sinceAt };
+  if ([fromAt, untilAt].every((at) => context.isOverruled(at + wallAheadMs)))
+    return `clients are served; ${context.node} was cut off, and saw only itself`;
   const seen = reported === "not-served" ? `at least ${renderSeconds(untilAt - fromAt)}` : null;
   const span = { fromWallMs: fromAt + wallAheadMs, untilWallMs: untilAt + wallAheadMs };
   const length = measure(span) ?? seen;

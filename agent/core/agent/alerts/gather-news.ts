@@ -1,7 +1,7 @@
 /** Decides what people are told, from the events of both nodes and the status of the pair. */
 import { earliest, type Instant } from "../../../../base/index.ts";
 import { ratePair } from "../../inspection/index.ts";
-import { findDrill, findOutages, outageFacts } from "../../journal/index.ts";
+import { findDrill, findOutages, outageFacts, wasCutOff } from "../../journal/index.ts";
 import type { ClusterEvent, ClusterStatus } from "../../model/index.ts";
 import { hasPeer, isDcHere } from "../queries/ring-members.ts";
 import type { AgentState } from "../state/agent-state.ts";
@@ -138,9 +138,22 @@ function contextOf(
       ended.some(({ untilWallMs }) => (untilWallMs ?? 0) >= seen.untilWallMs - SEEN_WITHIN_MS);
     return isWhole ? describeLength(ended) : null;
   };
+  const isOverruled = (atWallMs: number): boolean => {
+    const { addresses = [] } = outageFacts(agent.cib, []);
+    return wasCutOff(inOrder(agent, recent), addresses, { node: identity.local.name, atWallMs });
+  };
   const role = isAlone ? "alone" : isDcHere(agent) ? "dc" : "other";
   const { departure } = agent.serviceWatch;
   const isMoveTried = Boolean(departure?.hold) && departure?.result === null;
   const node = identity.local.name;
-  return { rating: ratePair(status), isMoveTried, node, role, now, wallAheadMs, measure };
+  return {
+    rating: ratePair(status),
+    isMoveTried,
+    node,
+    role,
+    now,
+    wallAheadMs,
+    measure,
+    isOverruled,
+  };
 }

@@ -12,6 +12,7 @@ import {
   wasEvicted,
 } from "../../model/index.ts";
 import { type PeerMessage, unpackBatch } from "../../replication/index.ts";
+import { isAnswering } from "../../service-watch/index.ts";
 import { noteConnections } from "../aside/older-peer-drain.ts";
 import { acceptAsides } from "../aside/settle-asides.ts";
 import {
@@ -501,6 +502,8 @@ function changeRing(state: AgentState, change: RingChange, now: Instant): AgentS
     ...entered,
     ...(silentForMs === undefined ? {} : { silentForMs }),
     ...(isAlone && !isPeerNeverMet(change) ? nameLost(state) : {}),
+    // After a split brain, this tells the journal which host the clients have reached.
+    ...(!isAlone && isAnswering(state.serviceWatch.here, "") && { hasClients: true }),
   };
   return inTurn(leaveRing(state, change, now), [
     (next) =>
