@@ -16,7 +16,7 @@ import { renderRsync } from "../../base/index.ts";
 import type { PathRole } from "../../resource-agents/server-process/site-path.ts";
 import type { Files } from "../../test/support/site/site-folder.ts";
 import { type Host, SitePair } from "../../test/support/site/site-pair.ts";
-import { restartsInPlace, type SiteSource } from "../inventory/index.ts";
+import { restartsInPlace, type SiteSource, takeInventory } from "../inventory/index.ts";
 
 /** The user of a pool of php-fpm, which no server's configuration names. */
 const POOL = 54_321;
@@ -200,6 +200,20 @@ db = sqlite3.connect(sys.argv[1]); db.executescript(sys.argv[2]); os._exit(0)`;
     } finally {
       rmSync(folder, { recursive: true });
     }
+  });
+
+  test("accepted data is still copied and saved", () => {
+    pair.put("ip1", { "www/uploads": 0o777, ...pictures("www/uploads", 3) });
+    const take = (...ignored: readonly string[]) => {
+      const source = pair.site.source(
+        { www: "root" },
+        { included: [pair.site.at("www")], ignored },
+      );
+      const { items, scope } = pair.on("ip1", () => takeInventory(source, []));
+      return { items, saved: scope.data };
+    };
+    assert.deepEqual(take().saved, [pair.site.at("www/uploads")]);
+    assert.deepEqual(take(`data:${pair.site.at("www/uploads")}`, "data:*"), take());
   });
 
   test("an empty folder of state keeps the address, unless it is on shared storage", () => {

@@ -232,6 +232,9 @@ function showDrift(call: Call): Promise<void> {
     const isShort = call.isJson() || call.has("namesOnly");
     const comparisons = isShort ? new Map() : await compareFiles(agent, status);
     call.show(status.drift, () => renderDriftReport(inLines(status), comparisons));
+    // Data that is not included is in no list of differences.
+    for (const { code, summary } of inLines(status).findings)
+      if (code === "data-missing") call.terminal.err(`Warning: ${summary}; see "lbctl status"`);
     const { comparedAtWallMs, differenceCount } = status.drift;
     if (comparedAtWallMs === 0 || !isInspected) throw new CtlError(EXIT.failed);
     if (differenceCount > 0) throw new CtlError(EXIT.amiss);
