@@ -40,7 +40,7 @@ suite("requests to the link, by the real ip", () => {
     rmSync(folder, { recursive: true });
   });
 
-  test("many addresses that nobody knows cost one child, started beforehand", async () => {
+  test("many addresses that nobody knows cost only the children started beforehand", async () => {
     const said: string[] = [];
     const noPeer = { peerMacs: () => [], isPeerHere: () => false };
     const link = openLinkQueries(({ event, fields }) => {
@@ -56,6 +56,7 @@ suite("requests to the link, by the real ip", () => {
     assert.deepEqual(said, []);
     const ping = ["netns", "exec", NAMESPACE, "ping", "-c", "1", "127.0.0.1"];
     assert.match(execFileSync(real, ping, { encoding: "utf8" }), /1 received/);
-    assert.deepEqual(readFileSync(calls, "utf8").trim().split("\n"), ["-json -force -batch -"]);
+    const started = readFileSync(calls, "utf8").trim().split("\n").sort();
+    assert.deepEqual(started, ["-json -force -batch -", "neigh help"]);
   });
 });
