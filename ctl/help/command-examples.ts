@@ -43,6 +43,10 @@ export const COMMAND_EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["resource deploy", "put the files of this host on both, the standby first"],
     ["resource deploy webserver", "the same in a pair with several servers"],
   ],
+  "resource rollback": [
+    ["resource rollback", "undo the last deployment's changes of the configuration"],
+    ["resource rollback --with-content /var/www/shop", "and those of the pages in that folder"],
+  ],
   "resource move": [["resource move virtual_ip ip2", "move it to ip2"]],
   "resource ban": [["resource ban virtual_ip ip1 lifetime=PT1H", "keep it off ip1 for an hour"]],
   "resource cleanup": [["resource cleanup webserver", "let it run on every node again"]],

@@ -69,7 +69,7 @@ suite("pair: content and certificates do not go backwards", function () {
     assert.match(said, /Differs between the hosts: .*uploads\/new/);
     const pages = await Promise.all(["/", "/new", "/uploads/new", ":81/"].map(get));
     assert.deepEqual(pages.map(String), ["two,one", "new,new", ",new", "r2,r1"]);
-    assert.match(await must(ip2, ROLLBACK), /shop\/new\n.* --with-content/);
+    assert.match(await must(ip2, ROLLBACK), /stay: \S*shop\/new\..* --with-content PATH\s*$/);
     assert.deepEqual(await get("/new"), ["new", "new"]);
     for (const host of [ip1, ip2]) {
       assert.deepEqual([host.readFile(MAIN), host.readFile("/etc/nginx/site.key")], [NGINX, key]);
