@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
+import { recordCommonState } from "../../site/drift/baseline.ts";
 import { listFiles } from "../../site/files/former-files.ts";
+import { RevisionStore } from "../../site/files/revision-store.ts";
 import { REMOVED_FOLDER } from "../commands/cluster/join-cluster.ts";
 import { readPaths } from "../paths.ts";
 import type { Session } from "../session.ts";
@@ -37,6 +40,11 @@ suite("init: the record of changes", () => {
       terminal: { out: () => {}, data: () => {}, err: assert.fail },
       withAgent: () => assert.fail("no agent"),
     };
+    // Both folders are the server's own.
+    const configs = ["site/a", "release/a"].map((name) => join(home, name));
+    const source = { configs, paths: [], included: [], excluded: [], ignored: [] };
+    const store = new RevisionStore(join(session.paths.lib, "revisions"));
+    store.writeList("web", { inForce: 0, revisions: [], site: source });
   });
   teardown(() => fs.rmSync(home, { recursive: true }));
 
@@ -105,11 +113,15 @@ suite("init: the record of changes", () => {
     assert.deepEqual(listFiles([site]), edited);
   });
 
-  test("after a join that was interrupted, files outside the configuration stay", async () => {
-    noteBegun(session.paths, { key: BROUGHT, files: [site] });
-    fs.writeFileSync(join(site, "order"), "written since");
+  test("outside the configuration, an undo removes only what both hosts have had", async () => {
+    const root = join(home, "www");
+    const script = "mkdir ../www; touch ../www/page; echo written >../www/order";
+    await carryOut(session, [{ ...step(script), files: [root] }]);
+    const content = createHash("sha256").digest("hex");
+    const page = { path: join(root, "page"), content, mode: 0o644, owner: "", label: "" };
+    recordCommonState(session.paths.lib, "web", [{ ...page, kind: "file" }], []);
     await undoEntry(session, BROUGHT);
-    assert.equal(fs.readFileSync(join(site, "order"), "utf8"), "written since");
+    assert.deepEqual(fs.readdirSync(root), ["order"]);
   });
 
   test("a step that fails is undone at once", async () => {

@@ -24,8 +24,8 @@ import {
   findTops,
   type Listing,
   listChanged,
-  listDataPlaces,
   listFiles,
+  listOwnData,
   restoreFormer,
 } from "../../site/files/former-files.ts";
 import { toStop } from "../../site/files/stopped.ts";
@@ -153,10 +153,10 @@ export async function undoEntry({ paths, terminal }: Session, key: string): Prom
   if (mayRestore) {
     // The other host may be gone, and the files that it has brought the last copies.
     const keptFolder = key === BROUGHT ? join(paths.lib, REMOVED_FOLDER) : null;
-    // After a join that was interrupted, it is not known what the server has written since.
-    const isUnknown = key === BROUGHT && entry.after === "";
-    const spared = isUnknown ? listDataPlaces(paths.lib, entry.files) : [];
-    const former = { folder, listing: readListing(folder), tops: entry.files, spared };
+    const whole = { folder, listing: readListing(folder), tops: entry.files };
+    // The server may have written during the join, or after one that was interrupted.
+    const spared = key === BROUGHT ? onFiles(() => listOwnData(paths.lib, whole)) : [];
+    const former = { ...whole, spared };
     if (spared.length > 0)
       terminal.out(visibleLine(`Left in place, because it may have data: ${namePaths(spared)}`));
     const { isKept, left } = onFiles(() => restoreFormer(former, keptFolder));

@@ -35,7 +35,11 @@ export async function findOutdated(
     const isOlder = (theirs.writtenAtMs[at] ?? 0) <= (ours.writtenAtMs[at] ?? 0);
     return to !== null && isUndeployed && isOlder ? from.path : [];
   });
-  const published = await listPublished(host, given.revisions, { to: 0, isContent: () => false });
+  const published = await listPublished(host, given.revisions, {
+    to: 0,
+    isContent: () => false,
+    isListOnly: true,
+  });
   const replaced = published
     .flatMap(({ changes }) => changes)
     .flatMap(({ path, from }) => (from !== null && isSameEntry(from, own.get(path)) ? path : []));

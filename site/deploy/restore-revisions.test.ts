@@ -47,6 +47,18 @@ suite("a backup and its restore", () => {
     assert.deepEqual([...read("ip1", "app/orders"), ...read("ip2", "app/orders")], ["1", "2"]);
   });
 
+  test("a restored file that the other host never had is not taken for removed there", async () => {
+    await pair.deploy("ip1");
+    pair.put("ip1", { "www/upload": "1", "app/orders": "2" });
+    const { text } = pair.backUp("ip1");
+    pair.put("ip1", { www: null, app: null });
+    pair.restore("ip1", text);
+    await pair.deploy("ip1");
+    assert.deepEqual(read("ip2", "www/upload"), ["1"]);
+    await pair.deploy("ip2");
+    assert.deepEqual(read("ip1", "www/upload", "app/orders"), ["1", "2"]);
+  });
+
   for (const isDeployed of [true, false]) {
     test(`a backup has the edits that both hosts have; deployed: ${isDeployed}`, async () => {
       await (isDeployed ? pair.deploy("ip1") : pair.compare());

@@ -95,9 +95,13 @@ function restoreSite(store: RevisionStore, saved: Saved, host: RestoredHost): re
     scope: saved.scope,
     ...(saved.content && { site: saved.content.site }),
   });
-  // The other host may have gone on since, and these files are then no edits.
+  // The other host may have gone on since, and these files are then no edits. A file that it never
+  // had gets no base, or that host would seem to have changed or removed it.
   const written = changes.flatMap(({ to }) => to ?? []);
-  recordCommonState(stateFolder, resource, [...files, ...written], []);
+  const unshared = new Set(saved.content?.unshared ?? written.map(({ path }) => path));
+  const shared = written.filter(({ path }) => !unshared.has(path));
+  const forgotten = written.map(({ path }) => path);
+  recordCommonState(stateFolder, resource, [...files, ...shared], forgotten);
   // A deployment that a lost agent left open must not be taken back over these files.
   store.writeOpen(null);
   return staying.map(({ path }) => path);

@@ -20,6 +20,7 @@ import { unlessChanged } from "../files/real-paths.ts";
 import type { RevisionStore } from "../files/revision-store.ts";
 import type { SiteSource } from "../inventory/index.ts";
 import { type ContentLayout, joinLayouts } from "../plan/content-layout.ts";
+import { isSameEntry } from "../plan/three-way.ts";
 import { type Holdings, listAcls, listGaps } from "./backup-gaps.ts";
 import { withSharedEdits } from "./shared-edits.ts";
 import { describeContent, NO_HINTS, readScope } from "./site-scope.ts";
@@ -47,6 +48,8 @@ export interface SavedContent {
   readonly layout: ContentLayout;
   readonly files: readonly FileEntry[];
   readonly data: readonly FileEntry[];
+  /** The paths of both lists that the other host has not had like this. Absent up to 0.9.0. */
+  readonly unshared?: readonly string[];
 }
 
 /** The host that is saved. */
@@ -93,12 +96,13 @@ export function saveRevisions(store: RevisionStore, host: SavingHost) {
       why === "too-large" || why === "unsafe" ? path : [],
     );
     leftOut.push(...large, ...scan.large, ...scan.unsafe);
-    const content = {
-      site,
-      layout,
-      files: readContent(layout, scan.files, pack),
-      data: readContent(layout, scan.data, pack, scan.databases),
-    };
+    const packedFiles = readContent(layout, scan.files, pack);
+    const data = readContent(layout, scan.data, pack, scan.databases);
+    const { common } = readCommonState(host.stateFolder, resource);
+    const unshared = [...packedFiles, ...data].flatMap((one) =>
+      isSameEntry(one, common.get(one.path)) ? [] : one.path,
+    );
+    const content = { site, layout, files: packedFiles, data, unshared };
     const packed = byPath(content.data);
     leftOut.push(...(scan.databases ?? []).filter((path) => !packed.has(path)));
     holdings.set(resource, {

@@ -166,23 +166,16 @@ export async function listPublished(
     readonly to: number;
     readonly isContent: (path: string) => boolean;
     readonly stoppedAfter?: number | undefined;
+    /** True: nothing is to be taken back, so the former files are not fetched. */
+    readonly isListOnly?: true;
   },
 ): Promise<readonly PublishedPages[]> {
   const { store } = host;
-  const readStored = async (digest: string): Promise<readonly ContentChange[]> => {
+  const readPatch = async ({ content, pages }: Revision): Promise<readonly ContentChange[]> => {
+    const digest = content || pages;
+    if (!digest) return [];
     await fetchObjects(host, [digest]);
-    const changes = store.read<readonly ContentChange[]>(digest);
-    await fetchObjects(host, listContents(changes.flatMap(({ from }) => from ?? [])));
-    return changes;
-  };
-  const readPatch = async ({ content, pages }: Revision) => {
-    try {
-      return content || pages ? await readStored(content || pages || "") : [];
-    } catch (error) {
-      // A host that has run release 0.5.0 since has swept these objects.
-      if (!content && error instanceof Stopped && error.stop.code === "failed") return [];
-      throw error;
-    }
+    return store.read(digest);
   };
   /** Up to release 0.9.0, the files of a revision may lie outside the configuration. */
   const readAmongFiles = async (before: Revision, revision: Revision) => {
@@ -194,19 +187,29 @@ export async function listPublished(
     );
     const [old, next] = [byPath(from ?? []), byPath(to ?? [])];
     const wasDeployed = (path: string) => [path, ...listParents(path)].some((one) => old.has(one));
-    const changes = listChanges(from ?? [], to ?? [])
+    return listChanges(from ?? [], to ?? [])
       .filter(({ path }) => wasDeployed(path))
       .map(({ path }) => ({ path, from: old.get(path) ?? null, to: next.get(path) ?? null }));
-    await fetchObjects(host, listContents(changes.flatMap((one) => one.from ?? [])));
-    return changes;
+  };
+  /** A host that has joined since, or has run release 0.5.0, lacks the objects of a revision. */
+  const unlessLost = async (reading: Promise<readonly ContentChange[]>) => {
+    try {
+      const changes = await reading;
+      const former = back.isListOnly ? [] : changes.flatMap(({ from }) => from ?? []);
+      await fetchObjects(host, listContents(former));
+      return changes;
+    } catch (error) {
+      if (error instanceof Stopped && error.stop.code === "failed") return [];
+      throw error;
+    }
   };
   const read = async (revision: Revision): Promise<PublishedPages> => {
     const before = revisions.find(({ number }) => number === revision.replaces);
     const isFirstCopy = before === undefined || (before.state === "found" && before.replaces === 0);
-    const isOfFiles = before !== undefined && before.files !== revision.files;
+    const isOfFiles = !back.isListOnly && before !== undefined && before.files !== revision.files;
     const changes = [
-      ...(await readPatch(revision)),
-      ...(isOfFiles ? await readAmongFiles(before, revision) : []),
+      ...(await unlessLost(readPatch(revision))),
+      ...(isOfFiles ? await unlessLost(readAmongFiles(before, revision)) : []),
     ];
     const isKnown = changes.length > 0 || isFirstCopy || revision.pages === "";
     const lost = isKnown ? [] : revision.changes.map(({ path }) => path).filter(back.isContent);

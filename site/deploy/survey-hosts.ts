@@ -128,7 +128,9 @@ export async function surveyHosts(
     ...{ deployed: renewed.files, wanted: chosen.files },
     renewed: new Set([...diffContent(before, wanted).map(({ path }) => path), ...chosen.outdated]),
     readText: (entry) =>
-      store.has(entry.content) ? readText(store, entry, COMMENTED_BYTES_MAX) : "",
+      entry.kind === "file" && store.has(entry.content)
+        ? readText(store, entry, COMMENTED_BYTES_MAX)
+        : "",
     published: [],
   };
   const { renewals } = chosen;

@@ -6,7 +6,8 @@
 import { lstatSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { byPath, type FileEntry, REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
-import { compareText, findInnermost, isWithin } from "../../base/index.ts";
+import { compareText, findInnermost, isWithin, listParents } from "../../base/index.ts";
+import { readCommonState } from "../drift/baseline.ts";
 import { openConfigurationTest } from "../inventory/configuration.ts";
 import { COPIED_MAX, takeInventory } from "../inventory/inventory.ts";
 import { listSharedMounts } from "../inventory/shared-mounts.ts";
@@ -28,7 +29,7 @@ export interface Former {
   readonly tops: readonly string[];
   readonly listing: Listing;
   readonly folder: string;
-  /** Places that stay as they are. */
+  /** Files that stay as they are, with their folders. */
   readonly spared?: readonly string[];
 }
 
@@ -142,11 +143,11 @@ export function restoreFormer(
   const outer = new Map(listOutermost(tops).map((top) => [top, top]));
   const locate = openLocator((path) => findInnermost(outer, path), placeOfName);
   const now = listFiles(tops, mounts);
+  const staying = new Set(spared.flatMap((path) => [...listParents(path), path]));
   // Nothing is restored behind a link that must not be followed.
   const due = listChanged(listing, now).filter((path) => {
     const place = unlessChanged(() => locate(path));
-    if (spared.some((top) => isWithin(place ?? path, top))) return false;
-    return place !== null && !isShared(place, mounts);
+    return !staying.has(path) && place !== null && !isShared(place, mounts);
   });
   const left = due.filter((path) => toEntry(path, listing).some((one) => !hasCopy(folder, one)));
   const changed = due.filter((path) => !left.includes(path));
@@ -170,14 +171,24 @@ export function restoreFormer(
   return { isKept, left };
 }
 
-/** Those of these places, and of the parts in them, that may have an application's data. */
-export function listDataPlaces(stateFolder: string, tops: readonly string[]): readonly string[] {
+/**
+ * The files in these places that may be an application's data: those outside the configuration, and
+ * known data, unless the other host has had the same.
+ */
+export function listOwnData(stateFolder: string, { tops, listing }: Former): readonly string[] {
   const store = new RevisionStore(join(stateFolder, REVISIONS_FOLDER));
-  const sites = store.listResources().flatMap((resource) => store.readList(resource).site ?? []);
+  const resources = store.listResources();
+  const sites = resources.flatMap((resource) => store.readList(resource).site ?? []);
   const tests = [{ configs: [], paths: [] }, ...sites].map((site) => openConfigurationTest(site));
-  const outside = tops.filter((top) => lstatOf(top) && !tests.some((test) => test(top)));
   const items = sites.flatMap((site) => takeInventory(site).items);
-  return listOutermost([...outside, ...items.flatMap(({ path, data }) => (data ? path : []))]);
+  const data = new Map(items.flatMap(({ path, data }) => (data ? [[path, true] as const] : [])));
+  const states = resources.map((resource) => readCommonState(stateFolder, resource).common);
+  const now = listFiles(tops);
+  return listChanged(listing, now)
+    .flatMap((path) => toEntry(path, now))
+    .filter(({ path }) => findInnermost(data, path) || !tests.some((test) => test(path)))
+    .filter(({ path, content }) => !states.some((all) => all.get(path)?.content === content))
+    .flatMap(({ path, kind }) => (kind === "folder" ? [] : path));
 }
 
 function hasCopy(folder: string, { path, kind, content }: FileEntry): boolean {
