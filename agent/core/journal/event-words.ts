@@ -78,7 +78,7 @@ const WORDS: Readonly<Record<EventCode, Words>> = {
       ? `clears the failures of ${resource}: their cause has gone`
       : `clears the failures of ${resource}, to try again`,
   findingMailed: DETAIL,
-  fencingBegun: ({ target = "", device = "" }) => `fences ${target} with ${device}`,
+  fencingBegun: ({ target = "", device = "" }) => `tries to fence ${target} with ${device}`,
   fencingEnded: ({ target = "", isOk, reason = "" }) =>
     isOk === "true" ? `${target} is fenced` : `${target} could not be fenced: ${reason}`,
   heartbeatExited: () => "heartbeat process ended",

@@ -12,6 +12,7 @@ import {
   type FencingFacts,
   type FencingLevel,
   type FencingStep,
+  mayFence,
   mergeRecords,
   noteFenceEnd,
   stepFencing,
@@ -169,7 +170,7 @@ function take(state: AgentState, step: FencingStep, now: Instant): AgentStep {
   const { fencing, order, ended } = step;
   const taken = { ...state, fencing };
   if (order !== null) {
-    const { target, method, device } = order.order;
+    const { target, method, device, parameters } = order.order;
     const begun = log("warning", "fencingBegun", { target, method, device });
     const next = takeId(taken).taken;
     if (method !== "on" && isLying(state, device)) {
@@ -179,7 +180,11 @@ function take(state: AgentState, step: FencingStep, now: Instant): AgentStep {
       } as const;
       return acceptFenceEnd(next, { callId: order.callId, outcome }, now);
     }
-    if (device !== WATCHDOG.device) return perform(next, begun, { kind: "fence", ...order });
+    if (device !== WATCHDOG.device) {
+      // A device that is configured for other nodes only is passed over by its agent.
+      const lines = mayFence(parameters, target) ? [begun] : [];
+      return perform(next, ...lines, { kind: "fence", ...order });
+    }
     return inTurn(next, [
       (told) => perform(told, begun),
       (told) => send(told, { kind: "resetHost", client: fencing.open?.client ?? CLUSTER }, now),
