@@ -6,6 +6,8 @@ import { describeStatus } from "../../agent/core/agent/index.ts";
 import type { Change, ClusterStatus } from "../../agent/core/model/index.ts";
 import {
   ask,
+  createPromotable,
+  createResource,
   FENCE_DEVICE,
   FIRST_CHANGES,
   PAIR,
@@ -233,6 +235,34 @@ suite("a witness backs fencing", () => {
     assert.equal(servesWithin(sim, standby, 15_000), false);
   });
 
+  test("a server that runs on one host is taken over too", () => {
+    const { sim, active, standby } = settled([FENCE_DEVICE], WITNESS, PAIR);
+    sim.fenceDevice.mood = "fails";
+    sim.crash(active.side);
+    assert.ok(servesWithin(sim, standby, 10_000));
+  });
+
+  const db = createResource("db", { group: null, intervalS: 10 });
+  const stateful: Readonly<Record<string, Change>> = {
+    "an init script": { ...db, agent: { standard: "lsb", provider: null, type: "ledger" } },
+    "a unit": { ...db, agent: { standard: "systemd", provider: null, type: "ledger" } },
+    "a promoted role": createPromotable("db"),
+  };
+  for (const [name, created] of Object.entries(stateful)) {
+    test(`only the device decides if ${name} would move, and the status says why`, () => {
+      const { sim, active, standby } = settled([FENCE_DEVICE, created], WITNESS);
+      const row = statusOf(standby).coverage?.find(({ failure }) => failure === WITH_DEVICE);
+      assert.ok(sim.witness !== null);
+      sim.fenceDevice.mood = "fails";
+      sim.witness.troubles.cuts[active.side] += 1;
+      sim.partition(1);
+      assert.ok(servesThroughout(sim, active, 30_000));
+      assert.equal(standby.active.has("ip"), false);
+      assert.equal(row?.isCovered, false);
+      assert.match(row?.by ?? "", /second level of fencing, because .* db$/);
+    });
+  }
+
   const off: Change = { kind: "setProperties", values: { "witness-backs-fencing": "" } };
   const without: Readonly<Record<string, () => ReturnType<typeof settled>>> = {
     "in a cluster without the property": () => settled([FENCE_DEVICE, off], WITNESS),
@@ -254,6 +284,23 @@ suite("a witness backs fencing", () => {
       assert.equal(statusOf(standby).readiness[standby.side]?.state, "notReady");
     });
   }
+});
+
+suite("a fence device that lists only the other node", () => {
+  test("is not said to fence the lost one", () => {
+    const lines: string[] = [];
+    const devices = ["a", "b"].map((node) => ({
+      ...FENCE_DEVICE,
+      id: `power-${node}`,
+      parameters: { pcmk_host_list: node },
+    }));
+    const { sim, active } = settled(devices, { onLine: (line) => lines.push(line) });
+    sim.fenceDevice.mood = "fails";
+    sim.crash(active.side);
+    sim.runMs(10_000);
+    const named = lines.flatMap((line) => /fencingBegun .*device=(\S+)/.exec(line)?.[1] ?? []);
+    assert.deepEqual(new Set(named), new Set([`power-${active.name}`]));
+  });
 });
 
 suite("an address that is started long after the peer was lost", () => {

@@ -33,6 +33,8 @@ export interface CoverageFacts {
   readonly hasSpareLevels?: boolean;
   /** Time that is lost on a dead first fencing level before the next level is tried. */
   readonly earlyLevelMs?: number;
+  /** Resources that must never run twice, so that no witness can stand in for fencing. */
+  readonly stateful?: readonly string[];
   /**
    * Time after which a node that starts alone stops waiting for its peer; null if it never does.
    */
@@ -284,7 +286,8 @@ function withBrokenDevice(one: Coverage, { witness }: CoverageFacts, working: st
   return { ...one, by: "the witness picks one host" };
 }
 
-function describeFallback({ witness }: CoverageFacts): string {
+function describeFallback({ witness, stateful: [first] = [] }: CoverageFacts): string {
+  if (first !== undefined) return `a second level of fencing, because no witness can move ${first}`;
   const isOff = witness?.keepsRecords === true && witness.behindFencing === undefined;
   const other = isOff ? "witness-backs-fencing=true with both nodes updated" : "an etcd witness";
   return `a second level of fencing, or ${other}`;

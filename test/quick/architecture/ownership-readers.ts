@@ -18,6 +18,7 @@ const SAFETY = [
   "queries/claim.ts",
   "queries/fencing-due.ts",
   "queries/left-at-loss.ts",
+  "queries/moving-resources.ts",
   "queries/promise-timeout.ts",
   "queries/takeover-evidence.ts",
   "queries/watchdog-wait.ts",

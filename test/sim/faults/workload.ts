@@ -280,7 +280,7 @@ export function createResource(
 
 type CreateResource = Change & { readonly kind: "createResource" };
 
-function createPromotable(id: ResourceId): CreateResource {
+export function createPromotable(id: ResourceId): CreateResource {
   const created = createResource(id, { group: null, intervalS: 10 });
   const timeout = `${OPERATION_TIMEOUT_MS / 1000}s`;
   const operations: readonly OperationInput[] = [

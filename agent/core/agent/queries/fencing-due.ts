@@ -3,7 +3,7 @@
  * (docs/decisions/0026). The evidence for a takeover, strongest first:
  *
  * 1. The peer said goodbye, was fenced or confirmed to be off, and has not been heard since.
- * 2. Fencing. If it fails and `witness-backs-fencing` is on, the witness decides instead.
+ * 2. Fencing. If it fails, the witness may decide instead: see `isFencingBacked`.
  * 3. The witness.
  * 4. Addresses that do not answer. Fencing and the witness need this too, where ARP can be used.
  */
@@ -19,6 +19,7 @@ import {
   type Witness,
 } from "../../witness/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
+import { listStateful } from "./moving-resources.ts";
 import { hasOtherFiles, hasPeer } from "./ring-members.ts";
 
 export function isStonithEnabled({ properties }: Cib): boolean {
@@ -89,11 +90,12 @@ export function witnessInForce(state: AgentState): Witness | null {
 
 /**
  * True if the witness decides when fencing fails. Only an etcd witness can do that: a gateway as
- * the witness would let both nodes serve.
+ * the witness would let both nodes serve. And it proves only that the peer's addresses are gone.
+ * Other resources may still be stopping there, so none may move of which a second copy does harm.
  */
 export function isFencingBacked({ cib, witness }: AgentState): boolean {
   if (witness?.keepsRecords !== true || !hasFencing(cib)) return false;
-  return readProperty(cib.properties, "witness-backs-fencing");
+  return readProperty(cib.properties, "witness-backs-fencing") && listStateful(cib).length === 0;
 }
 
 /**

@@ -7,9 +7,9 @@ import { isAddressAgent, readProperty } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { listAddressIds } from "./addresses-elsewhere.ts";
 import { isStonithEnabled } from "./fencing-due.ts";
+import { listMoving } from "./moving-resources.ts";
 import { traitsIn } from "./network-paths.ts";
 import { listLeased } from "./ownership.ts";
-import { listMoving } from "./promise-timeout.ts";
 
 /** True when the configuration allows the short wait. Only addresses end by themselves. */
 export function wantsShortWait(state: AgentState, now: Instant): boolean {

@@ -59,6 +59,7 @@ import {
   viewOf,
 } from "../queries/effective-values.ts";
 import { isStonithEnabled } from "../queries/fencing-due.ts";
+import { listStateful } from "../queries/moving-resources.ts";
 import { promiseTimeoutMs } from "../queries/promise-timeout.ts";
 import { countVotes, hasPeer, isDcHere, isMeetingOver } from "../queries/ring-members.ts";
 import { listFailures, listOperations } from "../queries/shown-history.ts";
@@ -201,6 +202,7 @@ function coverageOf(state: AgentState, isFenced: boolean, now: Instant) {
     isFenced,
     hasSpareLevels: isFenced && hasSpareLevels(state, now),
     earlyLevelMs: EARLY_LEVEL_MS,
+    stateful: listStateful(state.cib),
     unfenceable: listUnfenceable(state, now).map(({ node }) => node),
     aloneAfterMs: config.quorum.aloneAfterMs,
     witness: witnessCoverage(state),
