@@ -11,6 +11,7 @@ import { nextDeadline as channelDeadline } from "../messaging/index.ts";
 import type { AgentEvent, OperationRequest, OptionalPart } from "../model/index.ts";
 import { asideDeadline, settleAsides } from "./aside/settle-asides.ts";
 import { settleCommits, takingBackDeadline } from "./changes/commit.ts";
+import { settleCorrections } from "./changes/correct-defaults.ts";
 import { settleHeldAnswers } from "./changes/held-answers.ts";
 import { settleForwarded } from "./changes/plan-changes.ts";
 import { settleReload } from "./changes/reload.ts";
@@ -88,6 +89,7 @@ const ARBITRATE: readonly Pass[] = [
 /** The rest of the scheduler's input, so that no plan is out of date as soon as it is made. */
 const UPDATE_INPUT: readonly Pass[] = [
   greet, // Waits for an open commit, so it goes before the next one begins.
+  settleCorrections,
   settleCommits,
   settleKept, // A stop below has to know what is unmanaged by now.
   expireDeclines,

@@ -52,6 +52,7 @@ export {
   listResources,
   unknownResource,
 } from "./resource-tree.ts";
+export { listCorrections, withoutOldDefaults } from "./upgrade-configuration.ts";
 export {
   ALERT_META,
   isCloneAttribute,

@@ -43,7 +43,9 @@ export function parseCib(value: unknown): ParsedCib {
  */
 export function firstCib(nodes: readonly NodeName[]): Cib {
   const resourceDefaults = { "resource-stickiness": "1" };
-  return { ...emptyCib(nodes), properties: propertiesOfNewCluster(), resourceDefaults };
+  // Up to 0.9.0 its default is false, and a pair may go back to that release.
+  const properties = { ...propertiesOfNewCluster(), "protect-edits": "true" };
+  return { ...emptyCib(nodes), properties, resourceDefaults };
 }
 
 /**

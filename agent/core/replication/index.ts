@@ -156,6 +156,8 @@ export interface Hello {
   readonly holdings?: readonly Holding[];
   /** The sender honours `isOnlyCopy`; an older release would adopt a change that no disk has. */
   readonly storesOnlyCopy?: true;
+  /** The sender has the defaults of `listCorrections`. Absent up to release 0.9.0. */
+  readonly hasSafeDefaults?: true;
   /** The sender rolls back a handover that the network does not follow. */
   readonly rollsBackMoves?: true;
   /** Absent: it cannot drain in the background. */

@@ -92,6 +92,14 @@ suite("taking back changes of the configuration", () => {
     );
   });
 
+  test("the timeout of promises that an earlier release wrote is not restored", async () => {
+    const properties = { ...first.properties, "witness-promise-timeout": "20s" };
+    write("cib-4.json", { ...first, properties }, "lbctl first");
+    const asked: Change[] = [];
+    assert.match((await run("config restore 1", asked)).err, /witness-promise-timeout is 0/);
+    assert.deepEqual(asked, [{ kind: "replaceConfiguration", cib: first }]);
+  });
+
   test("a backup can be read by its owner alone, and replaces nothing unasked", async () => {
     const file = join(folder, "backup");
     assert.equal((await run(`config backup ${file}`)).exitCode, 0);

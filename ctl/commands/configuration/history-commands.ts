@@ -1,4 +1,5 @@
 /** `lbctl config history`, `diff`, `restore` and `confirm`: undoing a change. */
+import { withoutOldDefaults } from "../../../agent/core/configuration/index.ts";
 import { type Cib, RELEASE } from "../../../agent/core/model/index.ts";
 import { badUsage, refused } from "../../ctl-error.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
@@ -120,7 +121,8 @@ async function restore(call: Call, words: readonly string[]): Promise<void> {
     }
     return restoreBackup(call, word);
   }
-  const { cib } = findKept(readKept(call.paths.lib), word);
+  const { cib, removed } = withoutOldDefaults(findKept(readKept(call.paths.lib), word).cib);
+  for (const { text } of removed) call.terminal.err(`Warning: ${text}`);
   await call.change([{ kind: "replaceConfiguration", cib }]);
 }
 

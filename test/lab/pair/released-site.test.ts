@@ -32,14 +32,14 @@ suite("pair: what release 0.5.0 stored", function () {
     await pair?.lab.close();
   });
 
-  test("the same resources run, with the same properties", async () => {
+  test("the same resources run, and only the timeout that init wrote is gone", async () => {
     const ask = ["-s", "-H", "Host: shop.test", `http://${VIRTUAL_IP}/t1/`];
     assert.equal((await pair.lab.client.run("curl", ask)).stdout, "t1");
     const holders = await Promise.all(pair.lab.hosts.map((host) => holds(host, UNMANAGED_IP)));
     assert.deepEqual(holders, [true, false]);
     const properties = await must(pair.first, "lbctl property");
     assert.match(properties, /protect-edits\W+true/);
-    assert.match(properties, /witness-promise-timeout\W+20s/);
+    assert.doesNotMatch(properties, /witness-promise-timeout/);
   });
 
   test("the common state still tells which host is behind", async () => {

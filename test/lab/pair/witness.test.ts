@@ -202,9 +202,8 @@ suite("pair: a witness decides between nodes that do not hear each other", funct
     await answers(active);
   });
 
-  test("losing the witness and then the owner needs an operator, without a timeout", async () => {
+  test("losing the witness and then the owner needs an operator", async () => {
     const active = await untilServing(pair);
-    await must(active, "lbctl property set witness-promise-timeout=0");
     const standby = pair.lab.peerOf(active);
     await loseWitness(active);
     await active.crash();

@@ -591,11 +591,9 @@ function withoutRecovery(cib: Cib): Cib {
     "auto-recovery",
     "drain-timeout",
     "hold-connections",
-    "protect-edits",
     "server-units",
     "service-watch",
     "witness-fast-takeover",
-    "witness-promise-timeout",
   ];
   return splitProperties(cib, unset).kept;
 }

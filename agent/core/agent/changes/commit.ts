@@ -242,6 +242,7 @@ export function changesAfterRing({
   const forget = (commit: Commit): Commit => ({ ...commit, asker: withoutPeer(commit.asker) });
   return {
     commits: commits.map(forget),
+    upgradeTriedFor: null,
     openCommit: openCommit && { ...openCommit, commit: forget(openCommit.commit) },
     heldAnswers: heldAnswers.map((one) => ({ ...one, asker: withoutPeer(one.asker) })),
     // It may reach the disk at any moment, and is then in force even though no client waits for it.

@@ -29,10 +29,6 @@ suite("a new server in an upgraded cluster", () => {
         { kind: "createResource", id: "web", agent, parameters: {}, meta, ...rest },
       ]);
       assert.equal(change?.kind === "createResource" && change.meta["server-unit"], expected);
-      assert.equal(
-        change?.kind === "createResource" && "protect-edits" in change.meta,
-        type === "nginx",
-      );
     });
   }
 });
@@ -59,6 +55,12 @@ suite("a server beside an address", () => {
     assert.deepEqual([peerIs, runsOn, holders], ["away", ["ip1"], ["ip1"]]);
     assert.deepEqual([addresses, paths], [["192.0.2.10"], ["/a", "/c"]]);
     assert.equal(describeDeployed(state, "other", 0), null);
+  });
+
+  test("edits are protected unless that was switched off", () => {
+    const protects = (properties: NameValues) =>
+      describeDeployed(stateOf(properties, web), "web", 0)?.protectsEdits;
+    assert.deepEqual([protects({}), protects({ "protect-edits": "false" })], [true, false]);
   });
 
   test("clients are handed over only if every address can be", () => {

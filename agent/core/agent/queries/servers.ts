@@ -7,7 +7,6 @@ import {
   type Change,
   knowsProperty,
   listClusterMounts,
-  type PropertyName,
   type ResourceId,
   readProperty,
   readPropertyText,
@@ -92,25 +91,16 @@ export function belongsInUnit(state: AgentState, id: ResourceId, now: Instant): 
   return readBoolean(metaOf(state, id, now), "server-unit", byDefault);
 }
 
-/** Properties that are true in new clusters, each with the meta attribute for one server. */
-const SERVER_DEFAULTS = [
-  ["server-units", "server-unit"],
-  ["protect-edits", "protect-edits"],
-] as const;
-
-/** In a cluster that has not decided on these properties, a new server still gets their effect. */
+/** In a cluster that has not decided on `server-units`, a new server still runs in its unit. */
 export function withServerDefaults(
-  { cib, meeting }: AgentState,
+  { cib, meeting: { peerHello } }: AgentState,
   changes: readonly Change[],
 ): readonly Change[] {
-  const { peerHello } = meeting;
-  const isKnown = (name: PropertyName) => peerHello === null || knowsProperty(peerHello, name);
-  const defaults = SERVER_DEFAULTS.filter(
-    ([property]) => isKnown(property) && readPropertyText(cib.properties, property) === null,
-  ).map(([, name]) => [name, "true"] as const);
+  const isKnown = peerHello === null || knowsProperty(peerHello, "server-units");
+  if (!isKnown || readPropertyText(cib.properties, "server-units") !== null) return changes;
   return changes.map((change) =>
     change.kind === "createResource" && identifyServer(change) !== null
-      ? { ...change, meta: { ...Object.fromEntries(defaults), ...change.meta } }
+      ? { ...change, meta: { "server-unit": "true", ...change.meta } }
       : change,
   );
 }

@@ -81,6 +81,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     rollsBackMoves: true,
     drainReport: packDrainReport(state, now),
     storesOnlyCopy: true,
+    hasSafeDefaults: true,
     ancestors: listAncestors(state.cib),
     isUnheard: state.unheard !== null,
   };

@@ -108,6 +108,8 @@ export interface ChangesPart {
   readonly openCommit: OpenCommit | null;
   readonly commits: readonly Commit[];
   readonly heldAnswers: readonly HeldAnswer[];
+  /** The version whose correction was queued in this ring, so that a failure is not repeated. */
+  readonly upgradeTriedFor: Cib["version"] | null;
   /** The peer's CIB that is being written here before it is adopted. */
   readonly adopting: {
     readonly writeId: number;
@@ -140,6 +142,7 @@ export function initialChanges(start: AgentStart, now: Instant, wallMs: number):
     openCommit: null,
     commits: [],
     heldAnswers: [],
+    upgradeTriedFor: null,
     adopting: null,
     unshared: start.unshared ?? [],
     unsharedOnDisk: start.unshared ?? [],

@@ -28,6 +28,7 @@ import { freeId, idMaker } from "../listed-ids.ts";
 import { assignValues, checkAssignments } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { findResource, mapPrimitive } from "../resource-tree.ts";
+import { withChoices } from "../upgrade-configuration.ts";
 import { TABLES } from "../value-tables.ts";
 import { parseInteger, type ValueTable } from "../value-types.ts";
 import { withRuleIds } from "./change-constraints.ts";
@@ -54,7 +55,7 @@ export function setProperties(cib: Cib, { values }: ChangeOf<"setProperties">): 
   // Scripts of earlier releases may set a longer time, so it is not refused.
   const isTooLong = readProperty(values, "drain-timeout") > DRAIN_MAX_MS;
   const notes = isTooLong ? ["Warning: drain-timeout: a drain ends after 1h at the latest"] : [];
-  return { problems, cib: { ...cib, properties: edit.values }, notes };
+  return { problems, cib: withChoices({ ...cib, properties: edit.values }, values), notes };
 }
 
 /**

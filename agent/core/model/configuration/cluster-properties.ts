@@ -12,6 +12,8 @@ type Release = (typeof RELEASES)[number];
 export interface PropertyRow extends Omit<ValueDefinition, "name"> {
   /** The first release that knows it. It decides how the property is stored and sent. */
   readonly since: Release;
+  /** An import keeps its value, unless the file has one. */
+  readonly isNotInPacemaker?: true;
   /** Absent: a new cluster has the default too. */
   readonly newClusters?: NewClusterValue;
 }
@@ -42,6 +44,7 @@ export const PROPERTY_ROWS = {
     type: BOOLEAN,
     default: "false",
     since: "0.2.0",
+    isNotInPacemaker: true,
     description: "retry after failures, and leave a copy that keeps crashing",
     newClusters: {
       value: "true",
@@ -59,6 +62,7 @@ export const PROPERTY_ROWS = {
     type: DURATION,
     default: "2s",
     since: "0.4.0",
+    isNotInPacemaker: true,
     description: "time for open connections after a planned move, up to 1h",
     newClusters: {
       value: "15min",
@@ -70,6 +74,7 @@ export const PROPERTY_ROWS = {
     type: { kind: "text" },
     default: "",
     since: "0.1.0",
+    isNotInPacemaker: true,
     description:
       "what may differ between the nodes: names, separated by blanks; * matches anything",
   },
@@ -89,6 +94,7 @@ export const PROPERTY_ROWS = {
     type: BOOLEAN,
     default: "false",
     since: "0.3.0",
+    isNotInPacemaker: true,
     description: "new connections wait while a server restarts",
     newClusters: {
       value: "true",
@@ -158,14 +164,10 @@ export const PROPERTY_ROWS = {
   },
   "protect-edits": {
     type: BOOLEAN,
-    default: "false",
+    default: "true",
     since: "0.5.0",
+    isNotInPacemaker: true,
     description: "a deployment stops if it would overwrite an edit on the other host",
-    newClusters: {
-      value: "true",
-      gain: "a deployment does not undo an edit that was made on the other host",
-      price: "a script that relies on that needs --overwrite",
-    },
   },
   "remove-after-stop": {
     type: BOOLEAN,
@@ -177,12 +179,14 @@ export const PROPERTY_ROWS = {
     type: BOOLEAN,
     default: "true",
     since: "0.3.0",
+    isNotInPacemaker: true,
     description: "after a failover, send idle connections a TCP reset",
   },
   "server-units": {
     type: BOOLEAN,
     default: "false",
     since: "0.2.0",
+    isNotInPacemaker: true,
     description: "start servers in their systemd units",
     newClusters: {
       value: "true",
@@ -195,6 +199,7 @@ export const PROPERTY_ROWS = {
     type: choice("move", "warn", "off"),
     default: "warn",
     since: "0.2.0",
+    isNotInPacemaker: true,
     description: "what happens when the other host would serve clients better",
     newClusters: {
       value: "move",
@@ -206,12 +211,14 @@ export const PROPERTY_ROWS = {
     type: { kind: "paths" },
     default: "",
     since: "0.2.0",
+    isNotInPacemaker: true,
     description: "paths that the service watch probes; by default the proxied ones",
   },
   "service-watch-skip": {
     type: { kind: "portsAndPaths" },
     default: "",
     since: "0.3.0",
+    isNotInPacemaker: true,
     description: "ports and path prefixes that the service watch ignores",
   },
   "shutdown-lock": {
@@ -304,7 +311,9 @@ export const PROPERTY_ROWS = {
     type: BOOLEAN,
     default: "false",
     since: "0.2.0",
-    description: "the witness decides when fencing fails",
+    isNotInPacemaker: true,
+    description:
+      "the witness decides when fencing fails, if only addresses and built-in servers move",
     newClusters: {
       value: "true",
       gain: "a failover works when the fence device dies with its host",
@@ -316,6 +325,7 @@ export const PROPERTY_ROWS = {
     type: BOOLEAN,
     default: "false",
     since: "0.4.0",
+    isNotInPacemaker: true,
     description: "keep serving if the witness and then the standby are lost",
     newClusters: {
       value: "true",
@@ -328,6 +338,7 @@ export const PROPERTY_ROWS = {
     type: BOOLEAN,
     default: "false",
     since: "0.6.0",
+    isNotInPacemaker: true,
     description: "with etcd, take over sooner after a crash if only addresses move",
     newClusters: {
       value: "true",
@@ -340,13 +351,8 @@ export const PROPERTY_ROWS = {
     type: DURATION,
     default: "0",
     since: "0.5.0",
+    isNotInPacemaker: true,
     description: "silence after which a peer that needs no lease is taken over; 0: never",
-    newClusters: {
-      value: "20s",
-      gain: "the standby takes over by itself from a lost host that needed no lease",
-      price: "an active host that is cut off from both peer and witness becomes a second owner",
-      onlyIf: { hasEtcd: true, hasFencing: false },
-    },
   },
 } as const satisfies Readonly<Record<string, PropertyRow>>;
 
