@@ -1,3 +1,4 @@
+export { keepOwnProperties } from "./import/keep-own-properties.ts";
 export {
   type ImportLine,
   type ImportPlan,

@@ -126,8 +126,7 @@ export function readKeepalived(given: Given): Cib {
   }
   lines.change("property stonith-enabled", "false: keepalived has no fencing", null);
   const first = firstCib(nodes.toSorted());
-  const alone = { "stonith-enabled": "false", "no-quorum-policy": "ignore" };
-  const properties = { ...first.properties, ...alone };
+  const properties = { "stonith-enabled": "false", "no-quorum-policy": "ignore" };
   return { ...first, properties, resources, constraints, ...(alerts.length > 0 ? { alerts } : {}) };
 }
 

@@ -172,7 +172,7 @@ function fileTexts(): Texts<Fields["file"]> {
     profile:
       `Sets the token timeout: ${profiles.join(", ")}; lan by default. ` +
       "With instant a crash is noticed long before it. lbctl writes guest as " +
-      "token_timeout_ms and quorum_timeout_ms, because releases before 0.4.0 refuse that name.",
+      "token_timeout_ms and quorum_timeout_ms.",
     token_timeout_ms:
       "A node that is silent for this many milliseconds counts as lost: from " +
       `${tokenMinMs} to ${tokenMaxMs}, by default the value of the profile.`,

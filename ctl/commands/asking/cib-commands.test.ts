@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setup, suite, teardown, test } from "mocha";
+import { listCorrections, withoutOldDefaults } from "../../../agent/core/configuration/index.ts";
+import type { NameValues } from "../../../agent/core/model/index.ts";
 import { changingAgent } from "../../../test/support/ctl/changing-agent.ts";
 import { cibDocument, dummy, propertySet } from "../../../test/support/ctl/example-documents.ts";
 import { EXAMPLE_STATUS } from "../../../test/support/ctl/example-status.ts";
@@ -11,8 +13,10 @@ import { runProgram } from "../../program.ts";
 
 const NODES = EXAMPLE_STATUS.nodes.map(({ name }) => name);
 
+const NODE_ELEMENTS = NODES.map((name, at) => `<node id="${at + 1}" uname="${name}"/>`).join("");
+
 const DOCUMENT = cibDocument({
-  nodes: NODES.map((name, index) => `<node id="${index + 1}" uname="${name}"/>`).join(""),
+  nodes: NODE_ELEMENTS,
   options: propertySet({ "stonith-enabled": "false" }),
   resources: dummy("d"),
 });
@@ -56,6 +60,38 @@ suite("lbctl cib", () => {
     writeFileSync(path, text);
     return path;
   }
+
+  const TIMEOUT = "witness-promise-timeout";
+  const set = (values: NameValues) => changing.agent.apply([{ kind: "setProperties", values }]);
+  const documentWith = (values: NameValues) =>
+    file("own.xml", cibDocument({ nodes: NODE_ELEMENTS, options: propertySet(values) }));
+
+  test("import keeps the properties that Pacemaker lacks, unless the file sets them", async () => {
+    const own = { "protect-edits": "false", "drift-ignore": "/srv/a", [TIMEOUT]: "20s" };
+    await set({ ...own, "service-watch": "move", "maintenance-mode": "true" });
+    const [exitCode, out] = await run(["import", documentWith({ "service-watch": "off" })]);
+    assert.equal(exitCode, 0);
+    assert.deepEqual(changing.cib().properties, { ...own, "service-watch": "off" });
+    assert.match(out, /carried +property protect-edits: false, kept from this cluster/);
+    assert.deepEqual(listCorrections(changing.cib()), []);
+  });
+
+  test("an export of an earlier release does not bring its timeout of promises back", async () => {
+    const path = documentWith({ [TIMEOUT]: "20s" });
+    for (const words of [["--dry-run"], []]) {
+      const [, out] = await run(["import", path, ...words]);
+      assert.deepEqual(out.match(/^\w+(?= +property witness-promise-timeout)/gm), ["dropped"]);
+    }
+    assert.deepEqual(changing.cib().properties, {});
+  });
+
+  test("a timeout that an operator has chosen goes with an export", async () => {
+    await set({ [TIMEOUT]: "20s" });
+    const [, exported] = await run(["export"]);
+    changing = changingAgent();
+    await run(["import", file("export.xml", exported)]);
+    assert.equal(withoutOldDefaults(changing.cib()).cib.properties[TIMEOUT], "20s");
+  });
 
   test("import replaces the configuration by one change and keeps its ancestors", async () => {
     const [exitCode, out, err] = await run(["import", file("a.xml", DOCUMENT)]);

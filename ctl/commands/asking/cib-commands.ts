@@ -72,10 +72,11 @@ export const CIB_COMMAND: CommandSpec = {
 async function importCib(call: Call, words: readonly string[]): Promise<void> {
   const file = oneWord(words, "cib import FILE [--dry-run] [--map OLD=NEW]...");
   const read = await readCibFile(file);
-  const { planImport } = await import("../../cib-xml/index.ts");
+  const { keepOwnProperties, planImport } = await import("../../cib-xml/index.ts");
   const map = parseNodeMap(call.options["map"]);
   if (call.has("dryRun")) {
-    const plan = planImport(read, { nodes: await readOwnNodes(call), map });
+    const ofFile = planImport(read, { nodes: await readOwnNodes(call), map });
+    const plan = { ...ofFile, ...keepOwnProperties(ofFile, null) };
     if (call.isJson()) {
       const { lines, problems } = plan;
       call.terminal.data(renderJson({ lines, problems }));
@@ -89,12 +90,14 @@ async function importCib(call: Call, words: readonly string[]): Promise<void> {
   await call.withAgent(async (agent) => {
     const { nodes } = await agent.getStatus();
     const names = nodes.map(({ name }) => name);
+    const present = await agent.getCib();
     const against = call.text("against");
     if (against !== undefined) {
       const { cib } = planImport(await readCibFile(against), { nodes: names, map });
-      await refuseIfChanged(await agent.getCib(), against, cib);
+      await refuseIfChanged(present, against, cib);
     }
-    const plan = planImport(read, { nodes: names, map });
+    const ofFile = planImport(read, { nodes: names, map });
+    const plan = { ...ofFile, ...keepOwnProperties(ofFile, present) };
     report(call, plan);
     await call.apply(agent, [{ kind: "replaceConfiguration", cib: plan.cib }]);
   });

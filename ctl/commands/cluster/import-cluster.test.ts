@@ -223,6 +223,29 @@ suite("lbctl cluster import", function () {
     assert.equal(existsSync(etc), false);
   });
 
+  const KEEPALIVED = `vrrp_instance VI_1 {
+    interface eth0
+    virtual_router_id 51
+    virtual_ipaddress { 192.0.2.77/24 }
+  }`;
+  const MAP = NODES.flatMap((name, at) => ["--map", `ip${at + 1}=${name}`]);
+  for (const [kind, words] of Object.entries({
+    Pacemaker: () => [CIB, ...MAP],
+    rgmanager: () => [join(OLD_CLUSTERS, "rgmanager-web/cluster.conf")],
+    keepalived: () => [file("keepalived.conf", KEEPALIVED), "--force"],
+  })) {
+    test(`an import from ${kind} keeps the properties that Pacemaker lacks`, async () => {
+      await runAgent();
+      const values = { "protect-edits": "true", "service-watch": "off", "drain-timeout": "1min" };
+      await changing.agent.apply([{ kind: "setProperties", values }]);
+      const [exitCode, , err] = await run(...words());
+      assert.equal(exitCode, 0, err);
+      const { properties, resources } = changing.cib();
+      assert.deepEqual(properties, { ...properties, ...values });
+      assert.notDeepEqual(resources, []);
+    });
+  }
+
   test("with a running agent, settings that cluster.yaml has otherwise are told of", async () => {
     const names = NODES.flatMap((name, index) => ["--map", `ip${index + 1}=${name}`]);
     const words = [CIB, ...names];

@@ -147,7 +147,8 @@ async function planPair(files: OldFiles, about: NodeOptions): Promise<Plan> {
   const file = problems.length > 0 ? null : planCluster(files, resolved.nodes, lines);
   if (file?.kind === "refused") problems.push(...file.problems);
   const names = named.nodes.map(({ name }) => name);
-  const resources = planResources(files, names.length === 0 ? null : names, about.map);
+  const ofFiles = planResources(files, names.length === 0 ? null : names, about.map);
+  const resources = await withOwn(ofFiles, null);
   const own = {
     file: "cluster.yaml",
     what: "settings that the files do not specify",
@@ -164,6 +165,15 @@ async function planPair(files: OldFiles, about: NodeOptions): Promise<Plan> {
 
 function partOf({ part }: ResourcePlan): readonly FilePart[] {
   return part === null ? [] : [part];
+}
+
+/** The plan with the properties that only this cluster manager has. */
+async function withOwn(plan: ResourcePlan, present: Cib | null): Promise<ResourcePlan> {
+  const { cib, part } = plan;
+  if (cib === null || part === null) return plan;
+  const { keepOwnProperties } = await import("../../cib-xml/index.ts");
+  const kept = keepOwnProperties({ cib, lines: part.lines }, present);
+  return { ...plan, cib: kept.cib, part: { ...part, lines: kept.lines } };
 }
 
 /** Addresses for names, and a problem for each name that has no address. */
@@ -262,7 +272,8 @@ async function importResources(call: Call, files: OldFiles, about: NodeOptions):
   await call.withAgent(async (agent) => {
     const { nodes, localNode } = await agent.getStatus();
     const names = nodes.map(({ name }) => name);
-    const plan = await withRestarts(call, files, planResources(files, names, about.map, localNode));
+    const ofFiles = planResources(files, names, about.map, localNode);
+    const plan = await withRestarts(call, files, await withOwn(ofFiles, await agent.getCib()));
     if (plan.cib === null) {
       const { problems } = plan;
       const parts = partOf(plan).filter(({ lines }) => lines.length > 0);
