@@ -321,7 +321,7 @@ function findSecondOwner([cluster = "", ...commands]: readonly string[], decides
   }
 }
 
-/** The limits of docs/develop/ownership.md that apply although no step lies. */
+/** The limits of split-brain-and-outages.md that apply although no step lies. */
 function findOverlapMaxMs(commands: readonly string[]): number {
   if (commands.includes(MOVE)) return HANDOVER_MAX_MS;
   return commands.includes(IP_HANGS) && commands.includes(PAUSE) ? REMOVAL_MAX_MS : OVERLAP_MAX_MS;

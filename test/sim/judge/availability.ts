@@ -1,7 +1,7 @@
 // Availability while faults last: if a reachable host can serve an address, clients are served
 // within a bound, unless a cause in outage-causes.ts applies. The bound counts from the last fault,
 // repair or command. Both are promises of the manual ("No owner" in docs/reference/failures.md and
-// docs/develop/ownership.md), and change with it.
+// docs/reference/split-brain-and-outages.md), and change with it.
 
 import { listPrimitives, type ResourceId } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";

@@ -1,5 +1,6 @@
 // Rule 1: a resource is active on one host. Two owners begin only for a listed cause, and end in
-// time whatever caused them. Both are promises of docs/develop/ownership.md, and change with it.
+// time whatever caused them. Both are promises of docs/reference/split-brain-and-outages.md,
+// and change with it.
 
 import type { ResourceId } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
@@ -297,7 +298,7 @@ export class Doubles {
   }
 
   /**
-   * True while a host whose clock stood may still have the address, by the limit in ownership.md.
+   * True while a host whose clock stood may still have the address, by the documented limit.
    * The store cannot warn the other host then, because that one rightly has the lease.
    */
   #outlastsPause({ clockResumedAtMs }: Host, { excuse }: Double): boolean {

@@ -4,7 +4,7 @@ import { listPrimitives } from "../../../agent/core/model/index.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
 
-/** Two owners of which one hears the other: docs/develop/ownership.md. */
+/** Two owners of which one hears the other: docs/reference/split-brain-and-outages.md. */
 export const TWO_OWNERS_MAX_MS = 3000;
 /** An address that no guard renews: docs/decisions/0016. */
 export const HELD_FOR_AGENT_MAX_MS = 12_000;
@@ -18,7 +18,7 @@ export const RECOVERY_BACKOFF_MS = 30_000;
 export const MOVING_RETRY_MS = 60_000;
 /** The longest wait for a provider that is not working well: docs/recipes/clouds.md. */
 export const PROVIDER_WAIT_MS = 90_000;
-/** `witness-promise-timeout` of new clusters: docs/reference/witness.md. */
+/** The `witness-promise-timeout` of the runs that set one. */
 export const PROMISE_TIMEOUT_MS = 20_000;
 /** `stonith-watchdog-timeout` of the simulated clusters. */
 export const WATCHDOG_WAIT_MS = 12_000;

@@ -1,5 +1,5 @@
-// The causes for which a host may fail to serve although clients wait. docs/develop/ownership.md
-// lists them under the same names, which outage-causes.test.ts checks.
+// The causes for which a host may fail to serve although clients wait.
+// docs/reference/split-brain-and-outages.md has the same names, which outage-causes.test.ts checks.
 
 import { resourcesNamedIn } from "../../../agent/core/configuration/index.ts";
 import {
