@@ -307,7 +307,7 @@ if [ "$installed" = yes ]; then
   cp -a "$built" "$work/packages"
   if ! has_node; then bash scripts/package-node.sh "$work/packages" deb; fi
   for server in caddy traefik varnish lighttpd squid stunnel4 pgbouncer dnsmasq unbound; do
-    has_init_case "\(unit\|released\|table\)-$server" || has_init_case table || continue
+    has_init_case "\(unit\|released\|table\)-$server[-.0-9]*" || has_init_case table || continue
     make_once "$tree-$server" fetch_server
     mkdir -p "$work/packages/servers"
     cp -a "$tree-$server" "$work/packages/servers/$server"

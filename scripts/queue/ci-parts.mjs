@@ -29,6 +29,12 @@ export const RELEASES = [
   "df674357",
 ].map((commit, index) => ({ commit, folder: join(SHARED, "released", index === 0 ? "" : commit) }));
 
+/** The stored pairs that need systemd. */
+const STORED_PAIRS = ["caddy-0.8.0", "caddy", "data", "by-hand", "keepalived"].map(
+  (name) => `released-${name}`,
+);
+const WITH_OUTPUTS = ["lab/pair/released-databases", "released-pairs"];
+
 /** Leaves room for one other part: the agent of 0.1.0 gives its address up on a crowded machine. */
 const CALM_PAIR = { ...INSTALLING_PAIR, cores: 1.4 };
 
@@ -55,9 +61,15 @@ export function ciParts(work) {
     ...part(name, seconds, INSTALLING_PAIR, long(`systemd ${options}`, ...built, ...more)),
     after: ["systemd-base"],
   });
+  // The parts that open the pairs of the last release leave their JSON outputs here.
+  const outputs = join(work, "outputs");
+  const keepingOutputs = (each) =>
+    WITH_OUTPUTS.includes(each.name)
+      ? { ...each, command: ["env", `LB_OUTPUTS=${outputs}`, ...each.command] }
+      : each;
   const surface = (release) => [
     ...["env", `LB_HELP_CACHE=${join(work, "help")}`],
-    ...["node", join(release, "check-surface.mjs"), "scripts/lbctl-cached-help.sh"],
+    ...["node", "scripts/queue/released-surface.mjs", release],
   ];
   const later = [
     // It counts as the longest, because the pairs with systemd wait for it, and keeps their room.
@@ -80,7 +92,7 @@ export function ciParts(work) {
     onSystemd("first-guide", 650, "--release el first-guide unit-agent"),
     onSystemd("life", 290, "--init life-nginx certbot"),
     onSystemd("any-server", 130, "--init unit-caddy table-caddy --steps recipe"),
-    onSystemd("released-caddy", 90, "--init released-caddy"),
+    onSystemd("released-pairs", 300, `--init ${STORED_PAIRS.join(" ")}`),
     onSystemd("guide", 360, "--release el --guide"),
     onSystemd("guide-debian", 240, "--guide"),
     part("faults", 270, PAIR, npmRun("drill -- faults --sequences 4 --seed 1")),
@@ -90,12 +102,14 @@ export function ciParts(work) {
     part("docs", 120, COMPUTING, long("docs")),
     part("oracle-A", 60, COMPUTING, long("oracle --count 400 --seed 1 --mix A")),
     part("oracle-B", 60, COMPUTING, long("oracle --count 400 --seed 1 --mix B")),
-    ...RELEASES.map(({ folder }, index) =>
-      needing(folder, part(`commands-${index + 1}`, 35, COMPUTING, surface(folder))),
-    ),
+    ...RELEASES.map(({ folder }, index) => {
+      const each = needing(folder, part(`commands-${index + 1}`, 35, COMPUTING, surface(folder)));
+      const isLast = index === RELEASES.length - 1;
+      return isLast ? { ...each, command: [...each.command, outputs], after: WITH_OUTPUTS } : each;
+    }),
     ...hostParts([]),
     ...labParts([]),
-  ];
+  ].map(keepingOutputs);
   return [
     { ...part("quick", 90, { cores: 2 }, ["npm", "--silent", "test"]), hasTests: true },
     // Beside the quick tests, which cannot see what it installs.

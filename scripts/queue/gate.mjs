@@ -23,5 +23,5 @@ export const GATE = [
   `upgrades/${RELEASES.at(-1).commit}`,
   `commands-${RELEASES.length}`,
   ...pair("released-backup", "released-site", "released-pages"),
-  ...pair("released-history", "released-gaps"),
+  ...pair("released-history", "released-gaps", "released-databases"),
 ];

@@ -1,38 +1,85 @@
-/** The pair of Caddy that release 0.8.0 stored: test/quick/released/README.md. */
+/** The further pairs that releases stored, which need systemd: test/quick/released/README.md. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { get } from "node:http";
 import { VIRTUAL_IP } from "../../../lab/guide-commands.ts";
+import { keepOutput } from "../../../quick/released/keep-output.ts";
 import { KEPT, stateArchive } from "../../../quick/released/stored-state.ts";
 import { LIMIT_MS } from "../pair.ts";
 import type { InitCase } from "./init-cases.ts";
 import { OTHER_SERVERS, pollSite } from "./other-servers.ts";
 import { FIRST, type Hosts, must, reset, SECOND, untilReady } from "./two-hosts.ts";
 
-const STORED = "0.8.0/unit";
+/** A stored pair, and the shell commands that prepare a new host for it and clean up after it. */
+interface Stored {
+  readonly folder: string;
+  readonly prepare: string;
+  readonly remove: string;
+}
+
 const EVERYWHERE = [FIRST, SECOND, VIRTUAL_IP];
 const CADDY = OTHER_SERVERS.find(({ unit }) => unit === "caddy") ?? assert.fail("no Caddy");
-const REMOVE = `${CADDY.remove}
-  rm -rf /srv/shop /etc/systemd/system/caddy.service.d; systemctl daemon-reload`;
+const OF_CADDY = {
+  prepare: CADDY.install,
+  remove: `${CADDY.remove}; rm -rf /srv/shop /etc/systemd/system/caddy.service.d`,
+};
+const SHOP: Stored = {
+  folder: "0.9.0/data",
+  prepare: "id shop || useradd --system --uid 900 --user-group shop",
+  remove: "systemctl disable --now shop; rm -rf /opt/shop /etc/systemd/system/shop.service*",
+};
+/** These archives replace the names of the hosts. */
+const [SAVE_NAMES, RESTORE_NAMES] = ["cp /etc/hosts /root/hosts", "cp /root/hosts /etc/hosts"];
+const BY_HAND: Stored = {
+  folder: "0.9.0/by-hand",
+  prepare: `${SAVE_NAMES}; a2enmod -q proxy`,
+  remove: RESTORE_NAMES,
+};
+const KEEPALIVED: Stored = {
+  folder: "0.9.0/keepalived",
+  prepare: SAVE_NAMES,
+  remove: `${RESTORE_NAMES}; rm -rf /etc/keepalived`,
+};
+const OF_CADDY_PROMISE = "serves, rolls back unnoticed, and its backup restores it";
 
 export const RELEASED_CASES: readonly InitCase[] = [
-  {
-    name: "released-caddy",
-    promise: "the stored pair of a unit serves, rolls back unnoticed, and its backup restores it",
-    run: async (hosts) => {
-      try {
-        await open(hosts);
-        const figures = await rollBack(hosts);
-        await restore(hosts);
-        return figures;
-      } finally {
-        const line = `lbctl status; lbctl cluster destroy --yes; ${REMOVE}`;
-        const ended = await Promise.all(hosts.both.map((one) => one.run(["sh", "-c", line])));
-        for (const { stdout } of ended) hosts.say(stdout);
-      }
-    },
-  },
+  storedCase(
+    "caddy-0.8.0",
+    OF_CADDY_PROMISE,
+    { ...OF_CADDY, folder: "0.8.0/unit" },
+    (hosts, stored) => tryCaddy(hosts, stored, ["/ping", "200 pong"]),
+  ),
+  storedCase("caddy", OF_CADDY_PROMISE, { ...OF_CADDY, folder: "0.9.0/unit" }, (hosts, stored) =>
+    tryCaddy(hosts, stored, ["/release", "200 nine"]),
+  ),
+  storedCase("data", "keeps its data in a rollback, and its backup restores it", SHOP, tryShop),
+  storedCase("by-hand", "serves with its properties", BY_HAND, compareProperties),
+  storedCase("keepalived", "serves with its properties", KEEPALIVED, compareProperties),
 ];
+
+/** A case that opens the pair, lets `use` try it, and removes it. */
+function storedCase(
+  name: string,
+  promise: string,
+  stored: Stored,
+  use: (hosts: Hosts, stored: Stored) => Promise<string>,
+): InitCase {
+  const run = async (hosts: Hosts): Promise<string> => {
+    try {
+      await open(hosts, stored);
+      return await use(hosts, stored);
+    } finally {
+      const line = `lbctl status; lbctl cluster destroy --yes; ${removing(stored)}`;
+      const ended = await Promise.all(hosts.both.map((one) => one.run(["sh", "-c", line])));
+      for (const { stdout } of ended) hosts.say(stdout);
+    }
+  };
+  return { name: `released-${name}`, promise: `the stored pair ${stored.folder} ${promise}`, run };
+}
+
+function removing({ remove }: Stored): string {
+  return `${remove}\nsystemctl daemon-reload`;
+}
 
 /** The status and the body, or else the error. */
 function ask(host: string, path: string): Promise<string> {
@@ -49,21 +96,44 @@ async function expectAnswer(path: string, expected: string): Promise<void> {
   for (const host of EVERYWHERE) assert.equal(await ask(host, path), expected, `${host}${path}`);
 }
 
-async function open(hosts: Hosts): Promise<void> {
-  const input = readFileSync(stateArchive(STORED), "base64");
+async function open(hosts: Hosts, { folder, prepare }: Stored): Promise<void> {
+  const input = readFileSync(stateArchive(folder), "base64");
   const unpack = "base64 -d | tar --acls --numeric-owner -xzpf - -C / --strip-components=1";
+  const stop = "for unit in apache2 nginx haproxy caddy; do systemctl disable --now $unit; done";
   for (const machine of hosts.both) {
-    await machine.must(["sh", "-ec", `${CADDY.install}; systemctl disable --now caddy`]);
+    await machine.must(["sh", "-ec", prepare]);
+    await machine.run(["sh", "-c", stop]);
     await must(hosts, machine, `${unpack} ${machine.name} && systemctl daemon-reload`, input);
   }
   // An earlier case may have disabled the unit.
   const start = "systemctl enable --now lb-agent";
   await Promise.all(hosts.both.map((one) => must(hosts, one, start)));
   await untilReady(hosts);
-  await expectAnswer("/ping", "200 pong");
 }
 
-async function rollBack(hosts: Hosts): Promise<string> {
+/** Keeps the JSON of these commands under the names that the release gave it. */
+async function keepOutputs({ ip1 }: Hosts, { folder }: Stored, ...commands: readonly string[]) {
+  for (const command of commands) {
+    const words = ["lbctl", ...command.split(" "), "--output-format", "json"];
+    const name = words[1] === "resource" ? words[2] : words[1];
+    keepOutput(`${folder}/${name}.json`, (await ip1.run(words)).stdout);
+  }
+}
+
+/** The last deployment has added a path with this answer. */
+async function tryCaddy(hosts: Hosts, stored: Stored, [path, answer]: readonly [string, string]) {
+  await expectAnswer(path, answer);
+  await keepOutputs(hosts, stored, "status", "resource files");
+  const figures = await rollBackUnnoticed(hosts);
+  await expectAnswer(path, "404");
+  await untilReady(hosts);
+  await restore(hosts, stored);
+  await expectAnswer(path, answer);
+  await expectAnswer("/", "200 two");
+  return figures;
+}
+
+async function rollBackUnnoticed(hosts: Hosts): Promise<string> {
   const end = pollSite(VIRTUAL_IP, LIMIT_MS, async (host) => {
     const answer = await ask(host, "/");
     return { problem: /^200 \w+$/.test(answer) ? "" : answer };
@@ -74,22 +144,51 @@ async function rollBack(hosts: Hosts): Promise<string> {
   await rolledBack;
   assert.ok(requests > 0);
   assert.deepEqual(failed, []);
-  await expectAnswer("/ping", "404");
-  await untilReady(hosts);
   return `0 of ${requests} requests failed`;
 }
 
+async function tryShop(hosts: Hosts, stored: Stored): Promise<string> {
+  const readData = async () => ({
+    orders: [await ask(FIRST, "/count"), await ask(SECOND, "/count")],
+    uploads: await Promise.all(hosts.both.map((one) => one.must(["ls", "/opt/shop/uploads"]))),
+  });
+  const before = await readData();
+  assert.deepEqual(before.orders, ["200 6", "200 3"]);
+  await expectAnswer("/", "200 shop two");
+  const ofFiles = ["drift", "resource files", "resource revisions"];
+  await keepOutputs(hosts, stored, "status", "timeline --since 2027-01-01", ...ofFiles);
+  await must(hosts, hosts.ip1, "lbctl resource rollback webserver --yes --with-content");
+  await expectAnswer("/", "200 shop one");
+  assert.deepEqual(await readData(), before);
+  await restore(hosts, stored);
+  await expectAnswer("/", "200 shop two");
+  await expectAnswer("/count", "200 6");
+  return "";
+}
+
+/** The pair has the properties of its export, but for the timeout that an upgrade corrects. */
+async function compareProperties(hosts: Hosts, stored: Stored): Promise<string> {
+  const listIn = (xml: string) => (xml.match(/cib-bootstrap-options-.*/g) ?? []).toSorted();
+  const then = listIn(readFileSync(`${KEPT}/${stored.folder}/configuration.xml`, "utf8"));
+  const now = listIn(await hosts.ip1.must(["lbctl", "cib", "export"]));
+  assert.deepEqual(
+    now,
+    then.filter((line) => !line.includes("witness-promise-timeout")),
+  );
+  assert.match(await ask(VIRTUAL_IP, "/"), /^200 /);
+  await keepOutputs(hosts, stored, "status");
+  return `${now.length} properties`;
+}
+
 /** Both hosts are lost. The new ones have nothing but the program. */
-async function restore(hosts: Hosts): Promise<void> {
-  const backup = readFileSync(`${KEPT}/${STORED}/backup.json`, "utf8");
+async function restore(hosts: Hosts, stored: Stored): Promise<void> {
+  const backup = readFileSync(`${KEPT}/${stored.folder}/backup.json`, "utf8");
   const line = "cat >/root/stored && lbctl config restore /root/stored --start && rm /root/stored";
   await reset(hosts);
   for (const machine of hosts.both) {
-    await machine.run(["sh", "-c", REMOVE]);
-    await machine.must(["sh", "-ec", CADDY.install]);
+    await machine.run(["sh", "-c", removing(stored)]);
+    await machine.must(["sh", "-ec", stored.prepare]);
     await must(hosts, machine, line, backup);
   }
   await untilReady(hosts);
-  await expectAnswer("/ping", "200 pong");
-  await expectAnswer("/", "200 two");
 }
