@@ -7,6 +7,7 @@ import { applyChanges, firstCib } from "../../agent/core/configuration/index.ts"
 import { type Cib, type NameValues, splitProperties } from "../../agent/core/model/index.ts";
 import { ask, FIRST_CHANGES, WARM } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
+import { otherSide } from "./world/network.ts";
 
 const TIMEOUT = "witness-promise-timeout";
 const NODES = ["a", "b"];
@@ -61,6 +62,20 @@ suite("the defaults of an earlier release", () => {
     rebootBoth();
     assert.equal(corrections().length, 1);
     assert.match(corrections().join(), /by="the cluster".*witness-promise-timeout is 0/);
+  });
+
+  test("a host that runs alone and is then cut off stays the only owner", () => {
+    const { sim, start } = pairWith(storedWith(OF_INIT));
+    start();
+    const active = sim.hosts.find((host) => host.active.has("ip")) ?? assert.fail();
+    const standby = sim.hosts[otherSide(active.side)];
+    sim.crash(standby.side);
+    sim.runMs(20_000);
+    (sim.witness ?? assert.fail()).troubles.cuts[active.side] += 1;
+    sim.partition(1);
+    sim.boot(standby.side);
+    sim.runMs(90_000);
+    assert.deepEqual([active.active.has("ip"), standby.active.has("ip")], [true, false]);
   });
 
   test("protect-edits is written out, and stays so when it is unset", () => {
