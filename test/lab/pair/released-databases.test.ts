@@ -19,7 +19,7 @@ print(*db.execute(f"select count(*) from {table}").fetchone())`;
 const OUTPUTS = {
   status: "lbctl status",
   "is-active": "lbctl is-active",
-  simulate: "lbctl simulate",
+  simulate: "lbctl simulate --node-down ip1 --scores",
   verify: "lbctl verify",
   explain: "lbctl explain virtual_ip",
   failover: "lbctl explain --last-failover",
@@ -32,7 +32,7 @@ const OUTPUTS = {
   drift: "lbctl drift",
   files: "lbctl resource files webserver",
   revisions: "lbctl resource revisions webserver",
-  plan: "lbctl resource rollback webserver 22 --plan",
+  plan: "lbctl resource rollback webserver 22 --plan --with-content",
   check: "lbctl resource check",
   certificates: "lbctl certificate list",
   properties: "lbctl property describe",
