@@ -133,14 +133,7 @@ if [ "$installed" = yes ]; then
   options+=(--skip=cleanup/apt "--customize-hook=$hook")
 fi
 
-# Debian's packages come from where this machine has them, and with its word about their age.
-apt_options() {
-  apt-config dump Acquire | sed -n 's/^\(Acquire::\(Check-\|https\{0,1\}::\).*\)/--aptopt=\1/p'
-}
-mirror() {
-  apt-get indextargets --format '$(LABEL) $(REPO_URI)' 'Created-By: Packages' 2>/dev/null |
-    awk '$1 == "Debian" && !seen++ { print $2 }'
-}
+. scripts/apt-sources.sh
 
 # make_once FOLDER COMMAND: lets the command fill FOLDER.new, unless the folder is there. Runs that
 # share the folder take turns.

@@ -31,6 +31,7 @@
 #   rolling               rolling restart and change of the timing, for all three servers
 #   draining              planned moves under lasting connections: three servers, IPv4 and IPv6
 #   programs              each program of a host in turn is missing, fails or hangs
+#   firewalls             the reading of firewalld, iptables and ufw, against what the kernel does
 #   selinux               emulated hosts that enforce Debian's policy
 #   watchdogs             an emulated host with iTCO, then with i6300esb
 #   deploy                all deployments of the three servers, certbot, and large revisions
@@ -66,6 +67,7 @@ case ${1:-}/$count in
     exec mocha --timeout 0 test/quick/hostile-*.test.ts "${@:2}"
     ;;
   docs/1) bash scripts/setup.sh docs && mocha --timeout 900000 test/long/docs/manual-site.ts "${@:2}"; exit ;;
+  firewalls/1) exec bash scripts/test-firewalls.sh "${@:2}" ;;
   sites/1) npm run -s build && mocha test/long/sites/{sites,silent-moves}.ts "${@:2}"; exit ;;
   alarms/1) npm run -s build && mocha test/long/alarms/{alarms,sources}.ts "${@:2}"; exit ;;
   interruptions/1) npm run -s build && mocha test/long/interruptions/interruptions.ts "${@:2}"; exit ;;
@@ -94,7 +96,7 @@ case ${1:-}/$count in
 esac
 shopt -s nullglob
 all=(sim sim-watch sim-rating sim-days sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
-  ansible selinux watchdogs init init-el servers documents docs keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults incurable draining programs vagrant vagrant-containers)
+  ansible selinux watchdogs init init-el servers documents docs keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults incurable draining programs firewalls vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then

@@ -1,6 +1,7 @@
 /** Finds the cure for a server's port that clients try, and that none has ever reached. */
 import type { ClusterStatus, Finding } from "../../agent/core/model/index.ts";
-import { type AskFirewall, checkFirewall, type FirewallPlan } from "./check-firewall.ts";
+import type { AskFirewall } from "../firewall/read-firewalld.ts";
+import { checkFirewall, type FirewallPlan } from "./check-firewall.ts";
 
 /** This host, as its firewall needs it. `nics`: the interfaces by which clients may come. */
 export interface FirewallHost extends Pick<FirewallPlan, "hasZoneDrifting"> {

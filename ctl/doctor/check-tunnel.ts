@@ -1,7 +1,7 @@
 /** Checks whether the firewall admits the packets that a planned move sends through the tunnel. */
 import type { Finding } from "../../agent/core/model/index.ts";
 import { listNft, type NftRunner } from "../../linux/nft/index.ts";
-import type { AskFirewall } from "./check-firewall.ts";
+import type { AskFirewall } from "../firewall/read-firewalld.ts";
 import { doctorFinding } from "./doctor-finding.ts";
 
 /** The strict reverse path filter, as `nft -n` lists it. A loose one has no `iif`. */

@@ -13,6 +13,7 @@ import {
   type ValueOf,
 } from "../../agent/core/model/index.ts";
 import { commandLine } from "../command-line.ts";
+import type { SiteAccess } from "../firewall/site-access.ts";
 
 /** By code: what is at stake, and why it matters. docs/reference/codes.md is made from it. */
 export const DOCTOR_CODES = {
@@ -25,6 +26,15 @@ export const DOCTOR_CODES = {
   "slow-link": ["failover", "late heartbeats make a healthy node look lost"],
   "host-stalls": ["failover", "a stalled host sends no heartbeats and may lose its address"],
   "firewall-closed": ["failover", "packets from the other node are blocked"],
+  "port-opened-to-all": [
+    "service",
+    "the rule was meant to keep other clients out, and no longer does",
+  ],
+  "port-opened-beside-rule": [
+    "nothing",
+    "if the site was meant for these clients only, it is now public",
+  ],
+  "firewalls-differ": ["failover", "one host exposes the site, or the other one shuts out clients"],
   "tunnel-filtered": ["failover", "a planned move between subnets stalls open connections"],
   "address-taken": ["service", "clients may reach that machine instead of the load balancer"],
   "address-elsewhere": ["service", "such an address needs network=routed, probe or api"],
@@ -106,6 +116,9 @@ export const HOST_REPORT = object({
 });
 
 export type HostReport = ValueOf<typeof HOST_REPORT>;
+
+/** The report of a host in a cluster, as root gets it. A meeting of doctors carries no `access`. */
+export type AccessReport = HostReport & { readonly access?: SiteAccess };
 
 /** A finding as reports and the JSON of the command have it. Other releases refuse more members. */
 export type ReportedFinding = ValueOf<typeof FINDING>;

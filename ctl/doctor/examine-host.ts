@@ -4,7 +4,8 @@ import { hostname } from "node:os";
 import { type Finding, RELEASE } from "../../agent/core/model/index.ts";
 import { addressFamily, canonicalAddress } from "../../base/index.ts";
 import { runCommand } from "../../linux/child-process.ts";
-import { adviseCloudPath, isUnitActive, readText } from "../../linux/host-checks/index.ts";
+import { adviseCloudPath, isUnitActive } from "../../linux/host-checks/index.ts";
+import { hasZoneDrifting } from "../firewall/read-firewalld.ts";
 import { readPaths } from "../paths.ts";
 import type { Terminal } from "../session.ts";
 import { checkFirewall } from "./check-firewall.ts";
@@ -16,7 +17,7 @@ import { askArp, askRoute, checkNetwork, explainCloud } from "./check-network.ts
 import { checkTunnel } from "./check-tunnel.ts";
 import { findServersOutsideUnits } from "./check-units.ts";
 import { askTool, type DoctorFacts, type NicLook, readDoctorFacts } from "./doctor-facts.ts";
-import { doctorFinding, type HostReport, renderStep, toReported } from "./doctor-finding.ts";
+import { type AccessReport, doctorFinding, renderStep, toReported } from "./doctor-finding.ts";
 import type { PeerLink } from "./find-ways.ts";
 
 const FIX_MAX_MS = 60_000;
@@ -47,7 +48,7 @@ export interface ExaminedHost {
   readonly facts: DoctorFacts;
   readonly findings: readonly Finding[];
   /** The report that is sent to the other host. */
-  readonly report: HostReport;
+  readonly report: AccessReport;
 }
 
 /** Examines this host; changes nothing. */
@@ -102,10 +103,6 @@ async function examineFirewall(
   const ask = (words: readonly string[]) => askTool("firewall-cmd", words);
   const tunnel = { node, addresses: tunnelled, nics: nics.map(({ name }) => name) };
   return [...(await checkFirewall(plan, ask)), ...(await checkTunnel(tunnel, NFT, ask))];
-}
-
-export function hasZoneDrifting(): boolean {
-  return /^AllowZoneDrifting=yes/m.test(readText("/etc/firewalld/firewalld.conf"));
 }
 
 /**

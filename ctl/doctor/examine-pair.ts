@@ -5,20 +5,36 @@ import {
   type ClusterStatus,
   DOCTOR_FILE,
   type Finding,
+  hasShape,
   isReleasedWord,
   type ResourceStatus,
   withoutNumber,
 } from "../../agent/core/model/index.ts";
-import { findAgentPath, identifyServer, isAddressName } from "../../base/index.ts";
+import {
+  asObject,
+  findAgentPath,
+  identifyServer,
+  isAddressName,
+  parseJson,
+} from "../../base/index.ts";
 import { isDebian, readInterfaces } from "../../linux/host-checks/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { CtlError } from "../ctl-error.ts";
+import { hasZoneDrifting } from "../firewall/read-firewalld.ts";
+import { SITE_ACCESS } from "../firewall/site-access.ts";
 import { type FirewallHost, withPortCure } from "./check-client-ports.ts";
+import { compareAccess } from "./check-exposure.ts";
 import { checkPeerName } from "./check-host.ts";
 import { checkMeeting, compareHosts, measureTrips, measureWays } from "./check-meeting.ts";
 import { askTool, type DoctorFacts } from "./doctor-facts.ts";
-import { doctorFinding, type HostReport, listReported, withoutAdvice } from "./doctor-finding.ts";
-import { askOwners, hasZoneDrifting } from "./examine-host.ts";
+import {
+  type AccessReport,
+  doctorFinding,
+  type HostReport,
+  listReported,
+  withoutAdvice,
+} from "./doctor-finding.ts";
+import { askOwners } from "./examine-host.ts";
 import { type MeetingPlan, meetPeer, parseReport } from "./meet-peer.ts";
 import type { Beside } from "./render-doctor.ts";
 
@@ -56,7 +72,7 @@ export async function examineByMeeting(
 /** Asks the agents, which measure links, stalls and clocks all the time. */
 export async function examineByAgent(
   agent: Asked,
-  own: HostReport,
+  own: AccessReport,
   listed: "every code" | "causes" = "every code",
 ): Promise<Beside> {
   const status = await agent.getStatus();
@@ -82,6 +98,7 @@ export async function examineByAgent(
   const others = [
     ...listReported(report).filter((one) => !isTold(one)),
     ...compareHosts(own, report),
+    ...compareAccess(own, report),
   ];
   const hosts = [status.localNode, peer.name];
   return { ...beside, hosts, findings: [...found, ...withoutReported(others, status)] };
@@ -145,11 +162,14 @@ export function checkRecords(
 }
 
 /** The report of the other node, or the reason why there is none. */
-async function askPeer(agent: Asked, node: string): Promise<HostReport | string> {
+export async function askPeer(agent: Asked, node: string): Promise<AccessReport | string> {
   try {
     const [file] = await agent.readFiles(node, [DOCTOR_FILE]);
     if (file === undefined || file.problem !== "") return file?.problem ?? "no answer";
-    return parseReport(file.text) ?? "its release uses a different report format";
+    const report = parseReport(file.text);
+    if (report === null) return "its release uses a different report format";
+    const { access } = asObject(parseJson(file.text));
+    return hasShape(SITE_ACCESS, access) ? { ...report, access } : report;
   } catch (error) {
     if (!(error instanceof CtlError)) throw error;
     return isReleasedWord("unknown-files", error.message)

@@ -2,11 +2,11 @@
 
 import { type Finding, sortFindings } from "../../agent/core/model/index.ts";
 import type { MeasuredWay, RoundTrip } from "./check-meeting.ts";
-import { type HostReport, type ReportedFinding, toReported } from "./doctor-finding.ts";
+import { type AccessReport, type ReportedFinding, toReported } from "./doctor-finding.ts";
 import { type NewerDefault, renderNewerDefaults } from "./newer-defaults.ts";
 
 /** Everything that one run found out; the JSON of the command. */
-export interface Examination extends HostReport {
+export interface Examination extends AccessReport {
   readonly hosts: readonly string[];
   /** True if nothing endangers the service or a failover. */
   readonly isHealthy: boolean;
@@ -25,7 +25,10 @@ export interface Beside extends Pick<Examination, "hosts" | "ways" | "roundTrips
 }
 
 /** Combines this host's report with the other results, the most urgent findings first. */
-export function addUp(own: HostReport, { needsWatchdog = false, ...beside }: Beside): Examination {
+export function addUp(
+  own: AccessReport,
+  { needsWatchdog = false, ...beside }: Beside,
+): Examination {
   const all = [...beside.findings.map(toReported), ...own.findings];
   const findings = sortFindings(all.filter(({ code }) => code !== "no-watchdog" || needsWatchdog));
   const isHealthy = findings.every(({ affects }) => affects === "nothing");

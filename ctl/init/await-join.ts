@@ -41,6 +41,7 @@ import {
 } from "./greet-peer.ts";
 import { listTouched, type NamedServer } from "./look-at-servers.ts";
 import { command } from "./plan-steps.ts";
+import { confirmAccess } from "./read-access.ts";
 import { listAddresses, listServers, readPair } from "./read-pair.ts";
 import { adviseInclude } from "./unit-notes.ts";
 
@@ -153,10 +154,12 @@ async function openCalls(session: Session) {
   const callFor = async (ms: number): Promise<void> => {
     for (let spentMs = 0; spentMs < ms; spentMs += CALL_EVERY_MS) {
       if (answer !== null && answer.id !== state.prepared) {
-        const { id, name } = answer;
+        const { id, name, access } = answer;
         state.heard = id;
         const calling = setInterval(call, CALL_EVERY_MS);
-        const error = await orError(prepare(session, name)).finally(() => clearInterval(calling));
+        const error = await orError(prepare(session, name, access)).finally(() =>
+          clearInterval(calling),
+        );
         const problem = error instanceof CtlError ? oneLine(error.message, PROBLEM_MAX) : "";
         Object.assign(state, { prepared: id, problem });
         noteProblem(paths, problem);
@@ -171,8 +174,9 @@ async function openCalls(session: Session) {
 }
 
 /** Every part looks first, so that a second join finishes what the first has left. */
-async function prepare(session: Session, hostName: string): Promise<void> {
+async function prepare(session: Session, hostName: string, access?: string): Promise<void> {
   const { paths } = session;
+  await confirmAccess(paths, access);
   const { local, peer } = await readPair(paths);
   const cib = await session.withAgent((agent) => agent.getCib());
   for (const { id } of listServers(cib).length === 0 ? [] : listAddresses(cib)) {

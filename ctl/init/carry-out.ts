@@ -42,7 +42,7 @@ export async function offerPlan(call: Call, plan: Plan, isAgreed: boolean): Prom
       ...(text === "" ? [] : [`# ${text}`]),
       ...run.map(renderStep),
     ]);
-    const left = notes.flatMap(({ text, command }) => [text, ...(command ? [`  ${command}`] : [])]);
+    const left = notes.flatMap(({ text, command }) => [text, ...indent(command)]);
     const comments = [...left, ...sequel].map((line) => `# ${line}`);
     terminal.data([`# ${title}`, ...commands, ...comments].join("\n"));
     return false;
@@ -61,9 +61,13 @@ export async function offerPlan(call: Call, plan: Plan, isAgreed: boolean): Prom
 
 export function showNotes({ terminal }: Session, notes: readonly Note[]): void {
   for (const { text, command } of notes) {
-    const advice = command ? [{ text: `  ${command}`, isWhole: true }] : [];
+    const advice = indent(command).map((line) => ({ text: line, isWhole: true }));
     showLines(terminal, [{ text: `Note: ${text}${command && ":"}` }, ...advice]);
   }
+}
+
+function indent(command: string): readonly string[] {
+  return command === "" ? [] : command.split("\n").map((line) => `  ${line}`);
 }
 
 function showLines(terminal: Terminal, lines: readonly ShownLine[]): void {

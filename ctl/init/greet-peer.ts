@@ -14,6 +14,7 @@ import {
   FLAG,
   hasShape,
   object,
+  optional,
   TEXT,
   type ValueOf,
 } from "../../agent/core/model/index.ts";
@@ -41,7 +42,15 @@ const CALL = object({
   /** Why it could not prepare; "": it could. */
   problem: TEXT,
 });
-const ANSWER = object({ kind: choice(["answer"]), id: TEXT, call: TEXT, name: TEXT, isDone: FLAG });
+const ANSWER = object({
+  kind: choice(["answer"]),
+  id: TEXT,
+  call: TEXT,
+  name: TEXT,
+  isDone: FLAG,
+  /** The digest of the first host's firewall, if the join secret describes that. */
+  access: optional(TEXT),
+});
 
 export type PeerCall = ValueOf<typeof CALL>;
 export type PeerAnswer = ValueOf<typeof ANSWER>;
@@ -96,6 +105,7 @@ export interface Joining {
   /** The node name of the first host, and the host name of this one. */
   readonly first: string;
   readonly name: string;
+  readonly access?: string | undefined;
 }
 
 /** What the second host has noticed of the first. */
@@ -116,14 +126,14 @@ export async function answerFirstHost(
   joining: Joining,
   meanwhile: () => Promise<void>,
 ): Promise<PeerCall> {
-  const { link, port, keyHex, name } = joining;
+  const { link, port, keyHex, name, access } = joining;
   const id = randomUUID();
   const called = new Set<number>();
   const seen: { hasPackets: boolean; last?: PeerCall; from?: RemoteInfo } = { hasPackets: false };
   const sockets: Socket[] = [];
   const answer = (socket: Socket, isDone: boolean): Promise<unknown> => {
     const packet = sealGreeting(
-      { kind: "answer", id, call: seen.last?.id ?? "", name, isDone },
+      { kind: "answer", id, call: seen.last?.id ?? "", name, isDone, ...(access && { access }) },
       keyHex,
     );
     return new Promise((sent) => socket.send(packet, seen.from?.port, link.peer, sent));

@@ -8,7 +8,6 @@ import { disableCommand, findBootGap } from "../../linux/host-checks/index.ts";
 import { parseBackend } from "../../linux/web-checks/index.ts";
 import { listUnmet, NO_NEEDS, planNeeds } from "./host-needs.ts";
 import { adviseRenumbering, findBootFiles } from "./live-address.ts";
-import { planClientPorts } from "./look-at-host.ts";
 import { findOwnLines } from "./own-lines.ts";
 import { parseAddresses } from "./read-request.ts";
 
@@ -122,21 +121,6 @@ suite("init: a host that is in production", () => {
     );
     for (const [line] of steps.join("\n").matchAll(/sed -i .*/g)) execSync(line);
     assert.deepEqual(findBootFiles(OWN, root), files.slice(0, 1));
-  });
-
-  test("a UDP port is opened on the second host only if it is open on the first", async () => {
-    const closedToClients = async (wanted: readonly string[]) => {
-      const needs = wanted.filter((one) => one !== "514/udp");
-      return needs.length === 0 ? [] : [{ when: [], zone: "public", needs, isByRule: false }];
-    };
-    const plan = async (ports: readonly number[], choosesPorts: boolean) => {
-      const firewall = { closedToClients, choosesPorts, isReadable: true };
-      const found = await planClientPorts({ name: "web", ports }, "udp", firewall);
-      return [found.ports, found.closed.flatMap(({ needs }) => needs), found.notes.length];
-    };
-    assert.deepEqual(await plan([443, 514], true), [[514], [], 1]);
-    assert.deepEqual(await plan([443], true), [[], [], 1]);
-    assert.deepEqual(await plan([443], false), [[443], ["443/udp"], 0]);
   });
 
   test("an address may have a prefix length", () => {

@@ -14,32 +14,24 @@ import { findProgram } from "../../linux/find-program.ts";
 import { findBootGap, readSysctl, readText } from "../../linux/host-checks/index.ts";
 import { missingAnnouncer } from "../../resource-agents/ipaddr2/readiness.ts";
 import { findAgent } from "../agent-client/find-agent.ts";
-import {
-  type AskFirewall,
-  askOnce,
-  type ClosedZone,
-  listClosed,
-} from "../doctor/check-firewall.ts";
+import { listClosed } from "../doctor/check-firewall.ts";
 import { checkHost, checkLeases, listLinkNics } from "../doctor/check-host.ts";
 import { askTool, readDoctorFacts } from "../doctor/doctor-facts.ts";
-import { hasZoneDrifting } from "../doctor/examine-host.ts";
 import type { PeerLink } from "../doctor/find-ways.ts";
+import { openFirewallCmd } from "../firewall/host-firewall.ts";
+import { type AskFirewall, hasZoneDrifting } from "../firewall/read-firewalld.ts";
 import type { Paths } from "../paths.ts";
 import {
   type AgentLook,
-  choosePorts,
   command,
   type HostLook,
   type InitStep,
   type Note,
   type ServerState,
 } from "./plan-steps.ts";
+import { readEntrance } from "./read-access.ts";
 import type { Recipe, ServerRecipe } from "./recipe.ts";
 
-/** Stands for any client when the rules are read. Nothing is sent there. */
-const ANY_CLIENT = "192.0.2.255";
-/** A listing that comes too late would leave the ports closed. */
-const FIREWALL_MAX_MS = 60_000;
 /** Findings of the doctor that other steps settle, or that do not matter to a pair made so. */
 const SETTLED = ["server-starts-itself", "selinux-proxy", "selinux-denials", "name-unclear"];
 
@@ -48,19 +40,16 @@ export interface HostQuery {
   readonly links: readonly PeerLink[];
   readonly recipe: Recipe;
   readonly servers: readonly ServerState[];
-  /** True if the ports of the servers are all that they listen on, and not yet a choice. */
-  readonly choosesPorts: boolean;
 }
 
-/** The facts for the plan, the servers with the ports for clients, and notes for the operator. */
+/** The facts for the plan, the firewall as clients meet it, and notes for the operator. */
 export async function lookAtHost(query: HostQuery) {
   const { links, recipe, servers } = query;
-  const ask = askOnce((words) => askTool("firewall-cmd", words, FIREWALL_MAX_MS));
-  // Each takes half a second, and would otherwise be asked for after the one before.
-  for (const listing of ["--list-all-zones", "--list-all-policies"]) {
-    for (const when of [[], ["--permanent"]]) void ask([...when, listing]);
-  }
-  const facts = await readDoctorFacts([]);
+  const ask = openFirewallCmd();
+  const [facts, entrance] = await Promise.all([
+    readDoctorFacts([]),
+    readEntrance(query.config, recipe.addresses, ask),
+  ]);
   const linkNics = listLinkNics(
     facts,
     links.map(({ local }) => local),
@@ -90,7 +79,7 @@ export async function lookAtHost(query: HostQuery) {
     ...noteAnnouncer(recipe),
     ...left.map(({ text, fix }) => ({ text: `${text}; to fix`, command: fix })),
   ];
-  return { look, servers: firewall.servers, udpPorts: firewall.udpPorts, notes };
+  return { look, entrance, notes };
 }
 
 /** Without it, the status would warn as soon as the address is there. */
@@ -139,15 +128,12 @@ async function listBooleansOff(servers: readonly ServerRecipe[]): Promise<readon
 }
 
 async function lookAtFirewall(
-  { config, links, recipe, choosesPorts }: HostQuery,
+  { config, links }: HostQuery,
   inlets: readonly { readonly nic: string; readonly peer: string }[],
   ask: AskFirewall,
 ) {
   const closedOf = (needs: readonly string[], nic: string, peer: string) =>
     listClosed({ needs, hasZoneDrifting: hasZoneDrifting() }, { nic, peer }, ask);
-  const nics = [...new Set(recipe.addresses.map(({ nic }) => nic || (inlets[0]?.nic ?? "")))];
-  const closedToClients: ListClosed = async (needs) =>
-    (await Promise.all(nics.map((nic) => closedOf(needs, nic, ANY_CLIENT)))).flat();
   const queries = addressFamily(config.multicastGroup ?? "") === 4 ? ["igmp"] : [];
   const ours = [`${config.port}/udp`, `${config.port + 1}/udp`, ...queries];
   const [other, service, ...ofLinks] = await Promise.all([
@@ -155,17 +141,8 @@ async function lookAtFirewall(
     ask(["--info-service=lb-cluster"]),
     ...inlets.map(({ nic, peer }) => closedOf(ours, nic, peer)),
   ]);
-  const plan = { closedToClients, choosesPorts, isReadable: other === null };
-  const [udp, ...tcp] = await Promise.all([
-    planClientPorts({ name: "the servers", ports: recipe.udpPorts ?? [] }, "udp", plan),
-    ...recipe.servers.map((server) => planClientPorts(server, "tcp", plan)),
-  ]);
-  const servers = recipe.servers.map((one, at) => ({ ...one, ports: tcp[at]?.ports ?? [] }));
-  const closed = [...ofLinks.flat(), ...[...tcp, udp].flatMap((one) => one.closed)];
-  const notes: Note[] = [
-    ...links.flatMap(({ peer }) => other?.(peer) ?? []),
-    ...[...tcp, udp].flatMap((one) => one.notes),
-  ];
+  const closed = ofLinks.flat();
+  const notes: Note[] = links.flatMap(({ peer }) => other?.(peer) ?? []);
   for (const { zone, needs } of closed.filter((one) => one.isByRule && one.when.length === 0)) {
     const list = `firewall-cmd --zone=${zone} --list-rich-rules`;
     notes.push({
@@ -173,45 +150,7 @@ async function lookAtFirewall(
       command: list,
     });
   }
-  return { closed, knowsService: service !== null, servers, udpPorts: udp.ports, notes };
-}
-
-/** The zones that keep clients from ports such as `443/udp`. */
-type ListClosed = (needs: readonly string[]) => Promise<readonly ClosedZone[]>;
-
-/**
- * The ports of one protocol that clients get on both hosts, and the zones that keep them out. A
- * closed UDP port stays closed, because clients of HTTP/3 fall back to TCP.
- */
-export async function planClientPorts(
-  server: Pick<ServerRecipe, "ports"> & { readonly name: string },
-  protocol: "tcp" | "udp",
-  plan: {
-    readonly closedToClients: ListClosed;
-    readonly choosesPorts: boolean;
-    /** False behind a firewall other than firewalld. */
-    readonly isReadable: boolean;
-  },
-) {
-  const needOf = (port: number): string => `${port}/${protocol}`;
-  const closed = await plan.closedToClients(server.ports.map(needOf));
-  const isOpen = (port: number): boolean =>
-    closed.every(({ when, needs }) => when.length > 0 || !needs.includes(needOf(port)));
-  const open = plan.isReadable ? server.ports.filter(isOpen) : null;
-  const chosen = protocol === "udp" && open !== null ? open : choosePorts(server.ports, open);
-  const ports = plan.choosesPorts ? chosen : server.ports;
-  const left = server.ports.filter((port) => !ports.includes(port) && !isOpen(port));
-  const add = left.map((port) => `--add-port=${needOf(port)}`).join(" ");
-  const what = protocol === "udp" ? "UDP ports" : "ports";
-  const note = {
-    text: `${what} of ${server.name} stay closed; if clients need them, on both hosts`,
-    command: `firewall-cmd ${add} && firewall-cmd --permanent ${add}`,
-  };
-  return {
-    ports,
-    closed: await plan.closedToClients(ports.map(needOf)),
-    notes: left.length > 0 ? [note] : [],
-  };
+  return { closed, knowsService: service !== null, notes };
 }
 
 /** A firewall other than firewalld that drops by default: a note for each address of the peer. */

@@ -43,7 +43,7 @@ import { refused } from "../ctl-error.ts";
 import { askingContext } from "../local-agents/index.ts";
 import type { Paths } from "../paths.ts";
 import { describeUnit, listUnitNeeds, readUnit } from "./find-units.ts";
-import { findOwnLines, isForClients } from "./own-lines.ts";
+import { findOwnLines, isForClients, sortListeners } from "./own-lines.ts";
 import type { Note, ServerState } from "./plan-steps.ts";
 import {
   agentOf,
@@ -358,11 +358,23 @@ function listNeeds(found: FoundServer): ServerRecipe["needs"] {
   ];
 }
 
-/** The UDP ports at which these servers wait for clients. */
-export async function listUdpPorts(servers: readonly NamedServer[], paths: Paths) {
+/** The ports at which these servers wait for clients on either host, such as `443/udp`. */
+export async function listClientPorts(
+  servers: readonly NamedServer[],
+  ips: readonly string[],
+  paths: Paths,
+): Promise<readonly string[]> {
   const all = await Promise.all(servers.map((one) => readServer(one, paths)));
-  const listeners = all.flatMap(({ udpListeners }) => udpListeners).filter(isForClients);
-  return [...new Set(listeners.map(({ port }) => port))].sort((a, b) => a - b);
+  const nameEach = (listeners: readonly { port: number }[], protocol: string) =>
+    listeners
+      .map(({ port }) => port)
+      .sort((a, b) => a - b)
+      .map((port) => `${port}/${protocol}`);
+  const needs = all.flatMap(({ listeners, udpListeners }) => [
+    ...nameEach(sortListeners(listeners, ips).shared, "tcp"),
+    ...nameEach(udpListeners.filter(isForClients), "udp"),
+  ]);
+  return [...new Set(needs)];
 }
 
 /** The copied paths that the second host cannot tell from the parameters. */

@@ -60,22 +60,36 @@ export function isForClients({ host }: Pick<ServedListener, "host">): boolean {
 }
 
 /**
- * `files` have only private listeners, such as one for metrics, and can stay on this host. All
- * other lines get a note. `isUnreachable`: no listener would get the clients of the addresses.
+ * Tells the listeners on this host's own addresses from the others. Among those, `privates` are
+ * for this host alone, such as one for metrics. `shared` are all listeners that the pair needs.
  */
-export function findOwnLines(found: Configured, ips: readonly string[], isHere = isAddressHere) {
+export function sortListeners(
+  listeners: readonly ServedListener[],
+  ips: readonly string[],
+  isHere = isAddressHere,
+) {
   const isOwn = (host: string): boolean =>
     isIP(host) !== 0 &&
     !["0.0.0.0", "::"].includes(host) &&
     isForClients({ host }) &&
     !ips.some((ip) => isSameAddress(ip, host)) &&
     isHere(host);
-  const open = found.listeners.filter(isForClients);
+  const open = listeners.filter(isForClients);
   const own = open.filter(({ host }) => isOwn(host));
   const isUnreachable = own.length > 0 && own.length === open.length;
   const privates = own
     .filter(({ port }) => !isUnreachable && !WEB_PORTS.includes(port))
     .map(placeOf);
+  const shared = open.filter((one) => !privates.includes(placeOf(one)));
+  return { isOwn, own, isUnreachable, privates, shared };
+}
+
+/**
+ * `files` have only private listeners, such as one for metrics, and can stay on this host. All
+ * other lines get a note. `isUnreachable`: no listener would get the clients of the addresses.
+ */
+export function findOwnLines(found: Configured, ips: readonly string[], isHere = isAddressHere) {
+  const { isOwn, own, isUnreachable, privates } = sortListeners(found.listeners, ips, isHere);
   const files = found.configs.filter((path) => {
     const places = [...statementsOf(path).matchAll(LISTENER)].map(([, place = ""]) => place);
     return (

@@ -4,7 +4,6 @@ import { renderStep } from "../doctor/doctor-finding.ts";
 import { noteAnnouncer, readOtherFirewall } from "./look-at-host.ts";
 import { noteNodeName } from "./note-node-name.ts";
 import {
-  choosePorts,
   type HostLook,
   type InitStep,
   planAddresses,
@@ -87,13 +86,6 @@ suite("init: the plan", () => {
       assert.deepEqual([linesOf(steps), linesOf(steps, "undo")], [run, undo]);
     });
   }
-
-  test("a port that somebody has left closed stays closed", () => {
-    assert.deepEqual(choosePorts([80, 443, 8404], [443]), [443]);
-    assert.deepEqual(choosePorts([80, 443, 8404], []), [80, 443]);
-    assert.deepEqual(choosePorts([443, 8404], null), [443]);
-    assert.deepEqual(choosePorts([8080], []), [8080]);
-  });
 
   test("a further address needs the server, and stays with the first address", () => {
     const addresses = [{ id: "virtual_ip2", ip: "2001:db8::20", nic: "eth0" }];

@@ -14,7 +14,7 @@ import type { ClosedZone } from "../doctor/check-firewall.ts";
 import { type AddressRecipe, isUnit, type ServerRecipe } from "./recipe.ts";
 
 const NONLOCAL_FILE = "/etc/sysctl.d/99-z-lb-cluster-bind.conf";
-const SERVICES: Readonly<Record<string, string>> = { "80/tcp": "http", "443/tcp": "https" };
+export const SERVICES: Readonly<Record<string, string>> = { "80/tcp": "http", "443/tcp": "https" };
 const PAGES_NAMED = 3;
 export const WEB_PORTS = [80, 443];
 
@@ -33,7 +33,7 @@ export interface InitStep {
   readonly awaits?: "agent" | ServerRecipe;
 }
 
-/** Something that is left to the operator. `command` does it; "": none does. */
+/** Something that is left to the operator. `command` does it, in one or more lines; "": none. */
 export interface Note {
   readonly text: string;
   readonly command: string;
@@ -156,8 +156,16 @@ export function noteBoot({ lacksUnit }: AgentLook): readonly Note[] {
   return lacksUnit ? [{ text, command: "" }] : [];
 }
 
-/** Changes both configurations of firewalld, because a reload would drop runtime rules. */
+/** Opens the ports of the cluster. */
 export function planFirewall({ closed, knowsService }: HostLook): readonly InitStep[] {
+  return planZones(closed, knowsService);
+}
+
+/** Changes both configurations of firewalld, because a reload would drop runtime rules. */
+export function planZones(
+  closed: readonly Omit<ClosedZone, "isByRule">[],
+  knowsService: boolean,
+): readonly InitStep[] {
   return [...new Set(closed.map(({ zone }) => zone))].map((zone) => {
     const parts = [[], ["--permanent"]].flatMap((when) => {
       const needs = closed.flatMap((one) =>
@@ -190,19 +198,6 @@ function toEntries(needs: readonly string[], knowsService: boolean): readonly st
     return `${need.includes("/") ? "port" : "protocol"}=${need}`;
   });
   return [...new Set(entries)];
-}
-
-/**
- * The ports for clients. Where some are open, somebody has chosen, and a closed one may be a page
- * for administrators. `open` is null behind a firewall that cannot be read.
- */
-export function choosePorts(
-  listening: readonly number[],
-  open: readonly number[] | null,
-): readonly number[] {
-  if (open !== null && open.length > 0) return open;
-  const web = listening.filter((port) => WEB_PORTS.includes(port));
-  return web.length > 0 ? web : listening;
 }
 
 /** The other host gets the files as they are, so this one has to serve the same. */

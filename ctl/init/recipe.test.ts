@@ -5,7 +5,7 @@ import { CtlError } from "../ctl-error.ts";
 import { makeAuthkey, makeAuthkeyHex, parseConfigText } from "../host/cluster-texts.ts";
 import { makeClusterConfig } from "../parse/parse-setup.ts";
 import { openGreeting, provisionalName, renameNode, sealGreeting } from "./greet-peer.ts";
-import { encodeJoinLine, parseJoinLine } from "./recipe.ts";
+import { encodeJoinLine, listNeeds, parseJoinLine, withAccess } from "./recipe.ts";
 
 const RECIPE = {
   from: "ip1",
@@ -37,6 +37,20 @@ suite("init: what the hosts tell each other", () => {
     const longer = encodeJoinLine(texts, recipe);
     assert.deepEqual(parseJoinLine(longer), { texts, recipe });
     assert.ok(longer.startsWith(`${line}:`));
+  });
+
+  test("the firewall follows the parts that release 0.9.0 reads, and takes its ports out", () => {
+    const server = { id: "web", name: "nginx", parameters: {}, statusFile: "", needs: [] };
+    const servers = [{ ...server, certificates: [], ports: [80, 443], bindsAddress: false }];
+    const some = { surely: "10.0.0.1", possibly: "10.0.0.1" };
+    const limits = [{ need: "80/tcp", place: "IPv4", now: some, later: some, rules: [] }];
+    const access = { needs: ["80/tcp", "443/tcp", "443/udp"], places: ["IPv4"], limits };
+    const recipe = withAccess({ ...RECIPE, servers }, access);
+    assert.deepEqual(listNeeds(recipe), ["443/tcp", "443/udp"]);
+    const longer = encodeJoinLine(texts, recipe);
+    assert.deepEqual(parseJoinLine(longer), { texts, recipe });
+    const { access: _access, ...older } = recipe;
+    assert.ok(longer.startsWith(`${encodeJoinLine(texts, older)}:`));
   });
 
   test("a line that is cut anywhere is refused, and not quoted", () => {

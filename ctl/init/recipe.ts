@@ -20,6 +20,7 @@ import { readSettings } from "../../resource-agents/external/unit-server/setting
 import { isInOwnFolder } from "../../resource-agents/external/unit-server/unit-paths.ts";
 import { findTree } from "../../site/inventory/index.ts";
 import { refused } from "../ctl-error.ts";
+import { isOpenToAll, SITE_ACCESS, type SiteAccess } from "../firewall/site-access.ts";
 
 export const SERVER_NAMES = SERVERS.map(({ name }) => name);
 
@@ -50,7 +51,7 @@ export const SERVER = object({
   needs: list(object({ file: TEXT, package: TEXT })),
   /** More paths that a deployment copies: certificates, targets of links, matches of patterns. */
   certificates: list(TEXT),
-  /** TCP ports that clients reach. */
+  /** TCP ports for clients. Release 0.9.0 opens those of a join secret to everybody. */
   ports: list(COUNT),
   /** True if it listens on a virtual address by number. */
   bindsAddress: FLAG,
@@ -98,7 +99,11 @@ export type RenewalNeeds = ValueOf<typeof RENEWAL_NEEDS>;
 export type HostNeeds = ValueOf<typeof HOST_NEEDS>;
 export type ServerRecipe = ValueOf<typeof SERVER>;
 export type AddressRecipe = ValueOf<typeof ADDRESS>;
-export type Recipe = ValueOf<typeof RECIPE> & Partial<ValueOf<typeof LATER_NEEDS>>;
+export type Recipe = ValueOf<typeof RECIPE> &
+  Partial<ValueOf<typeof LATER_NEEDS>> & {
+    /** Who reaches the first host. Absent in the secrets of releases up to 0.9.0. */
+    readonly access?: SiteAccess;
+  };
 
 const RECIPE_MAX_BYTES = 262_144;
 const CHECKSUM_DIGITS = 8;
@@ -106,16 +111,33 @@ const CHECKSUM_DIGITS = 8;
 /** `lbctl cluster join` ignores what follows the token, and older releases the later parts. */
 export function encodeJoinLine(
   texts: ClusterTexts,
-  { udpPorts = [], ...recipe }: Recipe,
+  { udpPorts = [], access, ...recipe }: Recipe,
   needs?: HostNeeds,
   renewals?: RenewalNeeds,
 ): string {
-  const all = [recipe, needs, renewals, udpPorts.length > 0 ? { udpPorts } : undefined];
+  const all = [recipe, needs, renewals, udpPorts.length > 0 ? { udpPorts } : undefined, access];
   const parts = all.slice(0, all.findLastIndex(Boolean) + 1).flatMap((part) => {
     const body = deflateRawSync(JSON.stringify(part ?? null), { level: 9 }).toString("base64url");
     return [body, checksum(body)];
   });
   return [encodeJoinToken(texts), ...parts].join(":");
+}
+
+/** The ports of a recipe, such as `443/udp`. */
+export function listNeeds({ servers, udpPorts = [] }: Recipe): readonly string[] {
+  const tcp = servers.flatMap(({ ports }) => ports.map((port) => `${port}/tcp`));
+  return [...new Set([...tcp, ...udpPorts.map((port) => `${port}/udp`)])];
+}
+
+/** The recipe for a join secret. It names only the ports that this host has open to everybody. */
+export function withAccess(recipe: Recipe, access: SiteAccess): Recipe {
+  const open = access.needs.filter((need) => isOpenToAll(access, need, "later"));
+  const servers = recipe.servers.map((one) => ({
+    ...one,
+    ports: one.ports.filter((port) => open.includes(`${port}/tcp`)),
+  }));
+  const udp = open.filter((need) => need.endsWith("/udp"));
+  return { ...recipe, servers, udpPorts: udp.map((need) => Number.parseInt(need, 10)), access };
 }
 
 /** Throws one line for anything else, and never quotes the input, which is secret. */
@@ -137,11 +159,15 @@ export function parseJoinLine(line: string): {
   if ("code" in texts || bodies.some((body, at) => rest[2 * at + 1] !== checksum(body))) {
     throw refused(`the join secret is cut short or damaged; ${expected}`);
   }
-  const [recipe, needs, renewals, later] = bodies.map((body) => parseJson(inflate(body)));
+  const [recipe, needs, renewals, later, access] = bodies.map((body) => parseJson(inflate(body)));
   if (hasShape(RECIPE, recipe))
     return {
       texts,
-      recipe: { ...recipe, ...(hasShape(LATER_NEEDS, later) && later) },
+      recipe: {
+        ...recipe,
+        ...(hasShape(LATER_NEEDS, later) && later),
+        ...(hasShape(SITE_ACCESS, access) && { access }),
+      },
       ...(hasShape(HOST_NEEDS, needs) && { needs }),
       ...(hasShape(RENEWAL_NEEDS, renewals) && { renewals }),
     };

@@ -22,12 +22,13 @@ import { describeSites } from "../local-agents/list-site.ts";
 import type { Paths } from "../paths.ts";
 import { carryOut, isAlone, noteRunning, showNotes, untilStatus } from "./carry-out.ts";
 import { BROUGHT, noteBegun, readRecord, runStep } from "./change-record.ts";
+import { planLikeModel } from "./client-ports.ts";
 import { describeFolders, listUnmet, NO_NEEDS, planNeeds, readHostNeeds } from "./host-needs.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
 import {
   describeServer,
+  listClientPorts,
   listMissingSoftware,
-  listUdpPorts,
   lookAtServer,
   mayRunHere,
 } from "./look-at-servers.ts";
@@ -35,6 +36,7 @@ import { command, type Note, planAgent, planBoot, planFirewall, planHost } from 
 import { listAddresses, listServers, pairOf } from "./read-pair.ts";
 import { HOST_NEEDS, SERVER } from "./recipe.ts";
 import { reportPair } from "./run-join.ts";
+import { toModel } from "./saved-access.ts";
 import { planSelinux } from "./selinux-needs.ts";
 
 /** Longest wait for a peer that runs already. */
@@ -140,7 +142,12 @@ export function hasDeployedFiles({ lib }: Paths, cib: Cib): boolean {
 }
 
 /** Prepares a host with systemd whose files are restored, starts it, and checks the result. */
-export async function startRestored(call: Call, config: ClusterConfig, cib: Cib): Promise<void> {
+export async function startRestored(
+  call: Call,
+  config: ClusterConfig,
+  cib: Cib,
+  saved: unknown,
+): Promise<void> {
   const { paths, terminal } = call;
   const pair = pairOf(config);
   const addresses = listAddresses(cib);
@@ -150,9 +157,13 @@ export async function startRestored(call: Call, config: ClusterConfig, cib: Cib)
     listInstalled(cib).map((one) => describeServer(one, ips, paths)),
   );
   const servers = await Promise.all(described.map((one) => lookAtServer(one, false, paths)));
-  const udpPorts = await listUdpPorts(described, paths);
-  const recipe = { from: pair.local.name, servers: described, addresses, witnessCa: "", udpPorts };
-  const { look, notes } = await lookAtHost({ ...pair, recipe, servers, choosesPorts: true });
+  const recipe = { from: pair.local.name, servers: described, addresses, witnessCa: "" };
+  const { look, entrance, notes } = await lookAtHost({ ...pair, recipe, servers });
+  const clients = planLikeModel(
+    entrance,
+    await listClientPorts(described, ips, paths),
+    toModel(saved),
+  );
   const agent = await lookAtAgent(paths);
   // A server that its package has started would go on serving the welcome page.
   const restarts = servers
@@ -163,17 +174,19 @@ export async function startRestored(call: Call, config: ClusterConfig, cib: Cib)
     }));
   const steps = [
     ...planFirewall(look),
+    ...clients.steps,
     ...planHost(look),
     ...restarts,
     ...planBoot(agent, look),
     ...planAgent(agent, false),
   ];
   for (const { text } of steps) if (text !== "") terminal.out(`  ${text}`);
-  showNotes(call, notes);
+  showNotes(call, [...notes, ...clients.notes]);
   noteRunning(paths, servers);
   if (!readRecord(paths)?.entries.some(({ key }) => key === BROUGHT))
     noteBegun(paths, { key: BROUGHT });
   await carryOut(call, steps);
+  if (clients.warning !== undefined) terminal.err(clients.warning);
   const met = await untilStatus(
     call,
     (status) => !isAlone(status),

@@ -50,12 +50,12 @@ import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
 import {
   describeNew,
   describeServer,
-  listUdpPorts,
   lookAtServer,
   namesAddress,
   type ServerRequest,
 } from "./look-at-servers.ts";
 import { noteNodeName } from "./note-node-name.ts";
+import { planInitPorts } from "./plan-init-ports.ts";
 import {
   type Addition,
   command,
@@ -70,6 +70,7 @@ import {
   planServers,
   planWitnessCa,
 } from "./plan-steps.ts";
+import { readSiteAccess } from "./read-access.ts";
 import { noteLinks, noteNetwork, parseNetwork } from "./read-network.ts";
 import { listAddresses, listServers, type Pair, readPair } from "./read-pair.ts";
 import {
@@ -90,6 +91,7 @@ import {
   isUnit,
   listCopied,
   type Recipe,
+  withAccess,
 } from "./recipe.ts";
 
 const USAGE = "init ADDRESS... --peer HOST";
@@ -347,10 +349,9 @@ async function makePlan(call: Call, work: Work) {
   const caFile = join(paths.etc, WITNESS_CA);
   const witnessCa =
     work.witness?.ca ?? (pair.config.witness?.caFile === caFile ? readText(caFile) : "");
-  const wanted = { from: pair.local.name, servers: described, addresses, witnessCa };
-  const recipe = { ...wanted, udpPorts: await listUdpPorts(work.servers, paths) };
-  const query = { ...pair, recipe, servers: states, choosesPorts: true };
-  const [{ look, servers, udpPorts, notes }, agent] = await Promise.all([
+  const recipe = { from: pair.local.name, servers: described, addresses, witnessCa };
+  const query = { ...pair, recipe, servers: states };
+  const [{ look, entrance, notes }, agent] = await Promise.all([
     lookAtHost(query),
     lookAtAgent(paths),
   ]);
@@ -371,10 +372,12 @@ async function makePlan(call: Call, work: Work) {
   const certbot = await planCertbot(work.servers, paths);
   const isJoined = isWhole && cib !== null && listHolds(cib).length === 0;
   const updated = isJoined ? work.updates.map(({ id }) => id) : [];
-  const copied = servers.filter(({ id }) => [...added, ...updated].includes(id));
+  const copied = described.filter(({ id }) => [...added, ...updated].includes(id));
+  const clients = await planInitPorts(call, entrance, { ...work, isJoined });
   const steps = [
     ...planHost(look),
     ...planFirewall(look),
+    ...clients.steps,
     ...planCluster(call, work, agent.isRunning),
     ...(work.isFirstRun ? planAgent(agent, isEmpty && !isWhole) : []),
     ...planOwnFiles(work.ownFiles, cib),
@@ -403,11 +406,10 @@ async function makePlan(call: Call, work: Work) {
   const plan = {
     title,
     steps,
-    notes: [...needs.notes, ...work.notes, ...notes, ...certbot.notes, ...ofUnit],
+    notes: [...needs.notes, ...work.notes, ...notes, ...clients.notes, ...certbot.notes, ...ofUnit],
     sequel,
   };
-  const chosen = { ...recipe, servers, udpPorts };
-  return { plan, look, needs, isJoined, renewals: certbot.needs, recipe: chosen };
+  return { plan, look, needs, isJoined, renewals: certbot.needs, recipe };
 }
 
 function planCluster(
@@ -483,11 +485,12 @@ async function finish(
   const isAdded = addition.addresses.length > 0 && !isFirstRun && !isWaiting(paths);
   const isDone = isAdded || (!isAlone(status) && listHolds(cib).length === 0);
   const compared = isFirstRun || isAlone(status) ? recipe.addresses : addition.addresses;
-  const [isSame] = await Promise.all([
+  const [isSame, site] = await Promise.all([
     compareAddresses(call, recipe, compared),
+    isDone ? null : readSiteAccess(paths),
     isDone ? null : startWaiting(paths),
   ]);
-  if (isDone) {
+  if (site === null) {
     terminal.out(judgeStatus(status).state);
     const names = addition.servers.map(({ name }) => name).join(" and ");
     if (names) terminal.out(`To prepare ${peer.name} for ${names} too, run there: lbctl init`);
@@ -506,7 +509,9 @@ async function finish(
     terminal.out(NO_WITNESS);
   }
   terminal.out(`On ${peer.name}, run "lbctl join -" and paste this join secret:`);
-  terminal.data(encodeJoinLine(readClusterTexts(paths.etc), recipe, needs, renewals));
+  terminal.data(
+    encodeJoinLine(readClusterTexts(paths.etc), withAccess(recipe, site.access), needs, renewals),
+  );
 }
 
 /** Requests each site at the addresses that are here, and at the host's own. True: all the same. */

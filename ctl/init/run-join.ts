@@ -16,6 +16,7 @@ import { followTransfer } from "../commands/transfer-progress.ts";
 import { failed, refused, unreachable } from "../ctl-error.ts";
 import { askRoute } from "../doctor/check-network.ts";
 import { checkSites, renderSites, wakeDeployer } from "../doctor/check-sites.ts";
+import { digestAccess } from "../firewall/site-access.ts";
 import {
   findClusterTexts,
   hasCluster,
@@ -52,6 +53,7 @@ import {
   runStep,
   topOf,
 } from "./change-record.ts";
+import { planLikeModel } from "./client-ports.ts";
 import { answerFirstHost, notWaiting, provisionalName, renameNode } from "./greet-peer.ts";
 import { listUnmet, NO_NEEDS, namePaths, planNeeds } from "./host-needs.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
@@ -68,9 +70,17 @@ import {
   planWitnessCa,
   reloadRestored,
 } from "./plan-steps.ts";
+import { ANY_ACCESS } from "./read-access.ts";
 import { type Pair, pairOf, readPair } from "./read-pair.ts";
 import { ownName, WITNESS_CA } from "./read-request.ts";
-import { type HostNeeds, isUnit, listCopied, parseJoinLine, type Recipe } from "./recipe.ts";
+import {
+  type HostNeeds,
+  isUnit,
+  listCopied,
+  listNeeds,
+  parseJoinLine,
+  type Recipe,
+} from "./recipe.ts";
 import { planSelinux } from "./selinux-needs.ts";
 
 /** Longest waits: for the agents to meet, for the first host to begin, and for the verdict. */
@@ -81,6 +91,8 @@ const DEPLOYMENT_MAX_MS = 900_000;
 /** The reasons for which the status does not warn of a path yet. */
 const UNDECIDED = ["new", "pending"];
 const JOIN = command("lbctl", "cluster", "join", "-");
+
+type JoinLine = ReturnType<typeof parseJoinLine>;
 
 export async function runJoin(call: Call, words: readonly string[]): Promise<void> {
   if (words.length > 1 || (words[0] ?? "-") !== "-") {
@@ -99,9 +111,10 @@ export async function runJoin(call: Call, words: readonly string[]): Promise<voi
     : withClaim(call.paths, "init", work);
 }
 
-async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Promise<void> {
+/** Looks at this host, and plans its join. Throws for what the operator has to fix first. */
+async function planJoin(call: Call, line: JoinLine) {
   const { texts, recipe, needs = NO_NEEDS } = line;
-  const { paths, terminal } = call;
+  const { paths } = call;
   const isMember = hasCluster(paths.etc);
   const pair = await findPair(call, texts);
   const first = pair.peer.name;
@@ -115,10 +128,16 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   );
   // The files of this host are about to be replaced.
   const servers = states.map((one) => ({ ...one, unread: "" }));
-  const query = { ...pair, recipe, servers, choosesPorts: false };
-  const [{ look, notes }, ofNics] = await Promise.all([lookAtHost(query), noteNics(recipe, first)]);
+  const query = { ...pair, recipe, servers };
+  const [{ look, entrance, notes }, ofNics] = await Promise.all([
+    lookAtHost(query),
+    noteNics(recipe, first),
+  ]);
   const isWhole = agent.isRunning && listHolds(await call.getCib()).length === 0;
   const opening = planFirewall(look);
+  // The first host confirms its description only in the greeting, which a member has behind it.
+  const model = { name: first, access: recipe.access, mayOpen: !isMember };
+  const clients = planLikeModel(entrance, listNeeds(recipe), model);
   const ca = planWitnessCa(join(paths.etc, WITNESS_CA), isMember ? "" : recipe.witnessCa);
   const certbot = planJoinedCertbot(line.renewals, first);
   const ofSite = [...planNeeds(needs), ...(await planSelinux(needs.selinux))];
@@ -134,11 +153,13 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
     isWhole || all === "" ? [] : [{ text: `copy from ${first}, with a backup: ${all}`, run: [] }];
   const plan = {
     title: `Plan for ${hostname()}, with ${first} as the other host`,
-    steps: [...opening, ...preparing, ...joining, ...starting, ...atBoot, ...bringing],
+    steps: [opening, clients.steps, preparing, joining, starting, atBoot, bringing].flat(),
     notes: [
       ...needs.notes.map((one) => ({ ...one, text: `from init on ${first}: ${one.text}` })),
       ...listMissingApplications(needs, first),
       ...notes,
+      ...clients.notes,
+      ...(clients.obstacles.length > 0 ? [noteNewSecret(first)] : []),
       ...ofNics,
       ...noteLarge(large),
       ...certbot.notes,
@@ -146,19 +167,32 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
     ],
     sequel: recipe.servers.map(({ id }) => `on ${first}: lbctl resource deploy ${id}`),
   };
-  const unmet = listUnmet(needs, first);
+  const unmet = [...listUnmet(needs, first), ...(isWhole ? [] : clients.obstacles)];
   const obstacles = [...missing, ...(call.has("force") ? [] : unmet)];
   if (obstacles.length > 0) {
     showNotes(call, plan.notes);
     throw refused(...obstacles);
   }
+  const saved = [...copied.filter((path) => !large.includes(path)), ...certbot.files];
+  const parts = { opening, clients, preparing, starting, atBoot };
+  return { plan, parts, pair, states, saved, isMember, isWhole };
+}
+
+async function joinPair(call: Call, line: JoinLine): Promise<void> {
+  const { recipe, needs = NO_NEEDS } = line;
+  const { paths, terminal } = call;
+  const { plan, parts, pair, states, saved, isMember, isWhole } = await planJoin(call, line);
+  const { opening, clients, preparing, starting, atBoot } = parts;
   // Who pipes the line in has agreed, and could not answer.
   if (!(await offerPlan(call, plan, call.has("yes") || terminal.ask === undefined))) return;
   if (!isMember) noteRunning(paths, states);
   await carryOut(call, opening);
   if (isMember) await carryOut(call, preparing);
   else {
-    const agreed = await greet(pair, texts, () => carryOut(call, preparing));
+    const isUnchecked = call.has("force") && clients.steps.length === 0;
+    const access = recipe.access && (isUnchecked ? ANY_ACCESS : digestAccess(recipe.access));
+    const agreed = await greet(pair, { ...line, access }, () => carryOut(call, preparing));
+    await carryOut(call, clients.steps);
     await joinWith(new Call(openSession({ ...terminal, out() {} }), {}), agreed);
   }
   // A member that joins again has had its files, or has the mark already.
@@ -166,14 +200,15 @@ async function joinPair(call: Call, line: ReturnType<typeof parseJoinLine>): Pro
   await carryOut(call, starting);
   const status = await awaitMember(call, pair);
   wakeDeployer(paths, recipe.servers);
-  const saved = [...copied.filter((path) => !large.includes(path)), ...certbot.files];
   const files = [...new Set(saved.map(topOf))];
   const reload = reloadRestored(states);
   // Each change of a unit has systemd reload for a second, in which the first host can work.
   await takeFiles(call, status, { files, reload, needs }, () => carryOut(call, atBoot));
   holdUnits(call, recipe, false);
   if (!isWhole) await forgetFailures(call);
-  await reportPair(call, first, recipe);
+  await reportPair(call, pair.peer.name, recipe).finally(() => {
+    if (clients.warning !== undefined) terminal.err(clients.warning);
+  });
 }
 
 /** Keeps the servers that are units from starting here without their files, or ends that. */
@@ -186,6 +221,11 @@ async function forgetFailures(call: Call): Promise<void> {
   const { failures, localNode } = await call.getStatus();
   if (failures.every(({ node }) => node !== localNode)) return;
   await runStep(command("lbctl", "resource", "cleanup", `node=${localNode}`), call);
+}
+
+function noteNewSecret(first: string): Note {
+  const text = `if the firewall of ${first} has changed since, print a new join secret there`;
+  return { text, command: "lbctl init" };
 }
 
 function noteLarge(paths: readonly string[]): readonly Note[] {
@@ -234,14 +274,14 @@ async function noteNics({ addresses }: Recipe, first: string): Promise<readonly 
 /** Meets the first host. Returns the files of the cluster, with the name that it has given us. */
 async function greet(
   { config, local, peer, links }: Pair,
-  texts: ClusterTexts,
+  { texts, access }: { readonly texts: ClusterTexts; readonly access: string | undefined },
   meanwhile: () => Promise<void>,
 ) {
   showProgress(`Waiting for ${peer.name} to answer`);
   const [link = { local: "", peer: "" }] = links;
   const keyHex = requireAuthkeys(texts.authkey).authkeyHex;
   const joining = { link, port: config.port, keyHex, first: peer.name, name: ownName() };
-  const { digest } = await answerFirstHost(joining, meanwhile);
+  const { digest } = await answerFirstHost({ ...joining, access }, meanwhile);
   const renamed = renameNode(texts.config, provisionalName(local.addresses[0] ?? ""), ownName());
   const agreed = [texts.config, renamed].find((one) => digestText(one) === digest);
   if (agreed !== undefined) return { ...texts, config: agreed };

@@ -191,6 +191,7 @@ const EXAMINATION: Texts<Examination> = {
   name: "this host",
   release: "of `lbctl` on this host",
   settings: "this host's compared versions and settings",
+  access: "who reaches this host's servers, for the other host to compare; its form may change",
   hosts: "the hosts that were examined",
   isHealthy: "false: something endangers the service or a failover",
   ways:

@@ -91,8 +91,9 @@ async function examine(call: Call): Promise<void> {
     hasAddress: Boolean(cluster?.virtualAddresses[0]),
   };
   const plan = { port, addresses: request.addresses, links, group, ...known };
-  let own = await examineHost(plan);
-  const beside = await examinePair(call, { own, request, port, typed, cluster, isAgentHere });
+  let [own, exposure] = await Promise.all([examineHost(plan), examineExposure(call, isAgentHere)]);
+  const given = { own: withExposure(own, exposure), request, port, typed, cluster, isAgentHere };
+  const beside = await examinePair(call, given);
   if (call.has("fix")) {
     const isAgreed = call.has("yes");
     if (await fixFindings(own.findings, call.terminal, isAgreed)) own = await examineHost(plan);
@@ -109,9 +110,28 @@ async function examine(call: Call): Promise<void> {
   const cib = isAgentHere && !request.isAlone ? await orError(call.getCib()) : null;
   const isKnown = cib !== null && !(cib instanceof CtlError);
   const newerDefaults = isKnown ? listNewerDefaults(cib, cluster?.config.witness) : [];
-  const facts = { ...addUp(own.report, { ...beside, findings }), newerDefaults };
+  const facts = {
+    ...addUp(withExposure(own, exposure).report, { ...beside, findings }),
+    newerDefaults,
+  };
   call.show(facts, (all) => pageOf(renderExamination(all, sites?.untried, findings)));
   if (!facts.isHealthy) throw new CtlError(EXIT.amiss);
+}
+
+type Exposure = Awaited<ReturnType<typeof examineExposure>>;
+
+/** Who reaches the servers. Null without a running cluster, or without the right to read that. */
+async function examineExposure({ paths }: Call, isAgentHere: boolean) {
+  if (!isAgentHere || !isRoot()) return null;
+  const { examineAccess } = await import("../../init/read-access.ts");
+  const found = await orError(examineAccess(paths));
+  return found instanceof CtlError ? null : found;
+}
+
+function withExposure(own: ExaminedHost, exposure: Exposure): ExaminedHost {
+  if (exposure === null) return own;
+  const findings = [...own.report.findings, ...exposure.findings];
+  return { ...own, report: { ...own.report, findings, access: exposure.access } };
 }
 
 async function examineSites(call: Call) {

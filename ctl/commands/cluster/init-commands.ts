@@ -30,6 +30,7 @@ export const INIT_COMMAND: CommandSpec = {
     ["--witness <url>", "an etcd as the witness; several members with commas"],
     ["--witness-ca <file>", "the CA certificate of that etcd; the second host gets it too"],
     ...SHOWING,
+    ["--force", "add an address although it bypasses a rule of the firewall"],
     ["--await-join", "only wait for the second host; init runs this in the background"],
   ],
   progress: "Examining this host and its servers",
@@ -41,7 +42,10 @@ export const JOIN_COMMAND: CommandSpec = {
   summary: "make this host the second of a pair, with the join secret that init has printed",
   options: [
     ...SHOWING,
-    ["--force", "go on despite what stops a deployment, except a failing test"],
+    [
+      "--force",
+      "go on despite a more open firewall, or what stops a deployment but a failing test",
+    ],
   ],
   run: async (call, words) => (await import("../../init/run-join.ts")).runJoin(call, words),
 };

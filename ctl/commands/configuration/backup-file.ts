@@ -43,9 +43,14 @@ export function sealBackup(
   texts: ClusterTexts,
   cib: Cib,
   lib: string,
-  given: { readonly host?: object; readonly sites?: object; readonly unread?: string[] } = {},
+  given: {
+    readonly host?: object;
+    readonly access?: object;
+    readonly sites?: object;
+    readonly unread?: string[];
+  } = {},
 ) {
-  const { host, sites = {}, unread = [] } = given;
+  const { host, access, sites = {}, unread = [] } = given;
   const hasRevisions = existsSync(join(lib, REVISIONS_FOLDER));
   const { text, gaps, acls }: SavedSites =
     hasRevisions || Object.keys(sites).length > 0
@@ -54,6 +59,7 @@ export function sealBackup(
   const more = {
     ...(text !== "" && text !== "[]" && { revisions: text }),
     ...(host && { host }),
+    ...(access && { access }),
     ...(gaps.length > 0 && { gaps }),
     ...(acls.length > 0 && { acls }),
   };

@@ -70,8 +70,9 @@ export async function writeBackup(
     await saveHost(paths, parsed, cib),
     await describeSaved(paths, parsed, cib),
   ];
+  const { access } = await (await import("../../init/read-access.ts")).readSiteAccess(paths);
   const seal = (unread: string[]) =>
-    sealBackup({ config, authkey }, cib, paths.lib, { host, sites, unread });
+    sealBackup({ config, authkey }, cib, paths.lib, { host, access, sites, unread });
   // Without an edit, nothing depends on what the servers have loaded.
   const plain = seal(Object.keys(sites));
   const hasEdits = plain.gaps.some(({ why }) => why === "undeployed");
@@ -118,7 +119,7 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   // pcs adds this ending to the name of a backup, and its users type it.
   const plain = file.replace(/\.tar\.bz2$/, "");
   const found = !existsSync(file) && existsSync(plain) ? plain : file;
-  const { texts, cib, revisions, host, gaps, acls } = parseBackup(found);
+  const { texts, cib, revisions, host, access, gaps, acls } = parseBackup(found);
   const config = await parseConfigText(texts.config);
   const local = requireLocalNode(config);
   const names = config.nodes.map(({ name }) => name);
@@ -132,6 +133,8 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   const { obstacles, prepareHost } = checkSavedHost(session, config, host, gaps.length > 0);
   if (session.has("start")) refuseAll([...obstacles, ...(hasUnit() ? [] : [NO_UNIT])]);
   const wasEmpty = !hasCluster(paths.etc);
+  const { refuseExposure } = await import("../../init/saved-access.ts");
+  if (wasEmpty) await refuseExposure(session, config, cib, access);
   const { nameKeptFolder } = await import("../../init/change-record.ts");
   const keptFolder = nameKeptFolder(paths, "restore");
   const offeredFolder = nameKeptFolder(paths, "backup");
@@ -156,7 +159,7 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   // host, and only if the backup has brought all that the servers need.
   const isComplete = wasEmpty && obstacles.length === 0 && hasDeployedFiles(paths, cib);
   const starts = session.has("start") || (isComplete && !session.has("filesOnly") && hasUnit());
-  if (starts) await startRestored(session, config, cib);
+  if (starts) await startRestored(session, config, cib, access);
   else {
     // A node that is still serving must keep running: only one that lost its files is restored.
     terminal.out(
@@ -191,7 +194,8 @@ function parseBackup(file: string) {
       `${nameOf(file)}: ${opened.problem}; expected a file written by "lbctl config backup"`,
     );
   }
-  const { texts, cib, revisions, host, gaps, acls } = {
+  const { texts, cib, revisions, host, access, gaps, acls } = {
+    access: null,
     gaps: [],
     acls: [],
     host: null,
@@ -205,7 +209,7 @@ function parseBackup(file: string) {
   if (!hasShape(TEXTS, texts) || parseAuthkeys(texts.authkey) === null) {
     throw refused(`${nameOf(file)}: contains no cluster files`);
   }
-  return { texts, cib: parsed.cib, revisions: String(revisions), host, gaps, acls };
+  return { texts, cib: parsed.cib, revisions: String(revisions), host, access, gaps, acls };
 }
 
 /** The existing file, even a damaged one, becomes an older generation, so that nothing is lost. */

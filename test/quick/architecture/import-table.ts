@@ -208,6 +208,8 @@ const IMPORT_TABLE: readonly Row[] = [
     files: "ctl/doctor/",
     mayImport: [CORE, WIRE, "ctl/", LINUX, ...OUTSIDE],
   },
+  // Reads the packet filters of this host.
+  { files: "ctl/firewall/", mayImport: [MODEL, "ctl/command-line.ts", LINUX] },
   // Asks the agents about servers that no cluster runs yet.
   { files: "ctl/init/", mayImport: [API, CORE, WIRE, AGENTS, LINUX, SITE, "ctl/", ...OUTSIDE] },
   // Commands use both of these: the answers to what-if questions, and the texts made of answers.
