@@ -33,6 +33,19 @@ suite("the content of a joining host", () => {
     assert.deepEqual(unmet, ["www/orders"]);
   });
 
+  test("the link to a unit's folder of state takes the place of an empty folder", async () => {
+    pair.included = ["www", "lib/shop"];
+    pair.writer = { users: [], open: [], code: [], managed: [pair.site.at("lib/shop")] };
+    pair.put("ip1", { "lib/private/shop/order": "1", "lib/shop": "-> private/shop" });
+    pair.put("ip2", { "lib/shop": 0o755 });
+    // The joining host does not have the unit yet.
+    const [source, { writer }] = [pair.source.bind(pair), pair];
+    const isFirst = () => existsSync(pair.site.at("www/page"));
+    pair.source = () => ({ ...source(), writer: isFirst() ? writer : { ...writer, managed: [] } });
+    await join();
+    assert.deepEqual(read("lib/shop/order", "lib/private/shop/order"), ["1", "1"]);
+  });
+
   test("a repeated one replaces only versions that a deployment has replaced", async () => {
     await join();
     pair.put("ip1", { "www/index": "2", "www/orders": "2" });

@@ -114,7 +114,9 @@ export function describeContent(source: SiteSource, hints: ContentHints): HostCo
       return { path, real: path, links: [], folder: "", ...own, isContent: true, isData: true };
     }),
   ];
-  const written = [...items.flatMap(listDataPaths), ...data].map(
+  // A link to data, as systemd makes for `DynamicUser=`, is copied like any link to content.
+  const unlinked = data.filter((path) => !included.some(({ links }) => links.includes(path)));
+  const written = [...items.flatMap(listDataPaths), ...unlinked].map(
     (path): LeftContent => ({ path, why: "writable", isData: true }),
   );
   const unsafe = included
