@@ -25,6 +25,7 @@
 #   alarms                outages and planned work: headline, exit status, metric and mail;
 #                         RECORD=1 renews the metrics on which the rules of Prometheus are tested
 #   reference             30 fresh sequences on a pair and on a single server; SEEDS=FIRST-LAST
+#   site-files            2,000 fresh histories of commands and writes on random sites; --seeds FIRST-LAST
 #   long-faults           a pair beside a single server, through faults that outlast every timeout
 #   incurable             what a pair says in faults that no move can cure; --grep, --pairs
 #   keepalived            all imported checks and notify scripts beside real keepalived
@@ -72,6 +73,7 @@ case ${1:-}/$count in
   alarms/1) npm run -s build && mocha test/long/alarms/{alarms,sources}.ts "${@:2}"; exit ;;
   interruptions/1) npm run -s build && mocha test/long/interruptions/interruptions.ts "${@:2}"; exit ;;
   reference/1) npm run -s build && mocha test/lab/reference/sequences.ts "${@:2}"; exit ;;
+  site-files/1) exec node --import=./scripts/typescript.mjs test/host/site-files/main.ts "${@:2}" ;;
   long-faults/1) npm run -s build && mocha test/long/long-faults/table.ts "${@:2}"; exit ;;
   incurable/1) npm run -s build && node --import=./scripts/typescript.mjs test/long/incurable/main.ts "${@:2}"; exit ;;
   rolling/1) npm run -s build && ROLLING=all mocha test/lab/pair/{rolling,interrupted-changes}.test.ts "${@:2}"; exit ;;
@@ -96,7 +98,7 @@ case ${1:-}/$count in
 esac
 shopt -s nullglob
 all=(sim sim-watch sim-rating sim-days sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
-  ansible selinux watchdogs init init-el servers documents docs keepalived npm-git node-22 node-packaged fuzz sites alarms reference long-faults incurable draining programs firewalls vagrant vagrant-containers)
+  ansible selinux watchdogs init init-el servers documents docs keepalived npm-git node-22 node-packaged fuzz sites alarms reference site-files long-faults incurable draining programs firewalls vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
   if [[ " ${all[*]} " != *" $name "* ]]; then

@@ -63,7 +63,7 @@ export function hostParts(words) {
     part("conformance", 380, { cores: 0.3 }, ["test/host/conformance/**/*.test.ts"]),
     part("packaging", 580, COMPUTING, ["test/host/packaging/**/*.test.ts"]),
     { ...part("sim", 400, {}, SIMULATIONS), ...SIMULATING },
-    part("others", 300, { cores: 0.3 }, [...elsewhere, MARKED]),
+    part("others", 360, { cores: 0.3 }, [...elsewhere, MARKED]),
   ];
 }
 

@@ -1,0 +1,357 @@
+/** Plays the steps of a history on a pair, as an operator would, and has each command judged. */
+import { SHARED, type Snapshot, type Written } from "./host-disk.ts";
+import type { HostPair } from "./host-pair.ts";
+import {
+  type Change,
+  type Effect,
+  FileJudge,
+  renderChange,
+  renderEntry,
+  type Violation,
+} from "./judge-files.ts";
+import type { Printed } from "./product-adapter.ts";
+import type { Site } from "./random-site.ts";
+import {
+  type Circumstances,
+  type Deploy,
+  HOSTS,
+  type Host,
+  otherOf,
+  type Rollback,
+  renderWrite,
+  type Step,
+  type Write,
+} from "./random-steps.ts";
+
+const BACKUP = `${SHARED}/backup`;
+const WAY_BACK = /^To undo this rollback: lbctl (.*)$/m;
+
+export interface Played {
+  /** Those of the first command that has any. The history ends there. */
+  readonly violations: readonly Violation[];
+  readonly trace: readonly { readonly line: string; readonly output?: string }[];
+  /** What was really tried, so that a test can see that no property holds for lack of cases. */
+  readonly checked: readonly string[];
+}
+
+/** A command that has ended. `isDisturbed`: its fault has struck. */
+type Outcome = Effect & Printed & { readonly isDisturbed: boolean };
+
+/** The configuration and the release link of a host. */
+type Setup = Snapshot;
+
+export async function playHistory(pair: HostPair, site: Site, steps: readonly Step[]) {
+  const player = new Player(pair, site);
+  const { violations, trace, checked } = player;
+  try {
+    await pair.callBoth("reinstall", site);
+    await pair.call("ip1", "init");
+    for (const step of steps) if (violations.length === 0) await player.take(step);
+  } catch (error) {
+    violations.push({ property: "ends", text: `${player.lastCommand}: ${error}` });
+    await pair.restart();
+  }
+  return { violations, trace, checked } satisfies Played;
+}
+
+class Player {
+  readonly violations: Violation[] = [];
+  readonly trace: Played["trace"][number][] = [];
+  readonly checked: string[] = [];
+  lastCommand = "";
+  readonly #pair: HostPair;
+  readonly #site: Site;
+  readonly #judge: FileJudge;
+  /** The hosts that are in the cluster and have got the site. */
+  readonly #members = new Set<Host>(["ip1"]);
+  /** The setup of each revision whose number was printed. */
+  readonly #revisions = new Map<number, Setup>();
+  /** What a plain rollback has to bring back; null: not known. */
+  #former: Setup | null = null;
+  #backup: Setup | null = null;
+  /** False after a restore, until a deployment succeeds: the product may then refuse one. */
+  #isInStep = true;
+  /** The versions that were written since the last deployment. */
+  #recent: Written[] = [];
+
+  constructor(pair: HostPair, site: Site) {
+    this.#pair = pair;
+    this.#site = site;
+    this.#judge = new FileJudge(site);
+  }
+
+  /** A step that makes no sense after the earlier ones is left out. */
+  async take(step: Step): Promise<void> {
+    const { host } = step;
+    const isWhole = this.#members.size === 2;
+    if (step.kind === "write") await this.#write(step);
+    else if (step.kind === "deploy" && isWhole) await this.#deploy(step);
+    else if (step.kind === "rollback" && isWhole) await this.#rollback(step);
+    else if (step.kind === "join" && !isWhole && this.#members.has(host)) await this.#join(step);
+    else if (step.kind === "backup" && isWhole) await this.#makeBackup(host);
+    else if (step.kind === "restore" && this.#backup !== null) await this.#restore(host);
+    else if (step.kind === "destroy" && this.#members.delete(host)) {
+      const outcome = await this.#lbctl(calmly(host), "cluster destroy --yes");
+      this.#judgeVersions(outcome);
+      this.#expectSuccess(outcome);
+    } else if (step.kind === "reinstall") {
+      this.trace.push({ line: `${host} is lost, and installed again` });
+      this.#members.delete(host);
+      await this.#pair.call(host, "reinstall", this.#site);
+    }
+  }
+
+  async #write(write: Write): Promise<Written | null> {
+    const written = await this.#pair.call(write.host, "write", write);
+    if (written === null) return null;
+    this.trace.push({ line: renderWrite(write) });
+    this.#judge.note(written);
+    this.#recent.push(written);
+    return written;
+  }
+
+  async #join(step: Circumstances): Promise<void> {
+    const joiner = otherOf(step.host);
+    const outcome = await this.#run(step, `${joiner}: lbctl join`, async () => {
+      await this.#pair.call(joiner, "beginJoin");
+      return this.#pair.call(step.host, "serveJoin");
+    });
+    await this.#pair.call(joiner, "endJoin");
+    const kept = await this.#pair.call(joiner, "listKept");
+    this.#judgeVersions(outcome, ({ from }) => kept.includes(from?.text ?? ""));
+    if (outcome.written.length === 0) this.#expectSuccess(outcome);
+    if (outcome.status === 0) this.#members.add(joiner);
+    this.#former = null;
+  }
+
+  async #deploy(step: Deploy): Promise<void> {
+    const { host, release, config } = step;
+    const other = otherOf(host);
+    const start = await this.#pair.callBoth("snapshot");
+    const former = this.#setupOf(start[host]);
+    const isCalm = this.#isCalm(start);
+    if (release !== 0) {
+      this.trace.push({ line: `${host}: ${this.#site.root} is switched to releases/${release}` });
+      await this.#pair.call(host, "switchRelease", release);
+    }
+    if (config !== null) await this.#write(config);
+    const pages: Written[] = [];
+    for (const page of step.pages)
+      pages.push(...[await this.#write(page)].flatMap((one) => one ?? []));
+    const outcome = await this.#lbctl(step, "resource deploy web --yes");
+    this.#judgeVersions(outcome);
+    const { before, after, written, isDisturbed } = outcome;
+    const setup = this.#setupOf(before[host]);
+    if (isCalm && !isDisturbed && written.length === 0) {
+      const isDue = ({ path, before: text }: Written): boolean =>
+        this.#isPublished() && (release !== 0 || text === (start[other][path]?.text ?? null));
+      const due = pages.filter(isDue).map(({ path }) => path);
+      if (due.length > 0) this.checked.push("a page arrives");
+      const missed = due.filter((path) => after[other][path]?.text !== before[host][path]?.text);
+      const wanted = before[host];
+      this.#expect("arrives", other, [...this.#differ(setup, after[other]), ...missed], {
+        wanted,
+        after,
+      });
+    }
+    const isDone = this.#noteRevision(outcome, setup);
+    // A deployment whose command was interrupted may have been completed all the same.
+    if (isDone || isDisturbed)
+      [this.#former, this.#recent] = [isDone && isCalm ? former : null, []];
+    await this.#dropEdit(host, start[host]);
+  }
+
+  /** The operator takes an edit of the configuration back if it was not deployed. */
+  async #dropEdit(host: Host, start: Snapshot): Promise<void> {
+    const now = await this.#pair.callBoth("snapshot");
+    for (const path of this.#site.configs) {
+      const [text, own] = [start[path]?.text, now[host][path]?.text];
+      if (text === undefined || own === text || own === now[otherOf(host)][path]?.text) continue;
+      this.trace.push({ line: `${host}: root takes the edit of ${path} back` });
+      await this.#pair.call(host, "put", path, text);
+    }
+  }
+
+  async #rollback(step: Rollback): Promise<void> {
+    // The first two are the files that the join has found, and those that it has brought.
+    const numbers = [1, 2, ...this.#revisions.keys(), ...this.#revisions.keys()];
+    const number = step.form === "number" ? (numbers[step.choice % numbers.length] ?? 1) : null;
+    const wanted = number === null ? this.#former : (this.#revisions.get(number) ?? null);
+    const more = { plain: "", number: ` ${number}`, "with-content": " --with-content" }[step.form];
+    const outcome = await this.#lbctl(step, `resource rollback web --yes${more}`);
+    const { before, after, isDisturbed, written } = outcome;
+    const changes = this.#judge.listChanges(outcome).filter((one) => !this.#isSwitch(one));
+    const replaced = changes.filter(({ from }) => from !== undefined && from.kind !== "folder");
+    if (step.form === "with-content") {
+      const isRecent = ({ path, from, to }: Change): boolean =>
+        from?.text !== to?.text &&
+        this.#recent.some((one) => one.path === path && one.after === from?.text);
+      this.#refuse(
+        "with-content",
+        changes.filter((one) => one.to === undefined || isRecent(one)),
+      );
+      this.#judge.setTakenBack(replaced, true);
+    } else this.#refuse("rollback", changes);
+    this.#judgeVersions(outcome);
+    if (wanted !== null && this.#isCalm(before) && !isDisturbed && written.length === 0) {
+      if (this.#differ(wanted, before.ip1).length > 0) this.checked.push("a rollback goes back");
+      for (const host of HOSTS)
+        this.#expect("goes-back", host, this.#differ(wanted, after[host]), { wanted, after });
+    }
+    this.#noteRevision(outcome, this.#setupOf(after[step.host]));
+    this.#former = null;
+    if (step.takesWayBack && !isDisturbed && replaced.length > 0 && this.violations.length === 0)
+      await this.#takeWayBack(step.host, outcome, replaced);
+  }
+
+  async #takeWayBack(host: Host, { output }: Outcome, replaced: readonly Change[]) {
+    const [, line] = WAY_BACK.exec(output) ?? [];
+    if (line === undefined) {
+      this.violations.push({ property: "way-back", text: "the output has no such command" });
+      return;
+    }
+    const outcome = await this.#lbctl(calmly(host), `${line} --yes`);
+    const { after } = outcome;
+    this.checked.push("a way back is taken");
+    this.#judge.setTakenBack(replaced, false);
+    this.#judgeVersions(outcome);
+    this.#noteRevision(outcome, this.#setupOf(after[host]));
+    const missed = replaced
+      .map((one) => ({ ...one, to: after[one.host][one.path] }))
+      .filter(
+        ({ from, to }) => from?.text !== to?.text || ![to?.access, ""].includes(from?.access),
+      );
+    this.#refuse("way-back", missed);
+  }
+
+  async #makeBackup(host: Host): Promise<void> {
+    const outcome = await this.#lbctl(calmly(host), `config backup --force ${BACKUP}`);
+    this.#judgeVersions(outcome);
+    this.#expectSuccess(outcome);
+    const setup = this.#setupOf(outcome.before[host]);
+    const isLoaded = this.#differ(setup, outcome.before[otherOf(host)]).length === 0;
+    const { [this.#site.root]: _link, ...configs } = setup;
+    this.#backup = isLoaded ? configs : {};
+  }
+
+  async #restore(host: Host): Promise<void> {
+    const outcome = await this.#lbctl(calmly(host), `config restore ${BACKUP}`);
+    const changes = this.#judge.listChanges(outcome);
+    this.#refuse(
+      "restore",
+      changes.filter(({ from }) => from !== undefined),
+    );
+    this.#judgeVersions(outcome);
+    const [wanted, { after }] = [this.#backup ?? {}, outcome];
+    this.checked.push("a backup is restored");
+    this.#expect("goes-back", host, this.#differ(wanted, after[host]), { wanted, after });
+    await this.#pair.call(host, "restartServer");
+    this.#members.add(host);
+    this.#revisions.clear();
+    [this.#former, this.#isInStep] = [null, false];
+  }
+
+  #lbctl(around: Circumstances, line: string): Promise<Outcome> {
+    const { host } = around;
+    const type = () => this.#pair.call(host, "lbctl", line.split(" "));
+    return this.#run(around, `${host}: lbctl ${line}`, type);
+  }
+
+  /** Runs a command, and waits until both hosts have finished or undone its work. */
+  async #run(around: Circumstances, title: string, type: () => Promise<Printed>): Promise<Outcome> {
+    const pair = this.#pair;
+    this.lastCommand = around.fault === null ? title : `${title} (${renderFault(around.fault)})`;
+    const before = await pair.callBoth("snapshot");
+    await pair.callBoth("begin", around);
+    const printed = await pair.untilDone(type());
+    const ends = Object.values(await pair.callBoth("end"));
+    const written = ends.flatMap((one) => one.written);
+    const { fault, active } = around;
+    const isDisturbed = ends.some(({ hasStruck }) => hasStruck);
+    const how = fault !== null && isDisturbed ? `, ${renderFault(fault)}` : "";
+    const line = `${title} (${active} is active${how}): exit ${printed.status}`;
+    this.trace.push({ line, output: printed.output });
+    for (const one of written) {
+      this.trace.push({ line: `  meanwhile ${renderWrite(one.write)}` });
+      this.#judge.note(one);
+      this.#recent.push(one);
+    }
+    if (isDisturbed) this.checked.push(`a fault strikes: ${fault?.kind}`);
+    return { ...printed, before, after: await pair.callBoth("snapshot"), written, isDisturbed };
+  }
+
+  /** True if the command has made a revision. */
+  #noteRevision({ output }: Outcome, setup: Setup): boolean {
+    const [, number] = /^Revision (\d+) of web is (?:in force )?on both hosts/m.exec(output) ?? [];
+    if (number === undefined) return false;
+    this.#revisions.set(Number(number), setup);
+    this.#isInStep = true;
+    return true;
+  }
+
+  /** True if both hosts run the site with the same setup, so that nothing excuses a refusal. */
+  #isCalm({ ip1, ip2 }: Effect["before"]): boolean {
+    const { configs, root } = this.#site;
+    const hasSite = ip1[configs[0]]?.text.includes(root) === true;
+    return this.#isInStep && hasSite && this.#differ(this.#setupOf(ip1), ip2).length === 0;
+  }
+
+  /** Pages are files in a root that only root or the one who deploys can write to. */
+  #isPublished(): boolean {
+    const { owner, mode } = this.#site.pages;
+    return ["root", "deploy"].includes(owner) && mode === 0o755;
+  }
+
+  #isSwitch({ path, from, to }: Change): boolean {
+    return path === this.#site.root && from?.kind === "link" && to?.kind === "link";
+  }
+
+  #setupOf(snapshot: Snapshot): Setup {
+    const { configs, root, hasReleases } = this.#site;
+    const paths = [...configs, ...(hasReleases && this.#isPublished() ? [root] : [])];
+    return Object.fromEntries(Object.entries(snapshot).filter(([path]) => paths.includes(path)));
+  }
+
+  /** The paths of a setup at which a host has something else. */
+  #differ(wanted: Setup, found: Snapshot): readonly string[] {
+    return Object.keys(wanted).filter((path) => wanted[path]?.text !== found[path]?.text);
+  }
+
+  #expect(
+    property: Violation["property"],
+    host: Host,
+    paths: readonly string[],
+    { wanted, after }: { readonly wanted: Snapshot; readonly after: Effect["after"] },
+  ): void {
+    for (const path of paths) {
+      const [found, expected] = [after[host][path], wanted[path]].map(renderEntry);
+      this.violations.push({
+        property,
+        text: `${host}: ${path} is ${found}, expected ${expected}`,
+      });
+    }
+  }
+
+  #expectSuccess({ status, isDisturbed }: Outcome): void {
+    if (status === 0 || isDisturbed) return;
+    this.violations.push({ property: "ends", text: `exit status ${status}, expected 0` });
+  }
+
+  #refuse(property: Violation["property"], changes: readonly Change[]): void {
+    this.violations.push(...changes.map((one) => ({ property, text: renderChange(one) })));
+  }
+
+  #judgeVersions(effect: Effect, isKept: (change: Change) => boolean = () => false): void {
+    this.violations.push(...this.#judge.judgeVersions(effect, isKept));
+  }
+}
+
+function calmly(host: Host): Circumstances {
+  return { host, active: host, fault: null, during: [] };
+}
+
+function renderFault({ kind, host, at }: NonNullable<Circumstances["fault"]>): string {
+  if (kind === "fails") return `the server of ${host} refuses the files`;
+  const what = { cancelled: "cancelled", crashes: "crash", cut: "contact lost" }[kind];
+  return `${what} at message ${at} of ${host}`;
+}

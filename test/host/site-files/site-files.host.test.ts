@@ -1,0 +1,37 @@
+/** The fixed seeds of the property test of files. SEEDS=FIRST-LAST plays others. */
+import assert from "node:assert/strict";
+import { parseSeeds, SeedSearch } from "./search-seeds.ts";
+
+/** The later ones have each found a fault. A change of the generator gives them other histories. */
+const FIXED = "1-60,75,79,208";
+/** What the fixed seeds have to reach, so that no property holds for lack of cases. */
+const REACHED = [
+  ...["a page arrives", "a rollback goes back", "a way back is taken", "a backup is restored"],
+  ...["fails", "cancelled", "crashes", "cut"].map((kind) => `a fault strikes: ${kind}`),
+];
+
+suite("the files of random sites, through random commands and writes", () => {
+  const seeds = process.env["SEEDS"] ?? FIXED;
+  const checked = new Set<string>();
+  let search: SeedSearch;
+  suiteSetup(() => {
+    search = new SeedSearch();
+  });
+  suiteTeardown(() => search.close());
+
+  for (const seed of parseSeeds(seeds)) {
+    test(`seed ${seed} breaks no property`, async () => {
+      const played = await search.play(seed);
+      for (const one of played.checked) checked.add(one);
+      if (played.violations.length > 0) assert.fail(await search.explain(seed, played));
+    });
+  }
+
+  if (seeds !== FIXED) return;
+  test("the fixed seeds reach each kind of check and of fault", () => {
+    assert.deepEqual(
+      REACHED.filter((one) => !checked.has(one)),
+      [],
+    );
+  });
+});
