@@ -7,6 +7,7 @@ import { lstatSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { byPath, type FileEntry, REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
 import { compareText, findInnermost, isWithin, listParents } from "../../base/index.ts";
+import { findPackages } from "../../linux/find-packages.ts";
 import { readCommonState } from "../drift/baseline.ts";
 import { openConfigurationTest } from "../inventory/configuration.ts";
 import { COPIED_MAX, takeInventory } from "../inventory/inventory.ts";
@@ -16,6 +17,7 @@ import { flush } from "./flush.ts";
 import { kindOf, readEntry, readLabels, runForAll } from "./read-entry.ts";
 import { lstatOf, openLocator, placeOfName, unlessChanged } from "./real-paths.ts";
 import { RevisionStore } from "./revision-store.ts";
+import { listStockFiles } from "./stock-files.ts";
 import { walk } from "./walk.ts";
 import { replaceEntries } from "./write-entries.ts";
 
@@ -173,7 +175,8 @@ export function restoreFormer(
 
 /**
  * The files in these places that may be an application's data: those outside the configuration, and
- * known data, unless the other host has had the same.
+ * known data. A copy of the other host's file is not among them, unless an older one would
+ * come back.
  */
 export function listOwnData(stateFolder: string, { tops, listing }: Former): readonly string[] {
   const store = new RevisionStore(join(stateFolder, REVISIONS_FOLDER));
@@ -184,11 +187,18 @@ export function listOwnData(stateFolder: string, { tops, listing }: Former): rea
   const data = new Map(items.flatMap(({ path, data }) => (data ? [[path, true] as const] : [])));
   const states = resources.map((resource) => readCommonState(stateFolder, resource).common);
   const now = listFiles(tops);
-  return listChanged(listing, now)
+  const outside = listChanged(listing, now)
     .flatMap((path) => toEntry(path, now))
-    .filter(({ path }) => findInnermost(data, path) || !tests.some((test) => test(path)))
-    .filter(({ path, content }) => !states.some((all) => all.get(path)?.content === content))
-    .flatMap(({ path, kind }) => (kind === "folder" ? [] : path));
+    .filter(({ kind }) => kind !== "folder")
+    .filter(({ path }) => findInnermost(data, path) || !tests.some((test) => test(path)));
+  const replaced = outside.flatMap(({ path }) => toEntry(path, listing));
+  const packaged = findPackages(replaced.map(({ path }) => path));
+  const stock = new Set([...listStockFiles(replaced), ...Object.keys(packaged)]);
+  const isCopy = ({ path, content }: FileEntry): boolean =>
+    states.some((all) => all.get(path)?.content === content);
+  const hadOwnFile = ({ path }: FileEntry): boolean =>
+    toEntry(path, listing)[0]?.kind === "file" && !stock.has(path);
+  return outside.flatMap((one) => (isCopy(one) && !hadOwnFile(one) ? [] : one.path));
 }
 
 function hasCopy(folder: string, { path, kind, content }: FileEntry): boolean {
