@@ -7,6 +7,7 @@ import {
   hasSameContent,
   nextVersion,
   parseCib,
+  withoutOldDefaults,
 } from "../../../agent/core/configuration/index.ts";
 import { type Cib, hasShape, NO_NOTES, object, TEXT } from "../../../agent/core/model/index.ts";
 import {
@@ -146,7 +147,9 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   for (const line of lines) terminal.out(line);
   const left = restoreAcls(paths.lib, { gaps, acls });
   for (const line of renderGaps(left, "restoring")) terminal.err(line);
-  writeCib(paths.lib, cib);
+  const corrected = withoutOldDefaults(cib);
+  for (const { text } of corrected.removed) terminal.err(`Warning: ${text}`);
+  writeCib(paths.lib, corrected.cib);
   const { restoreTexts } = await import("../../init/restore-texts.ts");
   await restoreTexts(session, { texts, config }, keptFolder);
   if (obstacles.length === 0) await prepareHost(keptFolder);

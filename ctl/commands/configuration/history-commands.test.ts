@@ -125,6 +125,19 @@ suite("taking back changes of the configuration", () => {
     assert.equal((await runWithAgent(`config restore ${file}.tar.bz2`, {}, paths)).exitCode, 0);
   });
 
+  test("a backup does not bring the old timeout of promises back", async () => {
+    const nodes = CLUSTER_FILE.replace(/192\.0\.2\.1\b/, OWN_ADDRESS);
+    writeFileSync(join(folder, "cluster.yaml"), nodes.replace("[192.0.2.2]", "[198.51.100.77]"));
+    const properties = { "witness-promise-timeout": "20s" };
+    write("cib.json", { ...emptyCib(["p1", "p2"]), properties }, "lbctl saved");
+    const file = join(folder, "backup");
+    await run(`config backup ${file}`);
+    const paths = { LB_CLUSTER_LIB: folder, LB_CLUSTER_ETC: folder, LB_CLUSTER_RUN: folder };
+    const { err } = await runWithAgent(`config restore ${file}`, {}, paths);
+    assert.match(err, /witness-promise-timeout is 0/);
+    assert.doesNotMatch(readFileSync(join(folder, "cib.json"), "utf8"), /witness-promise-timeout/);
+  });
+
   test("a backup named - goes to standard output, as without a name", async () => {
     const { out, err } = await run("config backup -");
     assert.equal(err, "");
