@@ -33,6 +33,14 @@ suite("the content of a joining host", () => {
     assert.deepEqual(unmet, ["www/orders"]);
   });
 
+  test("a first join also replaces a newer start page", async () => {
+    pair.put("both", { "www/index.html": "the site" });
+    pair.put("ip2", { "www/index.html": "it works" });
+    dateBack("ip1", "www/index.html");
+    await join();
+    assert.deepEqual(read("www/index.html"), ["the site"]);
+  });
+
   test("the link to a unit's folder of state takes the place of an empty folder", async () => {
     pair.included = ["www", "lib/shop"];
     pair.writer = { users: [], open: [], code: [], managed: [pair.site.at("lib/shop")] };

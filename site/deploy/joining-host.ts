@@ -9,9 +9,12 @@ import { isSameEntry } from "../plan/three-way.ts";
 import { ask, type Host } from "./deploy-host.ts";
 import { listPublished } from "./survey-content.ts";
 
+const START_PAGE = /\/index\.(?:html?|php)$/;
+
 /**
  * These are the files of its distribution, and versions that a deployment has replaced since. In a
- * pair that has never been deployed, a file that is older than the source's counts too.
+ * pair that has never been deployed, a file that is older than the source's counts too, and so does
+ * the start page of a site: a new host is often given one, to show that its server works.
  */
 export async function findOutdated(
   host: Host,
@@ -33,7 +36,8 @@ export async function findOutdated(
   ]);
   const older = differing.flatMap(({ from, to }, at) => {
     const isOlder = (theirs.writtenAtMs[at] ?? 0) <= (ours.writtenAtMs[at] ?? 0);
-    return to !== null && isUndeployed && isOlder ? from.path : [];
+    const isStartPage = source.served.includes(from.path.replace(START_PAGE, ""));
+    return to !== null && isUndeployed && (isOlder || isStartPage) ? from.path : [];
   });
   const published = await listPublished(host, given.revisions, {
     to: 0,

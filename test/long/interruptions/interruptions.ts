@@ -26,12 +26,12 @@ http {
 const edit = (name: string) => `mkdir -p /var/www/shop; cd /var/www/shop; rm -rf page-*
   echo ${name} >index.html; mkdir page-${name}; echo new ${name} >page-${name}/a
   ln -sfn page-${name} latest; echo 'add_header Edition ${name};' >/etc/nginx/edition.conf`;
-const OWN_FILES = `mkdir -p /var/www/shop; echo only here >/var/www/shop/own; cd /etc/nginx
-  echo '# only here' >>nginx.conf; echo '# own' >own.conf; echo stock >/var/www/shop/index.html`;
+const OWN_FILES = `mkdir -p /var/www/shop; cd /etc/nginx
+  echo '# only here' >>nginx.conf; echo '# only here' >own.conf`;
 
-function filesOf(host: Host): Promise<string> {
+function filesOf(host: Host, folders = FOLDERS): Promise<string> {
   const listed = "-printf '%p %y %m %u %l\\n' -type f -exec md5sum {} +";
-  return must(host, `find ${FOLDERS} ${listed} | sort`);
+  return must(host, `find ${folders} ${listed} | sort`);
 }
 
 /** Runs a trial for each step, until one says that its commands have no such step. */
@@ -91,7 +91,7 @@ suite("interrupted at each step", function () {
             await must(first, `${RESTORE} && ${DEPLOY}`);
           }
           await expectSite(`step${step}`, edited);
-          const rollback = `lbctl resource rollback webserver ${inForce} --with-content --yes`;
+          const rollback = `lbctl resource rollback ${inForce} --yes --with-content /var/www/shop`;
           const undone = await interrupt(fault, first, rollback);
           report(step, "rollback", undone);
           if (undone.status !== 0) await repeat(first, rollback);
@@ -104,7 +104,7 @@ suite("interrupted at each step", function () {
     for (const program of ["lbctl.cjs", "lb-deploy.cjs"] as const) {
       test(`join and destroy: ${kind} in ${program}`, async () => {
         const { first, second } = pair;
-        const [site, own] = [await filesOf(first), await filesOf(second)];
+        const [site, own] = [await filesOf(first), await filesOf(second, "/etc/nginx")];
         await atEachStep(async (step) => {
           const fault: Fault = { kind, host: second, program, step };
           const joined = await interrupt(fault, second, "lbctl join -", secret);
@@ -118,10 +118,13 @@ suite("interrupted at each step", function () {
             assert.equal(await filesOf(second), site);
             const copies = await must(second, "grep -rl 'only here' /var/lib/lb-cluster");
             assert.match(copies, /nginx\.conf$/m);
-            assert.match(copies, /shop\/own$/m);
+            assert.match(copies, /own\.conf$/m);
             await must(second, `pkill -x nginx; rm -r ${FOLDERS}; tar -xC / -f /run/own.tar`);
           }
-          assert.deepEqual([await filesOf(first), await filesOf(second)], [site, own]);
+          // After an interrupted join, pages stay, because they cannot be told from data.
+          const left = [await filesOf(first), await filesOf(second, "/etc/nginx")];
+          assert.deepEqual(left, [site, own]);
+          await must(second, "rm -rf /var/www/shop/*");
           secret = await init("lbctl init --yes");
           return joined.struck + destroyed.struck !== "";
         });

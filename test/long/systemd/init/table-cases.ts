@@ -111,7 +111,8 @@ async function change(hosts: Hosts, row: Row, between = async () => {}): Promise
   assert.equal(status, 1);
   await must(hosts, broken, `sed -i '$d' ${edited}`);
   await expectRelease(hosts, row, "two");
-  await must(hosts, await active(), `lbctl resource rollback webserver ${inForce} --yes`);
+  const code = edited.startsWith("/etc/") ? "" : ` --with-content ${edited}`;
+  await must(hosts, await active(), `lbctl resource rollback webserver ${inForce} --yes${code}`);
   await expectRelease(hosts, row, "one");
 }
 
