@@ -75,6 +75,14 @@ suite("a rollback and the files outside the configuration", () => {
     assert.deepEqual([...onBoth("www/index"), ...onBoth("www/upload")], ["2", "2", "2", "2"]);
   });
 
+  test("that way back works on one host although the other has written since", async () => {
+    await pair.deploy("ip1");
+    await rollBack("app");
+    pair.put("ip1", { "app/orders": "3" });
+    await pair.deploy("ip1", { revision: first + 1, withContent: true });
+    assert.deepEqual(onBoth("app/orders"), ["3", "2"]);
+  });
+
   test("a path that is not deployed as content is refused", async () => {
     await pair.deploy("ip1");
     for (const path of ["conf/a", "elsewhere"])

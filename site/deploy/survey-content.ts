@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import {
   byPath,
   type FileEntry,
+  findWithdrawal,
   listChanges,
   type Revision,
 } from "../../agent/core/deployment/index.ts";
@@ -213,7 +214,9 @@ export async function listPublished(
     ];
     const isKnown = changes.length > 0 || isFirstCopy || revision.pages === "";
     const lost = isKnown ? [] : revision.changes.map(({ path }) => path).filter(back.isContent);
-    return { changes, lost };
+    const earlier = revisions.filter(({ number }) => number < revision.number);
+    const wentBack = revision.restores !== 0 && findWithdrawal(earlier, revision.restores) === 0;
+    return { changes, wentBack, lost };
   };
   const published: PublishedPages[] = [];
   for (const one of revisions) {

@@ -80,6 +80,8 @@ export interface ContentRequest {
 /** For a rollback, the changes of the undone deployments, oldest first, and how far it goes. */
 interface Undone {
   readonly patches: readonly (readonly ContentChange[])[];
+  /** The paths of those changes that have brought newer files. */
+  readonly updated: ReadonlySet<string>;
   readonly reach: Reach;
 }
 
@@ -382,7 +384,7 @@ function listSeeds(survey: ContentSurvey, { source, target }: Scans, added: read
 
 function planRevert(
   { layout, source, writableRoots }: ContentSurvey,
-  { patches: all, reach }: Undone,
+  { patches: all, updated, reach }: Undone,
   scans: readonly Scans["source"][],
 ) {
   const isListed = (scan: Scans["source"], { path }: ContentChange): boolean =>
@@ -394,8 +396,8 @@ function planRevert(
     const paths = [...listWrittenSince(patches, scan.files)].filter((one) => !reach.replaces(one));
     return paths.map((path) => ({ node: scan.node, path }));
   });
-  // Such a file stays on both hosts: after a failover, clients have only the other copy.
-  const later = new Set(written.map(({ path }) => path));
+  // The other host does not get an older one either: after a failover, clients have only its copy.
+  const later = new Set(written.flatMap(({ path }) => (updated.has(path) ? path : [])));
   const created = new Set(all.flat().flatMap(({ path, from }) => (from === null ? path : [])));
   const releases = all
     .flat()
@@ -407,8 +409,10 @@ function planRevert(
   ];
   const links = [...layout.switches, ...source.links.map(([link]) => link)];
   return scans.map((scan) => {
+    const own = written.flatMap(({ node, path }) => (node === scan.node ? path : []));
+    const staying = new Set([...later, ...own]);
     const patches = taken.map((patch) =>
-      patch.filter((one) => isListed(scan, one) && !later.has(one.path)),
+      patch.filter((one) => isListed(scan, one) && !staying.has(one.path)),
     );
     const restored = new Set(patches.flat().flatMap(({ path, from }) => (from ? path : [])));
     const { changes, kept } = revertContent(patches, {
@@ -420,11 +424,9 @@ function planRevert(
         (link.kind !== "link" ||
           !(scan.existing.includes(targetOfLink(link)) || restored.has(targetOfLink(link)))),
     });
-    const own = written.flatMap(({ node, path }): readonly KeptContent[] =>
-      node === scan.node ? [{ path, why: "later" }] : [],
-    );
     const unmet = kept.flatMap(({ path, why }) => (why === "no-target" ? path : []));
-    return { changes, kept: [...own, ...kept], node: scan.node, unmet, uncopied: [], rivals: [] };
+    const spared = [...own.map((path): KeptContent => ({ path, why: "later" })), ...kept];
+    return { changes, kept: spared, node: scan.node, unmet, uncopied: [], rivals: [] };
   });
 }
 

@@ -49,6 +49,8 @@ export interface SurveyedHost {
 /** The changes of the content by one deployment. */
 export interface PublishedPages {
   readonly changes: readonly ContentChange[];
+  /** True for a rollback that has brought older files. */
+  readonly wentBack?: boolean;
   /** Its pages whose former state is not stored. */
   readonly lost: readonly string[];
 }
@@ -251,6 +253,9 @@ function planPages(survey: PairSurvey, common: Files, request: SiteRequest) {
     ),
   );
   const patches = published.map(({ changes }) => changes);
+  const updated = new Set(
+    published.flatMap((one) => (one.wentBack ? [] : one.changes.map(({ path }) => path))),
+  );
   const plan = (reach?: Reach) => {
     const made = planContent(content, {
       ...{ common, configured },
@@ -265,7 +270,7 @@ function planPages(survey: PairSurvey, common: Files, request: SiteRequest) {
           one !== "" && other !== "" && one !== other && withoutNames(one) === withoutNames(other)
         );
       },
-      ...(reach && { undone: { patches, reach } }),
+      ...(reach && { undone: { patches, updated, reach } }),
     });
     return { ...made, patch: listPatch(made.plan) };
   };
