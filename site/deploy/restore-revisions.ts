@@ -122,7 +122,11 @@ function separateContent(store: RevisionStore, { revision, scope, content }: Sav
     outside.some((tree) => isWithin(path, tree)) && findTop(own, path) === undefined;
   const { layout = NO_LAYOUT, files = [], data = [] } = content ?? {};
   // The content of the backup is newer than its revision.
-  const added = outside.filter((tree) => !layout.tops.some((top) => isWithin(placeOf(tree), top)));
+  const isInContent = (tree: string) => layout.tops.some((top) => isWithin(placeOf(tree), top));
+  // A folder that the revision lacks would count as missing, and take the data in it along.
+  const added = outside.filter(
+    (tree) => !isInContent(tree) && all.some(({ path }) => isWithin(path, tree)),
+  );
   const moved = all.filter((one) => isOutside(one) && added.some((top) => isWithin(one.path, top)));
   const whole: SavedContent = {
     site,
