@@ -32,7 +32,7 @@ const OUTPUTS = {
   drift: "lbctl drift",
   files: "lbctl resource files webserver",
   revisions: "lbctl resource revisions webserver",
-  plan: "lbctl resource rollback webserver 22 --plan --with-content",
+  plan: `lbctl resource rollback webserver 22 --plan --overwrite --with-content=${NEWS}`,
   check: "lbctl resource check",
   certificates: "lbctl certificate list",
   properties: "lbctl property describe",

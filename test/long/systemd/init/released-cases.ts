@@ -5,7 +5,7 @@ import { get } from "node:http";
 import { VIRTUAL_IP } from "../../../lab/guide-commands.ts";
 import { keepOutput } from "../../../quick/released/keep-output.ts";
 import { KEPT, stateArchive } from "../../../quick/released/stored-state.ts";
-import { LIMIT_MS } from "../pair.ts";
+import { LIMIT_MS, until } from "../pair.ts";
 import type { InitCase } from "./init-cases.ts";
 import { OTHER_SERVERS, pollSite } from "./other-servers.ts";
 import { FIRST, type Hosts, must, reset, SECOND, untilReady } from "./two-hosts.ts";
@@ -113,6 +113,10 @@ async function open(hosts: Hosts, { folder, prepare }: Stored): Promise<void> {
 
 /** Keeps the JSON of these commands under the names that the release gave it. */
 async function keepOutputs({ ip1 }: Hosts, { folder }: Stored, ...commands: readonly string[]) {
+  // A new agent has the counters of the heartbeat only after their first report.
+  await until("the status has all counters", LIMIT_MS, async () =>
+    (await ip1.run(["lbctl", "status", "--output-format", "json"])).stdout.includes("tokensLost"),
+  );
   for (const command of commands) {
     const words = ["lbctl", ...command.split(" "), "--output-format", "json"];
     const name = words[1] === "resource" ? words[2] : words[1];
