@@ -15,6 +15,7 @@ import {
   listChanges,
   type NewRoot,
   type PageRequest,
+  type Revision,
   type ShownPlan,
   withoutEdits,
 } from "../../agent/core/deployment/index.ts";
@@ -220,7 +221,7 @@ async function surveyContent(
     pair.restored === undefined || list.inForce === 0
       ? []
       : await listPublished(host, pair.revisions, {
-          to: pair.restored.number,
+          to: findLastKept(pair.restored, pair.current),
           isContent: (path) => isContent(here.scope, path),
           stoppedAfter: asked.contentPaths?.length ? pair.current?.number : undefined,
         });
@@ -240,6 +241,14 @@ async function surveyContent(
   const history = { revisions: pair.revisions, hasOrigins: lists[0].hasOrigins === true };
   const outdated = list.inForce === 0 && { outdated: await findOutdated(host, content, history) };
   return { ...pair, published, content: { ...content, isTargetServing, ...outdated } };
+}
+
+/**
+ * The last revision whose content a rollback leaves. A restore may have skipped some, and a step
+ * back to the revision that the present one has replaced must not undo those too.
+ */
+function findLastKept(restored: Revision, current: Revision | undefined): number {
+  return current?.replaces === restored.number ? current.number - 1 : restored.number;
 }
 
 /** The content's part of the plan, in the form that both hosts store. */

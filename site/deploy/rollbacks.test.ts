@@ -83,6 +83,17 @@ suite("a rollback and the files outside the configuration", () => {
     assert.deepEqual(onBoth("app/orders"), ["3", "2"]);
   });
 
+  test("that way back does not undo a deployment that a restore has skipped", async () => {
+    await pair.deploy("ip1");
+    const { text } = pair.backUp("ip1");
+    pair.put("ip1", { "app/orders": "3" });
+    await pair.deploy("ip1");
+    for (const host of ["ip1", "ip2"] as const) pair.restore(host, text);
+    await rollBack("app");
+    await pair.deploy("ip1", { revision: first + 1, withContent: true });
+    assert.deepEqual(onBoth("app/orders"), ["3", "3"]);
+  });
+
   test("a path that is not deployed as content is refused", async () => {
     await pair.deploy("ip1");
     for (const path of ["conf/a", "elsewhere"])
