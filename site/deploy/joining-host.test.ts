@@ -43,11 +43,11 @@ suite("the content of a joining host", () => {
 
   test("the link to a unit's folder of state takes the place of an empty folder", async () => {
     pair.included = ["www", "lib/shop"];
-    pair.writer = { users: [], open: [], code: [], managed: [pair.site.at("lib/shop")] };
+    const writer = { users: [], open: [], code: [], managed: [pair.site.at("lib/shop")] };
     pair.put("ip1", { "lib/private/shop/order": "1", "lib/shop": "-> private/shop" });
     pair.put("ip2", { "lib/shop": 0o755 });
     // The joining host does not have the unit yet.
-    const [source, { writer }] = [pair.source.bind(pair), pair];
+    const source = pair.source.bind(pair);
     const isFirst = () => existsSync(pair.site.at("www/page"));
     pair.source = () => ({ ...source(), writer: isFirst() ? writer : { ...writer, managed: [] } });
     await join();
