@@ -238,6 +238,7 @@ const FURTHER_VALUES: ReadonlyMap<string, RegExp> = new Map([
   ["--map", PAIR],
   ["--addr", PAIR],
   ["--check", /^(?:\/|https?:\/\/)/],
+  ["--with-content", /^(?!-).*\//],
 ]);
 
 const NEGATIVE = /^-(?:\d|INFINITY$)/i;

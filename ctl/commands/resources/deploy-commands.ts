@@ -108,8 +108,8 @@ export const DEPLOY_COMMANDS: readonly CommandSpec[] = [
       "step further each time",
     options: [...OPTIONS, WITH_CONTENT],
     progress: PLANNING,
-    run: (call, typed) => {
-      const { choice, words } = parseContentChoice(call, typed);
+    run: (call, words) => {
+      const choice = parseContentChoice(call);
       const usage = "resource rollback [ID] [REVISION] [--with-content [/PATH...]]";
       const { resource, revision } = parseWords(words, usage);
       return begin(call, { kind: "deploy", resource, revision: revision ?? 0, ...choice });

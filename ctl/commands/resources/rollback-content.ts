@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import type { DeployRequest, StayingFiles } from "../../../agent/core/deployment/index.ts";
 import { visibleLine } from "../../../base/index.ts";
+import { refused } from "../../ctl-error.ts";
 import { firstLines } from "../../render/render-changes.ts";
 import type { Call } from "../call.ts";
 
@@ -17,20 +18,12 @@ export const WITH_CONTENT = [
     "since; in a named folder it also removes added files, and a named file always goes back",
 ] as const;
 
-/** The option may stand before the id and the revision, so only words with a slash are paths. */
-export function parseContentChoice(call: Call, words: readonly string[]) {
-  const given = call.options["withContent"] === true ? [] : call.texts("withContent");
-  const isPath = (word: string): boolean => word.includes("/") || /^\.\.?$/.test(word);
-  const contentPaths = given.filter(isPath).map((word) => resolve(word));
-  const choice: ContentChoice = {
-    withContent: call.has("withContent") && contentPaths.length === 0,
-    contentPaths,
-  };
-  const others = given.filter((word) => !isPath(word));
-  const isRevision = (word: string): boolean => /^\d/.test(word);
-  const all = [...words, ...others];
-  const sorted = [...all.filter((word) => !isRevision(word)), ...all.filter(isRevision)];
-  return { choice, words: others.length === 0 ? words : sorted };
+export function parseContentChoice(call: Call): ContentChoice {
+  const withContent = call.options["withContent"] === true;
+  const given = withContent ? [] : call.texts("withContent");
+  // An empty variable in a script must not stand for the working folder.
+  if (given.includes("")) throw refused("--with-content: the path is empty");
+  return { withContent, contentPaths: given.map((word) => resolve(word)) };
 }
 
 /** Asks at a terminal whether the staying files are to go back too. Null: none is. */

@@ -85,6 +85,23 @@ suite("pair: content and certificates do not go backwards", function () {
     assert.equal(ip1.readFile(`${WWW}/app/r2/public/index.html`), "r2\n");
   });
 
+  test("a rollback takes pages back for their paths, or for an answer at a terminal", async () => {
+    const publish = `cd ${WWW}/shop; echo 2 | tee new more; ${DEPLOY}`;
+    const pages = async () => [...(await get("/new")), ...(await get("/more"))].join();
+    await must(ip1, publish);
+    await refused(ip1, ROLLBACK, { status: 1, says: [`${WWW}/shop/more`] });
+    await must(ip1, `lbctl resource rollback --with-content ${WWW}/shop webserver --yes`);
+    assert.equal(await pages(), "new,new,,");
+    await must(ip1, publish);
+    // Each answer is typed when its question has appeared.
+    const answer = (question: string, word: string) =>
+      `until grep -qs '${question}' /run/screen; do sleep 0.2; done; echo ${word}`;
+    const answers = [answer("back too?", "y"), answer("Remove them?", "n"), answer("Deploy?", "y")];
+    const typed = "script -qefc 'lbctl resource rollback' /run/screen";
+    await must(ip1, `{ ${answers.join("; ")}; } | ${typed}`);
+    assert.equal(await pages(), "new,new,2,2");
+  });
+
   test("a deployment that fails takes its content back; the next brings what fits", async () => {
     const slip = `${release("r3")}; sed -i s/204/503/ ${MAIN}; ${DEPLOY}`;
     await refused(ip1, slip, { status: 1, says: ["503"] });
