@@ -22,7 +22,8 @@ async function runWithSlowInput(words: readonly string[], last: string) {
 
 suite("the programs of the site", () => {
   test("lb-deploy waits for the rest of a backup that arrives slowly", async () => {
-    const ended = await runWithSlowInput(["dist/lb-deploy.cjs", "restore", "/nonexistent"], "[]");
+    const backup = JSON.stringify({ revisions: "[]" });
+    const ended = await runWithSlowInput(["dist/lb-deploy.cjs", "restore", "/nonexistent"], backup);
     assert.deepEqual(ended, { errors: "", status: 0 });
   });
 

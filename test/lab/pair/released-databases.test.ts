@@ -88,6 +88,12 @@ suite(`pair: what release ${RELEASE} stored`, function () {
   });
 
   test("the commands for scripts answer in JSON", async () => {
+    // A new agent has the counters of the heartbeat only after their first report.
+    await untilStatus(
+      pair.first,
+      "it has all counters",
+      ({ counters }) => "tokensLost" in counters,
+    );
     for (const [name, line] of Object.entries(OUTPUTS)) await keepJson(pair.first, name, line);
     keepOutput(
       `${RELEASE}/configuration.json`,
