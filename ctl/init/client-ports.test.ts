@@ -1,13 +1,17 @@
 // firewall-cmd and iptables-save are mocks here. test/long/firewalls reads the real ones.
 import assert from "node:assert/strict";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { suite, test } from "mocha";
 import { checkOpenedPorts, compareAccess } from "../doctor/check-exposure.ts";
 import { type RunTool, readHostFirewall } from "../firewall/host-firewall.ts";
 import { describeAccess, digestAccess, listPlaces } from "../firewall/site-access.ts";
 import {
   type ClientPlan,
+  checkNewAddresses,
   choosePorts,
   type Entrance,
+  listHostPorts,
   listOpened,
   planFirstHost,
   planLikeModel,
@@ -78,6 +82,29 @@ async function accessOf(host: Firewall) {
 const commandsOf = ({ steps }: ClientPlan) =>
   steps.flatMap(({ run }) => run.map(({ words }) => words.join(" ")));
 const printedBy = ({ notes }: ClientPlan) => notes.map(({ command }) => command).join("\n");
+
+suite("a new virtual address", () => {
+  const dropAt = (ip: string, port: number) => `-A INPUT -d ${ip} -p tcp --dport ${port} -j DROP`;
+  const check = async (...rules: readonly string[]) => {
+    const entrance = await enter({
+      iptables: ["*filter", ":INPUT ACCEPT [0:0]", ...rules].join("\n"),
+    });
+    return checkNewAddresses(entrance, ["80/tcp", "9100/tcp"], ["192.0.2.20"]).obstacles.join();
+  };
+
+  test("must not bypass the rule of any port, until that is extended", async () => {
+    assert.match(await check(dropAt("192.0.2.18", 9100)), /port 9100\/tcp at 192.0.2.18, but not/);
+    assert.equal(await check(dropAt("192.0.2.18", 9100), dropAt("192.0.2.20", 9100)), "");
+  });
+
+  test("concerns the programs that listen on all addresses", async () => {
+    const [any, local] = [createSocket("udp4").bind(0), createSocket("udp4").bind(0, "127.0.0.1")];
+    await Promise.all([once(any, "listening"), once(local, "listening")]);
+    const found = [any, local].map((one) => listHostPorts().includes(`${one.address().port}/udp`));
+    for (const one of [any, local]) one.close();
+    assert.deepEqual(found, [true, false]);
+  });
+});
 
 suite("init: ports for clients", () => {
   const libvirt = listed(

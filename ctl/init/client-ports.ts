@@ -4,6 +4,7 @@
  * with the command in a note.
  */
 import { addressFamily } from "../../base/index.ts";
+import { readListening, readUdpSockets } from "../../linux/host-checks/index.ts";
 import type { OpenedPort } from "../doctor/check-exposure.ts";
 import { isSubset } from "../firewall/address-sets.ts";
 import type { HostFirewall } from "../firewall/host-firewall.ts";
@@ -140,6 +141,14 @@ export function planLikeModel(
   };
 }
 
+/** The ports at which any program of this host would also answer at a new address. */
+export function listHostPorts(): readonly string[] {
+  const sockets = { tcp: readListening(), udp: readUdpSockets() };
+  return Object.entries(sockets).flatMap(([protocol, all]) =>
+    all.flatMap(({ ip, port }) => (ip === "0.0.0.0" || ip === "::" ? `${port}/${protocol}` : [])),
+  );
+}
+
 /** Finds new virtual addresses that would bypass rules which name the present addresses. */
 export function checkNewAddresses(
   { firewall, places }: Entrance,
@@ -147,7 +156,7 @@ export function checkNewAddresses(
   ips: readonly string[],
 ): ClientPlan {
   const accessAt = (place: Place): SiteAccess => ({
-    ...describeAccess(firewall, needs, [{ ...place, name: "" }]),
+    ...describeAccess(firewall, [...new Set(needs)], [{ ...place, name: "" }]),
     places: [""],
   });
   const found = places
@@ -160,10 +169,12 @@ export function checkNewAddresses(
           one.nic === place.nic &&
           addressFamily(one.ip) === addressFamily(place.ip),
       );
-      // A rule that opens the new address by its number is the operator's choice.
-      const isNamed = findGaps(accessAt(toUnnamed(place)), accessAt(place)).length > 0;
-      if (present === undefined || isNamed) return [];
-      const limits = findGaps(accessAt(present), accessAt(place)).map(({ limit }) => limit);
+      if (present === undefined) return [];
+      const gapsTo = (model: Place) =>
+        findGaps(accessAt(model), accessAt(place)).map(({ limit }) => limit);
+      // A rule that opens a port at the new address by its number is the operator's choice.
+      const named = gapsTo(toUnnamed(place)).map(({ need }) => need);
+      const limits = gapsTo(present).filter(({ need }) => !named.includes(need));
       return limits.length === 0 ? [] : [{ from: present.ip, to: place.ip, limits }];
     });
   return {

@@ -7,6 +7,7 @@ import {
   type ClientPlan,
   checkNewAddresses,
   type Entrance,
+  listHostPorts,
   planFirstHost,
   planLikeModel,
 } from "./client-ports.ts";
@@ -48,7 +49,7 @@ export async function planInitPorts(
   const fresh = addition.addresses.filter(({ ip }) => live.every((one) => one.ip !== ip));
   const bypass = checkNewAddresses(
     entrance,
-    needs,
+    [...needs, ...listHostPorts()],
     fresh.map(({ ip }) => ip),
   );
   if (bypass.obstacles.length > 0 && !call.has("force")) {

@@ -53,7 +53,13 @@ import {
   runStep,
   topOf,
 } from "./change-record.ts";
-import { planLikeModel } from "./client-ports.ts";
+import {
+  type ClientPlan,
+  checkNewAddresses,
+  type Entrance,
+  listHostPorts,
+  planLikeModel,
+} from "./client-ports.ts";
 import { answerFirstHost, notWaiting, provisionalName, renameNode } from "./greet-peer.ts";
 import { listUnmet, NO_NEEDS, namePaths, planNeeds } from "./host-needs.ts";
 import { lookAtAgent, lookAtHost } from "./look-at-host.ts";
@@ -135,9 +141,7 @@ async function planJoin(call: Call, line: JoinLine) {
   ]);
   const isWhole = agent.isRunning && listHolds(await call.getCib()).length === 0;
   const opening = planFirewall(look);
-  // The first host confirms its description only in the greeting, which a member has behind it.
-  const model = { name: first, access: recipe.access, mayOpen: !isMember };
-  const clients = planLikeModel(entrance, listNeeds(recipe), model);
+  const clients = planJoinPorts(entrance, recipe, isMember);
   const ca = planWitnessCa(join(paths.etc, WITNESS_CA), isMember ? "" : recipe.witnessCa);
   const certbot = planJoinedCertbot(line.renewals, first);
   const ofSite = [...planNeeds(needs), ...(await planSelinux(needs.selinux))];
@@ -159,7 +163,6 @@ async function planJoin(call: Call, line: JoinLine) {
       ...listMissingApplications(needs, first),
       ...notes,
       ...clients.notes,
-      ...(clients.obstacles.length > 0 ? [noteNewSecret(first)] : []),
       ...ofNics,
       ...noteLarge(large),
       ...certbot.notes,
@@ -176,6 +179,26 @@ async function planJoin(call: Call, line: JoinLine) {
   const saved = [...copied.filter((path) => !large.includes(path)), ...certbot.files];
   const parts = { opening, clients, preparing, starting, atBoot };
   return { plan, parts, pair, states, saved, isMember, isWhole };
+}
+
+function planJoinPorts(
+  entrance: Entrance,
+  recipe: JoinLine["recipe"],
+  isMember: boolean,
+): ClientPlan {
+  const { from, access, addresses } = recipe;
+  // The first host confirms its description only in the greeting, which a member has behind it.
+  const model = { name: from, access, mayOpen: !isMember };
+  const plan = planLikeModel(entrance, listNeeds(recipe), model);
+  // The first host decides on the servers' ports. Other programs here get the addresses too.
+  const others = listHostPorts().filter((need) => !access?.needs.includes(need));
+  const bypass = checkNewAddresses(entrance, others, isMember ? [] : addresses.map(({ ip }) => ip));
+  const renewal = plan.obstacles.length > 0 ? [noteNewSecret(from)] : [];
+  return {
+    ...plan,
+    notes: [...plan.notes, ...renewal, ...bypass.notes],
+    obstacles: [...plan.obstacles, ...bypass.obstacles],
+  };
 }
 
 async function joinPair(call: Call, line: JoinLine): Promise<void> {

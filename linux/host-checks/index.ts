@@ -39,6 +39,7 @@ export {
   readListening,
   readListenRows,
   readSocketLink,
+  readUdpSockets,
   socketLinksOf,
   socketsOf,
   type WantedPort,

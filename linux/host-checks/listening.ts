@@ -62,6 +62,14 @@ export function readListening(): ListeningSocket[] {
   });
 }
 
+/** The ports of the UDP sockets that have no peer, by the address that they are bound to. */
+export function readUdpSockets(): Pick<ListeningSocket, "ip" | "port">[] {
+  const tables = ["/proc/net/udp", "/proc/net/udp6"].map(readText).join("\n");
+  return [...tables.matchAll(/^ *\d+: (\w+):(\w{4}) 0+:0000 /gm)].map(([, ip = "", port = ""]) => {
+    return { ip: parseHexAddress(ip) ?? "", port: Number.parseInt(port, 16) };
+  });
+}
+
 function readTable(path: string): string {
   const file = openSync(path, "r");
   try {

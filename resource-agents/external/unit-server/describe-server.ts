@@ -14,7 +14,7 @@ import { findProgram } from "../../../linux/find-program.ts";
 import {
   checkPorts,
   type ListeningSocket,
-  readText,
+  readUdpSockets,
   stampFile,
   statOf,
 } from "../../../linux/host-checks/index.ts";
@@ -97,18 +97,12 @@ export function locateProgram(name: string): string | null {
 export async function describeServed({ context, unit, settings }: UnitServer) {
   const facts = await recallUnit(context, unit);
   const served = toServed(facts === null ? [] : listClientSockets(facts, settings.ports), settings);
-  const bound = readUdpPorts();
+  const bound = new Set(readUdpSockets().map(({ port }) => port));
   // Only beside a TCP port: an outgoing query has an unconnected socket too.
   const udpListeners = served.listeners
     .filter(({ port }) => bound.has(port))
     .map(({ host, port, speaks }) => ({ host, port, isQuic: speaks === "https" || port === 443 }));
   return { ...served, udpListeners };
-}
-
-function readUdpPorts(): ReadonlySet<number> {
-  const tables = ["/proc/net/udp", "/proc/net/udp6"].map(readText).join("\n");
-  const rows = tables.matchAll(/^ *\d+: \w+:(\w{4}) 0+:0000 /gm);
-  return new Set([...rows].map(([, port = ""]) => Number.parseInt(port, 16)));
 }
 
 /** The listeners as the kernel has them. For a server that does not run, its ports stand in. */
