@@ -2,6 +2,7 @@
  * Finds the content of a joining host that may be replaced or removed. The rest stays, because the
  * host may have served before, and may have the only copy of what an application has written.
  */
+import { dirname } from "node:path";
 import { byPath, type Revision } from "../../agent/core/deployment/index.ts";
 import { diffContent } from "../plan/content-changes.ts";
 import type { ContentSurvey } from "../plan/plan-content.ts";
@@ -25,14 +26,23 @@ export async function findOutdated(
   const differing = diffContent(own, byPath(source.scan.files)).flatMap(({ from, to }) =>
     from === null || from.kind === "folder" ? [] : { from, to },
   );
-  if (differing.length === 0) return new Set();
+  // A start page hides an application's `index.php`, also in a root that the server can write to.
+  const written = diffContent(byPath(target.scan.data), byPath(source.scan.data)).flatMap(
+    ({ from }) => (from !== null && source.served.includes(dirname(from.path)) ? from : []),
+  );
+  if (differing.length + written.length === 0) return new Set();
   // A peer of release 0.9.0 cannot tell. As under that release, the source's files count.
   if (!given.hasOrigins)
     return new Set(differing.flatMap(({ from, to }) => (to && isUndeployed ? from.path : [])));
   const entries = differing.map(({ from }) => from);
   const [ours, theirs] = await Promise.all([
     ask(host, source.node, { kind: "origins", layout, entries, withStock: false }),
-    ask(host, target.node, { kind: "origins", layout, entries, withStock: true }),
+    ask(host, target.node, {
+      kind: "origins",
+      layout,
+      entries: [...entries, ...written],
+      withStock: true,
+    }),
   ]);
   const older = differing.flatMap(({ from, to }, at) => {
     const isOlder = (theirs.writtenAtMs[at] ?? 0) <= (ours.writtenAtMs[at] ?? 0);

@@ -56,6 +56,7 @@ export function scanContent(
 ): ContentScan {
   const locate = locateContent(layout);
   const left = new Map(layout.left.map(({ path, why }) => [path, why]));
+  const included = new Set(layout.left.flatMap(({ path, isData }) => (isData ? path : [])));
   const [unlisted, large, unsafe]: [string[], string[], string[]] = [[], [], []];
   const list = (top: string, room: Size, isData: boolean): readonly string[] => {
     const [found, size]: [string[], Size] = [[], { files: 0, bytes: 0 }];
@@ -67,7 +68,9 @@ export function scanContent(
       const isLost = stat === null && isUnnameable(path);
       if (isLost && !isData && !isExcluded(limits, path)) unsafe.push(path);
       if ((stat === null && why !== "other" && !isLost) || isTemporary(path)) return "pass";
-      const isLeft = why !== undefined && !(isData && path === top);
+      // Only one host may let its server write to the outer of two nested places.
+      const isOwn = isData && (path === top || (why === "writable" && !included.has(path)));
+      const isLeft = why !== undefined && !isOwn;
       if (stat === null || isLeft || kindOf(stat) === null || isExcluded(limits, path)) {
         unlisted.push(path);
         return "pass";
@@ -102,7 +105,6 @@ export function scanContent(
     return [];
   });
   const rooms = { uploads: { ...SEED_MAX }, data: { ...COPIED_MAX } };
-  const included = new Set(layout.left.flatMap(({ path, isData }) => (isData ? path : [])));
   const data = unlisted
     .filter((path) => left.get(path) === "writable")
     .flatMap((path) => list(path, included.has(path) ? rooms.data : rooms.uploads, true));

@@ -316,8 +316,12 @@ function planCopy(survey: ContentSurvey, request: ContentRequest, scans: Scans) 
     ...listWithheld(layout, scans, { common, seeded }),
   ];
   const unmet = staying.flatMap(({ path, why }) => (why === "both" ? path : []));
-  const changes = [...merged.changes, ...carried.filter(({ path }) => !seeded.has(path))].sort(
-    (a, b) => compareText(a.path, b.path),
+  const stock = diffContent(target.data, source.data).filter(({ path }) =>
+    survey.outdated?.has(path),
+  );
+  const written = carried.filter(({ path }) => !seeded.has(path) && !survey.outdated?.has(path));
+  const changes = [...merged.changes, ...stock, ...written].sort((a, b) =>
+    compareText(a.path, b.path),
   );
   return { ...merged, changes, node: target.node, unmet, uncopied, rivals };
 }
