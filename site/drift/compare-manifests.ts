@@ -1,6 +1,6 @@
 /** Compares three states of each path: this host's, the other host's, and the last common one. */
 
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import type { KeyedEntry } from "../../agent/core/deployment/index.ts";
 import {
   compareText,
@@ -12,7 +12,7 @@ import {
 import { isUnnameable } from "../plan/content-layout.ts";
 import { chooseBase, isSameEntry, type Shared, whoChangedPath } from "../plan/three-way.ts";
 import { type CommonState, toCommon } from "./baseline.ts";
-import { excuseDifference, type Mismatch } from "./harmless-differences.ts";
+import { excuseDifference, isOfAccess, type Mismatch } from "./harmless-differences.ts";
 import type { Found, HostView } from "./host-view.ts";
 
 export type Hosts = Readonly<Record<"here" | "there", HostView>>;
@@ -118,8 +118,16 @@ class ManifestComparer {
       path,
       changedOn,
       isLost: changedOn !== changed,
-      excuse: excuseDifference(mismatch),
+      excuse: this.#isRuleOfShared(mismatch) ? null : excuseDifference(mismatch),
     };
+  }
+
+  /** A `.htaccess` file among uploads may lock a folder, which the other host then still serves. */
+  #isRuleOfShared(mismatch: Mismatch): boolean {
+    const { path } = mismatch.here;
+    if (basename(path) !== ".htaccess" || isOfAccess(mismatch)) return false;
+    const isOnBoth = Object.values(this.#hosts).every((one) => one.entries.has(dirname(path)));
+    return isOnBoth && excuseDifference(mismatch) === "writable";
   }
 
   /**

@@ -141,6 +141,17 @@ suite("comparing a site on two hosts", () => {
     assert.deepEqual((await quietly()).listed, ["www/uploads writable"]);
   });
 
+  test("a .htaccess file among uploads warns if both hosts have its folder", async () => {
+    pair.put("both", { "www/uploads": 0o777, "www/uploads/bills/1.pdf": "bill" });
+    pair.put("ip1", { "www/uploads/new/.htaccess": "Require all denied" });
+    assert.deepEqual((await quietly()).listed, ["www/uploads writable"]);
+    pair.put("ip1", { "www/uploads/bills/.htaccess": "Require all denied" });
+    assert.match(
+      (await warnings()).join(),
+      /^ip2 is behind ip1: .*www\/uploads\/bills\/.htaccess$/,
+    );
+  });
+
   test("what healthy pairs have is listed without a warning", async () => {
     pair.put("ip1", { "conf/main.conf.bak": "", "www/who": "I am ip1", "www/.git/HEAD": "" });
     pair.put("ip2", { "www/.well-known/acme-challenge/token": "", "www/who": "I am ip2" });

@@ -149,6 +149,13 @@ db = sqlite3.connect(sys.argv[1]); db.executescript(sys.argv[2]); os._exit(0)`;
     });
   }
 
+  test("uploads that a release reaches through a link are missing too", async () => {
+    useUnit({ "app/release": "folder" }, [], []);
+    pair.put("both", { "app/release/attachments": "-> ../shared/att", "app/release/main": "" });
+    pair.put("ip1", pictures("app/shared/att", 20));
+    assert.deepEqual(await missing(), ["ip2 lacks app/shared/att"]);
+  });
+
   test("a copy keeps what it replaces, and counts although its source goes on", async () => {
     useUnit({}, ["shop"]);
     pair.put("ip2", { "shop/orders.jsonl": "own\n" });

@@ -183,8 +183,9 @@ class PlaceFinder {
       const isTop = path === top.path;
       if (this.#seen.has(path) || (!isTop && !this.#maySearch(path))) return "pass";
       const stat = lstatOf(held);
-      if (stat === null || !(stat.isDirectory() || stat.isFile())) return "pass";
       const named = { name: top.name + path.slice(top.path.length), path };
+      if (stat?.isSymbolicLink()) this.#addLinked(path);
+      if (stat === null || !(stat.isDirectory() || stat.isFile())) return "pass";
       const isInPlace = findInnermost(this.#places, path) !== undefined;
       if (!isTop && isNamedLikeData(path, stat.isDirectory()) && this.#mayBeWritten(path, stat)) {
         this.#add(named, { isWritten: this.#isWritten(path, stat) });
@@ -200,6 +201,18 @@ class PlaceFinder {
     };
     const entriesMax = Math.min(this.#entriesLeft, isWatched ? Infinity : ENTRIES_MAX.writable);
     walk(top.path, { entriesMax, isData: true, visit, onUnread: () => "pass" });
+  }
+
+  /** A release reaches the data that all releases share through a link. */
+  #addLinked(link: string): void {
+    const { path } = this.#local.locate(link);
+    const stat = findInnermost(this.#places, path) ? null : this.#look(path);
+    if (stat === null || !this.#mayBeWritten(path, stat)) return;
+    if ([link, path].some((name) => isNamedLikeData(name, stat.isDirectory())))
+      this.#add(
+        { name: path, path },
+        { isWritten: [link, path].some((one) => this.#isWritten(one, stat)) },
+      );
   }
 
   #maySearch(path: string): boolean {
