@@ -1,6 +1,6 @@
 /** `cluster join`: writes the cluster files on the second host, and backs up its old state. */
 
-import { existsSync, mkdirSync, renameSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, renameSync } from "node:fs";
 import { dirname, join as pathOf } from "node:path";
 import { REVISIONS_FOLDER } from "../../../agent/core/deployment/index.ts";
 import { type ClusterTexts, encodeJoinToken, parseAuthkeys } from "../../../agent/wire/index.ts";
@@ -108,8 +108,10 @@ export function saveKeptFiles({ paths, terminal }: Pick<Session, "paths" | "term
   const kept = pathOf(paths.lib, REVISIONS_FOLDER, "kept");
   if (!existsSync(kept)) return;
   const time = new Date().toISOString().replace(/[-:]|\..*/g, "");
-  const folder = pathOf(paths.lib, REMOVED_FOLDER, `replaced-${time}`);
-  mkdirSync(dirname(folder), { recursive: true, mode: 0o700 });
+  const start = pathOf(paths.lib, REMOVED_FOLDER, `replaced-${time}-`);
+  mkdirSync(dirname(start), { recursive: true, mode: 0o700 });
+  // A script may get here twice in one second.
+  const folder = mkdtempSync(start);
   renameSync(kept, folder);
   terminal.out(`The files that the join and deployments had replaced here are in ${folder}`);
 }

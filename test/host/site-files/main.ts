@@ -34,10 +34,9 @@ for (const seed of seeds) {
     console.log(await search.explain(seed, played, values.verbose));
   } else if (values.verbose) console.log(renderPlayed(seed, played, true));
   else if (isFailed) {
-    const command = played.trace.findLast(({ output }) => output !== undefined)?.line;
-    console.log(
-      `seed ${seed}: ${properties.join(", ")}; ${command}; ${played.violations[0]?.text}`,
-    );
+    const { line, output = "" } = played.trace.findLast((one) => one.output !== undefined) ?? {};
+    console.log(`seed ${seed}: ${properties.join(", ")}; ${line}; ${played.violations[0]?.text}`);
+    console.log(`  ${output.trim().split("\n").at(-1)}`);
   }
 }
 await search.close();
