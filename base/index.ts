@@ -119,8 +119,8 @@ export {
 } from "./selinux-settings.ts";
 export {
   isAction,
+  listLocalGroups,
   looksLikeAction,
-  looksLikeQueue,
   type ServedCounters,
   type ServedFolder,
   type ServedGroup,

@@ -6,6 +6,10 @@ export interface ServedPage {
   /** "": the site has no name. */
   readonly site: string;
   readonly path: string;
+  /** True if the operator has named it for probes. */
+  readonly isChosen?: boolean;
+  /** True if only this very path is proxied, and none below it. */
+  readonly isExact?: boolean;
   /** The group that gets its requests. Absent: none, or unknown. */
   readonly group?: string;
   /** Whether it is proxied; local FastCGI and the like are not. Absent: if it has a group. */
@@ -50,6 +54,8 @@ export interface ServedGroup {
   readonly members: readonly { readonly host: string; readonly port: number }[];
   /** Absent: HTTP. A backend of plain TCP may count a connection without a login against a host. */
   readonly speaks?: "tcp" | "udp";
+  /** True for an application on the same host. The `host` of a unix socket is its path. */
+  readonly isLocal?: boolean;
   /** See `ServedSource.address`. Absent: the kernel chooses it. */
   readonly source?: string;
 }
@@ -88,7 +94,7 @@ export interface ServedParts {
   readonly listeners: readonly ServedListener[];
   readonly udpListeners?: readonly ServedUdpListener[];
   readonly groups: readonly ServedGroup[];
-  /** The groups that have a backend on loopback. They are not in `groups`, and are not probed. */
+  /** The groups that have a backend on loopback. They are not in `groups`. */
   readonly loopbackGroups?: readonly ServedGroup[];
   readonly sources?: readonly ServedSource[];
   readonly logs?: readonly ServedLog[];
@@ -98,6 +104,26 @@ export interface ServedParts {
   readonly applications?: readonly string[];
 }
 
+/** The applications on a server's own host that take HTTP or FastCGI, as groups of backends. */
+export function listLocalGroups(served: ServedParts): readonly ServedGroup[] {
+  const { listeners, loopbackGroups = [], applications = [] } = served;
+  // An ACME client listens only while it renews.
+  const ofAcme = listeners.flatMap(({ pages }) =>
+    pages.flatMap(({ path, group }) => (path.includes("acme-challenge") ? (group ?? []) : [])),
+  );
+  const taken = [...listeners, ...loopbackGroups.flatMap(({ members }) => members)];
+  const alone = [...new Set(applications)].flatMap((name): readonly ServedGroup[] => {
+    if (name.startsWith("/")) return [{ name, members: [{ host: name, port: 0 }] }];
+    const [, host, digits] = /^\[?(.+?)\]?:(\d+)$/.exec(name) ?? [];
+    const port = Number(digits);
+    const isNew = host !== undefined && taken.every((one) => one.port !== port);
+    return isNew ? [{ name, members: [{ host, port }] }] : [];
+  });
+  return [...loopbackGroups, ...alone]
+    .filter(({ name, speaks }) => speaks === undefined && !ofAcme.includes(name))
+    .map((group) => ({ ...group, isLocal: true }));
+}
+
 /** Words in a path whose request does something: many frameworks run GET's handler for HEAD. */
 const ACTIONS = `(?:log|sign)[_-]?(?:out|off) jobs? cron run exec trigger delete remove purge flush
   reset send unsubscribe (?:web)?hooks? shutdown restart reload`;
@@ -105,24 +131,20 @@ const ACTIONS = `(?:log|sign)[_-]?(?:out|off) jobs? cron run exec trigger delete
 const SENSITIVE = `(?:log|sign)[_-]?(?:in|on|up) tasks? clear notify subscribe checkout orders?
   pay(?:ment)?s? callbacks? o?auth2? token sso saml import export sync backup upload admin deploy
   refresh rebuild reindex migrate start stop acme-challenge`;
-/** Words of pages that may hand a message or a piece of work to whoever asks first. */
-const QUEUE = anyWordOf(`(?:long[_-]?)?poll(?:ing)? (?:de)?queues? next pop take pull fetch consume
-  receive claim lease lock wait work messages? events? streams? updates? comet`);
 const [ACTION, ACTION_OR_SENSITIVE] = [anyWordOf(ACTIONS), anyWordOf(`${ACTIONS} ${SENSITIVE}`)];
 
 /** True for a path that only the operator may have requested, such as `/logout`. */
 export function isAction(path: string): boolean {
-  return ACTION.test(path);
+  return ACTION.test(splitCamelCase(path));
 }
 
 /** True also for one that a probe must not request for no reason, such as `/login`. */
 export function looksLikeAction(path: string): boolean {
-  return ACTION_OR_SENSITIVE.test(path);
+  return ACTION_OR_SENSITIVE.test(splitCamelCase(path));
 }
 
-/** True for a path at which a probe might take what is meant for a client, such as `/next`. */
-export function looksLikeQueue(path: string): boolean {
-  return QUEUE.test(path);
+function splitCamelCase(path: string): string {
+  return path.replace(/([a-z])(?=[A-Z])/g, "$1-");
 }
 
 function anyWordOf(words: string): RegExp {

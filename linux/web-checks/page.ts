@@ -20,7 +20,10 @@ const STREAM_TYPE = /event-stream|x-mixed-replace|ndjson|stream\+json|json-seq|g
 /** A body that is still growing after this long is a stream or a slow download, and no hang. */
 const FLOWING_MS = 300;
 
-/** Gives a request an entry of its own in a cache: its response may have links to 127.0.0.1. */
+/**
+ * Gives a command's request an entry of its own in a cache, where the site has no name and the
+ * response may have links to 127.0.0.1. The watch and the operator's own paths never get it.
+ */
 const OWN_QUERY = "?lb-cluster";
 
 /** Longest time for one request of a monitor. */

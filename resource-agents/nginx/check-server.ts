@@ -87,8 +87,7 @@ function readChecks(server: NginxServer): readonly WebChecksResult[] {
 
 async function checkPages(server: NginxServer, endsAt: number): Promise<ResourceAgentResult> {
   let joined = SUCCEEDED;
-  const isCached = server.config.served.some(({ pages }) => pages[0]?.isCached);
-  const options = { ...fetchOptions(server.context), isCached };
+  const options = fetchOptions(server.context);
   for (const read of readChecks(server)) {
     if (read.kind === "refused") return failed(read.status, read.reason);
     const result = await runChecksUntil(read, options, { endsAt });

@@ -404,9 +404,11 @@ export function findServed(
     const hasPool = [...backendsOf.values()].some(
       (own) => own.length > 1 || /^[a-z]/i.test(own[0]?.args[0] ?? ""),
     );
-    // Unlike those of httpd and HAProxy, nginx's default cache key has no host name.
-    const isCached = outer.some(({ name }) => name.endsWith("_cache_path"));
-    const toPage = (path: string, scopes: readonly Block[]): readonly ServedPage[] => {
+    const toPage = (
+      path: string,
+      scopes: readonly Block[],
+      isExact = false,
+    ): readonly ServedPage[] => {
       const site = named(scopes[1] ?? [], "server_name")[0]?.args[0] ?? "";
       const pass = scopes.at(-1)?.find(({ name }) => PASSES.test(name));
       const target = pass && targetOf(pass, upstreams);
@@ -426,15 +428,16 @@ export function findServed(
         isPassed: pass !== undefined && !isLocalGateway(pass, backends),
         log,
         canEject: hasPool || isNamed,
+        isExact,
+        isCached: isCachedForAllNames(scopes),
         ...limits,
       });
     };
     return servers.flatMap((server) => {
-      const passed = listPassed([outer, server]).flatMap(({ path, scopes }) =>
-        toPage(path, scopes),
+      const passed = listPassed([outer, server]).flatMap(({ path, scopes, isExact }) =>
+        toPage(path, scopes, isExact),
       );
-      const found = passed.length > 0 ? passed : toPage("/", [outer, server]);
-      const pages = isCached ? found.map((page) => ({ ...page, isCached })) : found;
+      const pages = passed.length > 0 ? passed : toPage("/", [outer, server]);
       const given = named(server, "listen").map(({ args }) => args);
       return (given.length === 0 && isHttp ? [["80"]] : given).flatMap((args) => {
         const listen = around.parseListen(args, isHttp);
@@ -449,6 +452,14 @@ export function findServed(
   });
   const groups = gatherGroups(members);
   return { served: joinListeners(all), accessLogs: joinLogs(logs), ...groups, sources };
+}
+
+/** True if the backend learns the name of a site, and the cache's key lacks it, as by default. */
+function isCachedForAllNames(scopes: readonly Block[]): boolean {
+  const hasName = (name: string): boolean =>
+    inherited(scopes, name).some(({ args }) => /\$\{?(?:http_)?host\b/.test(args.join(" ")));
+  const zone = inherited(scopes, "proxy_cache")[0]?.args[0] ?? "off";
+  return zone !== "off" && hasName("proxy_set_header") && !hasName("proxy_cache_key");
 }
 
 const SOURCE_VARIABLES: ReadonlyMap<string, string> = new Map([
@@ -491,13 +502,18 @@ function inherited(scopes: readonly Block[], wanted: string): Block {
 }
 
 /** Locations with a fixed path that pass requests on, each with the blocks that it lies in. */
-function listPassed(outer: readonly Block[]): { path: string; scopes: readonly Block[] }[] {
+function listPassed(
+  outer: readonly Block[],
+): { path: string; scopes: readonly Block[]; isExact: boolean }[] {
   return named(outer.at(-1) ?? [], "location").flatMap(({ args, block }) => {
     if (block === null || /^~/.test(args[0] ?? "")) return [];
     const scopes = [...outer, block];
     const has = (wanted: RegExp): boolean => block.some(({ name }) => wanted.test(name));
     const isAsked = has(ASKED_PASSES) && !has(/^internal$/);
-    return [...(isAsked ? [{ path: args.at(-1) ?? "", scopes }] : []), ...listPassed(scopes)];
+    return [
+      ...(isAsked ? [{ path: args.at(-1) ?? "", scopes, isExact: args[0] === "=" }] : []),
+      ...listPassed(scopes),
+    ];
   });
 }
 

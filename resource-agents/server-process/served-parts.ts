@@ -22,6 +22,8 @@ interface PageFacts {
   readonly spacingMs?: number | null;
   readonly log?: ServedLog | null;
   readonly canEject?: boolean;
+  readonly isExact?: boolean;
+  readonly isCached?: boolean;
   readonly connectionsMax?: number | null;
 }
 
@@ -38,6 +40,8 @@ export function toPages(site: string, path: string, facts: PageFacts = {}): read
       ...(isPassed === Boolean(group) ? {} : { isPassed }),
       ...(spacingMs ? { spacingMs } : {}),
       ...(canEject ? { canEject } : {}),
+      ...(facts.isExact ? { isExact: true } : {}),
+      ...(facts.isCached ? { isCached: true } : {}),
       ...(connectionsMax ? { connectionsMax } : {}),
       ...(log ? { log: log.file } : {}),
     },

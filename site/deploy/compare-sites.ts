@@ -49,7 +49,7 @@ import {
   tryOnStandby,
 } from "./ejecting-pages.ts";
 import { digestBody } from "./page-content.ts";
-import { planProbes } from "./probes.ts";
+import { planProbes, requestPages } from "./probes.ts";
 import { type AgreedLayout, agreeOnLayout, readOwnLayout, scanHosts } from "./survey-content.ts";
 import { hasCovered } from "./survey-hosts.ts";
 
@@ -170,9 +170,7 @@ function openRequester(host: Host, how: Pick<RecordedPages, "gapMs" | "masked">)
   const { gapMs, masked } = how;
   return async ({ node, ip }, some) => {
     const pages = some.map((page) => ({ ...page, host: ip ?? page.host }));
-    return some.length === 0
-      ? []
-      : ask(host, node, { kind: "pages", pages, times: 1, gapMs, masked });
+    return requestPages(host, node, pages, { gapMs, masked });
   };
 }
 

@@ -36,6 +36,7 @@ import {
   probe,
   probeFormer,
   type Reading,
+  requestPages,
   runTrials,
 } from "./probes.ts";
 
@@ -124,7 +125,7 @@ export class Leader {
     const { configs } = gatherEvidence(plan, hosts);
     const ejecting = pages.filter((page) => canEject(configs, page));
     const request = (some: readonly ProbedPage[]) =>
-      ask(this.#host, first, { kind: "pages", pages: some, times: 1, gapMs });
+      requestPages(this.#host, first, some, { gapMs });
     for await (const batch of tryOnStandby(ejecting, request)) {
       for (const [page, answer] of batch) {
         this.#noteStandby(page, answer ? [answer] : []);

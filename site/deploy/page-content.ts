@@ -20,7 +20,7 @@ export async function digestPage(
   const url = `${speaks}://${showHostPort(host, port)}${path}`;
   if (!URL.canParse(url)) return null;
   const headers = { "user-agent": "lb-cluster-watch" };
-  const how = { host: site || "127.0.0.1", timeoutMs, headers, isCached };
+  const how = { host: site || "127.0.0.1", timeoutMs, headers, isCached: isCached && site === "" };
   const page = await fetchPage(new URL(url), how);
   if (page.kind === "failed") return page.cause && { outcome: page.cause };
   const { status, certificate, body } = page;

@@ -8,6 +8,7 @@ import {
   joinPages,
   judgeTrials,
   listPages,
+  type PageAnswer,
   type PageRequest,
   type ProbedPage,
   sparePages,
@@ -16,6 +17,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { ask, type Host, type Plan, type Survey } from "./deploy-host.ts";
 import type { PageEvidence } from "./ejecting-pages.ts";
+import { RefusingBackends } from "./refusing-backends.ts";
 
 /** Most probes of a page, so that each backend of a group gets its turn. */
 const TIMES_MAX = 8;
@@ -30,6 +32,10 @@ const BACKENDS_MAX = 500;
 /** Longest wait for the first results of a server's own checks. */
 const CHECKS_MAX_MS = 8000;
 const CHECKS_POLL_MS = 200;
+const TOO_MANY_REQUESTS = 429;
+
+/** By the host that runs a command, and by the node that sends its requests. */
+const refusing = new WeakMap<Host, Map<string, RefusingBackends>>();
 
 /** A configuration, as one host has read it. */
 export type Reading = Pick<Survey, "served" | "needs" | "identity">;
@@ -63,8 +69,32 @@ export function planProbes(
     !skipped.has(site) ||
     (path === "/" && firsts.has(site)) ||
     requests.some((one) => one.path === path);
-  const pages = joinPages(former.filter(isDue), named.filter(isDue));
+  // The server's own login refuses a request before it reaches the backend of the other pages.
+  const logins = new Set(closed.flatMap(({ path, why }) => (why === "login" ? path : [])));
+  const withoutGroup = ({ group: _, ...page }: ProbedPage): ProbedPage => page;
+  const pages = joinPages(former.filter(isDue), named.filter(isDue)).map((page) =>
+    logins.has(page.path) ? withoutGroup(page) : page,
+  );
   return { ...sparePages(pages, closed, requests), named, gapMs, times };
+}
+
+/** One answer of a host for each entry; null where it has none, or the backend has refused. */
+export function requestPages(
+  host: Host,
+  node: string,
+  pages: readonly ProbedPage[],
+  how: { readonly gapMs: number; readonly masked?: readonly string[] },
+): Promise<readonly PageAnswer[]> {
+  return findRefusing(host, node).request(pages, (some) =>
+    ask(host, node, { kind: "pages", pages: some, times: 1, ...how }),
+  );
+}
+
+function findRefusing(host: Host, node: string): RefusingBackends {
+  const byNode = refusing.get(host) ?? new Map<string, RefusingBackends>();
+  const known = byNode.get(node) ?? new RefusingBackends([...byNode.values()][0]);
+  refusing.set(host, byNode.set(node, known));
+  return known;
 }
 
 /** The answers of one host to each page; none where it cannot be probed there. */
@@ -74,10 +104,7 @@ export async function probe(
   { pages, times, gapMs }: Pick<Probing, "times" | "gapMs"> & { pages: readonly ProbedPage[] },
 ): Promise<readonly Trial["after"][]> {
   const all = pages.flatMap((page) => Array.from({ length: times }, () => page));
-  const isVain = node === null || all.length === 0;
-  const answers = isVain
-    ? []
-    : await ask(host, node, { kind: "pages", pages: all, times: 1, gapMs });
+  const answers = node === null ? [] : await requestPages(host, node, all, { gapMs });
   return pages.map((_page, at) =>
     answers.slice(at * times, (at + 1) * times).filter((one) => one !== null),
   );
@@ -133,18 +160,24 @@ export async function runTrials(
     const answers = await probe(host, at, how);
     for (const [index, page] of how.pages.entries()) {
       const old = trials.get(page) ?? { page, before: [], after: [] };
-      trials.set(page, { ...old, [side]: [...old[side], ...(answers[index] ?? [])] });
+      // A rate limit says nothing about the files, and its refusal is not repeated.
+      const own = (answers[index] ?? []).filter(({ status }) => status !== TOO_MANY_REQUESTS);
+      trials.set(page, { ...old, [side]: [...old[side], ...own] });
     }
   };
   const pages = [...trials.keys()];
   const isOfTwin = (page: ProbedPage): boolean => trials.get(page)?.isOwnBefore !== true;
+  if (fresh !== null) findRefusing(host, fresh).noteNewFiles();
   await add("after", fresh, { ...probing, pages });
   // A listener at an address of the service can be probed only on the host that has it.
   const away = pages.filter((page) => sides.isTwinFresh && trials.get(page)?.after.length === 0);
   await add("after", twin, { ...probing, pages: away });
   const endsAtMs = performance.now() + TRIALS_MAX_MS;
-  for (let hasDownBackend: boolean | null = null; ; ) {
-    const isLast = performance.now() > endsAtMs;
+  const countAnswers = () => [...trials.values()].reduce((sum, one) => sum + one.after.length, 0);
+  for (let hasDownBackend: boolean | null = null, counted = -1; ; ) {
+    // A round gets no answer if its backends have refused the last one.
+    const isLast = performance.now() > endsAtMs || counted === countAnswers();
+    counted = countAnswers();
     const facts = { node, named: probing.named, hasDownBackend: hasDownBackend === true, isLast };
     const verdicts = judgeTrials([...trials.values()], facts);
     if (verdicts.again.length === 0) return { ...verdicts, trials: [...trials.values()] };

@@ -28,6 +28,9 @@ export interface ProbedPage {
   /** See `ServedPage`. */
   readonly source?: string;
   readonly isCached?: boolean;
+  readonly group?: string;
+  /** True if the operator has named its path. */
+  readonly isRequested?: boolean;
 }
 
 /** A page that the operator adds. Without a port it is asked at each listener. */
@@ -39,7 +42,7 @@ export interface PageRequest {
 
 /** A place where a server waits for clients, with its proxied paths. */
 export interface Listener extends Pick<ProbedPage, "host" | "port" | "speaks"> {
-  readonly pages: readonly Pick<ProbedPage, "site" | "path" | "source" | "isCached">[];
+  readonly pages: readonly Pick<ProbedPage, "site" | "path" | "source" | "isCached" | "group">[];
 }
 
 /** An outcome of the service watch with its HTTP status, if any; null: it could not be asked. */
@@ -68,12 +71,17 @@ export function listPages(listeners: readonly Listener[], requests: readonly Pag
       return source === undefined || place.speaks === "tcp" ? {} : { source };
     };
     const hasSource = pages.some(({ source }) => source !== undefined);
-    return [{ site, path: "/" }, ...asked].map((page) => ({
-      ...place,
-      ...page,
-      ...(hasSource && sourceOf(page)),
-      ...(pages[0]?.isCached && { isCached: true }),
-    }));
+    const hasCache = pages.some(({ isCached }) => isCached);
+    return [{ site, path: "/" }, ...asked].map((page) => {
+      const isRequested = requested.some(({ path }) => path === page.path);
+      return {
+        ...place,
+        ...page,
+        ...(hasSource && sourceOf(page)),
+        ...(isRequested && { isRequested }),
+        ...(hasCache && { isCached: !isRequested }),
+      };
+    });
   });
 }
 

@@ -321,7 +321,6 @@ export {
   HOST_ONLY,
   type Impact,
   LOSS_TESTED,
-  type LoggedPage,
   OUTCOME_GRADES,
   type ProbeState,
   parseServiceCause,

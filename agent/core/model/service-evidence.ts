@@ -146,13 +146,6 @@ export interface WatchedGroup {
   readonly pages: readonly string[];
 }
 
-/** A page from the access log that clients have fetched, and that a probe may request. */
-export interface LoggedPage {
-  readonly resource: ResourceId;
-  readonly site: string;
-  readonly path: string;
-}
-
 /**
  * The clients that meet a bad outcome. `most`, `some`: they were seen to. `none`: they are served,
  * or do not use that part. `unknown`: no client has come, or the server records nothing.
@@ -214,16 +207,14 @@ export interface ClientReport {
    * first. Absent in release 0.3.0.
    */
   readonly pages?: Readonly<Record<string, "works" | "fails" | "wanted">>;
-  /** Keys of the pages that answer this host's probes at once. Absent before 0.9.0. */
+  /** Keys of the pages at which a timeout is a failure. Absent before 0.9.0. */
   readonly prompt?: readonly string[];
   /** Keys of the pages that have just answered here, while they wait there. Absent: none. */
   readonly passing?: readonly string[];
   /** Keys of the pages that both hosts are to fetch with their bodies. Absent: none. */
   readonly bodies?: readonly string[];
-  /** Pages that fail for several clients, which both hosts are to probe. Absent: none. */
-  readonly brokenPages?: readonly LoggedPage[];
-  /** Pages that clients use much, which the standby is to time. Absent: none. */
-  readonly busyPages?: readonly LoggedPage[];
+  /** Keys of the prefixes at which clients fail or wait. Absent in release 0.9.0. */
+  readonly troubledPages?: readonly string[];
   /** These two follow the address to the other host. Absent: none. */
   readonly failingParts?: readonly FailingPart[];
   readonly unreached?: readonly UnreachedPort[];
@@ -262,7 +253,7 @@ export interface WatchedService {
   }[];
   /** Own addresses of the peer; empty: it is not to be probed. */
   readonly peerAddresses: readonly string[];
-  /** Paths to probe; empty: those that the servers pass on. */
+  /** The operator's paths to probe; empty: the roots of the sites, and their proxied prefixes. */
   readonly paths: readonly string[];
   /** Ports and beginnings of paths that are left out. */
   readonly skipped: readonly string[];
@@ -270,12 +261,11 @@ export interface WatchedService {
   readonly movesRoutes: boolean;
   /** The peer's results for its pages. */
   readonly peerPages?: NonNullable<ClientReport["pages"]>;
-  /** The peer's `prompt`, `passing`, `bodies`, `brokenPages` and `busyPages`. */
+  /** The peer's `prompt`, `passing`, `bodies` and `troubledPages`. */
   readonly peerPrompt?: readonly string[];
   readonly peerPassing?: readonly string[];
   readonly peerBodies?: readonly string[];
-  readonly peerBrokenPages?: readonly LoggedPage[];
-  readonly peerBusyPages?: readonly LoggedPage[];
+  readonly peerTroubledPages?: readonly string[];
   /** The peer's `reached` and `hasLoss`. */
   readonly peerReached?: readonly ResourceId[];
   readonly hasPeerLoss?: boolean;

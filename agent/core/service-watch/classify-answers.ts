@@ -2,14 +2,14 @@
 
 import type { Prober } from "./prober-state.ts";
 import { judgePart } from "./proofs.ts";
-import { describeErring, isHanging } from "./server-parts.ts";
+import { describeErring } from "./server-parts.ts";
 import type { TrafficSample } from "./traffic.ts";
 
 const LOST: readonly string[] = ["notFound", "missing"];
 
 /**
  * Only a probe can tell what some statuses mean: a 404 is a failure where files have been lost,
- * so is an abandoned request where bodies or a page from the log hang, and a 503 is none during
+ * so is an abandoned request where bodies hang, and a 503 is none during
  * planned maintenance. `judgePart` decides which errors are those of the server.
  */
 export function classifyAnswers(prober: Prober, server: TrafficSample["servers"][number]) {
@@ -25,9 +25,7 @@ export function classifyAnswers(prober: Prober, server: TrafficSample["servers"]
     );
     const lost = isLost ? (part.notFound ?? 0) : 0;
     const planned = turns.some(({ told }) => told?.outcome === "maintenance") ? part.bad : 0;
-    const isHung = turns.some(
-      (one) => one.bad?.isOfSize || (one.probe.isLearned && isHanging(one)),
-    );
+    const isHung = turns.some((one) => one.bad?.isOfSize);
     const hung = isHung ? (part.abandoned ?? 0) : 0;
     const errors = part.bad - planned + (planned > 0 ? 0 : (part.unproven ?? 0));
     const verdict = errors === 0 ? "all" : judgeErrors(prober, server.resource, part.name);

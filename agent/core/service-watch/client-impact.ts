@@ -79,7 +79,7 @@ export function impactOf(traffic: Traffic, failed: FailedProbe): Impact {
     measureErrors(traffic, failed) ?? measureSuccesses(traffic, failed),
     measurePages(traffic, failed),
     // A part that is only busy would finish some requests.
-    mayBeLoad(failed) && failed.isPartHanging && !probe.isLearned ? "some" : "none",
+    mayBeLoad(failed) && failed.isPartHanging ? "some" : "none",
   ];
   return WORST_FIRST.find((one) => impacts.includes(one)) ?? "none";
 }
@@ -120,8 +120,7 @@ function measureErrors(traffic: Traffic, failed: FailedProbe): "most" | "some" |
   if (total === undefined || (mayBeLoad(failed) && judge(total) === "served")) return null;
   const parts = listParts(traffic.watched, probe).filter((one) => !isShed(total, probe, one));
   const failing = parts.filter((one) => fails(one, failed) && hasShare(traffic, one, SHARE.large));
-  if (failing.length === 0)
-    return parts.some((one) => isMainPageBroken(one, failed)) ? "some" : null;
+  if (failing.length === 0) return null;
   const isBulk =
     probe.isMain ||
     (traffic.coverage === "all" && failing.some((one) => hasShare(traffic, one, SHARE.most)));
@@ -147,8 +146,8 @@ function isMuchSpared({ watched }: Traffic, { resource }: Watched): boolean {
 function measureSuccesses(traffic: Traffic, failed: FailedProbe): Impact {
   const { probe, hasWorked, isOfSize, wasUsed } = failed;
   const { subject, means, isMain, parts } = probe;
-  // Only errors can show that clients need these.
-  if (means.kind === "folder" || probe.isLearned) return "none";
+  // Only errors can show that clients need a folder.
+  if (means.kind === "folder") return "none";
   const total = find(traffic.watched, subject.resource, null);
   const isWorking = total !== undefined && (succeeds(total, failed) || isRush(total));
   // A server that finishes requests is working, however long its queue.
@@ -209,12 +208,6 @@ function fails(one: Watched, failed: FailedProbe): boolean {
 function succeeds(one: Watched, { probe, sinceAt }: FailedProbe): boolean {
   const afterMs = probe.subject.kind === "gateway" ? HARMLESS.gatewayAfterMs : HARMLESS.afterMs;
   return judge(one) === "served" || (one.meter.goodAt ?? 0) > sinceAt + afterMs;
-}
-
-/** The main page of a listener counts whatever its share, because not all files look like files. */
-function isMainPageBroken(part: Watched, failed: FailedProbe): boolean {
-  const { isMain, means } = failed.probe;
-  return isMain && means.kind === "page" && isSteady(failed) && part.isPageBroken === true;
 }
 
 function isSteady({ hasWorked, failures }: FailedProbe): boolean {

@@ -12,7 +12,7 @@ import {
   subjectKey,
   type WatchTarget,
 } from "../model/index.ts";
-import { gradeOf, isMet } from "./tracks.ts";
+import { gradeOf, isForbidden, isMet } from "./tracks.ts";
 import { listTelling } from "./traffic.ts";
 
 /** What one node knows. `clients` null: it watches nothing. */
@@ -154,7 +154,9 @@ export function isCountOfClients({ subject }: Pick<ProbeState, "subject">): bool
 
 /** The pages that a host is taken to serve. */
 export function listWorkingPages(view: View): readonly ProbeState[] {
-  return listAll(view).filter((one) => one.subject.kind === "page" && gradeOf(one) < 2);
+  return listAll(view).filter(
+    (one) => one.subject.kind === "page" && gradeOf(one) < 2 && !isForbidden(one),
+  );
 }
 
 /** All states of a view. */

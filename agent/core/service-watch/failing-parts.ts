@@ -54,7 +54,7 @@ export interface PartFacts {
   readonly probeFailedAt: Instant;
   /** True if its errors are logged with their addresses. */
   readonly hasLog: boolean;
-  /** True if a probe has timed out there, which proves nothing: the path has been slow before. */
+  /** True if a probe has timed out there, which proves nothing: the path may be a long poll. */
   readonly isProbeWaiting: boolean;
   /** True if the main page of a listener belongs to it, and hangs. */
   readonly isMainHanging: boolean;
@@ -171,10 +171,10 @@ function findOutage(
     return [{ subject, outcome, detail: toTens(percent), impact: "most", sinceAt }];
   }
   // A server that gives nothing but errors is down, even if it has never been seen to work.
-  const [total, pages] = [traffic.watched, traffic.pages].map((all) => find(all, resource, null));
+  const total = find(traffic.watched, resource, null);
   if (total === undefined || traffic.coverage !== "all" || !hasErred(total.meter)) return [];
-  const isDown = hasOnlyErrors(total) || (pages?.isPageBroken === true && hasOnlyErrors(pages));
-  if (!isDown || (!wasOutage && mayBeOneClient(total.meter, factsOf(resource, null)))) return [];
+  if (!hasOnlyErrors(total) || (!wasOutage && mayBeOneClient(total.meter, factsOf(resource, null))))
+    return [];
   return lastMinute(total.meter, total.meter.clearedAt).bad >= DEGRADED.answers
     ? [{ subject, outcome: "failing", detail: "100", impact: "most" }]
     : [];
@@ -301,7 +301,7 @@ function wasUsedBeside(other: Watched, one: Watched): boolean {
 }
 
 function findErrors(one: Watched, { traffic, facts, former }: Surroundings) {
-  const { meter, isPageBroken } = one;
+  const { meter } = one;
   const { countedAt: now, intervals, goodAt } = meter;
   if (hasOnlyErrors(one) && !mayBeOneClient(meter, facts)) {
     const sinceAt = intervals.find(({ at }) => at > (goodAt ?? now))?.at ?? now;
@@ -320,7 +320,7 @@ function findErrors(one: Watched, { traffic, facts, former }: Surroundings) {
   // The errors of a crawler, or of a client above its limit, come on top of all the successes.
   // Without addresses, a dip in the successes beside one client's errors must be more than chance.
   const areFewer = hasNewErrors(meter, true) && (facts.hasLog || hasLostSuccesses(meter, sinceAt));
-  const isReplacing = former !== undefined || isPageBroken === true || areFewer;
+  const isReplacing = former !== undefined || areFewer;
   const hasWorked = facts.probeFailedAt >= sinceAt || (isReplacing && !facts.isLimited);
   return hasWorked && !hasRecovered(meter, recent)
     ? ({ state: "erratic", percent, usualPercent, sinceAt } as const)

@@ -43,8 +43,7 @@ export {
 export {
   BAN,
   BODY,
-  BROKEN_PAGE,
-  BUSY_PAGE,
+  REFUSED,
   SPOOL,
   TIMEOUT,
   WITNESSES,

@@ -3,6 +3,7 @@ import {
   canProbeFrom,
   hasLogField,
   isSameAddress,
+  listLocalGroups,
   looksLikeAction,
   type ServedFolder,
   type ServedGroup,
@@ -12,13 +13,11 @@ import {
 } from "../../../base/index.ts";
 import {
   type ClientReport,
-  type LoggedPage,
   type ResourceId,
   subjectKey,
   type WatchedService,
   type WatchTarget,
 } from "../model/index.ts";
-import { PROMPT } from "./thresholds.ts";
 
 /** Most subjects of one kind. Those beyond it are not watched. */
 export const SUBJECTS_MAX = 128;
@@ -88,16 +87,10 @@ export interface Probe {
   readonly key: string;
   readonly subject: WatchTarget;
   readonly means: ProbeMethod;
-  /** Null: it is sent only after a sign. */
+  /** Null: it is sent only after a sign. For a page, `allowed-requests.ts` says when. */
   readonly lane: keyof typeof LANES | null;
   /** True for what nearly every client of a listener or of the host depends on. */
   readonly isMain: boolean;
-  /** True for a page that was taken from the access log. */
-  readonly isLearned?: boolean;
-  /** True for one that clients use much, and that is requested only to be timed. */
-  readonly isBusy?: boolean;
-  /** The host that finds out whether a page answers at once. Absent: none, because it is spared. */
-  readonly timedBy?: "either" | "standby";
   /** The parts of its server under which its clients are counted; null: nowhere. */
   readonly parts: readonly string[] | null;
 }
@@ -110,7 +103,6 @@ type Address = ProbeContext["addresses"][number];
 export function planProbes(
   context: ProbeContext,
   otherPorts: ClientReport["otherPorts"],
-  brokenPages: readonly LoggedPage[] = [],
 ): readonly Probe[] {
   const { addresses, skipped } = context;
   if (addresses.length === 0) return [];
@@ -126,7 +118,9 @@ export function planProbes(
         pages.filter((one) => !isSkipped(one, words)).map((one) => one.group),
       );
     const [used, kept] = [groupsOf(server.listeners, []), groupsOf(listeners, skipped)];
-    const groups = server.groups.filter(({ name }) => kept.includes(name) || !used.includes(name));
+    const groups = [...server.groups, ...(state?.runsHere ? listLocalGroups(server) : [])].filter(
+      ({ name }) => kept.includes(name) || !used.includes(name),
+    );
     // One line of a configuration may name thousands of ports.
     return state
       ? { ...server, ...state, groups, listeners: listeners.slice(0, SUBJECTS_MAX) }
@@ -142,18 +136,11 @@ export function planProbes(
   ];
   const groups = servers.flatMap((server) => listGroups(server, addresses));
   const pages = running.flatMap((server) => listPages(server, context)).slice(0, SUBJECTS_MAX);
-  const fromLog = (all: readonly LoggedPage[], more: Partial<Probe>): readonly Probe[] =>
-    all
-      .flatMap((one) => (mayLearn(context, one) ? listLogged(one, pages) : []))
-      .map((one) => ({ ...one, ...more }));
   const kinds = [
     context.movesRoutes ? [] : listNetwork(addresses),
     groups,
     groups.filter(({ isMain }) => isMain).flatMap(listLargePackets),
     pages,
-    // A page that is both busy and broken keeps the later of its two probes.
-    fromLog(context.peerBusyPages ?? [], { isBusy: true, timedBy: "standby", parts: [] }),
-    fromLog(brokenPages, { isLearned: true, timedBy: "either" }),
     ways
       .filter(({ means }) => means.kind === "way")
       .map((one, at) => ({ ...one, isMain: at === 0 })),
@@ -175,11 +162,6 @@ export function partOf({ logs, counters }: ServedParts, page: ServedPage): strin
   if (log === undefined) return null;
   if (!hasLogField(log.format, "path", "request")) return "";
   return hasLogField(log.format, "site") ? page.site + page.path : page.path;
-}
-
-/** False if the operator has chosen the paths to probe, or has excluded this one. */
-export function mayLearn({ paths, skipped }: ProbeContext, page: ServedPage): boolean {
-  return paths.length === 0 && !isSkipped(page, skipped);
 }
 
 function toProbe(subject: WatchTarget, means: ProbeMethod, more: Partial<Probe> = {}): Probe {
@@ -240,27 +222,6 @@ function listLargePackets({ subject, means, parts }: Probe): readonly Probe[] {
   ];
 }
 
-/** The probe of a page from the log. It has the listener and the limits of the path above it. */
-function listLogged(
-  { resource, site, path }: LoggedPage,
-  planned: readonly Probe[],
-): readonly Probe[] {
-  const ofSite = planned.flatMap(({ subject, means, parts }) => {
-    if (means.kind !== "page" || means.speaks === "tcp") return [];
-    const fit = path.startsWith(means.path) ? means.path.length : 0;
-    return subject.resource === resource && means.site === site
-      ? { subject, means, parts, fit }
-      : [];
-  });
-  // The plain port of a site with TLS often only redirects.
-  const secure = ofSite.filter(({ means }) => means.speaks === "https");
-  const [above] = (secure.length > 0 ? secure : ofSite).toSorted((a, b) => b.fit - a.fit);
-  if (above === undefined || above.means.path === path) return [];
-  const { subject, means, parts, fit } = above;
-  const name = subject.name.slice(0, -means.path.length) + path;
-  return [toProbe({ ...subject, name }, { ...means, path }, { parts: fit > 0 ? parts : [] })];
-}
-
 /** The first page of each listener comes before the second of any. */
 function listPages(server: Server, { addresses, paths, skipped }: ProbeContext): readonly Probe[] {
   const ranked = server.listeners.flatMap((listener) => {
@@ -270,6 +231,7 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeContext):
     const loopback = served.every((one) => isSix(one.ip)) ? "::1" : "127.0.0.1";
     const ip = isWildcard(host) ? loopback : held;
     if (ip === undefined) return [];
+    const main = mainPageOf(listener.pages);
     const pages = choosePages(listener, paths).filter(
       (page) =>
         !isSkipped(page, skipped) && canProbeFrom(page.source, (one) => mayUse(one, addresses)),
@@ -278,18 +240,13 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeContext):
       const site = page.site === "" ? (isSix(ip) ? `[${ip}]` : ip) : page.site;
       const name = `${speaks}://${site}${speaks === "tcp" ? "" : page.path}`;
       const part = partOf(server, page);
-      const isRisky = paths.length === 0 && speaks !== "tcp" && looksLikeAction(page.path);
-      const isMain = rank === 0 && !isRisky;
       // Each probe of a limited path takes from what its clients may use.
-      const isSpared = isRisky || (rank > 0 && paths.length === 0 && Boolean(page.spacingMs));
-      const lane = isSpared ? null : "page";
-      // The standby has limits of its own. Under a strict one, probes are too far apart for timing.
-      const isTimed =
-        speaks !== "tcp" && !isRisky && (!isSpared || (page.spacingMs ?? 0) <= PROMPT.ms);
-      const timing = isTimed && ({ timedBy: isSpared ? "standby" : "either" } as const);
-      const more = { lane: speaks === "tcp" ? "knock" : lane, isMain, ...timing } as const;
+      const isRoutine = page.isChosen || (page.path === "/" && (rank === 0 || !page.spacingMs));
+      const lane = speaks === "tcp" ? "knock" : isRoutine ? "page" : null;
+      const more = { lane, isMain: rank === 0 || page === main } as const;
       const subject = { kind: "page", resource: server.resource, name, port } as const;
-      const means = { kind: "page", ip, speaks, ...page } as const;
+      const { isCached: _, ...plain } = page;
+      const means = { kind: "page", ip, speaks, ...plain } as const;
       const probe = toProbe(subject, means, { ...more, parts: part === null ? null : [part] });
       return { probe, rank };
     });
@@ -297,23 +254,46 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeContext):
   return ranked.sort((a, b) => a.rank - b.rank).map(({ probe }) => probe);
 }
 
-/** The main page first. */
-function choosePages({ pages, speaks }: ServedListener, paths: readonly string[]) {
+/** The operator's paths; without any, the root of the first site and then the proxied prefixes. */
+function choosePages(
+  { pages, speaks }: ServedListener,
+  paths: readonly string[],
+): readonly ServedPage[] {
   const main = mainPageOf(pages) ?? { site: "", path: "/" };
   if (speaks === "tcp") return [main];
-  if (paths.length === 0) return [main, ...pages.filter((page) => page !== main)];
+  if (paths.length === 0) {
+    const first = main.path === "/" || main.isChosen ? [main] : [toRoot(main), main];
+    return [...first, ...pages.filter((page) => page !== main)].filter(mayRequest);
+  }
   const own = pages.filter(({ site }) => site === main.site);
   const byLength = own.toSorted((a, b) => b.path.length - a.path.length);
   return paths.map((path) => ({
     ...(byLength.find((one) => path.startsWith(one.path)) ?? main),
     path,
+    isChosen: true,
   }));
 }
 
-/** The root of the first site; without one, its first path that is no action. */
+/** The root of a site that proxies only other paths. It may still reach backends, by a pattern. */
+function toRoot({ site, log, canEject, spacingMs }: ServedPage): ServedPage {
+  return {
+    ...{ site, path: "/", ...(log && { log }) },
+    ...(canEject && { canEject }),
+    ...(spacingMs && { spacingMs }),
+  };
+}
+
+function mayRequest({ site, path, isChosen, isExact, isCached }: ServedPage): boolean {
+  if (isChosen) return true;
+  // Without a name to send, the probe would fill the cache with links to 127.0.0.1.
+  if (isCached && site === "") return false;
+  return path === "/" || !(isExact || looksLikeAction(path));
+}
+
+/** The root of the first site; without one, its first path that may be requested. */
 function mainPageOf(pages: readonly ServedPage[]): ServedPage | undefined {
   const root = pages.find(({ site, path }) => site === pages[0]?.site && path === "/");
-  return root ?? pages.find(({ path }) => !looksLikeAction(path)) ?? pages[0];
+  return root ?? pages.find(mayRequest) ?? pages[0];
 }
 
 /** Each listener at one address, and each address at one listener. */

@@ -7,9 +7,10 @@ import {
   OUTCOME_GRADES,
   type ServiceAnswer,
 } from "../model/index.ts";
+import { isRefusal, noteRefusal } from "./allowed-requests.ts";
 import { impactOf, isStuck } from "./client-impact.ts";
-import { mayWait, passesThere } from "./page-timing.ts";
-import { hasWorked, isEjectedByTrial, isTrial } from "./probe-trials.ts";
+import { mayWait, passesThere } from "./page-timeouts.ts";
+import { hasWorked, isEjectedByTrial, isTrial, mayRunElsewhere } from "./probe-trials.ts";
 import {
   change,
   groupKeyOf,
@@ -24,7 +25,6 @@ import {
   toAnswer,
   withTurn,
 } from "./prober-state.ts";
-import { addPromptness, isPrompt } from "./proofs.ts";
 import { LATE, PASSING, PING_RUN, RUN, STUCK, TIMEOUT, WINDOW } from "./thresholds.ts";
 import { isMet } from "./tracks.ts";
 import { forgetUnanswered } from "./traffic.ts";
@@ -35,14 +35,14 @@ export function judgeOpen(step: ProberStep, now: Instant): ProberStep {
   return open.reduce((next, one) => {
     const turn = next.prober.turns.get(one.key);
     if (turn === undefined || !isTimed(turn.probe) || one.askedAt < stoodStillAt) return next;
-    if (isTrial(next.prober, turn)) return next;
     const { kind, resource } = turn.probe.subject;
     const ageMs = now - one.askedAt;
-    if (mayWait(next.prober.context, turn)) {
+    if (mayWait(next.prober, turn)) {
       // The other host has to try the page before this request times out.
       const isOverdue = ageMs >= PASSING.ms && turn.failures === 0 && one.askedAt > turn.passedAt;
       return isOverdue ? withTurn(next, { ...turn, hasWaited: true }) : next;
     }
+    if (isTrial(next.prober, turn)) return next;
     const isLong =
       kind === "page" && ageMs >= Math.max(STUCK.ms, STUCK.times * (turn.usualMs ?? 0));
     // A body that is known to hang says more than a probe that is still open.
@@ -60,43 +60,59 @@ export function noteReply(
   { id, reply }: { readonly id: number; readonly reply: Reply | null },
   now: Instant,
 ): ProberStep {
-  const { context, open, turns, traffic, stoodStillAt } = step.prober;
+  const { open, turns } = step.prober;
   const one = open.find((other) => other.id === id);
   const turn = turns.get(one?.key ?? "");
   const closed = change(step, { open: open.filter((other) => other !== one) });
   if (one === undefined || turn === undefined || reply === null) return closed;
+  if (reply.outcome !== "ok" && mayRunElsewhere(step.prober, turn)) return forget(closed, turn);
+  if (!isRefusal(step.prober, turn.probe, reply))
+    return noteResult(closed, { one, turn, reply }, now);
+  const refused = noteRefusal(closed, turn.probe, now);
+  // A 403 on one host only is an allow list that lacks it. The other refusals say nothing.
+  if (reply.outcome === "notFound") return noteResult(refused, { one, turn, reply }, now);
+  return forget(refused, { ...turn, failures: 0, hasWaited: false, usualMs: now - one.askedAt });
+}
+
+function noteResult(
+  step: ProberStep,
+  { one, turn, reply }: { readonly one: OpenProbe; readonly turn: Turn; readonly reply: Reply },
+  now: Instant,
+): ProberStep {
+  const { context, turns, traffic, stoodStillAt } = step.prober;
   const { outcome } = reply;
   const { probe, usualMs, goodAt } = turn;
   const isSilence =
     ["noAnswer", "stalled", "lossy", "dropped"].includes(outcome) && reply.detail !== BODY_ONLY;
   // A later probe has been answered: this one has met a dead backend, as a client may.
   const isOvertaken = outcome === "stalled" && (goodAt ?? NEVER) > one.askedAt;
-  if (isOvertaken || (isSilence && one.askedAt < stoodStillAt)) return closed;
+  if (isOvertaken || (isSilence && one.askedAt < stoodStillAt)) return step;
   // The files may name a port that the server opens only at its next reload.
-  if (probe.means.kind === "page" && outcome === "refused" && !turn.told) return closed;
-  const isWait = outcome === "stalled" && mayWait(context, turn, reply.detail === BODY_ONLY);
-  if (isWait && !passesThere(context, turn)) return noteWait(closed, turn);
-  const isGood = outcome !== "slow" && OUTCOME_GRADES[outcome] < 2;
-  if (isGood && probe.isBusy) {
-    const timed = timePage(turn, outcome, one.askedAt, now);
-    return withTurn(closed, { ...turn, ...timed, failures: 0, goodAt: one.askedAt });
+  if (probe.means.kind === "page" && outcome === "refused" && !turn.told) return step;
+  const isWait = outcome === "stalled" && mayWait(step.prober, turn, reply.detail === BODY_ONLY);
+  // This also takes back earlier timeouts, whose proof has gone.
+  if (isWait && !passesThere(context, turn)) {
+    const waited = { ...turn, hasWaited: true, failures: 0 };
+    const isClean = turn.bad === null && (turn.told?.outcome ?? "ok") === "ok";
+    return isClean ? withTurn(step, waited) : forget(step, waited);
   }
+  const isGood = outcome !== "slow" && OUTCOME_GRADES[outcome] < 2;
   const failed = { ...turn, hasWaited: false, failures: turn.failures + 1, failedAt: now };
-  if (!isGood && isEjectedByTrial(step.prober, turn, now)) return closed;
-  if (!isGood && isTrial(step.prober, turn)) return withTurn(closed, failed);
+  if (!isGood && isEjectedByTrial(step.prober, turn, now)) return step;
+  if (!isGood && isTrial(step.prober, turn)) return withTurn(step, failed);
   // While the backends are down, a good answer comes from a cache, and proves nothing.
   const group = turns.get(groupKeyOf(probe));
   if (outcome === "ok" && group !== undefined && group.streak < 0 && group.goodAt !== null) {
-    return closed;
+    return step;
   }
   const tookMs = now - one.askedAt;
   const isLate = outcome === "ok" && isTimed(probe) && tookMs > lateMs(turn, one);
-  const isSlow = isLate && !mayWait(context, turn);
+  const isSlow = isLate && !mayWait(step.prober, turn);
   const streak = Math.max(0, isGood ? turn.streak : -turn.streak) + 1;
   const isTested = outcome === "ok" && probe.means.kind === "gateway" && one.isLossSeen;
   const noted: Turn = {
     ...(isGood ? { ...turn, failures: 0, hasWaited: false } : failed),
-    ...timePage(turn, outcome, one.askedAt, now),
+    passedAt: isGood && tookMs < PASSING.ms ? one.askedAt : turn.passedAt,
     lossTests: isTested ? turn.lossTests + 1 : 0,
     wasFound: turn.wasFound || outcome === "ok",
     usualMs: isGood ? Math.round((3 * (usualMs ?? tookMs) + tookMs) / 4) : usualMs,
@@ -105,7 +121,7 @@ export function noteReply(
   };
   const isLoss = probe.means.kind !== "gateway" && (outcome === "noAnswer" || outcome === "lossy");
   const isRouteBack = outcome === "ok" && turn.told?.outcome === "noRoute";
-  const next = change(closed, {
+  const next = change(step, {
     ...(isLoss && { lossAt: now }),
     ...(isRouteBack && traffic !== null && { traffic: forgetUnanswered(traffic) }),
   });
@@ -117,28 +133,10 @@ export function noteReply(
   return tell(next, noted, { ...result, outcome: isUnsure ? "slow" : outcome }, now);
 }
 
-/** Notes a timeout that proves nothing. It also takes back earlier ones, whose proof has gone. */
-function noteWait(step: ProberStep, turn: Turn): ProberStep {
-  const { probe, told } = turn;
-  const promptness = isPrompt(turn.promptness)
-    ? turn.promptness
-    : addPromptness(turn.promptness, "", TIMEOUT.pageMs);
-  const waited = { ...turn, promptness, isUntimed: false, hasWaited: true, failures: 0 };
-  if (turn.bad === null && (told === null || told.outcome === "ok")) return withTurn(step, waited);
-  const answers = [...step.answers, toAnswer(probe.subject, "gone")];
-  return withTurn({ ...step, answers }, { ...waited, bad: null, told: null, streak: 0 });
-}
-
-/** Times an answer of the page itself. One that has waited for the end of a fault says nothing. */
-function timePage(turn: Turn, outcome: Reply["outcome"], askedAt: Instant, now: Instant) {
-  const { means } = turn.probe;
-  const isOwn = outcome === "ok" || outcome === "notFound" || outcome === "wrongName";
-  if (means.kind !== "page" || !isOwn || askedAt < turn.failedAt) return {};
-  return {
-    promptness: addPromptness(turn.promptness, means.path, now - askedAt),
-    isUntimed: false,
-    passedAt: now - askedAt < PASSING.ms ? askedAt : turn.passedAt,
-  };
+/** Withdraws the result of a probe. */
+function forget(step: ProberStep, turn: Turn): ProberStep {
+  const answers = [...step.answers, ...(turn.told ? [toAnswer(turn.probe.subject, "gone")] : [])];
+  return withTurn({ ...step, answers }, { ...turn, bad: null, told: null, streak: 0 });
 }
 
 export function measureImpact(prober: Prober, turn: Turn): Impact {
@@ -152,7 +150,7 @@ export function measureImpact(prober: Prober, turn: Turn): Impact {
     probe,
     failures,
     wasUsed,
-    hasWorked: probe.isLearned === true || hasWorked(prober, turn),
+    hasWorked: turn.hasServed || hasWorked(prober, turn),
     isPartHanging: prober.erring.some(
       ({ subject: { resource, name }, outcome }) =>
         outcome === "noAnswer" &&

@@ -1,6 +1,7 @@
 /** Decides when each probe is sent, and how often the clients are counted. */
 import type { Instant } from "../../../base/index.ts";
-import { isToBeCompared, isToBeTimed } from "./page-timing.ts";
+import { isAllowed } from "./allowed-requests.ts";
+import { isToBeCompared, mayWait } from "./page-timeouts.ts";
 import { LANES, type Probe } from "./plan-probes.ts";
 import { measureImpact } from "./probe-replies.ts";
 import { isSafe } from "./probe-trials.ts";
@@ -19,7 +20,7 @@ import {
 import { hasLoss, listUncovered } from "./report-clients.ts";
 import { RUN, STUCK, TIMEOUT } from "./thresholds.ts";
 import { BURST_MS, isMet } from "./tracks.ts";
-import { hasSign, listTelling } from "./traffic.ts";
+import { hasSign, LOOK_MS, listTelling } from "./traffic.ts";
 
 const CALM_MS = 1000;
 /** Time between two probes that only keep a result fresh. */
@@ -53,7 +54,9 @@ export function countMs({ focus, traffic, turns, reach }: Prober, now: Instant):
 export function sendDue(step: ProberStep, now: Instant): ProberStep {
   const ended = endCounting(step, now);
   const { prober } = ended;
-  const all = [...prober.turns.values()].filter(({ probe }) => probe.means.kind !== "clients");
+  const all = [...prober.turns.values()].filter(
+    (turn) => turn.probe.means.kind !== "clients" && isAllowed(prober, turn, now),
+  );
   const close = all.filter((turn) => isDueClosely(prober, turn, now));
   // A page is judged beside its backends, and a connection that fails beside the gateway.
   const groups = new Set(
@@ -86,19 +89,12 @@ function endCounting(step: ProberStep, now: Instant): ProberStep {
 function isDueClosely(prober: Prober, turn: Turn, now: Instant): boolean {
   const { focus, traffic, context } = prober;
   const { probe, askedAt, streak } = turn;
-  // The reply to the first request may have been void.
-  const isUntried = turn.told === null && turn.failures === 0 && now - askedAt > TIMEOUT.pageMs;
-  const isAwaited =
-    turn.isHeld ||
-    (probe.isLearned
-      ? isUntried
-      : askedAt === NEVER && context?.peerPages?.[probe.key] === "wanted");
-  if (isAwaited && isSafe(prober, turn, now)) return true;
-  if (!turn.isHeld && (isToBeTimed(turn, prober, now) || isToBeCompared(context, turn, now)))
-    return true;
-  if (probe.isBusy) return false;
-  // One request at a time is enough for a page that is known to be slow.
-  if (turn.hasWaited && now - askedAt < 3 * TIMEOUT.pageMs) return false;
+  const isWantedThere = askedAt === NEVER && context?.peerPages?.[probe.key] === "wanted";
+  if ((turn.isHeld || isWantedThere) && isSafe(prober, turn, now)) return true;
+  if (!turn.isHeld && isToBeCompared(context, turn, now)) return true;
+  if (askedAt === NEVER && prober.troubledPages.includes(probe.key)) return true;
+  // One request at a time is enough for a page that is allowed to be slow.
+  if (turn.hasWaited && now - askedAt < 3 * TIMEOUT.pageMs && mayWait(prober, turn)) return false;
   const isSameRequest = turn.hadBody || !wantsBody(prober, probe);
   const isSettled = isSameRequest && (streak >= RUN.probes || streak <= -RUN.unseen);
   const wantedMs = focus.find(({ key }) => key === probe.key)?.everyMs ?? UNWANTED_MS;
@@ -109,7 +105,12 @@ function isDueClosely(prober: Prober, turn: Turn, now: Instant): boolean {
     return (isWide || isInDoubt || wantedMs < UNWANTED_MS) && now - askedAt > EARLY_MS;
   const ms = Math.min(
     isSettled && wantedMs < CALM_MS ? (streak < 0 ? CALM_MS : FRESH_MS) : wantedMs,
-    isWide && probe.isMain ? CALM_MS : UNWANTED_MS,
+    // Clients may only have gone home, so a page gets one request in each look.
+    isWide && probe.isMain
+      ? probe.means.kind === "page"
+        ? LOOK_MS + CALM_MS
+        : CALM_MS
+      : UNWANTED_MS,
     // Before the service moves here, the rest of this host has to be known too.
     isInDoubt && probe.isMain ? 2 * FRESH_MS : UNWANTED_MS,
   );
@@ -158,7 +159,9 @@ function takeLaneTurns(prober: Prober, all: readonly Turn[], now: Instant) {
   // Where the page must not be requested, a connection to its backends stands in.
   const [next] = uncovered
     .flatMap((one) =>
-      isSafe(prober, one, now) ? one : (prober.turns.get(groupKeyOf(one.probe)) ?? []),
+      all.includes(one) && isSafe(prober, one, now)
+        ? one
+        : (prober.turns.get(groupKeyOf(one.probe)) ?? []),
     )
     .toSorted(byAge);
   return next ? { lanes: { ...lanes, uncovered: now }, due: [...due, next] } : { lanes, due };
@@ -200,7 +203,7 @@ function send(step: ProberStep, turn: Turn, isClose: boolean, now: Instant): Pro
   const streak =
     now - turn.askedAt > 2 * FRESH_MS ? Math.min(0, Math.sign(turn.streak)) : turn.streak;
   const next = change({ ...step, orders }, { open: opened, nextId: id + 1 });
-  const marks = { isUsed: false, isHeld: false, isUntimed: true };
+  const marks = { isUsed: false, isHeld: false };
   return withTurn(next, { ...turn, askedAt: now, streak, hadBody, ...marks });
 }
 

@@ -1,5 +1,6 @@
 /** Pages that have never worked are only tried, because a failed request may eject backends. */
 import type { Instant } from "../../../base/index.ts";
+import { isOnDemand } from "./allowed-requests.ts";
 import { groupKeyOf, type Prober, type Turn } from "./prober-state.ts";
 import { isSafeToProbe } from "./safe-probes.ts";
 
@@ -7,39 +8,32 @@ import { isSafeToProbe } from "./safe-probes.ts";
 const EJECTED_MS = 12_000;
 
 export function hasWorked({ context }: Prober, { probe, goodAt }: Turn): boolean {
-  const isChosen =
-    probe.means.kind === "page" && context?.paths.includes(probe.means.path) === true;
-  const peer = context?.peerPages?.[probe.key];
-  // A page from the log has worked for clients, who go on requesting it. The standby tries first.
-  return (
-    goodAt !== null ||
-    isChosen ||
-    peer === "works" ||
-    (probe.isLearned === true && peer === "fails")
-  );
+  const isChosen = probe.means.kind === "page" && probe.means.isChosen === true;
+  return goodAt !== null || isChosen || context?.peerPages?.[probe.key] === "works";
 }
 
 /** True for a probe that has never worked and is not worth confirming. Its failure is no news. */
 export function isTrial(prober: Prober, turn: Turn): boolean {
-  const { means, isBusy } = turn.probe;
-  if (isBusy) return true;
+  const { means } = turn.probe;
   const isDoubtful = means.kind === "folder" || (means.kind === "page" && means.canEject === true);
   return isDoubtful && turn.told === null && !hasWorked(prober, turn);
+}
+
+/** True for a local application that may be a resource, which runs on the other host alone. */
+export function mayRunElsewhere({ context }: Prober, { probe: { means } }: Turn): boolean {
+  if (means.kind !== "members" || !means.group.isLocal) return false;
+  return context?.servers.some(({ runsHere, runsThere }) => runsThere && !runsHere) === true;
 }
 
 /** True if a failed trial of another path may have ejected the backends of this page. */
 export function isEjectedByTrial(prober: Prober, turn: Turn, now: Instant): boolean {
   const group = groupKeyOf(turn.probe);
-  // The backends of a page from the log are only a guess.
-  const sharesBackends = ({ probe }: Turn): boolean =>
-    probe.isLearned || probe.isBusy
-      ? turn.probe.means.kind === "page"
-      : group !== "" && groupKeyOf(probe) === group;
   return [...prober.turns.values()].some(
     (one) =>
       one !== turn &&
       now - one.failedAt < EJECTED_MS &&
-      sharesBackends(one) &&
+      group !== "" &&
+      groupKeyOf(one.probe) === group &&
       isTrial(prober, one),
   );
 }
@@ -56,11 +50,16 @@ export function isSafe(prober: Prober, turn: Turn, now: Instant): boolean {
   const isActive = addresses.some(({ holder }) => holder !== "there");
   // A success from before the server's restart may have had other files and backends.
   const isStale = isActive && means.canEject === true && turn.usualMs === null;
+  // A request that waits on the standby was accepted by the backends.
+  if (said === "wanted" && canPeerTry) return true;
   return isSafeToProbe({
     canEject: means.canEject === true,
     isActive,
     peer: said === "works" || said === "fails" ? said : canPeerTry ? "pending" : "none",
-    hasWorked: hasWorked(prober, isStale ? { ...turn, goodAt: null } : turn),
+    // A prefix has no past, and its requests end with the trouble of its clients.
+    hasWorked:
+      (isOnDemand(turn.probe) && !means.canEject) ||
+      hasWorked(prober, isStale ? { ...turn, goodAt: null } : turn),
     isUsed: turn.isUsed,
     failures: turn.failures,
     waitedMs: now - turn.askedAt,

@@ -2,7 +2,6 @@
 import { type Instant, isSameJson } from "../../../base/index.ts";
 import {
   type ClientReport,
-  type LoggedPage,
   type ServiceAnswer,
   type ServiceOutcome,
   subjectKey,
@@ -12,8 +11,8 @@ import {
 } from "../model/index.ts";
 import type { ClosedPort } from "./closed-ports.ts";
 import type { Erring, FollowedPart } from "./failing-parts.ts";
-import type { TimedProbe } from "./page-timing.ts";
 import type { LANES, Probe, ProbeContext } from "./plan-probes.ts";
+import type { ProbeResults } from "./server-parts.ts";
 import type { Traffic } from "./traffic.ts";
 import { NOTHING_REACHED, type Reach } from "./unreached-ports.ts";
 
@@ -25,6 +24,8 @@ export const LOSS_MS = 3000;
 export interface Reply {
   readonly outcome: ServiceOutcome | "slow";
   readonly detail?: string;
+  /** The HTTP status, if one came. */
+  readonly status?: number;
 }
 
 /** A probe to send. Each ends in one `replied` event. */
@@ -39,7 +40,12 @@ export interface ProbeOrder {
   readonly wantsBody: boolean;
 }
 
-export interface Turn extends TimedProbe {
+export interface Turn extends ProbeResults {
+  readonly askedAt: Instant;
+  /** The usual time of an answer; null: none has come yet. */
+  readonly usualMs: number | null;
+  /** The start of the last request that was answered soon enough to pass. */
+  readonly passedAt: Instant;
   /** Close probes in a row with a good result, or negative with a bad one. */
   readonly streak: number;
   /** True if a client has fetched its path since it was last sent. */
@@ -61,8 +67,8 @@ export interface Turn extends TimedProbe {
 export const FIRST_TURN = {
   ...{ askedAt: NEVER, usualMs: null, bad: null, streak: 0, told: null },
   ...{ failures: 0, failedAt: NEVER, isUsed: false, isHeld: false, wasFound: false },
-  ...{ wasUsed: false, hadBody: false, lossTests: 0, promptness: 0, hasWaited: false },
-  ...{ isUntimed: false, passedAt: NEVER, mostAt: NEVER },
+  ...{ wasUsed: false, hadBody: false, lossTests: 0, hasWaited: false },
+  ...{ hasServed: false, passedAt: NEVER, mostAt: NEVER },
 };
 
 export interface OpenProbe {
@@ -79,10 +85,10 @@ export interface Prober {
   readonly context: ProbeContext | null;
   readonly otherPorts: ClientReport["otherPorts"];
   readonly closedPorts: readonly ClosedPort[];
-  /** Broken pages from this host's logs, at most one for each server. */
-  readonly learned: readonly { readonly page: LoggedPage; readonly seenAt: Instant }[];
-  /** The pages that this host's clients fetch most. */
-  readonly busyPages: readonly LoggedPage[];
+  /** The keys of the prefixes at which this host's clients fail or wait. */
+  readonly troubledPages: readonly string[];
+  /** By backend: the last time at which it refused a request. */
+  readonly refusedAts: ReadonlyMap<string, Instant>;
   /** The last successes of probes that have ended, so that they outlast a restart of the server. */
   readonly formerGoodAts: ReadonlyMap<string, Instant | null>;
   readonly turns: ReadonlyMap<string, Turn>;
@@ -116,8 +122,8 @@ export const NO_PROBES: Prober = {
   context: null,
   otherPorts: [],
   closedPorts: [],
-  learned: [],
-  busyPages: [],
+  troubledPages: [],
+  refusedAts: new Map(),
   formerGoodAts: new Map(),
   turns: new Map(),
   lanes: {},

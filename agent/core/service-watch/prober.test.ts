@@ -64,6 +64,7 @@ class Host {
   server: Partial<Sample> = {};
   part: Partial<Sample["parts"][number]> = {};
   detail = "";
+  status = 0;
   /** The last report of the host that had the address. */
   peer: ClientReport | null = null;
   readonly pages: { readonly path: string; readonly at: number; readonly wantsBody: boolean }[] =
@@ -150,7 +151,11 @@ class Host {
         this.pages.push({ path: probe.means.path, at: this.now, wantsBody });
       const outcome = this.#reply(probe);
       if (outcome !== null)
-        this.#step({ kind: "replied", id, reply: { outcome, detail: this.detail } });
+        this.#step({
+          kind: "replied",
+          id,
+          reply: { outcome, detail: this.detail, status: this.status },
+        });
     }
   }
 }
@@ -205,6 +210,12 @@ suite("the probes of a node", () => {
     );
   });
 
+  test("the pages that the operator has given to a unit are its routine probes", () => {
+    const pages = [{ site: "", path: "/status", isChosen: true }];
+    const host = new Host(contextOf([{ pages }])).run(70_000);
+    assert.deepEqual(new Set(host.pages.map(({ path }) => path)), new Set(["/status"]));
+  });
+
   test("paths that are set replace those of the files", () => {
     const [page] = listPages(contextOf([{}], { paths: ["/health"] }));
     assert.equal(page?.name, "http://www/health");
@@ -238,67 +249,88 @@ suite("the probes of a node", () => {
     });
   }
 
-  test("a path that looks like an action is requested only when clients fail there", () => {
-    const host = new Host(contextOf([{ pages: [pageOf("/"), pageOf("/logout")] }]));
-    const wasAsked = (): boolean => host.pages.some(({ path }) => path === "/logout");
-    host
-      .run(100_000)
-      .run(20_000, { "/": [5, 0], "/logout": [5, 0] })
-      .run(20_000, { "/": [5, 0] });
-    assert.equal(wasAsked(), false);
-    host.run(2000, { "/": [5, 0], "/logout": [0, 5] });
-    assert.equal(wasAsked(), true);
-  });
+  const pathsOf = ({ pages }: Host): readonly string[] => [
+    ...new Set(pages.map((one) => one.path)),
+  ];
 
-  for (const [reply, count] of [
-    ["ok", 6],
-    ["stalled", 2],
-    ["maintenance", 2],
+  for (const [name, page] of [
+    ["looks like an action", pageOf("/logout")],
+    ["looks like an action in camel case", pageOf("/sendReminders")],
+    ["is an exact location", pageOf("/ticket", { isExact: true })],
   ] as const) {
-    test(`a path that clients use is timed by few probes: ${reply}`, () => {
-      const host = new Host(contextOf([{ pages: [pageOf("/"), pageOf("/api/")] }]));
-      host.run(100_000, { "/": [5, 0], "/api/": [5, 0] }, ({ key }) =>
-        key.includes("/api/") ? reply : "ok",
-      );
-      assert.equal(host.pages.filter(({ path }) => path === "/api/").length, count);
+    test(`a path that ${name} is never requested, even if clients fail there`, () => {
+      const host = new Host(contextOf([{ pages: [pageOf("/"), page] }])).run(100_000);
+      host.run(20_000, { [page.path]: [5, 0] }).run(20_000, { [page.path]: [0, 5] });
+      assert.deepEqual(pathsOf(host), ["/"]);
     });
   }
 
-  test("a path is timed after its first client, because the second may find it hanging", () => {
+  for (const pages of [[pageOf("/"), pageOf("/api/")], [pageOf("/api/")]]) {
+    test(`of ${pages.length} paths only / is requested while clients are served or absent`, () => {
+      const host = new Host(contextOf([{ pages }])).run(100_000);
+      host.run(60_000, { "/api/": [5, 0] }).run(300_000);
+      assert.deepEqual(pathsOf(host), ["/"]);
+      const gaps = host.pages.slice(1).map(({ at }, last) => at - (host.pages[last]?.at ?? 0));
+      assert.ok(gaps.filter((ms) => ms < 4000).length <= 1, gaps.join());
+    });
+  }
+
+  test("a prefix is requested while clients fail there, and its result ends with that", () => {
     const host = new Host(contextOf([{ pages: [pageOf("/"), pageOf("/api/")] }]));
-    host.run(1000, { "/api/": [1, 0] }).run(7000);
-    assert.ok(host.prober.report.clients?.prompt?.includes("page web http://www/api/ 80"));
+    host.run(20_000, { "/api/": [5, 0] }).run(3000, { "/api/": [0, 5] }, ofPages("serverError"));
+    assert.deepEqual(host.prober.report.clients?.troubledPages, ["page web http://www/api/ 80"]);
+    const { length } = host.run(20_000, { "/api/": [5, 0] }, ofPages("ok")).pages;
+    assert.equal(host.last("page", "/api/"), "gone none");
+    host.focus("page", 1000).run(60_000, { "/api/": [5, 0] });
+    assert.ok(host.pages.slice(length).every(({ path }) => path === "/"));
   });
 
-  test("the standby times busy pages and those with a mild limit, and reports no fault", () => {
-    const pages = [
-      pageOf("/"),
-      pageOf("/api/", { spacingMs: 100 }),
-      pageOf("/strict/", { spacingMs: 5000 }),
-    ];
-    const peerBusyPages = ["/cart", "/odd"].map((path) => ({ resource: "web", site: "www", path }));
-    const addresses = [
-      { ip: "192.0.2.20", nic: "", holder: "there", peerIp: "192.0.2.19" },
-    ] as const;
-    const host = new Host(contextOf([{ pages }], { addresses, peerBusyPages }));
-    host.run(300_000, {}, ({ key }) => (key.includes("/odd") ? "serverError" : "ok"));
-    const count = (path: string) => host.pages.filter((one) => one.path === path).length;
-    assert.deepEqual(["/api/", "/strict/", "/cart", "/odd"].map(count), [6, 0, 6, 1]);
-    assert.equal(host.prober.report.clients?.prompt?.length, 3);
-    assert.ok(host.answers.every(({ outcome }) => outcome === "ok"));
+  test("the standby requests a prefix of its own files only while the other host asks", () => {
+    const addresses = [{ ip: "192.0.2.20", nic: "", holder: "there", peerIp: "" }] as const;
+    const keys = ["/api/", "/s/secret"].map((path) => `page web http://www${path} 80`);
+    const peerPages = Object.fromEntries(keys.map((key) => [key, "wanted"] as const));
+    const after = (peerTroubledPages: readonly string[]) => {
+      const more = { addresses, peerPages, peerTroubledPages };
+      return new Host(contextOf([{ pages: [pageOf("/"), pageOf("/api/")] }], more)).run(90_000);
+    };
+    assert.deepEqual(pathsOf(after([])), ["/"]);
+    assert.deepEqual(pathsOf(after(keys)).toSorted(), ["/", "/api/"]);
   });
 
-  test("a busy page has worked on the standby, so its failure there is no mere trial", () => {
-    const pages = [pageOf("/", { canEject: true })];
-    const cart = [{ resource: "web", site: "www", path: "/cart" }];
-    const addresses = [
-      { ip: "192.0.2.20", nic: "", holder: "there", peerIp: "192.0.2.19" },
-    ] as const;
-    const host = new Host(contextOf([{ pages }], { addresses, peerBusyPages: cart })).run(20_000);
-    host.plan(contextOf([{ pages }], { addresses, peerBusyPages: cart, peerBrokenPages: cart }));
-    assert.equal(host.run(2000, {}, ofPages("stalled")).last("page", "/cart"), "stalled none");
-    host.plan(contextOf([{ pages }], { addresses, peerBusyPages: cart }));
-    assert.equal(host.last("page", "/cart"), "gone none");
+  for (const [status, outcome] of [
+    [401, "ok"],
+    [403, "notFound"],
+    [429, "ok"],
+  ] as const) {
+    test(`after a ${status} a backend gets one request an hour, but for the operator's`, () => {
+      const countOf = (paths: readonly string[], ms: number): number => {
+        const context = contextOf([{ pages: [pageOf("/"), pageOf("/api/")] }], { paths });
+        const host = Object.assign(new Host(context), { status }).run(5000, {}, ofPages(outcome));
+        return host
+          .focus("page", 5000)
+          .run(20_000, { "/api/": [0, 5] })
+          .run(ms).pages.length;
+      };
+      assert.deepEqual([countOf([], 3_500_000), countOf([], 3_700_000)], [1, 2]);
+      assert.ok(countOf(["/"], 60_000) > 10);
+    });
+  }
+
+  test("a single 403 is confirmed, because no second request follows", () => {
+    const host = Object.assign(new Host(contextOf([{}])), { status: 403, detail: "403" });
+    const answer = host
+      .run(5000, {}, ofPages("notFound"))
+      .answers.find((one) => one.subject.port === 80 && one.subject.kind === "page");
+    assert.equal(addAnswer(undefined, answer ?? assert.fail(), 0).outcome, "notFound");
+  });
+
+  test("the socket of a local application is a backend, whose death clients meet", () => {
+    const usual = contextOf([{ pages: [{ site: "www", path: "/", log: LOG.file }] }]);
+    const known = usual.known.map((one) => ({ ...one, groups: [], applications: ["/run/php"] }));
+    const host = Object.assign(new Host({ ...usual, known }), { files: 20 });
+    host.run(20_000, { "/": [4, 0] });
+    host.run(3000, { "/": [0, 4] }, ({ means }) => (means.kind === "members" ? "refused" : "ok"));
+    assert.equal(host.last("members", "/run/php"), "refused most");
   });
 
   test("probes stay below a rate limit, whatever the clients get", () => {
@@ -513,21 +545,20 @@ suite("cheap successes beside a failing application", () => {
 
   test("a proxied path is large by its share of the pages", () => {
     const host = hostOf(100, contextOf([{ pages: [pageOf("/"), pageOf("/app/")] }]));
+    host.part = { isPathServed: true };
     host
       .run(20_000, { "/": [0, 0], "/app/": [2, 0] })
       .run(2000, { "/": [0, 0], "/app/": [0, 2] }, FAILS);
     assert.equal(host.last("page", "/app/"), "serverError most");
   });
 
-  for (const [bad, isPageBroken, impact] of [
-    [2, false, "none"],
-    [4, false, "some"],
-    [16, false, "most"],
-    [1, true, "some"],
+  for (const [bad, impact] of [
+    [2, "none"],
+    [4, "some"],
+    [16, "most"],
   ] as const) {
-    test(`${bad} of 20 fail${isPageBroken ? " at the root" : ""}: ${impact}, for good`, () => {
+    test(`${bad} of 20 fail: ${impact}, for good`, () => {
       const host = hostOf(0).run(20_000, { "/": [20, 0] });
-      host.part = { isPageBroken };
       host.focus("page", 250).run(5000, { "/": [20 - bad, bad] }, FAILS);
       assert.equal(host.last("page"), `serverError ${impact}`);
       assert.equal(
@@ -554,35 +585,6 @@ suite("cheap successes beside a failing application", () => {
       assert.deepEqual(after(true), [`serverError ${UNKNOWN_SHARE} none`]);
     });
   }
-
-  const breakCart = (more: Partial<ProbeContext>): Host => {
-    const host = hostOf(50, contextOf([{}], more)).run(20_000, { "/": [2, 0] });
-    host.server = { isPageBroken: true, brokenPage: { site: "www", path: "/cart.php" } };
-    host.run(3000, { "/": [0, 2] }, ({ isLearned }) => (isLearned ? "serverError" : "ok"));
-    return Object.assign(host, { server: {} });
-  };
-
-  test("a broken page from the log is probed for a while, or while it fails only here", () => {
-    assert.equal(breakCart({}).last("page", "cart.php"), "serverError most");
-    assert.equal(breakCart({}).run(40_000).last("page", "cart.php"), "gone none");
-    const host = breakCart({ peerPages: { "page web http://www/cart.php 80": "works" } });
-    assert.equal(host.run(40_000).prober.report.clients?.brokenPages?.length, 1);
-  });
-
-  test("a page from the log that has passed is probed again when clients give up on it", () => {
-    const brokenPage = { site: "www", path: "/cart.php" };
-    const context = contextOf([{}], { peerBrokenPages: [{ resource: "web", ...brokenPage }] });
-    const host = hostOf(50, context).run(9000, { "/": [2, 0] });
-    host.server = { isPageBroken: true, brokenPage, abandoned: 2 };
-    host.run(3000, { "/": [0, 0] }, ({ isLearned }) => (isLearned ? "stalled" : "ok"));
-    assert.match(host.last("page", "cart.php"), /^stalled/);
-  });
-
-  test("no page is taken from the log against the operator's choice of paths", () => {
-    for (const more of [{ paths: ["/"] }, { skipped: ["/cart"] }]) {
-      assert.ok(breakCart(more).pages.every(({ path }) => path === "/"));
-    }
-  });
 });
 
 suite("probes with a body", () => {
@@ -838,39 +840,36 @@ suite("what clients get, whatever the cause", () => {
     assert.deepEqual(told(host.run(3000, {}, ofPages("ok"))), []);
   });
 
-  test("a path that has never answered at once only waits, unless the operator names it", () => {
+  /** The clients of the second tenant keep coming, and get no answer. */
+  const hang = (host: Host, ms: number): Host =>
+    Object.assign(host, { waiting: 4 }).run(ms, each(GOOD, NONE, GOOD), failsAt("/t2/", "stalled"));
+
+  test("a prefix that times out only waits, unless the operator names it", () => {
     const after = (paths: readonly string[]) => {
-      const host = new Host({ ...contextWith(), paths }).focus("page", 1000);
-      host.run(30_000, each(GOOD, GOOD, GOOD), failsAt("/t2/", "stalled"));
-      host.run(20_000, each(GOOD, NONE, GOOD));
+      const host = hang(served(contextWith({ paths })).focus("page", 1000), 20_000);
       return host.prober.erring.map(({ subject, outcome }) => `${subject.name} ${outcome}`);
     };
     assert.deepEqual(after([]), ["/t2/ quiet"]);
     assert.deepEqual(after(["/t1/", "/t2/", "/t3/"]), ["/t2/ noAnswer"]);
   });
 
-  test("a slow path hangs if it passes on the other host meanwhile, and clients meet that", () => {
-    const host = new Host(contextWith()).focus("page", 1000);
-    host.run(30_000, each(GOOD, GOOD, GOOD), failsAt("/t2/", "stalled"));
-    const peerPassing = [...host.prober.turns.keys()].filter((key) => key.includes("/t2/"));
-    host.plan({ ...contextWith(), peerPassing }).run(20_000, each(GOOD, NONE, GOOD));
+  test("a prefix hangs if it passes on the other host meanwhile, and clients meet that", () => {
+    const host = served(contextWith({ peerPassing: ["page web http://www/t2/ 80"] }));
+    hang(host.focus("page", 1000), 20_000);
     assert.equal(host.last("answers", "/t2/"), "noAnswer some");
     assert.equal(host.last("page", "/t2/"), "stalled some");
   });
 
-  test("a tenant hangs beside others that are served", () => {
-    const host = served().focus("page", 1000);
-    host.run(20_000, each(GOOD, NONE, GOOD), failsAt("/t2/", "stalled"));
-    assert.deepEqual(told(host), ["/t2/"]);
+  test("a tenant that falls silent is requested only if its clients keep connecting", () => {
+    const wasRequested = (host: Host) => host.pages.some(({ path }) => path === "/t2/");
+    assert.equal(wasRequested(served().run(60_000, each(GOOD, NONE, GOOD))), false);
+    assert.equal(wasRequested(hang(served(), 4000)), true);
   });
 
-  test("a tenant that has paused for long before is probed as soon as it falls silent", () => {
-    const host = served()
-      .run(70_000, each(GOOD, NONE, GOOD))
-      .run(10_000, each(GOOD, GOOD, GOOD));
-    const { length } = host.pages;
-    host.run(8000, each(GOOD, NONE, GOOD));
-    assert.ok(host.pages.slice(length).some(({ path }) => path === "/t2/"));
+  test("several prefixes that wait while nothing finishes are a hang, although / answers", () => {
+    const host = Object.assign(served().focus("page", 1000), { waiting: 12 });
+    host.run(20_000, {}, ({ key }) => (/\/t\d\//.test(key) ? "stalled" : "ok"));
+    assert.equal(told(host)[0], "all noAnswer");
   });
 
   test("a server whose clients cancel most requests and complete others is working", () => {

@@ -4,8 +4,9 @@
  *
  * This machine runs beside the agent's own, which hears only of changes: docs/decisions/0033.
  */
-import { type Instant, isSameContent, isSameJson } from "../../../base/index.ts";
+import { type Instant, isSameContent } from "../../../base/index.ts";
 import type { ClientReport, WatchFocus } from "../model/index.ts";
+import { isOnDemand, listTroubledPages, withdrawUnwanted } from "./allowed-requests.ts";
 import { classifyAnswers } from "./classify-answers.ts";
 import type { PortCount } from "./client-meters.ts";
 import { followServers, withoutReopened } from "./closed-ports.ts";
@@ -13,8 +14,15 @@ import { inheritParts } from "./failing-parts.ts";
 import type { Probe, ProbeContext } from "./plan-probes.ts";
 import { judgeOpen, noteReply, tell } from "./probe-replies.ts";
 import { countMs, sendDue } from "./probe-schedule.ts";
-import { change, type Prober, type ProberStep, type Reply, withTurn } from "./prober-state.ts";
-import { forgetLearned, learnPage, plan } from "./replan-probes.ts";
+import {
+  change,
+  type Prober,
+  type ProberStep,
+  type Reply,
+  type Turn,
+  withTurn,
+} from "./prober-state.ts";
+import { plan } from "./replan-probes.ts";
 import { openFacts, report, reportPages, tellErring } from "./report-clients.ts";
 import { UNANSWERED } from "./thresholds.ts";
 import { addPorts, addSample, judgePortAt, startTraffic, type TrafficSample } from "./traffic.ts";
@@ -45,7 +53,7 @@ export function stepProber(prober: Prober, event: ProberEvent, now: Instant): Pr
     case "focused":
       return sendDue(change(step, { focus: event.focus }), now);
     case "beat": {
-      const judged = judgeOpen(followAddress(forgetLearned(step, now), event.peer, now), now);
+      const judged = judgeOpen(followAddress(withdrawUnwanted(step), event.peer, now), now);
       // While clients are counted, the sample that follows each beat has the news of them.
       return sendDue(prober.traffic && judged.prober.traffic ? judged : report(judged, now), now);
     }
@@ -74,7 +82,7 @@ function followAddress(step: ProberStep, peer: ClientReport | null, now: Instant
   const { failingParts = [], unreached = [] } = (traffic && peer) ?? {};
   const failing = inheritParts(failingParts, openFacts(next.prober), now);
   const reach = { ...next.prober.reach, unreached };
-  return tellErring(change(next, { failing, reach }), now);
+  return tellErring(change(next, { failing, reach, troubledPages: [] }), now);
 }
 
 function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): ProberStep {
@@ -85,24 +93,26 @@ function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): Prob
   const seeksPorts = context.known.length < Math.max(1, context.servers.length);
   const servers = sample.servers.map((server) => classifyAnswers(step.prober, server));
   const next = addSample(traffic, { ...sample, servers }, { now, isExplained, seeksPorts });
-  const used = all.filter(({ probe: { subject, parts, isLearned }, isUsed }) => {
+  const used = all.filter(({ probe: { subject, parts }, isUsed }) => {
     const own = servers.find(({ resource }) => resource === subject.resource);
-    return (
-      !isUsed &&
-      !isLearned &&
-      own?.parts.some((one) => one.isPathServed && parts?.includes(one.name))
-    );
+    return !isUsed && own?.parts.some((one) => one.isPathServed && parts?.includes(one.name));
   });
+  // A log without the names of the sites does not tell which of them has served a path.
+  const isOnlyPrefix = ({ probe }: Turn): boolean =>
+    isOnDemand(probe) &&
+    all.every(
+      ({ probe: { means, parts } }) =>
+        means.kind !== "page" ||
+        parts?.[0] !== probe.parts?.[0] ||
+        (probe.means.kind === "page" && means.site === probe.means.site),
+    );
   const noted = used.reduce(
-    (one, turn) => withTurn(one, { ...turn, isUsed: true, wasUsed: true }),
+    (one, turn) =>
+      withTurn(one, { ...turn, isUsed: true, wasUsed: true, hasServed: isOnlyPrefix(turn) }),
     step,
   );
-  const learned = servers.reduce((one, server) => learnPage(one, server, now), noted);
-  const busy = servers.flatMap(({ resource, busyPages = [] }) =>
-    busyPages.map((page) => ({ resource, ...page })),
-  );
-  const busyPages = isSameJson(busy, step.prober.busyPages) ? step.prober.busyPages : busy;
-  return tellErring(change(learned, { traffic: next, busyPages }), now);
+  const told = tellErring(change(noted, { traffic: next }), now);
+  return change(told, { troubledPages: listTroubledPages(told.prober) });
 }
 
 function notePorts(step: ProberStep, ports: readonly PortCount[], now: Instant): ProberStep {

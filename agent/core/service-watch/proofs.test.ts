@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
-import { addPromptness, areClientsShutOut, isPrompt, judgePart } from "./proofs.ts";
+import { areClientsShutOut, judgePart } from "./proofs.ts";
 
 // The shell's tests play logs and packets against `judgeError` and `judgeShutOut`.
 
@@ -16,23 +16,6 @@ suite("the errors of a part", () => {
     test(`${name}: ${expected}`, () => {
       const part = { ...working, includesRetired: false, isProbeFailing: false, ...facts };
       assert.equal(judgePart(part), expected);
-    });
-  }
-});
-
-suite("a timeout is a failed probe", () => {
-  for (const [path, timesMs, expected] of [
-    ["/api/", [], false],
-    ["/api/", [5, 5, 5, 5, 5], false],
-    ["/api/", [5, 5, 5, 5, 5, 5], true],
-    ["/api/", [5, 5, 5, 5, 5, 5, 5, 5, 5, 5, 5, 5, 900], true],
-    ["/poll", [5, 1800, 5, 5, 5, 5, 5, 5], false],
-    ["/", [3000], true],
-    ["/", [8000], false],
-  ] as const) {
-    test(`at ${path} after answers in [${timesMs}] ms: ${expected}`, () => {
-      const times: readonly number[] = timesMs;
-      assert.equal(isPrompt(times.reduce((sum, ms) => addPromptness(sum, path, ms), 0)), expected);
     });
   }
 });

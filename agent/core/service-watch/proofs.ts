@@ -10,7 +10,7 @@
  *
  * This file says what counts as each of them. The other files only collect the facts.
  */
-import { BAN, LIMITED, PROMPT, STEADY, WITNESSES } from "./thresholds.ts";
+import { BAN, LIMITED, STEADY, WITNESSES } from "./thresholds.ts";
 
 // 1. The server answers clients with errors.
 
@@ -74,23 +74,7 @@ export function judgePart(part: ErringPart): "all" | "counted" | "none" {
 }
 
 // 2. A probe fails. compare-hosts.ts compares its result with the other host's, and with its past.
-// That leaves timeouts, which long polls and slow reports have on a healthy site.
-
-/**
- * The promptness of a page after one more answer. It rises with each answer that comes at once, and
- * falls faster with each that does not. The root of a site is no long poll, so it may take longer.
- */
-export function addPromptness(promptness: number, path: string, tookMs: number): number {
-  const isRoot = path === "/";
-  if (tookMs >= (isRoot ? PROMPT.rootMs : PROMPT.ms))
-    return Math.max(-PROMPT.most, promptness - PROMPT.answers);
-  return Math.min(PROMPT.most, promptness + (isRoot ? PROMPT.answers : 1));
-}
-
-/** True if a page answers at once, so that a timeout there is a failed probe. */
-export function isPrompt(promptness: number): boolean {
-  return promptness >= PROMPT.answers;
-}
+// page-timeouts.ts says when a timeout is a failure.
 
 // 3. Clients' packets get no answer.
 

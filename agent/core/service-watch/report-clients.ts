@@ -1,6 +1,7 @@
 /** What the agent and the other host are told about the clients and the pages of this host. */
 import { type Instant, isSameContent } from "../../../base/index.ts";
 import { type ClientReport, subjectKey } from "../model/index.ts";
+import { isOnDemand } from "./allowed-requests.ts";
 import { measureLoss } from "./client-impact.ts";
 import {
   type Erring,
@@ -10,7 +11,7 @@ import {
   listErring,
   SEEN,
 } from "./failing-parts.ts";
-import { passesHere } from "./page-timing.ts";
+import { isExpectedAtOnce, passesHere } from "./page-timeouts.ts";
 import {
   change,
   LOSS_MS,
@@ -19,7 +20,6 @@ import {
   type Turn,
   toAnswer,
 } from "./prober-state.ts";
-import { isPrompt } from "./proofs.ts";
 import { describePart, isHanging } from "./server-parts.ts";
 import { WINDOW } from "./thresholds.ts";
 import { find, judge, listParts, listTelling, listTroubled, reportClients } from "./traffic.ts";
@@ -72,7 +72,7 @@ export function openFacts({ context, turns }: Prober): FindFacts {
 function listPageResults({ turns }: Prober): NonNullable<ClientReport["pages"]> {
   const pages: Record<string, "works" | "fails" | "wanted"> = {};
   for (const [key, { probe, failures, usualMs, isHeld, hasWaited }] of turns) {
-    if (probe.means.kind !== "page" || probe.isBusy) continue;
+    if (probe.means.kind !== "page") continue;
     if (failures > 0) pages[key] = "fails";
     else if (hasWaited) pages[key] = "wanted";
     else if (usualMs !== null) pages[key] = "works";
@@ -81,27 +81,29 @@ function listPageResults({ turns }: Prober): NonNullable<ClientReport["pages"]> 
   return pages;
 }
 
-/** What the other host needs to judge its timeouts, and to time pages for this one. */
-function describeTiming({ context, turns, traffic, busyPages }: Prober, now: Instant) {
+/** What the other host needs to judge its timeouts. */
+function describeTimeouts(prober: Prober, now: Instant) {
   const [prompt, passing]: [string[], string[]] = [[], []];
-  for (const [key, turn] of turns) {
-    if (isPrompt(turn.promptness)) prompt.push(key);
-    if (passesHere(context, turn, now)) passing.push(key);
+  for (const [key, turn] of prober.turns) {
+    if (isExpectedAtOnce(prober, turn)) prompt.push(key);
+    if (passesHere(prober.context, turn, now)) passing.push(key);
   }
-  return { prompt, ...(passing[0] && { passing }), ...(traffic && busyPages[0] && { busyPages }) };
+  return { prompt, ...(passing[0] && { passing }) };
 }
 
 /** The keys of the pages that both hosts are to fetch with their bodies. */
-function listBodies({ traffic, turns, context }: Prober, now: Instant): readonly string[] {
+function listBodies(prober: Prober, now: Instant): readonly string[] {
+  const { traffic, turns, troubledPages } = prober;
   const troubled = traffic === null ? [] : listTroubled(traffic, now);
   const isWanted = ({ probe, hadBody, failures, wasUsed }: Turn): boolean => {
-    const { means, subject, lane, isMain, isLearned } = probe;
+    const { means, subject, isMain } = probe;
     // A HEAD would pass, and end a fault that is still there.
-    if (isLearned || (hadBody && failures > 0)) return true;
-    if (troubled.length === 0 || lane !== "page" || means.kind !== "page") return false;
+    if (hadBody && failures > 0) return true;
+    if (troubled.length === 0 || means.kind !== "page" || means.speaks === "tcp") return false;
+    if (isOnDemand(probe) && !troubledPages.includes(probe.key)) return false;
     const total = find(troubled, subject.resource, null);
     if (!(isMain && total) && listParts(troubled, probe).length === 0) return false;
-    if (!means.canEject || wasUsed || context?.paths.includes(means.path)) return true;
+    if (!means.canEject || wasUsed || means.isChosen) return true;
     // An untried GET may eject backends. That costs nothing only while no client gets an answer.
     const all = traffic?.watched ?? [];
     return judge(find(all, subject.resource, null)) === "missing" && judge(all[0]) === "served";
@@ -138,13 +140,12 @@ export function report(step: ProberStep, now: Instant): ProberStep {
       )
     : { counts: [], silentMs: 0, drops: 0, otherPorts: [] };
   const bodies = listBodies(step.prober, now);
-  const brokenPages = step.prober.learned.map(({ page }) => page);
-  const wanted = { ...(bodies[0] && { bodies }), ...(brokenPages[0] && { brokenPages }) };
+  const wanted = { ...(bodies[0] && { bodies }), troubledPages: step.prober.troubledPages };
   const told = {
     ...seen,
     unrecorded,
     pages,
-    ...describeTiming(step.prober, now),
+    ...describeTimeouts(step.prober, now),
     ...wanted,
     ...describeFollowed(step.prober, now),
   };
@@ -156,7 +157,7 @@ export function report(step: ProberStep, now: Instant): ProberStep {
       one?.prompt,
       one?.passing,
       one?.bodies,
-      one?.brokenPages,
+      one?.troubledPages,
     ]);
     const followed = [
       one?.failingParts?.map(({ state }) => state),
@@ -172,8 +173,7 @@ export function report(step: ProberStep, now: Instant): ProberStep {
     listTelling(one?.counts ?? []).length > 0 ||
     Boolean(one?.counts.some((n) => n.resource && n.good + n.bad > 0));
   const isDue = now - last.at >= REPORT_MS && [clients, last.clients].some(hasNumbers);
-  const isSame =
-    clients?.groups === last.clients?.groups && clients?.busyPages === last.clients?.busyPages;
+  const isSame = clients?.groups === last.clients?.groups;
   if (!isDue && isSame && shapeOf(clients) === shapeOf(last.clients)) return step;
   return { ...change(step, { report: { clients, at: now } }), clients };
 }

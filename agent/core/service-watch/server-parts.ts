@@ -23,6 +23,8 @@ export interface ProbeResults {
   readonly failedAt: Instant;
   /** True if the last request timed out at a page that is not known to answer at once. */
   readonly hasWaited: boolean;
+  /** True for a prefix that a client has fetched. It is not probed while it works. */
+  readonly hasServed: boolean;
   /** The last result that the agent was told. */
   readonly told: Pick<ServiceAnswer, "outcome" | "detail" | "impact"> | null;
 }
@@ -74,16 +76,16 @@ export function describeErring(
     ["page", "members", "workers", "folder"].includes(one.probe.means.kind);
   const failing = own.filter((one) => mayFail(one) && isTurnedAway(one));
   const retired = failing.flatMap(({ probe: { means }, goodAt }) =>
-    means.kind === "members" && goodAt === null ? means.group.name : [],
+    means.kind === "members" && !means.group.isLocal && goodAt === null ? means.group.name : [],
   );
-  // A page from the log has worked for clients, but a log without site names may mean another site.
-  const isOfClients = ({ isLearned, means }: Probe): boolean =>
-    isLearned === true && means.kind === "page" && !retired.includes(means.group ?? "");
   const isNews = (one: ProbeResults): boolean =>
-    hasPassed(context, one) || isOfClients(one.probe) || one.probe.subject.kind === "workers";
+    hasPassed(context, one) || one.probe.subject.kind === "workers";
+  // The root of a site that proxies only other paths says nothing about its application.
+  const isMainPart = ({ isMain, parts }: Probe): boolean =>
+    isMain && (parts ?? [""]).some((name) => isConfigured(context, resource, name));
   const haveOthersWorked =
     served.some((name) => name !== part) ||
-    ofServer.some((one) => one.probe.isMain && hasPagePassed(one));
+    ofServer.some((one) => isMainPart(one.probe) && hasPagePassed(one));
   const hasWorked = served.includes(part) || own.some(hasPagePassed);
   return {
     ...{ hasWorked, haveOthersWorked },
@@ -104,11 +106,16 @@ function isBehind({ probe: { means } }: ProbeResults, own: readonly ProbeResults
   const groups = own.flatMap(({ probe }) =>
     probe.means.kind === "page" ? [probe.means.group] : [],
   );
-  return groups.length === 0 || groups.includes(means.group.name);
+  // A page without a known group, such as `/index.php`, may lead to a local application.
+  const mayBeBehind = means.group.isLocal === true && groups.includes(undefined);
+  return groups.length === 0 || mayBeBehind || groups.includes(means.group.name);
 }
 
-function hasPassed(context: ProbeContext | null, { probe, goodAt }: ProbeResults): boolean {
-  return goodAt !== null || context?.peerPages?.[probe.key] === "works";
+function hasPassed(
+  context: ProbeContext | null,
+  { probe, goodAt, hasServed }: ProbeResults,
+): boolean {
+  return goodAt !== null || hasServed || context?.peerPages?.[probe.key] === "works";
 }
 
 /** True if the last requests for a page got no answer, or wait in the balancer's queue. */
@@ -129,14 +136,17 @@ export function listGroups(probes: readonly Probe[]): readonly WatchedGroup[] {
     return {
       resource,
       name,
-      members: members
-        .slice(0, MEMBERS_SHOWN)
-        .map(({ host, port }) => `${host.includes(":") ? `[${host}]` : host}:${port}`),
+      members: members.slice(0, MEMBERS_SHOWN).map(showMember),
       count: members.length,
       parts: parts ?? [],
       pages: pages.map(({ key }) => key),
     };
   });
+}
+
+function showMember({ host, port }: { readonly host: string; readonly port: number }): string {
+  if (host.startsWith("/")) return host;
+  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
 function isTurnedAway({ failures, told }: ProbeResults): boolean {

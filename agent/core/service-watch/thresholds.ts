@@ -31,11 +31,6 @@ export const MIXED = { errors: 6, overMs: 1900 } as const;
  */
 export const DIP = { chance: 50 } as const;
 /**
- * A page that has worked is broken once it has failed for this many `clients` within `withinMs`,
- * and has had no success for `leastMs` since then.
- */
-export const BROKEN_PAGE = { clients: 2, withinMs: 10_000, leastMs: 1500 } as const;
-/**
  * Errors at paths that have never worked count once this many `addresses` get them within
  * `withinMs`. `judgeError` has the rule for pages that have worked.
  */
@@ -133,21 +128,20 @@ export const TIMEOUT = { connectMs: 700, pageMs: 10_000 } as const;
 /** An answer is late after `ms` and this multiple of its usual time. That starts more probes. */
 export const LATE = { ms: 400, times: 3 } as const;
 /**
- * A page answers at once after this many `answers` within `ms` each, or after one within `rootMs`
- * for the root of a site. A later answer cancels as many good ones, and no more than `most` are
- * remembered. A slower page is timed again after `againMs`.
+ * Clients have trouble at a part for `forMs` after an error, or once this many have given up since
+ * its last good answer. That is longer than a probe takes.
  */
-export const PROMPT = { answers: 6, ms: 400, rootMs: 5000, most: 12, againMs: 600_000 } as const;
+export const TROUBLE = { forMs: 15_000, gaveUp: 2 } as const;
+/** A backend that has answered with one of these `statuses` gets no request for `forMs`. */
+export const REFUSED: { readonly statuses: readonly number[]; readonly forMs: number } = {
+  statuses: [401, 403, 429],
+  forMs: 3_600_000,
+};
 /**
- * A slower page passes on a host that gets an answer within `ms`. A timeout on the other host
+ * A page passes on a host that gets an answer within `ms`. A timeout on the other host
  * counts for `forMs` after that request, so only if the two have overlapped.
  */
 export const PASSING = { ms: 2000, forMs: 8000 } as const;
-/**
- * A page from the log is busy, and is timed, after this many `fetches`. A server has at `most` so
- * many, and one that nobody has fetched for `unusedMs` makes room for another.
- */
-export const BUSY_PAGE = { fetches: 5, most: 8, unusedMs: 600_000 } as const;
 /**
  * A probe hangs after `ms` and this multiple of its usual time, if the server finishes no request
  * of a client either.

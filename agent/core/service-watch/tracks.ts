@@ -152,6 +152,11 @@ export function probeStateOf(track: Track, now: Instant): ProbeState {
   return { subject, outcome, detail, certainty, impact, wasBetter, ...times };
 }
 
+/** True for a 403. Its backend gets no second request, so one answer confirms it, and goes stale. */
+export function isForbidden({ outcome, detail }: Pick<ServiceAnswer, "outcome" | "detail">) {
+  return outcome === "notFound" && detail === "403";
+}
+
 /** True when clients were seen to meet what a probe has found. */
 export function isMet({ impact }: Pick<ProbeState, "impact">): boolean {
   return impact === "most" || impact === "some";
@@ -195,7 +200,7 @@ function noteGrade(
 ): Track {
   const { run, subject } = track;
   const grade = gradeOf({ outcome });
-  const needed = neededRun(track, outcome);
+  const needed = isForbidden(answer) ? 1 : neededRun(track, outcome);
   // Probes that hang are rare, so their run goes on over a gap.
   const isRecent = now - track.answeredAt < PROOF.freshMs || grade === 2;
   const isWorse = isNeighbourLost(track, outcome) && run.outcome !== outcome;

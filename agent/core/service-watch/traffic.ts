@@ -3,13 +3,7 @@
  * `client-impact.ts` turns the counts into an input of the decision table.
  */
 import { compareText, type Instant } from "../../../base/index.ts";
-import type {
-  ClientCounts,
-  ClientReport,
-  LoggedPage,
-  ResourceId,
-  ServiceOutcome,
-} from "../model/index.ts";
+import type { ClientCounts, ClientReport, ResourceId, ServiceOutcome } from "../model/index.ts";
 import {
   addCount,
   addPortCount,
@@ -39,6 +33,7 @@ import {
   RESENT,
   SHARE,
   TRICKLE,
+  TROUBLE,
   WINDOW,
 } from "./thresholds.ts";
 
@@ -50,8 +45,6 @@ const LOOK_GAP = { firstMs: 5000, mostMs: 300_000 } as const;
 const SEARCH_MS = 600_000;
 const OTHER_PORTS_MAX = 16;
 const EXPECTED_MS = 15_000;
-/** Probes fetch bodies for this long after a sign of failing clients: longer than a probe takes. */
-const TROUBLE_MS = 15_000;
 
 /** The requests of one interval for a server, or for a part of it. */
 export interface Requests extends Count {
@@ -65,8 +58,6 @@ export interface Requests extends Count {
   readonly unread?: number;
   /** Further errors of a part, which prove nothing by themselves. */
   readonly unproven?: number;
-  /** True if a page that has worked fails for several clients. For a part: its probe's page. */
-  readonly isPageBroken?: boolean;
 }
 
 /** The numbers of one interval, without this host's own probes. */
@@ -78,10 +69,6 @@ export interface TrafficSample {
     readonly resource: ResourceId;
     /** True for a status page, which knows no errors. */
     readonly isBlind: boolean;
-    /** A broken page that a probe may request. */
-    readonly brokenPage?: Omit<LoggedPage, "resource">;
-    /** The pages that clients fetch most, beside the configured paths. */
-    readonly busyPages?: readonly Omit<LoggedPage, "resource">[];
     /** By path or backend. Here only an answer below 400 is good. */
     readonly parts: readonly (Requests & {
       readonly name: string;
@@ -98,7 +85,6 @@ export interface Watched {
   readonly resource: ResourceId;
   readonly part: string | null;
   readonly isBlind: boolean;
-  readonly isPageBroken?: boolean;
   /** The end of the time in which its clients are suspected to fail or hang. */
   readonly troubleUntilAt: Instant;
   readonly meter: Meter;
@@ -247,20 +233,19 @@ function addServer(
   return [null, ...[...names].slice(0, SUBJECTS_MAX)].map((part) => {
     const requests: Requests =
       part === null ? server : (parts.find(({ name }) => name === part) ?? { good: 0, bad: 0 });
-    const { notFound = 0, abandoned = 0, unproven = 0, isPageBroken = false } = requests;
+    const { notFound = 0, abandoned = 0, unproven = 0 } = requests;
     const { good, bad } = isPages ? withoutCheap(requests) : requests;
     const known = find(own, resource, part) ?? startWatched(resource, part, 0, now);
     const meter = addCount(known.meter, { good, bad }, now, isExplained);
     const gaveUp = meter.goodAt === now ? null : addGaveUp(known.gaveUp, requests, now);
     const doubted =
       unproven > 0 ? addCount(known.doubted, { good: 0, bad: unproven }, now) : known.doubted;
-    const next = { ...known, isBlind, isPageBroken, meter, doubted, gaveUp };
+    const next = { ...known, isBlind, meter, doubted, gaveUp };
     const state = judge(next);
     const hasStopped = !isSurelyMissing(known.meter) && isSurelyMissing(meter);
     // The sign that something breaks must not wait for the backoff of lesser ones.
     const isUrgent =
       (state === "failing" && stateOf(known.meter) !== "failing") ||
-      (isPageBroken && !known.isPageBroken) ||
       (unproven > 0 && now - known.doubted.countedAt >= WINDOW.sparseMs) ||
       (bad > 0 && hasNewErrors(meter, true) && !hasNewErrors(known.meter, true)) ||
       (hasStopped && (part === null || isPages) && state !== "quiet");
@@ -275,7 +260,9 @@ function addServer(
     const isRise =
       part !== null && bad > 0 && hasErrorsRisen(meter) && !hasErrorsRisen(known.meter);
     const looked = look(next, { isSign, isUrgent: isUrgent || mayHang || isRise }, now);
-    return isTrouble && looked !== next ? { ...looked, troubleUntilAt: now + TROUBLE_MS } : looked;
+    return isTrouble && looked !== next
+      ? { ...looked, troubleUntilAt: now + TROUBLE.forMs }
+      : looked;
   });
 }
 
@@ -394,17 +381,8 @@ function findSuccesses({ watched, coverage }: Traffic, resource: ResourceId): Me
 
 /** True when the clients of a probe's parts have given a sign since `sinceAt`. */
 export function hasSign(traffic: Traffic, probe: Probe, sinceAt: Instant): boolean {
-  // A page from the log may hang without any error, also after its first probe has passed.
-  const total = probe.isLearned ? find(traffic.watched, probe.subject.resource, null) : undefined;
-  if (total?.isPageBroken && total.lookedAt > sinceAt) return true;
-  // Only a failure justifies a request for a path that is otherwise left alone.
-  const counts = ({ meter, doubted, troubleUntilAt }: Watched): boolean =>
-    probe.means.kind === "largePackets"
-      ? meter.countedAt < troubleUntilAt
-      : probe.lane !== null ||
-        probe.timedBy === "standby" ||
-        lastMinute(meter).bad > 0 ||
-        (doubted.intervals.at(-1)?.at ?? sinceAt) > sinceAt;
+  const counts = ({ meter, troubleUntilAt }: Watched): boolean =>
+    probe.means.kind !== "largePackets" || meter.countedAt < troubleUntilAt;
   return [traffic.watched, traffic.pages].some((meters) =>
     listParts(meters, probe).some((one) => one.lookedAt > sinceAt && counts(one)),
   );

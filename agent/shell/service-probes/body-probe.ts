@@ -5,7 +5,6 @@ import { BODY, type Reply } from "../../core/service-watch/index.ts";
 
 /** The result of one request. */
 export interface PageReply extends Reply {
-  readonly status?: number;
   /** True for a 503 with Retry-After. */
   readonly isPlanned?: boolean;
   readonly isStream?: boolean;

@@ -74,17 +74,3 @@ test("the answers of HAProxy's tarpit are no errors, although they come later", 
   const readings = [badAfter(0, 0, 0), badAfter(3, 0, 3), badAfter(3, 3, 0), badAfter(3, 5, 0)];
   assert.deepEqual(readings, [0, 0, 0, 2]);
 });
-
-test("a page is busy once clients have often fetched it just as a probe would", () => {
-  const often = (second: number, ...paths: readonly string[]) =>
-    paths.flatMap((path) => Array.from({ length: 5 }, () => `${second} a ${path} 200`));
-  const listBusy = (...lines: readonly string[]) =>
-    play(...lines)
-      .counter.closeInterval()
-      .busyPages?.map(({ path }) => path);
-  const others = ["/", "/a.css", "/logout", "/queue/next", "/find?q=1"];
-  assert.deepEqual(listBusy("0 a /rare 200", ...often(0, ...others, "/cart")), ["/cart"]);
-  const eight = [..."12345678"].map((name) => `/${name}`);
-  assert.deepEqual(listBusy(...often(0, ...eight), ...often(599, "/new")), eight);
-  assert.equal(listBusy(...often(0, ...eight), ...often(600, "/new"))?.at(-1), "/new");
-});

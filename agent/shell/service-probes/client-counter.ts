@@ -1,6 +1,6 @@
 /**
- * Turns what a server has recorded into the numbers of one interval. Beside numbers, only the paths
- * of a few pages reach the core. It reads nothing itself: client-records.ts does.
+ * Turns what a server has recorded into the numbers of one interval. Nothing but numbers
+ * reaches the core. It reads nothing itself: client-records.ts does.
  */
 
 import { groupBy, type LogLine, type ServedPage } from "../../../base/index.ts";
@@ -10,7 +10,7 @@ import {
   type Requests,
   type TrafficSample,
 } from "../../core/service-watch/index.ts";
-import { ErrorSpread, isHarmlessPath } from "./error-spread.ts";
+import { ErrorSpread } from "./error-spread.ts";
 import { isCheapStatus, isStaticBackend, isStaticPath } from "./static-files.ts";
 
 const LOGS_MAX = 64;
@@ -43,7 +43,6 @@ class Counts {
   unread = 0;
   unproven = 0;
   isPathServed = false;
-  isPageBroken = false;
 
   add(kind: "good" | "bad", count: number, isCheap: boolean): void {
     this[kind] += count;
@@ -51,7 +50,7 @@ class Counts {
   }
 
   toRequests(): Requests {
-    const { cheap, notFound, abandoned, unread, unproven, isPathServed, isPageBroken } = this;
+    const { cheap, notFound, abandoned, unread, unproven, isPathServed } = this;
     const whole = (count: number): number => Math.max(0, Math.round(count));
     return {
       good: whole(this.good),
@@ -64,7 +63,6 @@ class Counts {
       ...(unread > 0 && { unread: whole(unread) }),
       ...(unproven > 0 && { unproven: whole(unproven) }),
       ...(isPathServed && { isPathServed }),
-      ...(isPageBroken && { isPageBroken }),
     };
   }
 }
@@ -149,7 +147,7 @@ export class ClientCounter {
 
   /** Takes one line of a log. `weight`: the number of lines that it stands for. */
   countLine(file: string, line: LogLine, weight: number): void {
-    const { method = "", path: target = "" } = line;
+    const { path: target = "" } = line;
     // A format may take the address from a header, which the client writes.
     const client = line.client?.slice(0, CLIENT_MAX_CHARACTERS) ?? "";
     const [host, logged] = [line.site?.toLowerCase(), Number(line.status)];
@@ -158,25 +156,11 @@ export class ClientCounter {
     const page = pages.find((one) => target.startsWith(one.path) && isOfSite(one));
     const [path = ""] = target.split("?", 1);
     const [part, isStatic] = [page?.part ?? "", isStaticPath(path)];
-    // The site's name is that of the configuration, never the one that a client has sent.
-    const site = (page ?? pages.find(isOfSite) ?? pages[0])?.site ?? "";
-    const [isAbandoned, spacingMs] = [ABANDONED.includes(logged), page?.spacingMs ?? 0];
-    const verdict = this.#spread.note(
-      {
-        client,
-        site,
-        part,
-        path,
-        method,
-        status: logged,
-        isStatic,
-        isAbandoned,
-        isOwnPage: target === path && path !== page?.path,
-        spacingMs,
-        weight,
-      },
-      this.#clock(),
-    );
+    const spacingMs = page?.spacingMs ?? 0;
+    const request = { client, part, page: `${host} ${path}`, status: logged, isStatic, spacingMs };
+    const verdict = ABANDONED.includes(logged)
+      ? "counts"
+      : this.#spread.note({ ...request, weight }, this.#clock());
     const status = verdict === "limited" ? TOO_MANY_REQUESTS : logged;
     if (verdict === "unproven") this.#tally.partOf(part).unproven += weight;
     else this.#tally.add(part, status, weight, isStatic || isCheapStatus(status));
@@ -230,16 +214,7 @@ export class ClientCounter {
 
   /** The sample of a tally; by default, that of an interval without requests. */
   describe(isBlind: boolean, tally = new Tally()): Sample {
-    const broken = this.#spread.listBroken(this.#clock());
-    const unplanned = new Map(broken.map((page) => [page.site + page.path, page]));
-    tally.total.isPageBroken = broken.length > 0;
-    for (const { site, path, part } of broken.length > 0 ? [...this.#pages.values()].flat() : []) {
-      if (unplanned.delete(site + path)) tally.partOf(part).isPageBroken = true;
-    }
-    const brokenPage = [...unplanned.values()].find(({ path }) => isHarmlessPath(path));
-    const busyPages = this.#spread.listBusy();
-    const pages = { ...(brokenPage && { brokenPage }), ...(busyPages[0] && { busyPages }) };
-    return { ...tally.toSample(this.#server.resource, isBlind), ...pages };
+    return tally.toSample(this.#server.resource, isBlind);
   }
 
   /**

@@ -122,36 +122,12 @@ suite("the records of clients", () => {
       assert.deepEqual((await read()).parts[0]?.cheap, { good: 3, bad: 0 });
     });
 
-    const breakPage = (path: string, status = 502): string =>
-      line(200, path) + line(status, path) + line(status, path, "203.0.113.8");
-    for (const [name, text, path] of [
-      ["fails for two clients", breakPage("/cart.php?id=7"), "/cart.php"],
-      ["two clients give up on", breakPage("/report", 499), "/report"],
-      ["fails for one client", line(200, "/a") + line(502, "/a").repeat(9), undefined],
-      ["has never worked", breakPage("/a").replace(" 200 ", " 404 "), undefined],
-      ["works again", breakPage("/a") + line(200, "/a"), undefined],
-      ["was only posted to", breakPage("/a").replaceAll("GET", "POST"), undefined],
-      ["looks like an action", breakPage("/logout"), undefined],
-      ["may hold a secret", breakPage("/s/0f8fad5b-d9cb-469f-a165"), undefined],
-      ["leads elsewhere", breakPage("/a/../b") + breakPage("/%6cogout"), undefined],
-      ["is probed anyway", breakPage("/api/"), undefined],
-    ] as const) {
-      test(`a page that ${name} is ${path ? "" : "not "}offered for a probe`, async () => {
-        appendFileSync(file, text);
-        assert.equal((await read()).brokenPage, undefined);
-        clockMs += 2000;
-        assert.equal((await read()).brokenPage?.path, path);
-      });
-    }
-
-    test("many files do not displace a page from memory", async () => {
-      const files = Array.from({ length: 400 }, (_, at) => line(200, `/${at}.png`));
-      for (const text of [line(200), ...files, line(502), line(502, "/", "203.0.113.8")]) {
-        appendFileSync(file, text);
-        await read();
-      }
+    test("no path of a client is in a sample, however often it is fetched or fails", async () => {
+      const failures = line(502, "/s/secret") + line(502, "/s/secret", "203.0.113.8");
+      appendFileSync(file, line(200, "/s/secret").repeat(9) + failures);
+      const first = await read();
       clockMs += 2000;
-      assert.equal((await read()).parts[0]?.isPageBroken, true);
+      assert.doesNotMatch(JSON.stringify([first, await read()]), /secret/);
     });
 
     test("when the time budget is used up, the rest is estimated from a sample", async () => {

@@ -1,38 +1,23 @@
 /**
- * Collects the facts that tell one client's errors from those of a failing service, and finds the
- * pages that are used much or have stopped working. It holds a few paths and addresses in memory.
- * No address leaves it.
+ * Collects the facts that tell one client's errors from those of a failing service. It holds a few
+ * addresses, and checksums of paths, in memory. None of them leaves it.
  */
-import { looksLikeAction, looksLikeQueue } from "../../../base/index.ts";
-import {
-  BROKEN_PAGE,
-  BUSY_PAGE,
-  type ErrorVerdict,
-  judgeError,
-  WITNESSES,
-} from "../../core/service-watch/index.ts";
+import { type ErrorVerdict, judgeError, WITNESSES } from "../../core/service-watch/index.ts";
 
 /** For pages and for static files each, so that files cannot displace the pages. */
 const PATHS_MAX = 256;
 const CLIENTS_MAX = 1024;
-const PATH_MAX_CHARACTERS = 128;
+const PAGE_MAX_CHARACTERS = 256;
 const NEVER = Number.NEGATIVE_INFINITY;
-const PLAIN_PATH = /^\/[\w\-./]{0,80}$/;
-/** Parts of a path that may be a secret, or may lead elsewhere than they seem to. */
-const SUSPICIOUS = /\w{20}|[\da-f-]{16}|\/[./]/i;
 
 /** One line of a log. `client` "": the log does not name it. */
 export interface LoggedRequest {
   readonly client: string;
-  readonly site: string;
   readonly part: string;
-  readonly path: string;
-  readonly method: string;
+  /** Its site and path, without the query. */
+  readonly page: string;
   readonly status: number;
   readonly isStatic: boolean;
-  readonly isAbandoned: boolean;
-  /** True if it has no query, and its path is not one that the configuration names. */
-  readonly isOwnPage: boolean;
   /** The rate limit of its part; 0: there is none. */
   readonly spacingMs: number;
   /** The number of lines that it stands for. */
@@ -56,27 +41,11 @@ interface Failing {
   atPageMs: number;
 }
 
-interface WorkingPage {
-  readonly site: string;
-  readonly path: string;
-  /** True once a GET has had the status 200. */
-  wasFetched: boolean;
-  /** The number of those that a probe could repeat as they were, and the time of the last one. */
-  fetches: number;
-  fetchedAtMs: number;
-  /** The first few clients that have failed since its last success. */
-  clients: readonly string[];
-  /** The first and the last of these failures. */
-  sinceMs: number;
-  failedAtMs: number;
-}
-
 /** The recent successes and errors in the logs of one server. */
 export class ErrorSpread {
-  readonly #pages = new Map<string, WorkingPage>();
-  readonly #files = new Map<string, WorkingPage>();
-  readonly #broken = new Set<WorkingPage>();
-  readonly #busy = new Map<string, WorkingPage>();
+  /** Checksums of the pages and of the static files that have had a success. */
+  readonly #pages = new Set<number>();
+  readonly #files = new Set<number>();
   readonly #clients = new Map<string, Client>();
   readonly #failing = new Map<string, readonly Failing[]>();
   /** The last success, and the time of the last one of any other address. */
@@ -84,15 +53,11 @@ export class ErrorSpread {
 
   /** Takes a line, and says how it counts. */
   note(request: LoggedRequest, nowMs: number): ErrorVerdict {
-    const { site, status } = request;
     const known = request.isStatic ? this.#files : this.#pages;
-    const path = request.path.slice(0, PATH_MAX_CHARACTERS);
-    const page = known.get(site + path) ?? this.#busy.get(site + path);
-    if (status < 400) this.#noteSuccess(page ?? this.#add(known, site, path), request, nowMs);
-    const verdict = status < 500 ? "counts" : this.#judge(request, page !== undefined, nowMs);
-    if (page !== undefined && verdict !== "limited" && (status >= 500 || request.isAbandoned))
-      this.#noteFailure(page, request.client, nowMs);
-    if (!request.isAbandoned) this.#noteClient(request, verdict, nowMs);
+    const page = checksumOf(request.page);
+    if (request.status < 400) this.#noteSuccess(known, page);
+    const verdict = request.status < 500 ? "counts" : this.#judge(request, known.has(page), nowMs);
+    this.#noteClient(request, verdict, nowMs);
     return verdict;
   }
 
@@ -101,27 +66,6 @@ export class ErrorSpread {
     const { balance = 0, wasServed = false } = this.#clients.get(client) ?? {};
     // A ban may come after very few attempts.
     return balance < (wasServed ? -WITNESSES.addresses : 0);
-  }
-
-  /** The pages that are worth timing, because clients fetch them again and again. */
-  listBusy(): readonly { readonly site: string; readonly path: string }[] {
-    return [...this.#busy.values()].map(({ site, path }) => ({ site, path }));
-  }
-
-  /**
-   * The pages that have worked and now fail for several clients. The busy ones come first, because
-   * they have been timed, and otherwise the first to fail.
-   */
-  listBroken(nowMs: number): readonly { readonly site: string; readonly path: string }[] {
-    for (const page of this.#broken) {
-      if (nowMs - page.failedAtMs >= BROKEN_PAGE.withinMs) this.#broken.delete(page);
-    }
-    // Under load a page often fails twice in a row.
-    const rank = ({ site, path }: WorkingPage): number => Number(!this.#busy.has(site + path));
-    return [...this.#broken]
-      .filter(({ sinceMs }) => nowMs - sinceMs >= BROKEN_PAGE.leastMs)
-      .sort((a, b) => rank(a) - rank(b))
-      .map(({ site, path }) => ({ site, path }));
   }
 
   #judge(request: LoggedRequest, hasPageWorked: boolean, nowMs: number): ErrorVerdict {
@@ -171,63 +115,18 @@ export class ErrorSpread {
     return fresh;
   }
 
-  #add(known: Map<string, WorkingPage>, site: string, slice: string): WorkingPage {
-    const [oldest] = known;
-    if (oldest !== undefined && known.size >= PATHS_MAX) {
-      known.delete(oldest[0]);
-      this.#broken.delete(oldest[1]);
-    }
-    const page = {
-      site,
-      path: copy(slice),
-      wasFetched: false,
-      fetches: 0,
-      fetchedAtMs: 0,
-      clients: [],
-      sinceMs: 0,
-      failedAtMs: 0,
-    };
-    known.set(site + page.path, page);
-    return page;
-  }
-
-  #noteSuccess(page: WorkingPage, request: LoggedRequest, nowMs: number): void {
-    const { method, status, isOwnPage, isStatic } = request;
-    // A redirect to HTTPS, and a HEAD, also pass while the page is broken.
-    if (status === 301 || status === 308 || method === "HEAD") return;
-    page.clients = [];
-    this.#broken.delete(page);
-    if (method !== "GET" || status !== 200) return;
-    page.wasFetched = true;
-    if (!isOwnPage || isStatic) return;
-    page.fetches += 1;
-    page.fetchedAtMs = nowMs;
-    if (page.fetches % BUSY_PAGE.fetches === 0) this.#noteBusy(page, nowMs);
-  }
-
-  #noteBusy(page: WorkingPage, nowMs: number): void {
-    const key = page.site + page.path;
-    if (this.#busy.has(key) || !isHarmlessPath(page.path) || looksLikeQueue(page.path)) return;
-    for (const [other, { fetchedAtMs }] of this.#busy) {
-      const isFull = this.#busy.size >= BUSY_PAGE.most;
-      if (isFull && nowMs - fetchedAtMs >= BUSY_PAGE.unusedMs) this.#busy.delete(other);
-    }
-    if (this.#busy.size < BUSY_PAGE.most) this.#busy.set(key, page);
-  }
-
-  #noteFailure(page: WorkingPage, client: string, nowMs: number): void {
-    const recent = nowMs - page.failedAtMs < BROKEN_PAGE.withinMs ? page.clients : [];
-    const isNew = recent.length < BROKEN_PAGE.clients && !recent.includes(client);
-    page.clients = isNew ? [...recent, copy(client)] : recent;
-    if (recent.length === 0) page.sinceMs = nowMs;
-    page.failedAtMs = nowMs;
-    if (page.wasFetched && page.clients.length >= BROKEN_PAGE.clients) this.#broken.add(page);
+  #noteSuccess(known: Set<number>, page: number): void {
+    const [oldest = 0] = known.add(page);
+    if (known.size > PATHS_MAX) known.delete(oldest);
   }
 }
 
-/** True for a client's path that may be requested by a probe, sent to the peer, and shown. */
-export function isHarmlessPath(path: string): boolean {
-  return PLAIN_PATH.test(path) && !SUSPICIOUS.test(path) && !looksLikeAction(path);
+function checksumOf(text: string): number {
+  let sum = 0;
+  for (let at = 0; at < Math.min(text.length, PAGE_MAX_CHARACTERS); at++) {
+    sum = (Math.imul(sum, 31) + text.charCodeAt(at)) | 0;
+  }
+  return sum;
 }
 
 /** A slice would keep the whole piece of the log in memory. */

@@ -31,7 +31,7 @@ export async function probeOfferedPages(
     .flatMap((address) => {
       const ip = hosts.find((host) => isIPv6(host) === isIPv6(address.ip)) ?? address.ip;
       return planProbes({ ...context, servers, addresses: [{ ...address, holder: "here" }] }, [])
-        .filter(({ means, isMain }) => means.kind === "page" && isMain)
+        .filter(({ means, isMain, lane }) => means.kind === "page" && isMain && lane !== null)
         .slice(0, SAMPLES)
         .map((probe) => isServedAt(ip, probe));
     });

@@ -1,5 +1,6 @@
 /** Sends the probes of the service watch, and says what came back. */
 import { lookup } from "node:dns/promises";
+import { statSync } from "node:fs";
 import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { canonicalAddress, groupBy, type ServedGroup } from "../../../base/index.ts";
@@ -102,7 +103,12 @@ export function makeSender({ subject, means }: Probe, around: SenderPorts): Send
       const { speaks, source = "" } = means.group;
       // Backends may admit only the address from which the server connects.
       const from = isIP(source) === 0 ? {} : { localAddress: source };
-      const how: Connect = (host, port) => (speaks === "tcp" ? knock : connect)(host, port, from);
+      const how: Connect = async (host, port) => {
+        if (host.startsWith("/")) return connectToSocket(host);
+        const reply = await (speaks === "tcp" ? knock : connect)(host, port, from);
+        if (means.group.isLocal && reply?.outcome === "ok") around.noteConnection();
+        return reply;
+      };
       return sendToGroup(means.group, how, server);
     }
     case "way":
@@ -184,7 +190,11 @@ export async function probePage(
   const wants =
     method === "HEAD" ? { wants: "head" as const } : { sampleBytes: BODY.kibibytes * 1024 };
   const how = { host, timeoutMs, connectMs: TIMEOUT.connectMs, headers: HEADERS, ...wants };
-  const page = await fetchPage(new URL(url), { ...how, isCached, ...(agent && { agent }) });
+  const page = await fetchPage(new URL(url), {
+    ...how,
+    isCached: isCached && site === "",
+    ...(agent && { agent }),
+  });
   if (page.kind === "failed") return page.cause && { outcome: page.cause };
   const { status, certificate } = page;
   const endsAtMs = Date.parse(certificate?.validTo ?? "");
@@ -211,6 +221,21 @@ async function connect(host: string, port: number, from: Local = {}): Promise<Re
   const place = { host, port, ...from };
   const answer = await askSocket(place, { timeoutMs: TIMEOUT.connectMs, until });
   return answer.kind === "answered" ? { outcome: "ok" } : answer.cause && { outcome: answer.cause };
+}
+
+/** Null: the agent may not connect, or the queue is full. Neither shows that the socket is dead. */
+async function connectToSocket(path: string): Promise<Reply | null> {
+  const answer = await askSocket({ path }, { timeoutMs: TIMEOUT.connectMs, until: "connected" });
+  if (answer.kind === "answered") return { outcome: "ok" };
+  return answer.cause === "refused" || isMissing(path) ? { outcome: "refused" } : null;
+}
+
+function isMissing(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    return false; // The agent may not look there.
+  }
 }
 
 /** The way in. Any answer is good: each host judges its own pages. */
@@ -279,7 +304,8 @@ function sendToGroup(
   const sample = new BackendSample(group, how);
   return async ({ isClose }) => {
     const known = server();
-    const verdict = known === undefined ? null : await readVerdict(known, group.name);
+    const isInBalancer = known !== undefined && !group.name.startsWith("/");
+    const verdict = !isInBalancer ? null : await readVerdict(known, group.name);
     if (verdict === "maintenance") return { outcome: verdict };
     if (verdict === "up" && !isClose) return { outcome: "ok" };
     const reply = await sample.probe();
@@ -342,7 +368,8 @@ export class BackendSample {
   async #try(at: number): Promise<Reply | null> {
     const member = this.#members[at];
     if (member === undefined) return null;
-    const ip = isIP(member.host) === 0 ? await this.#resolve(member.host) : member.host;
+    const isName = isIP(member.host) === 0 && !member.host.startsWith("/");
+    const ip = isName ? await this.#resolve(member.host) : member.host;
     if (ip === null || ip === undefined) return ip === null ? { outcome: "noName" } : null;
     const reply = await this.#connect(ip, member.port);
     const name = this.#names.get(member.host);

@@ -286,7 +286,7 @@ export class RunningProbes implements ServiceProbes {
     if (service === this.#service) return;
     // The peer's traffic changes these lists, and says nothing about the files.
     const listsOf = (one: WatchedService | null): string =>
-      JSON.stringify([one?.peerBodies, one?.peerPrompt, one?.peerPassing, one?.peerBusyPages]);
+      JSON.stringify([one?.peerBodies, one?.peerPrompt, one?.peerPassing, one?.peerTroubledPages]);
     if (listsOf(service) === listsOf(this.#service)) this.#filesDueAtMs = 0;
     this.#service = service;
     // A new server of the same name must not be probed by the files of the old one.

@@ -115,7 +115,7 @@ export function toServed(
     const ips = [...new Set(all.map(({ ip }) => ip))].sort();
     const own = pages.filter((page) => page.port === port);
     const speaks = own[0]?.speaks ?? "tcp";
-    const named = own.map(({ site, path }) => ({ site, path }));
+    const named = own.map(({ site, path }) => ({ site, path, isChosen: true }));
     // A socket on :: has the IPv4 addresses too, unless it was made without; that cannot be seen.
     const hosts = ips.includes("::") ? ["*"] : ips;
     return hosts.map((host): ServedListener => ({ host, port, speaks, pages: named }));

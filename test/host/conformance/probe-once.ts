@@ -1,9 +1,7 @@
-/**
- * Requests pages of the nginx site in a file: the first as the service watch does, the second and
- * the root as a comparison does. Prints their statuses.
- */
+/** Requests the pages of the nginx site in a file as the watch and a comparison do. Prints statuses. */
 import { readFileSync } from "node:fs";
-import { listPages } from "../../../agent/core/deployment/index.ts";
+import { joinPages, listPages } from "../../../agent/core/deployment/index.ts";
+import { planProbes } from "../../../agent/core/service-watch/index.ts";
 import { probePage } from "../../../agent/shell/service-probes/index.ts";
 import {
   findServed,
@@ -16,12 +14,18 @@ const WAIT_MS = 60_000;
 const ip = "127.0.0.1";
 const directives = parseNginxConfig(`http { ${readFileSync(process.argv[2] ?? "", "utf8")} }`);
 const { served } = findServed(directives, { parseListen, ofPrefix: String, accessLog: "" });
-const watched = served.flatMap(({ pages, port, speaks }) =>
-  pages.slice(0, 1).map((page) => probePage({ ...page, ip, port, speaks }, WAIT_MS)),
+const context = {
+  servers: [{ resource: "web", runsHere: true, runsThere: false }],
+  addresses: [{ ip: "192.0.2.20", nic: "", holder: "here", peerIp: "" } as const],
+  known: [{ resource: "web", pid: null, listeners: served, groups: [] }],
+  ...{ paths: [], skipped: [], movesRoutes: false },
+};
+const watched = planProbes(context, []).flatMap(({ means, subject: { port } }) =>
+  means.kind === "page" ? probePage({ ...means, port }, WAIT_MS) : [],
 );
-const compared = listPages(served, [])
-  .filter((_, at) => at === 0 || at === 2)
-  .map((page) => digestPage({ ...page, host: ip }, [], WAIT_MS));
+const compared = joinPages([], listPages(served, [])).map((page) =>
+  digestPage({ ...page, host: ip }, [], WAIT_MS),
+);
 void Promise.all([...watched, ...compared]).then((answers) =>
   process.stdout.write(answers.map((one) => one?.status).join(" ")),
 );

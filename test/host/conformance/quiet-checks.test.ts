@@ -48,18 +48,17 @@ suite("routine checks leave the clients of a real server alone", function () {
 
   test("clients of nginx get no page from its cache that was made for a check", async () => {
     const folder = join(host.folder, "cached");
-    const locations = ["/watched", "/compared", "/"].map(
+    const locations = ["/compared", "/"].map(
       (path) => `location ${path} { proxy_pass http://127.0.0.1:${PORT + 1}; }`,
     );
     const site = `proxy_cache_path ${folder}/pages keys_zone=pages:1m;
       server { listen ${PORT}; server_name _; proxy_cache pages; proxy_cache_valid 1h;
         proxy_set_header Host $host; ${locations.join(" ")} }`;
     const web = writeNginxConfig(folder, { port: PORT, site });
-    const act = await start("nginx", { ...web.parameters, deep_checks: "/deep" });
-    await act("monitor", { checkLevel: 10 });
+    await start("nginx", web.parameters);
     const program = bundle("test/host/conformance/probe-once.ts", join(folder, "probe.cjs"));
-    assert.equal(host.command(process.execPath, program, web.siteFile).trim(), "200 200 200");
-    const paths = ["/deep", "/watched", "/compared", "/"];
+    assert.equal(host.command(process.execPath, program, web.siteFile).trim(), "200 200");
+    const paths = ["/compared", "/"];
     assert.deepEqual(
       paths.map(asClient),
       paths.map(() => "www.test"),

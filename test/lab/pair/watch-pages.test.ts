@@ -96,19 +96,20 @@ suite("pair: static files hide no failing application", function () {
   });
 
   const [lose, restore] = ["mv /run/app.sock /run/lost", "mv /run/lost /run/app.sock"];
-  for (const [fault, plant, undo] of [
-    ["a dead application", lose, restore],
-    ["a body that hangs", "touch /run/hang", "rm /run/hang"],
+  for (const [fault, plant, undo, paths, cause] of [
+    ["a dead application", lose, restore, "", /app\.sock/],
+    ["a body that hangs at a named path", "touch /run/hang", "rm /run/hang", "/cart.php", /cart/],
   ] as const) {
     test(`${fault} moves the service, and its host is not ready`, async () => {
+      await must(pair.first, `lbctl property set service-watch-paths=${paths}`);
       const [active, standby] = await untilServed();
       await must(active, plant);
       await untilTrue("the address moves", () => holds(standby));
       await untilPages(4);
       await untilStatus(standby, "the page is reported", ({ findings }) =>
-        findings.some(({ code, text }) => code === "standby-cannot-serve" && /cart/.test(text)),
+        findings.some(({ code, text }) => code === "standby-cannot-serve" && cause.test(text)),
       );
-      await must(active, undo);
+      await must(active, `${undo}; lbctl property set service-watch-paths=`);
     });
   }
 

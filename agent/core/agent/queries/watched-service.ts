@@ -104,14 +104,15 @@ export function describeWatched(state: AgentState, wallMs: number): WatchedServi
 }
 
 function describePeerPages(view: View) {
-  const { prompt, passing, bodies, brokenPages, busyPages, reached, hasLoss } = view.clients ?? {};
+  const { prompt, passing, bodies, reached, hasLoss } = view.clients ?? {};
+  // Release 0.9.0 asks for bodies where its clients have trouble.
+  const troubled = view.clients?.troubledPages ?? bodies;
   return {
     peerPages: pagesOf(view),
     ...(prompt && { peerPrompt: prompt }),
     ...(passing && { peerPassing: passing }),
     ...(bodies && { peerBodies: bodies }),
-    ...(brokenPages && { peerBrokenPages: brokenPages }),
-    ...(busyPages && { peerBusyPages: busyPages }),
+    ...(troubled && { peerTroubledPages: troubled }),
     ...(reached && { peerReached: reached }),
     ...(hasLoss === true && { hasPeerLoss: true }),
   };

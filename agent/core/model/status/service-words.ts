@@ -81,6 +81,7 @@ export function lookAtServiceCause({ subject, outcome }: ServiceCause): string {
   if (subject.kind === "gateway") return outcome === "noRoute" ? "ip route" : "ip -s link";
   if (subject.kind === "link" || subject.kind === "largePackets") return "ip -s link";
   if (outcome === "noName") return "/etc/hosts and /etc/resolv.conf";
+  if (isSocket(subject)) return "systemctl --failed; ss -lx";
   if (subject.kind === "members" || subject.kind === "clients") return "ip route; nft list ruleset";
   // A server that refuses its own host has probably stopped listening.
   const isFiltered =
@@ -114,6 +115,7 @@ function describeMembers({ subject, outcome, detail }: ServiceCause, host: strin
     return `packets are lost between ${host} and backends of ${subject.name}`;
   if (outcome === "maintenance")
     return `the backends of ${subject.name} are in maintenance on ${host}`;
+  if (isSocket(subject)) return `no application listens at ${subject.name} on ${host}`;
   const verbs: Partial<Record<string, string>> = {
     noName: "resolves on",
     failing: "passes its checks on",
@@ -121,6 +123,10 @@ function describeMembers({ subject, outcome, detail }: ServiceCause, host: strin
   const verb = verbs[outcome] ?? "accepts connections from";
   const some = Number(detail) > 1 ? `none of the ${detail} backends` : "no backend";
   return `${some} of ${subject.name} ${verb} ${host}`;
+}
+
+function isSocket({ kind, name }: WatchTarget): boolean {
+  return kind === "members" && name.startsWith("/");
 }
 
 function describePage({ subject, outcome, detail }: ServiceCause, host: string): string {
