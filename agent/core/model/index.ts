@@ -331,6 +331,7 @@ export {
   SUBJECT_KINDS,
   serviceCauseFields,
   subjectKey,
+  toCountsDetail,
   UNKNOWN_SHARE,
   type UnreachedPort,
   type WatchedGroup,

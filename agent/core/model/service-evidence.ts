@@ -105,6 +105,17 @@ export const BODY_ONLY = "body";
 /** Detail of `answers` in place of a percentage that would mislead. */
 export const UNKNOWN_SHARE = "?";
 
+/** Detail of `answers` for a whole server: its proxied requests in so many seconds. */
+export function toCountsDetail(counts: Readonly<Record<"failed" | "good" | "seconds", number>>) {
+  return `${counts.failed}/${counts.good}/${counts.seconds}`;
+}
+
+/** Reverses `toCountsDetail`; null: the detail is of another form. */
+export function parseCountsDetail(detail: string) {
+  const [failed, good, seconds] = detail.split("/");
+  return seconds === undefined ? null : { failed, good, seconds };
+}
+
 /** Detail of a good `gateway`: it has passed the test for packet loss, which takes many pings. */
 export const LOSS_TESTED = "lossTested";
 
@@ -194,6 +205,8 @@ export interface ClientCounts {
 export interface ClientReport {
   /** Empty on a node that holds none. */
   readonly counts: readonly ClientCounts[];
+  /** All answers to clients since this node's agent began. Absent in release 0.9.0. */
+  readonly answered?: { readonly good: number; readonly bad: number };
   /** Time since the last good answer, while clients fail or are missing; else 0. */
   readonly silentMs: number;
   /** Packets that the host usually drops in 1,000 s. They follow the address, as clients do. */

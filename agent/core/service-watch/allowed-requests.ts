@@ -76,7 +76,7 @@ export function noteRefusal(step: ProberStep, refused: Probe, now: Instant): Pro
     .reduce(withdraw, change(step, { refusedAts: new Map(recent).set(backend, now) }));
 }
 
-/** The backend that a request may reach; null: there is none, or the operator has named the path. */
+/** The backend that a request may reach; null: there is none, or the path is exempt. */
 export function findBackend({ context }: Prober, { subject, means }: Probe): string | null {
   if (means.kind !== "page" || means.speaks === "tcp") return null;
   if (context === null || means.isChosen) return null;

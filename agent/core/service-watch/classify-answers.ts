@@ -24,7 +24,8 @@ export function classifyAnswers(prober: Prober, server: TrafficSample["servers"]
       ({ told, wasFound }) => wasFound && LOST.includes(told?.outcome ?? ""),
     );
     const lost = isLost ? (part.notFound ?? 0) : 0;
-    const planned = turns.some(({ told }) => told?.outcome === "maintenance") ? part.bad : 0;
+    const isPlanned = turns.some(({ told }) => told?.outcome === "maintenance");
+    const planned = isPlanned ? part.bad : 0;
     const isHung = turns.some((one) => one.bad?.isOfSize);
     const hung = isHung ? (part.abandoned ?? 0) : 0;
     const errors = part.bad - planned + (planned > 0 ? 0 : (part.unproven ?? 0));
@@ -32,7 +33,14 @@ export function classifyAnswers(prober: Prober, server: TrafficSample["servers"]
     const proven = { all: errors, counted: part.bad - planned, none: 0 }[verdict];
     good -= lost;
     bad += lost + hung + proven - part.bad;
-    return { ...part, bad: proven + lost + hung, unproven: errors - proven };
+    const isExcused = isPlanned || verdict === "none";
+    const proxied = part.proxied && { ...part.proxied, ...(isExcused && { errors: 0 }) };
+    return {
+      ...part,
+      ...(proxied && { proxied }),
+      bad: proven + lost + hung,
+      unproven: errors - proven,
+    };
   });
   return { ...server, good: Math.max(0, good), bad: Math.max(0, bad), parts };
 }

@@ -2,6 +2,7 @@
  * Answers two questions: what do clients get, and would the other host serve them better?
  * docs/decisions/0033.
  */
+export { countLastMinute, listMinutes } from "./answer-totals.ts";
 export { FAULT_GRADES, gradeFaults } from "./client-condition.ts";
 export type { Count, PortCount } from "./client-meters.ts";
 export {
@@ -53,13 +54,11 @@ export { gradeOf } from "./tracks.ts";
 export { areSuccessesCounted, type Requests, type TrafficSample } from "./traffic.ts";
 export {
   forgetTold,
-  listMinutes,
   NOT_WATCHED,
   noteAnswers,
   noteLinkDown,
   noteNews,
   reviewEvidence,
   type ServiceWatch,
-  sumAnswers,
   watchAfterRing,
 } from "./watch-state.ts";

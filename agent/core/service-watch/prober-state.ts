@@ -9,7 +9,9 @@ import {
   type WatchFocus,
   type WatchTarget,
 } from "../model/index.ts";
+import type { Count } from "./client-meters.ts";
 import type { ClosedPort } from "./closed-ports.ts";
+import type { ProxiedHistory } from "./failing-clients.ts";
 import type { Erring, FollowedPart } from "./failing-parts.ts";
 import type { LANES, Probe, ProbeContext } from "./plan-probes.ts";
 import type { ProbeResults } from "./server-parts.ts";
@@ -99,6 +101,9 @@ export interface Prober {
   readonly traffic: Traffic | null;
   readonly groups: readonly WatchedGroup[];
   readonly failing: readonly FollowedPart[];
+  readonly proxied: readonly ProxiedHistory[];
+  /** All answers to clients since this process began. */
+  readonly answered: Count;
   readonly reach: Reach;
   /** What the agent was last told about the answers to clients. */
   readonly erring: readonly Erring[];
@@ -132,6 +137,8 @@ export const NO_PROBES: Prober = {
   traffic: null,
   groups: [],
   failing: [],
+  proxied: [],
+  answered: { good: 0, bad: 0 },
   reach: NOTHING_REACHED,
   erring: [],
   report: { clients: null, at: NEVER },

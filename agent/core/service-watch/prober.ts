@@ -8,8 +8,9 @@ import { type Instant, isSameContent } from "../../../base/index.ts";
 import type { ClientReport, WatchFocus } from "../model/index.ts";
 import { isOnDemand, listTroubledPages, withdrawUnwanted } from "./allowed-requests.ts";
 import { classifyAnswers } from "./classify-answers.ts";
-import type { PortCount } from "./client-meters.ts";
+import type { Count, PortCount } from "./client-meters.ts";
 import { followServers, withoutReopened } from "./closed-ports.ts";
+import { addProxied } from "./failing-clients.ts";
 import { inheritParts } from "./failing-parts.ts";
 import type { Probe, ProbeContext } from "./plan-probes.ts";
 import { judgeOpen, noteReply, tell } from "./probe-replies.ts";
@@ -24,11 +25,14 @@ import {
 } from "./prober-state.ts";
 import { plan } from "./replan-probes.ts";
 import { openFacts, report, reportPages, tellErring } from "./report-clients.ts";
+import { isConfigured } from "./server-parts.ts";
 import { UNANSWERED } from "./thresholds.ts";
 import { addPorts, addSample, judgePortAt, startTraffic, type TrafficSample } from "./traffic.ts";
 
 /** A beat that comes this much too late shows that this process stood still. */
 export const STOOD_STILL_MS = 250;
+
+type Server = TrafficSample["servers"][number];
 
 /** Things that happen to the prober. */
 export type ProberEvent =
@@ -82,7 +86,7 @@ function followAddress(step: ProberStep, peer: ClientReport | null, now: Instant
   const { failingParts = [], unreached = [] } = (traffic && peer) ?? {};
   const failing = inheritParts(failingParts, openFacts(next.prober), now);
   const reach = { ...next.prober.reach, unreached };
-  return tellErring(change(next, { failing, reach, troubledPages: [] }), now);
+  return tellErring(change(next, { failing, reach, troubledPages: [], proxied: [] }), now);
 }
 
 function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): ProberStep {
@@ -111,8 +115,25 @@ function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): Prob
       withTurn(one, { ...turn, isUsed: true, wasUsed: true, hasServed: isOnlyPrefix(turn) }),
     step,
   );
-  const told = tellErring(change(noted, { traffic: next }), now);
+  const proxied = servers.map((server) => {
+    const known = step.prober.proxied.find(({ resource }) => resource === server.resource);
+    return addProxied(known, withoutSkipped(step.prober, server), now);
+  });
+  const answered = sample.servers.reduce(addAnswers, step.prober.answered);
+  const told = tellErring(change(noted, { traffic: next, proxied, answered }), now);
   return change(told, { troubledPages: listTroubledPages(told.prober) });
+}
+
+function withoutSkipped({ context }: Prober, server: Server): Server {
+  if (!context?.skipped[0]) return server;
+  const parts = server.parts.filter(({ name }) => isConfigured(context, server.resource, name));
+  return { ...server, parts };
+}
+
+/** People are shown every answer as it was logged, also an error that proves nothing. */
+function addAnswers(total: Count, { good, bad, parts }: Server): Count {
+  const unproven = parts.reduce((sum, part) => sum + (part.unproven ?? 0), 0);
+  return { good: total.good + good, bad: total.bad + bad + unproven };
 }
 
 function notePorts(step: ProberStep, ports: readonly PortCount[], now: Instant): ProberStep {

@@ -1,6 +1,6 @@
 /** What the agent and the other host are told about the clients and the pages of this host. */
 import { type Instant, isSameContent } from "../../../base/index.ts";
-import { type ClientReport, subjectKey } from "../model/index.ts";
+import { type ClientReport, subjectKey, toCountsDetail } from "../model/index.ts";
 import { isOnDemand } from "./allowed-requests.ts";
 import { measureLoss } from "./client-impact.ts";
 import {
@@ -38,8 +38,10 @@ export function tellErring(step: ProberStep, now: Instant): ProberStep {
   const known = followReach(step.prober.reach, { context, traffic, results: turns.values() }, now);
   const shut = traffic ? listShutOut(traffic, turns.values(), now) : [];
   const reach = shut.length === 0 ? known : { ...known, countUntilAt: now + WINDOW.sparseMs };
+  const ofParts = traffic ? listErring(traffic, { failing, before }, factsOf) : [];
   const erring: readonly Erring[] = [
-    ...(traffic ? listErring(traffic, { failing, before }, factsOf) : []),
+    ...listFailingClients(step.prober, ofParts),
+    ...ofParts,
     ...reach.unreached.map(({ resource, port }): Erring => {
       const subject = { kind: "answers", resource, name: `port ${port}`, port } as const;
       return { subject, outcome: "dropped", detail: "100", impact: "some" };
@@ -63,6 +65,16 @@ export function tellErring(step: ProberStep, now: Instant): ProberStep {
     }),
   ];
   return change({ ...step, answers: [...step.answers, ...answers] }, { failing, reach, erring });
+}
+
+/** The servers whose clients fail, unless a finding about the server or a large part says more. */
+function listFailingClients({ proxied }: Prober, others: readonly Erring[]): readonly Erring[] {
+  const alarms = others.filter(({ outcome }) => outcome === "failing" || outcome === "noAnswer");
+  return proxied.flatMap(({ resource, warning }) => {
+    if (warning === null || alarms.some(({ subject }) => subject.resource === resource)) return [];
+    const subject = { kind: "answers", resource, name: "", port: 0 } as const;
+    return { subject, outcome: "failing", detail: toCountsDetail(warning), impact: "some" };
+  });
 }
 
 export function openFacts({ context, turns }: Prober): FindFacts {
@@ -143,6 +155,7 @@ export function report(step: ProberStep, now: Instant): ProberStep {
   const wanted = { ...(bodies[0] && { bodies }), troubledPages: step.prober.troubledPages };
   const told = {
     ...seen,
+    answered: step.prober.answered,
     unrecorded,
     pages,
     ...describeTimeouts(step.prober, now),
@@ -172,7 +185,9 @@ export function report(step: ProberStep, now: Instant): ProberStep {
   const hasNumbers = (one: ClientReport | null): boolean =>
     listTelling(one?.counts ?? []).length > 0 ||
     Boolean(one?.counts.some((n) => n.resource && n.good + n.bad > 0));
-  const isDue = now - last.at >= REPORT_MS && [clients, last.clients].some(hasNumbers);
+  const hasGrown = clients !== null && !isSameContent(clients.answered, last.clients?.answered);
+  const isDue =
+    now - last.at >= REPORT_MS && (hasGrown || [clients, last.clients].some(hasNumbers));
   const isSame = clients?.groups === last.clients?.groups;
   if (!isDue && isSame && shapeOf(clients) === shapeOf(last.clients)) return step;
   return { ...change(step, { report: { clients, at: now } }), clients };

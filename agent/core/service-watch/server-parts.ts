@@ -153,7 +153,12 @@ function isTurnedAway({ failures, told }: ProbeResults): boolean {
   return failures > 0 || told?.outcome === "busy";
 }
 
-function isConfigured(context: ProbeContext | null, resource: ResourceId, part: string): boolean {
+/** False for a part that is skipped, or no longer in the configuration. */
+export function isConfigured(
+  context: ProbeContext | null,
+  resource: ResourceId,
+  part: string,
+): boolean {
   const server = context?.known.find((one) => one.resource === resource);
   if (context === null || server === undefined) return false;
   const uses = server.listeners.flatMap(({ port, pages }) =>

@@ -11,13 +11,13 @@ import {
   subjectKey,
   type WatchTarget,
 } from "../model/index.ts";
+import { countLastMinute, listMinutes } from "./answer-totals.ts";
 import {
   decideMove,
   levelOf,
   listAll,
   listBlindSpots,
   listFaults,
-  listMinutes,
   listNeverAnswered,
   NOT_WATCHED,
   noteAnswers,
@@ -562,4 +562,18 @@ test("the answers of both hosts are kept by the minute, for 15 minutes", () => {
   const watch = noteNews(noteNews(own, told, 130_000), told, 140_000);
   const agoAt = (now: number) => listMinutes(watch, now).map(({ ago }) => ago);
   assert.deepEqual([agoAt(150_000), agoAt(900_000)], [[2, 0], [13]]);
+});
+
+test("every answer is in the totals once, also after a move and after an agent's restart", () => {
+  const total = (good: number, bad = 0) => ({ ...reportOf(100), answered: { good, bad } });
+  const here = (watch: typeof NOT_WATCHED, clients: ClientReport, now: number) =>
+    noteAnswers(watch, { answers: [], clients }, now);
+  const there = (watch: typeof NOT_WATCHED, clients: ClientReport, now: number) =>
+    noteNews(watch, { changed: [], gone: [], clients }, now);
+  const began = there(here(NOT_WATCHED, total(0), 0), total(0), 0);
+  const moved = there(here(began, total(80, 7), 10_000), total(30), 20_000);
+  const watch = there(here(moved, total(80, 7), 21_000), total(5), 30_000);
+  assert.deepEqual(countLastMinute(watch, total(5), 31_000), { good: 115, bad: 7 });
+  assert.deepEqual(listMinutes(watch, 31_000), [{ ago: 0, good: 115, bad: 7 }]);
+  assert.deepEqual(countLastMinute(watch, total(5), 120_000), { good: 0, bad: 0 });
 });

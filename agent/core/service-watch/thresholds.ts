@@ -51,6 +51,21 @@ export const OUTAGE = { afterMs: 5000, idleAfterMs: 15_000, idleGapMs: 10_000 } 
  */
 export const DEGRADED = { answers: 5, percent: 5, forMs: 15_000 } as const;
 /**
+ * A server's clients fail if one of the `windows` has this many `failed` proxied requests, and more
+ * than `timesGood` times its successes. One page view is a burst, so they have to be spread over
+ * `overMs`. Users also cancel slow pages, so cancelled requests need a longer window than errors.
+ */
+export const FAILING_CLIENTS = {
+  failed: 10,
+  timesGood: 10,
+  overMs: 15_000,
+  windows: [
+    { ms: 60_000, hasCancelled: true },
+    { ms: 45_000, hasCancelled: true },
+    { ms: 30_000, hasCancelled: false },
+  ],
+} as const;
+/**
  * Traffic has a peak above `times` × (N + `moreRequests`) requests, where N is the number in the
  * period before. Errors then count as load, until no request has succeeded for `graceMs`.
  */

@@ -152,7 +152,7 @@ export function probeStateOf(track: Track, now: Instant): ProbeState {
   return { subject, outcome, detail, certainty, impact, wasBetter, ...times };
 }
 
-/** True for a 403. Its backend gets no second request, so one answer confirms it, and goes stale. */
+/** True for a 403. No second request follows, so one answer confirms it, and then goes stale. */
 export function isForbidden({ outcome, detail }: Pick<ServiceAnswer, "outcome" | "detail">) {
   return outcome === "notFound" && detail === "403";
 }

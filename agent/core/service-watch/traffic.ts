@@ -60,6 +60,16 @@ export interface Requests extends Count {
   readonly unproven?: number;
 }
 
+/** The requests of one interval that a backend had to answer. */
+export interface ProxiedRequests {
+  /** Answers 2xx and 304. */
+  readonly good: number;
+  /** Answers 5xx to several addresses, or to one that was served before. */
+  readonly errors: number;
+  /** Requests whose client has given up. */
+  readonly cancelled: number;
+}
+
 /** The numbers of one interval, without this host's own probes. */
 export interface TrafficSample {
   /** Connections that were made, packets that were dropped, segments sent and sent again. */
@@ -74,6 +84,7 @@ export interface TrafficSample {
       readonly name: string;
       /** True if a client has fetched the very path that a probe would request. */
       readonly isPathServed?: boolean;
+      readonly proxied?: ProxiedRequests;
     })[];
   })[];
 }

@@ -11,6 +11,7 @@ import {
   type WatchFocus,
   type WatchTarget,
 } from "../model/index.ts";
+import { type AnswerTotals, addReport, NO_ANSWERS } from "./answer-totals.ts";
 import {
   areClientsMissing,
   areClientsServed,
@@ -49,8 +50,6 @@ const EVERY_MS = {
 export const SUSPECTS_MAX = 12;
 /** Answers in a row after which a closed port may count as intended. */
 const INTENDED_AFTER_ANSWERS = 8;
-/** Minutes for which the answers to clients are kept, for people. */
-const MINUTES_KEPT = 15;
 const NO_VIEW: View = { probeStates: new Map(), clients: null };
 
 /** The evidence of both nodes, and the last verdict. */
@@ -63,8 +62,7 @@ export interface ServiceWatch {
   readonly there: View;
   /** The peer's last report with clients in it. They come here with the address. */
   readonly peerClients: { readonly report: ClientReport; readonly at: Instant } | null;
-  /** The answers to clients on either host, by the minutes of this node's clock that had any. */
-  readonly minutes: readonly { minute: number; good: number; bad: number }[];
+  readonly answers: AnswerTotals;
   /** The time of the last good answer while clients fail, and else that of the first after it. */
   readonly turnedAt: Instant;
   /** The condition of the clients as it was last noted, and the time of that change. */
@@ -88,7 +86,7 @@ export const NOT_WATCHED: ServiceWatch = {
   here: NO_VIEW,
   there: NO_VIEW,
   peerClients: null,
-  minutes: [],
+  answers: NO_ANSWERS,
   turnedAt: 0,
   condition: { kind: "fine", at: 0 },
   focus: [],
@@ -112,8 +110,8 @@ export function noteAnswers(
     else tracks.set(key, addAnswer(tracks.get(key), answer, now));
   }
   const turnedAt = findTurn(watch.clients, clients, now) ?? watch.turnedAt;
-  const minutes = addMinute(watch, news.clients, now);
-  return { ...watch, tracks, clients, minutes, turnedAt, dueAt: now };
+  const totals = addReport(watch.answers, "here", news.clients, now);
+  return { ...watch, tracks, clients, answers: totals, turnedAt, dueAt: now };
 }
 
 /** Notes that the link of an address went down. */
@@ -133,7 +131,7 @@ export function noteNews(watch: ServiceWatch, news: ServiceNews, now: Instant): 
     ...watch,
     there: { probeStates, clients },
     peerClients: news.clients?.counts[0] ? { report: news.clients, at: now } : watch.peerClients,
-    minutes: addMinute(watch, news.clients, now),
+    answers: addReport(watch.answers, "there", news.clients, now),
     turnedAt: findTurn(watch.there.clients, clients, now) ?? watch.turnedAt,
     departure: told === undefined ? watch.departure : told && { ...told, at: told.at + now },
     dueAt: now,
@@ -196,29 +194,6 @@ export function reviewEvidence(
 
 function withoutGroups({ groups: _, ...report }: ClientReport): ClientReport {
   return report;
-}
-
-/** The answers that the servers have recorded in the last minute of a report. */
-export function sumAnswers({ counts }: ClientReport): { good: number; bad: number } {
-  const sum = (name: "good" | "bad"): number =>
-    counts.reduce((total, one) => total + (one.resource === "" ? 0 : one[name]), 0);
-  return { good: sum("good"), bad: sum("bad") };
-}
-
-/** The recent minutes that had answers, oldest first. `ago` 0 is the current one. */
-export function listMinutes({ minutes }: ServiceWatch, now: Instant) {
-  return minutes
-    .map(({ minute, good, bad }) => ({ ago: Math.floor(now / 60_000) - minute, good, bad }))
-    .filter(({ ago }) => ago < MINUTES_KEPT);
-}
-
-/** The last report of a minute stands for it. */
-function addMinute({ minutes }: ServiceWatch, report: ServiceNews["clients"], now: Instant) {
-  const answers = report ? sumAnswers(report) : { good: 0, bad: 0 };
-  if (answers.good + answers.bad === 0) return minutes;
-  const minute = Math.floor(now / 60_000);
-  const earlier = minutes.filter((one) => one.minute !== minute);
-  return [...earlier, { minute, ...answers }].slice(-MINUTES_KEPT);
 }
 
 function findTurn(before: ClientReport | null, next: ClientReport | null, now: Instant) {

@@ -57,6 +57,8 @@ export class AccessLog {
     try {
       // The name is missing for a moment during a rotation.
       const named = await stat(this.path).catch(() => null);
+      // A log that was closed meanwhile would look like a new file, and be read from its start.
+      if (this.#isClosed) return;
       const isOther = named?.isFile() === true && named.ino !== this.#file?.inode;
       const isSame = named !== null && !isOther;
       // After a rotation the server goes on writing to the old file, until it is told.

@@ -74,3 +74,30 @@ test("the answers of HAProxy's tarpit are no errors, although they come later", 
   const readings = [badAfter(0, 0, 0), badAfter(3, 0, 3), badAfter(3, 3, 0), badAfter(3, 5, 0)];
   assert.deepEqual(readings, [0, 0, 0, 2]);
 });
+
+test("counters that a reload has set to saved values are no interval's answers", () => {
+  const counter = new ClientCounter(SERVER, () => 0);
+  const badAt = (errors: number): number => {
+    counter.countRows(
+      [{ pxname: "app", svname: "BACKEND", mode: "http", hrsp_5xx: `${errors}` }],
+      [],
+    );
+    return counter.closeInterval().bad;
+  };
+  assert.deepEqual([30_500, 30_502, 30_000, 30_001, 3].map(badAt), [0, 2, 0, 1, 3]);
+});
+
+test("errors count among the proxied requests if their address was served before", () => {
+  const pages = [{ site: "", path: "/api/", log: "log", group: "app" }];
+  const listeners = [{ ...SERVER.listeners[0], pages }];
+  const logs = [{ file: "log", format: [{ field: "path" } as const] }];
+  const counter = new ClientCounter({ ...SERVER, listeners, logs }, () => 0);
+  for (const line of ["a /api/1 200", "a /api/2 500", "a /api/3 499", "a / 200", "a /api/4 302"]) {
+    const [client = "", path = "", status = ""] = line.split(" ");
+    counter.countLine("log", { client, path, status }, 1);
+  }
+  const proxied = () => counter.closeInterval().parts.flatMap((one) => one.proxied ?? []);
+  assert.deepEqual(proxied(), [{ good: 1, errors: 1, cancelled: 1 }]);
+  counter.countLine("log", { client: "bot", path: "/api/5", status: "500" }, 1);
+  assert.deepEqual(proxied(), []);
+});

@@ -3,7 +3,7 @@
  * reaches the core. It reads nothing itself: client-records.ts does.
  */
 
-import { groupBy, type LogLine, type ServedPage } from "../../../base/index.ts";
+import { groupBy, hasLogField, type LogLine, type ServedPage } from "../../../base/index.ts";
 import {
   type KnownServer,
   partOf,
@@ -17,11 +17,14 @@ const LOGS_MAX = 64;
 const CLIENT_MAX_CHARACTERS = 128;
 /** A probe that is younger may have been counted by the server already. */
 const PROBE_COUNTED_MS = 500;
+/** A counter that has started over has not grown by more than this, by its last interval. */
+const JUMP = { times: 10, more: 100 } as const;
 /** This status is no evidence of a fault, because browsers leave spare connections unused. */
 const REQUEST_TIMEOUT = 408;
 const TOO_MANY_REQUESTS = 429;
 /** The client has given up: the request was neither served nor refused. */
-const ABANDONED: readonly number[] = [REQUEST_TIMEOUT, 499];
+const CANCELLED = 499;
+const ABANDONED: readonly number[] = [REQUEST_TIMEOUT, CANCELLED];
 /** Statuses of a page that is not there. */
 export const NOT_FOUND: readonly number[] = [403, 404, 410];
 /** The counters of HAProxy that are used. */
@@ -43,6 +46,7 @@ class Counts {
   unread = 0;
   unproven = 0;
   isPathServed = false;
+  readonly proxied = { good: 0, errors: 0, cancelled: 0 };
 
   add(kind: "good" | "bad", count: number, isCheap: boolean): void {
     this[kind] += count;
@@ -52,6 +56,8 @@ class Counts {
   toRequests(): Requests {
     const { cheap, notFound, abandoned, unread, unproven, isPathServed } = this;
     const whole = (count: number): number => Math.max(0, Math.round(count));
+    const { good, errors, cancelled } = this.proxied;
+    const proxied = { good: whole(good), errors: whole(errors), cancelled: whole(cancelled) };
     return {
       good: whole(this.good),
       bad: whole(this.bad),
@@ -62,6 +68,7 @@ class Counts {
       ...(abandoned > 0 && { abandoned: whole(abandoned) }),
       ...(unread > 0 && { unread: whole(unread) }),
       ...(unproven > 0 && { unproven: whole(unproven) }),
+      ...(proxied.good + proxied.errors + proxied.cancelled > 0 && { proxied }),
       ...(isPathServed && { isPathServed }),
     };
   }
@@ -106,6 +113,8 @@ export class ClientCounter {
   readonly #server: KnownServer;
   /** By the file of their log. */
   readonly #pages: ReadonlyMap<string, readonly CountedPage[]>;
+  /** True if requests outside of the proxied prefixes may reach a backend, as by a pattern. */
+  readonly #hasOtherBackends: boolean;
   readonly #clock: () => number;
   readonly #spread = new ErrorSpread();
   /** Counters include this host's probes, which are taken out here. */
@@ -113,12 +122,15 @@ export class ClientCounter {
   /** The starts of the probes under way, and the number of those noted in this interval. */
   readonly #probes = { open: new Set<{ readonly at: number }>(), noted: 0 };
   #counts: ReadonlyMap<string, number> | null = null;
+  /** The largest growth of a counter in the last interval. */
+  #lastGrowth = 0;
   /** By backend: the requests that HAProxy has denied, and still holds in its tarpit. */
   readonly #tarpitted = new Map<string, number>();
 
   constructor(server: KnownServer, clock: () => number) {
     this.#clock = clock;
     this.#server = server;
+    this.#hasOtherBackends = hasOtherBackends(server);
     const files = [...groupBy(server.logs ?? [], ({ file }) => file).keys()].slice(0, LOGS_MAX);
     this.#pages = new Map(files.map((file) => [file, listPagesOf(server, file)]));
   }
@@ -140,7 +152,9 @@ export class ClientCounter {
     return (status) => {
       this.#probes.open.delete(probe);
       if (status === 0 || this.#pages.size > 0 || this.#counts === null) return;
-      this.#tally.add(partOf(this.#server, page), status, -1);
+      const part = partOf(this.#server, page);
+      this.#tally.add(part, status, -1);
+      if (part !== null && status < 300) this.#tally.partOf(part).proxied.good -= 1;
       this.#probes.noted += 1;
     };
   }
@@ -165,6 +179,14 @@ export class ClientCounter {
     if (verdict === "unproven") this.#tally.partOf(part).unproven += weight;
     else this.#tally.add(part, status, weight, isStatic || isCheapStatus(status));
     if (page?.path === target && status < 400) this.#tally.partOf(part).isPathServed = true;
+    const isProxied = page?.isPassed === true || page?.group !== undefined;
+    if (!(isProxied || (this.#hasOtherBackends && !isStatic))) return;
+    const { proxied } = this.#tally.partOf(part);
+    if (isSuccess(status)) proxied.good += weight;
+    if (status === CANCELLED) proxied.cancelled += weight;
+    // Without addresses, the errors of one bot look like those of all clients.
+    const isOfClients = client !== "" && (verdict === "counts" || this.#spread.wasServed(client));
+    if (status >= 500 && isOfClients) proxied.errors += weight;
   }
 
   /** Takes the number of finished requests from a status page, which includes its own. */
@@ -202,6 +224,8 @@ export class ClientCounter {
       part.add("good", isHttp ? good : good - bad, isCheap);
       if (isCheap) this.#tally.total.cheap.good += good;
       if (isHttp) part.abandoned += of("cli_abrt", "srv_abrt");
+      if (isHttp) part.proxied.good += of("hrsp_2xx");
+      part.proxied.cancelled += aborted;
       if (!held.includes(name)) this.#tally.add(name, 503, bad, isCheap);
     }
   }
@@ -243,13 +267,32 @@ export class ClientCounter {
     return ended;
   }
 
-  /** Takes new counts, and tells by how much each has grown. A reload starts them over. */
+  /**
+   * Takes new counts, and tells by how much each has grown. A reload starts them over: at zero, or
+   * at the values of HAProxy's `stats-file`. Those are far more than one interval can have added.
+   */
   #grow(counts: ReadonlyMap<string, number>): (key: string) => number {
     const before = this.#counts ?? counts;
     this.#counts = counts;
     const isNew = [...counts].some(([key, count]) => count < (before.get(key) ?? 0));
-    return (key) => (counts.get(key) ?? 0) - (isNew ? 0 : (before.get(key) ?? 0));
+    const grown = (key: string) => (counts.get(key) ?? 0) - (isNew ? 0 : (before.get(key) ?? 0));
+    const most = [...counts.keys()].reduce((found, key) => Math.max(found, grown(key)), 0);
+    if (isNew && most > JUMP.times * this.#lastGrowth + JUMP.more) return () => 0;
+    this.#lastGrowth = most;
+    return grown;
   }
+}
+
+function isSuccess(status: number): boolean {
+  return (status >= 200 && status < 300) || status === 304;
+}
+
+function hasOtherBackends(server: KnownServer): boolean {
+  const { listeners, groups, loopbackGroups = [], applications = [], logs = [] } = server;
+  const named = new Set(listeners.flatMap(({ pages }) => pages.map(({ group }) => group)));
+  const unnamed = [...groups, ...loopbackGroups].filter(({ name }) => !named.has(name));
+  const lacksPaths = logs.some(({ format }) => !hasLogField(format, "path", "request"));
+  return unnamed.length + applications.length > 0 || (lacksPaths && groups.length > 0);
 }
 
 /** The pages that a log records, the longest path first. */

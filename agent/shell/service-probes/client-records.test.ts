@@ -122,6 +122,14 @@ suite("the records of clients", () => {
       assert.deepEqual((await read()).parts[0]?.cheap, { good: 3, bad: 0 });
     });
 
+    test("a log that is closed during a reading is not counted again", async () => {
+      appendFileSync(file, line(200).repeat(50));
+      await read();
+      const reading = totals();
+      records.close();
+      assert.deepEqual(await reading, [0, 0]);
+    });
+
     test("no path of a client is in a sample, however often it is fetched or fails", async () => {
       const failures = line(502, "/s/secret") + line(502, "/s/secret", "203.0.113.8");
       appendFileSync(file, line(200, "/s/secret").repeat(9) + failures);

@@ -22,19 +22,33 @@ const READ_MAX_MS = 5000;
 
 /** The records of one server. */
 export class ClientRecords {
-  readonly #server: KnownServer;
-  readonly #logs: readonly AccessLog[];
-  readonly #counter: ClientCounter;
+  readonly #clock: () => number;
+  readonly #budget = new ParseBudget();
+  #server: KnownServer;
+  /** By their files and formats. */
+  #logsByForm = new Map<string, AccessLog>();
+  #counter: ClientCounter;
   #segments = Number.NEGATIVE_INFINITY;
 
   constructor(server: KnownServer, clock = () => performance.now()) {
+    this.#clock = clock;
     this.#server = server;
     this.#counter = new ClientCounter(server, clock);
-    const budget = new ParseBudget();
-    this.#logs = this.#counter.files.map((file) => {
-      const formats = (server.logs ?? []).flatMap((one) => (one.file === file ? [one.format] : []));
-      return new AccessLog(file, formats, budget);
-    });
+    this.#openLogs();
+  }
+
+  get #logs(): readonly AccessLog[] {
+    return [...this.#logsByForm.values()];
+  }
+
+  /** Follows a restart or a reload of the server. A log that it still uses keeps its position. */
+  follow(server: KnownServer): void {
+    const formOf = (one: KnownServer): string => JSON.stringify({ ...one, pid: null });
+    const isSame = server === this.#server || formOf(server) === formOf(this.#server);
+    this.#server = server;
+    if (isSame) return;
+    this.#counter = new ClientCounter(server, this.#clock);
+    this.#openLogs();
   }
 
   /** Notes a probe of this host. The function returned takes its status; 0: it got none. */
@@ -79,6 +93,18 @@ export class ClientRecords {
 
   close(): void {
     for (const log of this.#logs) log.close();
+  }
+
+  #openLogs(): void {
+    const [before, { logs = [] }] = [this.#logsByForm, this.#server];
+    this.#logsByForm = new Map(
+      this.#counter.files.map((file) => {
+        const formats = logs.flatMap((one) => (one.file === file ? [one.format] : []));
+        const form = JSON.stringify([file, formats]);
+        return [form, before.get(form) ?? new AccessLog(file, formats, this.#budget)];
+      }),
+    );
+    for (const [form, log] of before) if (!this.#logsByForm.has(form)) log.close();
   }
 
   async #readPage({ url, host }: ServedCounters & { kind: "page" }): Promise<boolean> {

@@ -61,6 +61,11 @@ export class ErrorSpread {
     return verdict;
   }
 
+  /** True if an address has had a success, and is no scanner or guesser. */
+  wasServed(client: string): boolean {
+    return this.#clients.get(client)?.wasServed === true && !this.isUnwanted(client);
+  }
+
   /** True if the server has rejected most requests of an address, as of a scanner or a guesser. */
   isUnwanted(client: string): boolean {
     const { balance = 0, wasServed = false } = this.#clients.get(client) ?? {};

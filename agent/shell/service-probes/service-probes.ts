@@ -45,6 +45,7 @@ import {
   readKernelCounts,
   WatchTable,
 } from "./kernel-counts.ts";
+import { LoadedParts } from "./loaded-parts.ts";
 import { probeOfferedPages } from "./offered-pages.ts";
 import { makeSender, readDefaultRoute, type Sender, type SenderPorts } from "./send-probes.ts";
 import { listServedClients, type ServedClients, ShutOutClients } from "./shut-out-clients.ts";
@@ -94,6 +95,7 @@ export class RunningProbes implements ServiceProbes {
   readonly #around: SenderPorts;
   readonly #agents = new Map<string, ResourceAgent | null>();
   readonly #senders = new Map<string, { readonly form: string; readonly send: Sender }>();
+  readonly #loaded = new LoadedParts();
   #records = new Map<string, ClientRecords>();
   #prober = NO_PROBES;
   #service: WatchedService | null = null;
@@ -259,6 +261,7 @@ export class RunningProbes implements ServiceProbes {
     const readings = this.#known.map((server) => {
       const records = this.#records.get(server.resource) ?? new ClientRecords(server);
       this.#records.set(server.resource, records);
+      records.follow(server);
       return records.read(counts.received, isOwn, () => hadOwn || this.#own.wasOn);
     });
     const servers = (await Promise.all(readings)).filter((one) => one !== null);
@@ -333,7 +336,7 @@ export class RunningProbes implements ServiceProbes {
       const server = (await this.#describe(order)) ?? before;
       if (server !== undefined) servers.push(server);
     }
-    if (JSON.stringify(servers) !== JSON.stringify(this.#known)) this.#forgetRecords();
+    if (servers.length < this.#known.length) this.#forgetRecords();
     this.#known = servers;
     // Also where they are the same: a link that was down had no network to find the peer in.
     this.#plan();
@@ -348,7 +351,7 @@ export class RunningProbes implements ServiceProbes {
       if (agent?.describeServed === undefined) return null;
       const signal = AbortSignal.timeout(FILES_MAX_MS);
       const context = queryContext(order, this.#ports, signal);
-      const served = await untilAborted(agent.describeServed(context), signal);
+      const served = await untilAborted(this.#loaded.describe(agent, context), signal);
       const parent = (await agent.watches?.(context))?.find((one) => one.kind === "process");
       return served && { ...served, resource: order.resource, pid: parent?.pid ?? null };
     } catch (error) {

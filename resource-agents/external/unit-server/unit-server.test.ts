@@ -294,8 +294,13 @@ suite("a unit that is a server", () => {
     const parameters = { ports: "80 443 3306", pages: "http://127.0.0.1/ https://a.example/b?c" };
     const settings = readSettings({ parameters });
     assert.deepEqual(toServed([], settings).listeners, [
-      { host: "*", port: 80, speaks: "http", pages: [{ site: "", path: "/" }] },
-      { host: "*", port: 443, speaks: "https", pages: [{ site: "a.example", path: "/b?c" }] },
+      { host: "*", port: 80, speaks: "http", pages: [{ site: "", path: "/", isChosen: true }] },
+      {
+        host: "*",
+        port: 443,
+        speaks: "https",
+        pages: [{ site: "a.example", path: "/b?c", isChosen: true }],
+      },
       { host: "*", port: 3306, speaks: "tcp", pages: [] },
     ]);
     assert.deepEqual(toServed([{ ip: "0.0.0.0", port: 8088 }], settings).listeners, [

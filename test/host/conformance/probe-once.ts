@@ -1,4 +1,4 @@
-/** Requests the pages of the nginx site in a file as the watch and a comparison do. Prints statuses. */
+/** Requests an nginx site as the watch and a comparison do, and prints the statuses. */
 import { readFileSync } from "node:fs";
 import { joinPages, listPages } from "../../../agent/core/deployment/index.ts";
 import { planProbes } from "../../../agent/core/service-watch/index.ts";

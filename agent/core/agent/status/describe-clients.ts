@@ -17,6 +17,7 @@ import {
   type WatchTarget,
 } from "../../model/index.ts";
 import {
+  countLastMinute,
   type Fault,
   gradeOf,
   listAll,
@@ -24,7 +25,6 @@ import {
   listNeverAnswered,
   listObservations,
   listReasonsToLeave,
-  sumAnswers,
   type View,
 } from "../../service-watch/index.ts";
 import {
@@ -62,7 +62,7 @@ export function describeClients(
   return {
     node: seen.node,
     level: isUnserved ? "failing" : seen.level,
-    ...sumAnswers(clients),
+    ...countLastMinute(state.serviceWatch, clients, now),
     minutes: listMinutes(state.serviceWatch, now),
     unrecorded: clients.unrecorded,
     condition,
@@ -204,7 +204,9 @@ function explainUnreached({ node, faults }: Seen, first: Fault): Finding {
 function explainDegraded(seen: Seen): readonly Finding[] {
   const { node, faults } = seen;
   // Where clients fail, nothing tells which of several faults is to blame.
-  const isMet = faults.some(({ probeState }) => probeState.impact === "some");
+  const isMet = faults.some(
+    ({ probeState: { impact, subject } }) => impact === "some" || subject.kind === "answers",
+  );
   const unmet = isMet ? "" : ". No failed client request was counted";
   const groupsOf = ({ probeState }: Fault) => listGroupsOf(seen, probeState.subject);
   const causes = faults.filter((fault, at) =>

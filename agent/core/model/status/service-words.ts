@@ -1,6 +1,7 @@
 /** Sentences for the faults that the service watch finds. */
 import {
   BODY_ONLY,
+  parseCountsDetail,
   type ServiceCause,
   UNKNOWN_SHARE,
   type WatchTarget,
@@ -103,6 +104,11 @@ function describeAnswers({ subject, outcome, detail }: ServiceCause, host: strin
   if (outcome === "noAnswer") {
     const isWhole = name === "" || name === "*";
     return isWhole ? `requests to ${resource} hang on ${host}` : `${name} hangs on ${host}`;
+  }
+  const counts = parseCountsDetail(detail);
+  if (counts !== null) {
+    const { failed, good, seconds } = counts;
+    return `${failed} proxied requests failed on ${host} in ${seconds} s, and ${good} succeeded`;
   }
   if (name === "") return `${resource} answers its clients with errors on ${host}`;
   if (outcome === "failing" && detail === "100" && name !== "*") return `${name} fails on ${host}`;
