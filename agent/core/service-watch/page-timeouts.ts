@@ -41,7 +41,8 @@ function isSlow({ usualMs }: Turn): boolean {
   return 2 * (usualMs ?? 0) >= TIMEOUT.pageMs;
 }
 
-function isWaiting({ hasWaited, bad }: Turn): boolean {
+/** True if the last request for a page was accepted, and has got no answer. */
+export function isWaiting({ hasWaited, bad }: Turn): boolean {
   return hasWaited || bad?.outcome === "stalled" || bad?.outcome === "waiting";
 }
 

@@ -1,6 +1,7 @@
 /** Pages that have never worked are only tried, because a failed request may eject backends. */
 import type { Instant } from "../../../base/index.ts";
 import { isOnDemand } from "./allowed-requests.ts";
+import { isWaiting } from "./page-timeouts.ts";
 import { groupKeyOf, type Prober, type Turn } from "./prober-state.ts";
 import { isSafeToProbe } from "./safe-probes.ts";
 
@@ -16,7 +17,7 @@ export function hasWorked({ context }: Prober, { probe, goodAt }: Turn): boolean
 export function isTrial(prober: Prober, turn: Turn): boolean {
   const { means } = turn.probe;
   const isDoubtful = means.kind === "folder" || (means.kind === "page" && means.canEject === true);
-  return isDoubtful && turn.told === null && !hasWorked(prober, turn);
+  return isDoubtful && turn.told === null && !turn.hasWaited && !hasWorked(prober, turn);
 }
 
 /** True for a local application that may be a resource, which runs on the other host alone. */
@@ -50,8 +51,8 @@ export function isSafe(prober: Prober, turn: Turn, now: Instant): boolean {
   const isActive = addresses.some(({ holder }) => holder !== "there");
   // A success from before the server's restart may have had other files and backends.
   const isStale = isActive && means.canEject === true && turn.usualMs === null;
-  // A request that waits on the standby was accepted by the backends.
-  if (said === "wanted" && canPeerTry) return true;
+  // The backends have accepted a request that waits, here or on the standby.
+  if (isWaiting(turn) || (said === "wanted" && canPeerTry)) return true;
   return isSafeToProbe({
     canEject: means.canEject === true,
     isActive,
