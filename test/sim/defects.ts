@@ -849,8 +849,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: "the service watch does not undo a move that made things worse",
     file: "service-watch/decide-move.ts",
-    right: "if (isWorse && stillServes &&",
-    wrong: "if (isWorse && !stillServes &&",
+    right: "if (mayReturn && stillServes)",
+    wrong: "if (mayReturn && !stillServes)",
     by: "serves-badly",
   },
   {

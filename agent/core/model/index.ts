@@ -315,6 +315,7 @@ export {
   BODY_ONLY,
   BY_NAME,
   type ClientCounts,
+  type ClientFinding,
   type ClientReport,
   type Departure,
   type FailingPart,

@@ -201,6 +201,15 @@ export interface ClientCounts {
   readonly isAnswering?: boolean;
 }
 
+/**
+ * A finding about the answers to real clients. It follows from counts, so it needs no confirmation
+ * by further probes. Its subject has the kind `answers`.
+ */
+export interface ClientFinding extends ServiceCause {
+  readonly impact: Impact;
+  readonly sinceMsAgo: number;
+}
+
 /** What the node that holds an address sees of real clients: numbers, and nothing of any client. */
 export interface ClientReport {
   /** Empty on a node that holds none. */
@@ -242,6 +251,8 @@ export interface ClientReport {
   readonly reached?: readonly ResourceId[];
   /** True while this host loses packets, so that both hosts test for that. Absent before 0.8.0. */
   readonly hasLoss?: boolean;
+  /** What the counts show. The peer gets these among the states of this node's view. */
+  readonly findings?: readonly ClientFinding[];
   /** The backends of this host's servers. They are not sent to the peer, which has its own list. */
   readonly groups?: readonly WatchedGroup[];
 }

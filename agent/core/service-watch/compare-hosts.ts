@@ -40,7 +40,6 @@ export const OWN_KINDS: readonly WatchTarget["kind"][] = [
   "workers",
   "deepCheck",
   "clients",
-  "answers",
 ];
 
 /** An answer of the other host's server may be this much older than the fault that it is for. */
@@ -51,7 +50,7 @@ const NOTICED_MS = 5000;
 /** The faults of the host whose view is `own`, causes before their effects. */
 export function listFaults(own: View, other: View): readonly Fault[] {
   const local = listAll(own).flatMap((one) => (isWay(one) ? [] : judgeOwn(one, own, other)));
-  const ways = listAll(other).flatMap((one) => (isWay(one) ? judgeWay(one, own, other) : []));
+  const ways = listAll(other).flatMap((one) => (isWay(one) ? judgePortProbe(one, own, other) : []));
   const order = ({ probeState }: Fault): number => SUBJECT_KINDS.indexOf(probeState.subject.kind);
   const key = ({ probeState }: Fault): string => subjectKey(probeState.subject);
   const closed = listMaintained(own)
@@ -165,20 +164,26 @@ export function listAll({ probeStates }: View): readonly ProbeState[] {
 }
 
 function judgeOwn(probeState: ProbeState, own: View, other: View): readonly Fault[] {
-  const { subject, outcome, impact } = probeState;
+  const { subject, impact } = probeState;
   const grade = gradeOf(probeState);
   if (grade === 0 || isIntended(probeState)) return [];
+  const isOwnWord = isCountOfClients(probeState) || OWN_KINDS.includes(subject.kind);
+  if (!isOwnWord) return judgeBesideTwin(probeState, own, other);
+  if (grade < 2 || listPages(own, subject).some(isIntended)) return [];
+  // Counts tell nothing about the other host, so they never move the service.
+  if (isCountOfClients(probeState))
+    return [{ probeState, isShared: true, isProven: false, impact }];
   const twin = find(other, subject);
-  if (OWN_KINDS.includes(subject.kind)) {
-    if (grade < 2 || listPages(own, subject).some(isIntended)) return [];
-    const isProven = probeState.certainty === "proven" && isUntouched(probeState, own, other);
-    // The answers of a server tell nothing about the other host. Its probes do.
-    const isShared = subject.kind === "answers" || (twin !== undefined && gradeOf(twin) === 2);
-    const isSeen = subject.kind === "clients";
-    return [
-      { probeState, isShared, isProven: isProven && !isShared, impact: isSeen ? "most" : impact },
-    ];
-  }
+  const isShared = twin !== undefined && gradeOf(twin) === 2;
+  const isProven =
+    !isShared && probeState.certainty === "proven" && isUntouched(probeState, own, other);
+  return [{ probeState, isShared, isProven, impact: subject.kind === "clients" ? "most" : impact }];
+}
+
+/** Judges a probe by its twin, which is the same probe on the other host. */
+function judgeBesideTwin(probeState: ProbeState, own: View, other: View): readonly Fault[] {
+  const { subject, outcome, impact } = probeState;
+  const [grade, twin] = [gradeOf(probeState), find(other, subject)];
   // The twin is better only by probes that it has sent since this fault began.
   const isFresh = twin?.provenAt != null && twin.provenAt >= probeState.sinceAt;
   if (twin !== undefined && isFresh && gradeOf(twin) < grade && !isIntended(twin)) {
@@ -229,57 +234,53 @@ function isAllDown({ subject: { resource } }: ProbeState, view: View): boolean {
   return groups.length > 0 && groups.every(isDown) && (pages.length === 0 || pages.some(isDown));
 }
 
-/** Judges the other host's probe of this one. Each such probe has two ends to blame. */
-function judgeWay(probeState: ProbeState, own: View, other: View): readonly Fault[] {
-  const { subject, outcome } = probeState;
-  if (gradeOf(probeState) < 2 || outcome === "unsent") return [];
-  // The host's own probes explain it, and say more.
-  const pages = listPages(own, subject);
-  if (pages.some(explainsWay)) return [];
-  // The files may name a port that the server opens only at its next reload.
-  if (outcome === "refused" && pages.length === 0 && !probeState.wasBetter) return [];
-  const isCutOff = listAll(other).some(
-    (one) =>
-      isOfNetwork(one) &&
-      one.sinceAt < probeState.sinceAt + NOTICED_MS &&
-      judgeOwn(one, other, own).some(({ isShared }) => !isShared),
-  );
-  if (isCutOff) return [];
+/** Judges the other host's probe of this host's port. Either end may be to blame. */
+function judgePortProbe(probeState: ProbeState, own: View, other: View): readonly Fault[] {
+  const { subject, outcome, wasBetter } = probeState;
+  if (gradeOf(probeState) < 2 || isExplainedElsewhere(probeState, own, other)) return [];
   const impact = impactOfWay(probeState, own);
-  // Platforms filter the address on both hosts, so this has a warning of its own, and moves
-  // nothing.
+  // Platforms filter the address on both hosts. That has a warning of its own, and moves nothing.
   if (hasNeverAnswered(probeState, own) && !isMet({ impact })) return [];
+  const isConfirmed = probeState.certainty === "proven";
+  const local = [{ probeState, isShared: false, isProven: isConfirmed, impact }];
   const back = find(own, counterpartOf(subject));
-  if (back === undefined) {
-    // The files of the serving host have lost the port. A standby is the first to get such a
-    // change.
-    const isLost = subject.kind === "wayIn" && outcome === "refused" && probeState.wasBetter;
-    const isThere = listPages(other, subject).some((one) => gradeOf(one) < 2);
-    const isProven = probeState.certainty === "proven";
-    return isLost && isThere && pages.length === 0
-      ? [{ probeState, isShared: false, isProven, impact }]
-      : [];
-  }
+  if (back === undefined) return hasLostListener(probeState, own, other) ? local : [];
   // Both firewalls open the port for the service's address alone, which the standby does not have.
-  if (back.detail === ADDRESS_ONLY && !probeState.wasBetter) return [];
+  const isOpenOnlyAtAddress = back.detail === ADDRESS_ONLY && !wasBetter;
+  if (isOpenOnlyAtAddress || areClientsServed(own, subject)) return [];
   // An allow list closes the way back too, so only the clients can show at which end ARP fails.
-  const isUnheard = outcome === "noNeighbour" && probeState.wasBetter && areClientsMissing(own);
-  if (isUnheard && back.outcome === "noAnswer" && !back.wasBetter) {
-    const isProven = probeState.certainty === "proven";
-    return areClientsServed(own, subject)
-      ? []
-      : [{ probeState, isShared: false, isProven, impact }];
-  }
+  const hasAllowList = back.outcome === "noAnswer" && !back.wasBetter;
+  const isArpLost = outcome === "noNeighbour" && wasBetter && areClientsMissing(own);
+  if (hasAllowList && isArpLost) return local;
   const isShared = back.outcome !== "unsent" && (gradeOf(back) === 2 || back.provenAt === null);
-  if (isShared && !probeState.wasBetter && !back.wasBetter) return [];
+  const wasAlwaysClosed = !wasBetter && !back.wasBetter;
   // Packets are lost in both directions, and nothing tells at which end.
-  if (isShared && gradeOf(back) < 2 && !isMet({ impact })) return [];
-  if (areClientsServed(own, subject)) return [];
-  const clients = find(own, { ...subject, kind: "clients" });
-  const isProven = [probeState, clients].every((one) => one?.certainty === "proven");
-  return [
-    { probeState, isShared, isProven: isProven && isOpenSince(back, probeState.sinceAt), impact },
-  ];
+  const isLossAtEitherEnd = gradeOf(back) < 2 && !isMet({ impact });
+  if (isShared && (wasAlwaysClosed || isLossAtEitherEnd)) return [];
+  const areClientsCounted = find(own, { ...subject, kind: "clients" })?.certainty === "proven";
+  const isProven = isConfirmed && areClientsCounted && isOpenSince(back, probeState.sinceAt);
+  return [{ probeState, isShared, isProven, impact }];
+}
+
+/** True if a failed probe of this host's port is no fault of that port. */
+function isExplainedElsewhere(probeState: ProbeState, own: View, other: View): boolean {
+  const { subject, outcome, wasBetter, sinceAt } = probeState;
+  const pages = listPages(own, subject);
+  // The files may name a port that the server opens only at its next reload.
+  const isNotOpenYet = outcome === "refused" && pages.length === 0 && !wasBetter;
+  if (outcome === "unsent" || isNotOpenYet || pages.some(explainsWay)) return true;
+  const cutsSenderOff = (one: ProbeState): boolean =>
+    isOfNetwork(one) &&
+    one.sinceAt < sinceAt + NOTICED_MS &&
+    judgeOwn(one, other, own).some(({ isShared }) => !isShared);
+  return listAll(other).some(cutsSenderOff);
+}
+
+/** True if only the serving host's files have lost a port. The standby gets such a change first. */
+function hasLostListener({ subject, outcome, wasBetter }: ProbeState, own: View, other: View) {
+  const wasOpen = subject.kind === "wayIn" && outcome === "refused" && wasBetter;
+  const isOpenThere = listPages(other, subject).some((one) => gradeOf(one) < 2);
+  return wasOpen && isOpenThere && listPages(own, subject).length === 0;
 }
 
 /** Clients meet a closed port if the kernel has counted their SYNs, and no answer. */

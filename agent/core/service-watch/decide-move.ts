@@ -16,7 +16,7 @@ import {
   type ServiceCause,
   subjectKey,
 } from "../model/index.ts";
-import { isCountOfClients, listAll, listFaults, type View } from "./compare-hosts.ts";
+import { type Fault, isCountOfClients, listAll, listFaults, type View } from "./compare-hosts.ts";
 import { isOfMost } from "./failing-parts.ts";
 import { haveClientsCome, isOnlySilent, isUnreached } from "./silent-host.ts";
 import { levelOf, listReasonsToLeave } from "./table-inputs.ts";
@@ -63,7 +63,7 @@ export function decideMove(
   if (last.hold === "leaving") return followMove(last, [left, other], now);
   // An operator or a failure has brought the service back: a preference would undo that.
   if (left.isServing && !other.isServing) return { ...last, hold: null };
-  if (last.result === null) return checkMove(last, [left, other], now);
+  if (last.result === null) return judgeMove(last, [left, other], now);
   if (last.maybeFutile !== undefined) return checkReturn(last, other.view, now);
   if (listFaults(left.view, other.view).some(({ isShared }) => !isShared)) {
     // Noted in steps, because each change is sent to the peer.
@@ -109,55 +109,67 @@ function depart(
 }
 
 /** A move is an experiment: what do clients get from the new host? */
-function checkMove(
+function judgeMove(
   departure: Departure,
   [left, other]: readonly [WatchedHost, WatchedHost],
   now: Instant,
 ): Departure {
   const { at, cause, percent: before } = departure;
   if (now - at < TRIAL.leastMs) return departure;
+  const isOver = now - at >= TRIAL.mostMs;
   const isSilent = isOnlySilent(other.view, left.view);
   const after = isSilent && !isUnreached(other.view, now - at) ? null : percentOf(other.view);
-  const isSame = (one: ServiceCause): boolean => keyOf(one) === keyOf(cause);
-  const again = listFaults(other.view, left.view).filter(({ probeState }) => isSame(probeState));
-  const isOutage = hasOutage(other.view);
-  const faults = listFaults(left.view, other.view);
-  const hasStayed = faults.some(({ probeState }) => isSame(probeState));
-  // Errors that have followed the address are no news to the new host, which had them at once.
-  const hasFollowed = isOutage && !hasStayed && cause.subject.kind === "page";
-  const isMetNow = again.some((fault) => hasFollowed || levelOf(fault) !== "degraded");
-  if (isMetNow && departure.wasMet !== true) {
-    return checkMove({ ...departure, wasMet: true }, [left, other], now);
+  const change = compareShares(before, after, hasOutage(other.view));
+  const { leftFaults, hasStayed, hasFollowed, isMetAgain } = traceCause(cause, left, other);
+  if (isMetAgain && departure.wasMet !== true) {
+    return judgeMove({ ...departure, wasMet: true }, [left, other], now);
   }
+  const isMet = hasFollowed && departure.wasMet === true;
+  const probed = other.view.probeStates.get(keyOf(cause));
   // Clients may be lucky for a moment. While the same probe fails here, the trial goes on.
-  const isMet = again.length > 0 && departure.wasMet === true;
-  const isInDoubt =
-    again.length > 0 || other.view.probeStates.get(keyOf(cause))?.certainty === "failing";
-  // Where most clients still fail, the shares of a few seconds differ widely by luck.
-  const gained = after === null ? 0 : after - (before ?? 100);
-  const isGood = isOutage ? gained >= WORSE_PERCENT : (after ?? 0) >= 50 || gained > BETTER_PERCENT;
-  const lost = before === null || after === null ? 0 : before - after;
-  const isWorse = lost >= WORSE_PERCENT || (after === 0 && lost > BETTER_PERCENT);
-  const isSure = !isInDoubt || now - at >= TRIAL.mostMs;
-  if (isGood && isSure && !isMet && !isWorse) return { ...departure, result: "better" };
-  const stillServes = faults.every((one) => one.isShared || isSame(one.probeState));
+  const isInDoubt = !isOver && (hasFollowed || probed?.certainty === "failing");
+  if (change === "better" && !isInDoubt && !isMet) return { ...departure, result: "better" };
   const isFailing = other.view.clients?.counts.some(({ state }) => state === "failing") === true;
   const futile = [...departure.futile, keyOf(cause)];
-  const mayReturn = left.isEligible && (isFailing || now - at >= TRIAL.mostMs);
+  const mayReturn = change === "worse" && left.isEligible && (isFailing || isOver);
   const back = { ...departure, node: other.node, at: now, hold: "leaving" } as const;
+  const ownKeys = leftFaults.flatMap((one) => (one.isShared ? [] : keyOf(one.probeState)));
   // Whatever faults the old host has, it serves no fewer clients than one that none reaches.
-  if (isWorse && isSilent && mayReturn) {
-    const own = faults.flatMap(({ probeState, isShared }) => (isShared ? [] : probeState));
-    return { ...back, result: "worse", maybeFutile: [cause, ...own].map(keyOf) };
+  if (mayReturn && isSilent) {
+    return { ...back, result: "worse", maybeFutile: [keyOf(cause), ...ownKeys] };
   }
-  if (isWorse && stillServes && mayReturn) return { ...back, result: "worse", futile };
-  if (now - at < TRIAL.mostMs) return departure;
+  const stillServes = ownKeys.every((key) => key === keyOf(cause));
+  if (mayReturn && stillServes) return { ...back, result: "worse", futile };
+  if (!isOver) return departure;
   if (!isMet && (after === null || before === null)) return { ...departure, result: "unknown" };
   // The probe that failed works here, so the errors that remain have another cause, such as load.
-  const isCured = other.view.probeStates.get(keyOf(cause))?.outcome === "ok";
+  const isCured = probed?.outcome === "ok";
   if (isCured && !isFailing && after !== 0) return { ...departure, result: "unknown" };
   // A fault that has stayed behind has not followed the address: once it is fixed, it counts again.
   return { ...departure, result: "same", ...(hasStayed ? {} : { futile }) };
+}
+
+/** Compares the shares of good answers before and after a move; null: no client was counted. */
+function compareShares(before: number | null, after: number | null, isOutage: boolean) {
+  if (after === null) return "same";
+  const lost = (before ?? after) - after;
+  if (lost >= WORSE_PERCENT || (after === 0 && lost > BETTER_PERCENT)) return "worse";
+  const gained = after - (before ?? 100);
+  // Where most clients still fail, the shares of a few seconds differ widely by luck.
+  const isBetter = isOutage ? gained >= WORSE_PERCENT : after >= 50 || gained > BETTER_PERCENT;
+  return isBetter ? "better" : "same";
+}
+
+/** Where the cause of a move is now, and whether the clients of the new host meet it. */
+function traceCause(cause: ServiceCause, left: WatchedHost, other: WatchedHost) {
+  const isCause = ({ probeState }: Fault): boolean => keyOf(probeState) === keyOf(cause);
+  const leftFaults = listFaults(left.view, other.view);
+  const again = listFaults(other.view, left.view).filter(isCause);
+  const hasStayed = leftFaults.some(isCause);
+  // Errors that have followed the address are no news to the new host, which had them at once.
+  const explainsOutage = hasOutage(other.view) && !hasStayed && cause.subject.kind === "page";
+  const isMetAgain = again.some((fault) => explainsOutage || levelOf(fault) !== "degraded");
+  return { leftFaults, hasStayed, hasFollowed: again.length > 0, isMetAgain };
 }
 
 /** If the clients stay away from the old host too, the move has not caused their silence. */

@@ -12,9 +12,9 @@
  */
 import type { Instant } from "../../../base/index.ts";
 import {
+  type ClientFinding,
   type FailingPart,
   type ResourceId,
-  type ServiceAnswer,
   UNKNOWN_SHARE,
 } from "../model/index.ts";
 import {
@@ -63,7 +63,7 @@ export interface PartFacts {
 }
 
 /** A finding about the answers of a server or a part. */
-export type Erring = Pick<ServiceAnswer, "subject" | "outcome" | "detail" | "impact"> & {
+export type Erring = Omit<ClientFinding, "sinceMsAgo"> & {
   readonly sinceAt?: Instant;
 };
 

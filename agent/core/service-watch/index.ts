@@ -1,6 +1,6 @@
 /**
  * Answers two questions: what do clients get, and would the other host serve them better?
- * docs/decisions/0033.
+ * README.md has the overview.
  */
 export { countLastMinute, listMinutes } from "./answer-totals.ts";
 export { FAULT_GRADES, gradeFaults } from "./client-condition.ts";

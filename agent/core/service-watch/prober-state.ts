@@ -105,7 +105,7 @@ export interface Prober {
   /** All answers to clients since this process began. */
   readonly answered: Count;
   readonly reach: Reach;
-  /** What the agent was last told about the answers to clients. */
+  /** What the counts of the answers to clients show. */
   readonly erring: readonly Erring[];
   readonly report: { readonly clients: ClientReport | null; readonly at: Instant };
   readonly beatDueAt: Instant | null;

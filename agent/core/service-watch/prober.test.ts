@@ -70,6 +70,8 @@ class Host {
   readonly pages: { readonly path: string; readonly at: number; readonly wantsBody: boolean }[] =
     [];
   readonly answers: ServiceAnswer[] = [];
+  /** The impacts of all answers, and of all findings about the counts. */
+  readonly impacts = new Set<string>();
   #count = { arrived: 0, answered: 0, acknowledged: 0 };
   #reply: (probe: Probe) => Reply["outcome"] | null = () => "ok";
 
@@ -146,6 +148,7 @@ class Host {
     const { prober, orders, answers } = stepProber(this.prober, event, this.now);
     this.prober = prober;
     this.answers.push(...answers);
+    for (const { impact } of [...answers, ...prober.erring]) this.impacts.add(impact);
     for (const { id, probe, wantsBody } of orders) {
       if (probe.means.kind === "page")
         this.pages.push({ path: probe.means.path, at: this.now, wantsBody });
@@ -423,7 +426,7 @@ suite("who meets a page that fails", () => {
   test("a fault that begins long after the clients have gone is met by no known one", () => {
     const host = served().run(10_000).run(60_000, {}, ofPages("serverError"));
     assert.ok(host.answers.some(({ impact }) => impact === "unknown"));
-    assert.ok(host.answers.every(({ impact }) => impact !== "most" && impact !== "some"));
+    assert.ok(!host.impacts.has("most") && !host.impacts.has("some"));
   });
 
   const ofKinds = (outcomes: Record<string, Reply["outcome"]>) => (probe: Probe) =>
@@ -435,10 +438,8 @@ suite("who meets a page that fails", () => {
     { page: "serverError", members: "refused" },
   ] as const) {
     test(`absent clients are no counted failures beside ${JSON.stringify(outcomes)}`, () => {
-      const impacts = served()
-        .run(5000, {}, ofKinds(outcomes))
-        .answers.map(({ impact }) => impact);
-      assert.deepEqual([impacts.includes("unknown"), impacts.includes("most")], [true, false]);
+      const { impacts } = served().run(5000, {}, ofKinds(outcomes));
+      assert.deepEqual([impacts.has("unknown"), impacts.has("most")], [true, false]);
     });
   }
 
@@ -465,14 +466,14 @@ suite("who meets a page that fails", () => {
     const host = new Host(contextOf([{}]));
     for (let round = 0; round < 8; round++)
       host.run(1000, { "/": [1, 2] }).run(7000, { "/": [0, 2] });
-    assert.ok(host.answers.every(({ impact }) => impact !== "most"));
+    assert.ok(!host.impacts.has("most"));
   });
 
   test("errors in a log that misses most of the traffic are no outage", () => {
     const isOutage = (waiting: number): boolean =>
       Object.assign(served(), { waiting })
         .run(20_000, { "/": [0, 25] })
-        .answers.some(({ impact }) => impact === "most");
+        .impacts.has("most");
     assert.deepEqual([isOutage(0), isOutage(200)], [true, false]);
   });
 
@@ -524,8 +525,8 @@ suite("who meets a page that fails", () => {
   });
 
   test("a path that fails now and then is degraded, with its share", () => {
-    const { answers } = served().run(70_000, { "/": [20, 0], "/api/": [4, 1] });
-    const last = answers.findLast(({ subject }) => subject.kind === "answers");
+    const { prober } = served().run(70_000, { "/": [20, 0], "/api/": [4, 1] });
+    const last = prober.report.clients?.findings?.at(-1);
     assert.deepEqual([last?.subject.name, last?.detail], ["/api/", "20"]);
   });
 });
@@ -752,7 +753,7 @@ suite("what clients get, whatever the cause", () => {
     const host = new Host(contextWith()).run(30_000, each(GOOD, GOOD));
     host.focus("page", 250).run(30_000, each([0, 5], [3, 0]), failsAt("/t1/", "serverError"));
     assert.deepEqual(told(host), ["/t1/"]);
-    assert.ok(host.answers.every(({ impact }) => impact !== "most"));
+    assert.ok(!host.impacts.has("most"));
   });
 
   test("load that turns most clients away is an outage, once a probe is turned away too", () => {
@@ -856,7 +857,7 @@ suite("what clients get, whatever the cause", () => {
   test("a prefix hangs if it passes on the other host meanwhile, and clients meet that", () => {
     const host = served(contextWith({ peerPassing: ["page web http://www/t2/ 80"] }));
     hang(host.focus("page", 1000), 20_000);
-    assert.equal(host.last("answers", "/t2/"), "noAnswer some");
+    assert.deepEqual(told(host), ["/t2/"]);
     assert.equal(host.last("page", "/t2/"), "stalled some");
   });
 
@@ -866,11 +867,16 @@ suite("what clients get, whatever the cause", () => {
     assert.equal(wasRequested(hang(served(), 4000)), true);
   });
 
-  test("several prefixes that wait while nothing finishes are a hang, although / answers", () => {
-    const host = Object.assign(served().focus("page", 1000), { waiting: 12 });
-    host.run(20_000, {}, ({ key }) => (/\/t\d\//.test(key) ? "stalled" : "ok"));
-    assert.equal(told(host)[0], "all noAnswer");
-  });
+  for (const canEject of [false, true]) {
+    test(`several prefixes that wait are a hang, although / answers; ejecting: ${canEject}`, () => {
+      const keys = PATHS.map((path) => `page web http://www${path} 80`);
+      const peerPages = Object.fromEntries(keys.map((key) => [key, "wanted"] as const));
+      const host = served(contextWith({ peerPages }, { canEject })).focus("page", 1000);
+      host.waiting = 12;
+      host.run(20_000, {}, ({ key }) => (keys.includes(key) ? "stalled" : "ok"));
+      assert.equal(told(host)[0], "all noAnswer");
+    });
+  }
 
   test("a server whose clients cancel most requests and complete others is working", () => {
     const host = Object.assign(served(), { part: { abandoned: 9 }, server: { abandoned: 27 } });

@@ -24,7 +24,7 @@ import {
   withTurn,
 } from "./prober-state.ts";
 import { plan } from "./replan-probes.ts";
-import { openFacts, report, reportPages, tellErring } from "./report-clients.ts";
+import { judgeCounts, openFacts, report, reportPages } from "./report-clients.ts";
 import { isConfigured } from "./server-parts.ts";
 import { UNANSWERED } from "./thresholds.ts";
 import { addPorts, addSample, judgePortAt, startTraffic, type TrafficSample } from "./traffic.ts";
@@ -86,7 +86,7 @@ function followAddress(step: ProberStep, peer: ClientReport | null, now: Instant
   const { failingParts = [], unreached = [] } = (traffic && peer) ?? {};
   const failing = inheritParts(failingParts, openFacts(next.prober), now);
   const reach = { ...next.prober.reach, unreached };
-  return tellErring(change(next, { failing, reach, troubledPages: [], proxied: [] }), now);
+  return judgeCounts(change(next, { failing, reach, troubledPages: [], proxied: [] }), now);
 }
 
 function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): ProberStep {
@@ -120,8 +120,8 @@ function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): Prob
     return addProxied(known, withoutSkipped(step.prober, server), now);
   });
   const answered = sample.servers.reduce(addAnswers, step.prober.answered);
-  const told = tellErring(change(noted, { traffic: next, proxied, answered }), now);
-  return change(told, { troubledPages: listTroubledPages(told.prober) });
+  const judged = judgeCounts(change(noted, { traffic: next, proxied, answered }), now);
+  return change(judged, { troubledPages: listTroubledPages(judged.prober) });
 }
 
 function withoutSkipped({ context }: Prober, server: Server): Server {

@@ -1,6 +1,6 @@
 /** What the agent and the other host are told about the clients and the pages of this host. */
 import { type Instant, isSameContent } from "../../../base/index.ts";
-import { type ClientReport, subjectKey, toCountsDetail } from "../model/index.ts";
+import { type ClientFinding, type ClientReport, toCountsDetail } from "../model/index.ts";
 import { isOnDemand } from "./allowed-requests.ts";
 import { measureLoss } from "./client-impact.ts";
 import {
@@ -12,14 +12,7 @@ import {
   SEEN,
 } from "./failing-parts.ts";
 import { isExpectedAtOnce, passesHere } from "./page-timeouts.ts";
-import {
-  change,
-  LOSS_MS,
-  type Prober,
-  type ProberStep,
-  type Turn,
-  toAnswer,
-} from "./prober-state.ts";
+import { change, LOSS_MS, type Prober, type ProberStep, type Turn } from "./prober-state.ts";
 import { describePart, isHanging } from "./server-parts.ts";
 import { WINDOW } from "./thresholds.ts";
 import { find, judge, listParts, listTelling, listTroubled, reportClients } from "./traffic.ts";
@@ -28,8 +21,8 @@ import { followReach, listShutOut } from "./unreached-ports.ts";
 /** Numbers that have changed are reported this often; a changed state at once. */
 const REPORT_MS = 10_000;
 
-/** Works out what clients get, and tells the agent what has changed. */
-export function tellErring(step: ProberStep, now: Instant): ProberStep {
+/** Works out what clients get. The next report tells the agent. */
+export function judgeCounts(step: ProberStep, now: Instant): ProberStep {
   const { context, traffic, turns, erring: before } = step.prober;
   if (context === null) return step;
   const factsOf = openFacts(step.prober);
@@ -53,18 +46,7 @@ export function tellErring(step: ProberStep, now: Instant): ProberStep {
       return [{ subject, outcome: "refused", detail: "100", impact: "most", sinceAt }];
     }),
   ];
-  const keys = erring.map(({ subject }) => subjectKey(subject));
-  const answers = [
-    ...before.flatMap(({ subject }) =>
-      keys.includes(subjectKey(subject)) ? [] : toAnswer(subject, "gone"),
-    ),
-    ...erring.flatMap((one) => {
-      if (before.some((known) => isSameContent(known, one))) return [];
-      const { sinceAt = now, ...told } = one;
-      return { ...told, askedMsAgo: now - sinceAt, goodMsAgo: null };
-    }),
-  ];
-  return change({ ...step, answers: [...step.answers, ...answers] }, { failing, reach, erring });
+  return change(step, { failing, reach, erring });
 }
 
 /** The servers whose clients fail, unless a finding about the server or a large part says more. */
@@ -156,6 +138,7 @@ export function report(step: ProberStep, now: Instant): ProberStep {
   const told = {
     ...seen,
     answered: step.prober.answered,
+    ...(erring[0] && { findings: erring.map((one) => toFinding(one, now)) }),
     unrecorded,
     pages,
     ...describeTimeouts(step.prober, now),
@@ -179,6 +162,7 @@ export function report(step: ProberStep, now: Instant): ProberStep {
       one?.hasLoss,
       one?.hasAnswered,
       one?.hasUnproven,
+      one?.findings?.map(({ sinceMsAgo: _, ...finding }) => JSON.stringify(finding)),
     ];
     return `${states} ${one?.otherPorts.length} ${one?.unrecorded} ${probed} ${followed}`;
   };
@@ -191,6 +175,10 @@ export function report(step: ProberStep, now: Instant): ProberStep {
   const isSame = clients?.groups === last.clients?.groups;
   if (!isDue && isSame && shapeOf(clients) === shapeOf(last.clients)) return step;
   return { ...change(step, { report: { clients, at: now } }), clients };
+}
+
+function toFinding({ sinceAt, ...finding }: Erring, now: Instant): ClientFinding {
+  return { ...finding, sinceMsAgo: now - (sinceAt ?? now) };
 }
 
 /** The servers without a usable log. One that hangs has nothing to log. */

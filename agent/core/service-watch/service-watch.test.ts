@@ -117,18 +117,19 @@ class TwoHosts {
       return { ...ANSWER, subject: subjectOf(name, isServing), outcome, detail, impact };
     });
     const former = { ...ANSWER, subject: subjectOf("way", !isServing), outcome: "gone" } as const;
-    const counted: ServiceAnswer = {
-      ...{ ...ANSWER, subject: { kind: "answers", resource: "web", name: "", port: 0 } },
-      ...{ outcome: isServing && this.isOutage ? "failing" : "gone", impact: "most" },
-    };
+    const outage = {
+      subject: { kind: "answers", resource: "web", name: "", port: 0 },
+      ...({ outcome: "failing", detail: "", impact: "most", sinceMsAgo: 0 } as const),
+    } as const;
     const clients = {
       ...reportOf(isServing ? this.clients[at] : undefined),
       hasAnswered: this.hasAnswered,
+      findings: isServing && this.isOutage ? [outage] : [],
       ...(this.gatewayDetail !== null && { hasLoss: false }),
     };
     const noted = noteAnswers(
       this.watches[at],
-      { answers: [former, counted, ...answers], clients },
+      { answers: [former, ...answers], clients },
       this.now,
     );
     const { watch, news } = reviewEvidence(noted, [], this.now);

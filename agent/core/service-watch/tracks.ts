@@ -129,7 +129,7 @@ export function addAnswer(known: Track | undefined, answer: ServiceAnswer, now: 
     return proof(isSettled && !isLess ? { ...agreed, outcome, detail, best, sinceAt } : agreed);
   }
   // Clients come and go, and their counts are no probe that could be repeated.
-  const isCount = subject.kind === "answers" || (subject.kind === "clients" && run.grade < 2);
+  const isCount = subject.kind === "clients" && run.grade < 2;
   const doubtedUntilAt = isCount ? track.doubtedUntilAt : now + DOUBT_MS;
   const goodAt = answer.goodMsAgo === null ? null : now - answer.goodMsAgo;
   const doubted = { ...noted, doubtedUntilAt, ...(gradeOf(track) === 0 && { goodAt }) };

@@ -2,6 +2,7 @@
 import { compareText, earliest, type Instant, isSameContent } from "../../../base/index.ts";
 import {
   type ClientCondition,
+  type ClientFinding,
   type ClientReport,
   type Departure,
   type ProbeState,
@@ -56,6 +57,8 @@ const NO_VIEW: View = { probeStates: new Map(), clients: null };
 export interface ServiceWatch {
   readonly tracks: ReadonlyMap<string, Track>;
   readonly clients: ClientReport | null;
+  /** The findings of that report, each with the time at which it began. */
+  readonly counted: readonly ProbeState[];
   readonly linkLosses: readonly { readonly nic: string; readonly at: Instant }[];
   /** This node's view, as the peer was told it. */
   readonly here: View;
@@ -82,6 +85,7 @@ export interface ServiceWatch {
 export const NOT_WATCHED: ServiceWatch = {
   tracks: new Map(),
   clients: null,
+  counted: [],
   linkLosses: [],
   here: NO_VIEW,
   there: NO_VIEW,
@@ -111,7 +115,11 @@ export function noteAnswers(
   }
   const turnedAt = findTurn(watch.clients, clients, now) ?? watch.turnedAt;
   const totals = addReport(watch.answers, "here", news.clients, now);
-  return { ...watch, tracks, clients, answers: totals, turnedAt, dueAt: now };
+  const counted =
+    news.clients === undefined
+      ? watch.counted
+      : (clients?.findings ?? []).map((one) => stateOfFinding(one, watch.counted, now));
+  return { ...watch, tracks, clients, counted, answers: totals, turnedAt, dueAt: now };
 }
 
 /** Notes that the link of an address went down. */
@@ -164,6 +172,7 @@ export function reviewEvidence(
   const tracks = withIntendedWays(watch);
   const all = [
     ...[...tracks.values()].map((track) => probeStateOf(track, now)),
+    ...watch.counted,
     ...linkLosses.map(({ nic, at }) => {
       const isFlapping = linkLosses.filter((one) => one.nic === nic).length >= FLAPS.losses;
       return stateOfLink(nic, isFlapping ? "failing" : "ok", at);
@@ -187,12 +196,12 @@ export function reviewEvidence(
     news: {
       changed: changed.map(([, one]) => shiftState(one, -now)),
       gone: [...told.probeStates.keys()].filter((key) => !probeStates.has(key)),
-      ...(clients === told.clients ? {} : { clients: clients && withoutGroups(clients) }),
+      ...(clients === told.clients ? {} : { clients: clients && forPeer(clients) }),
     },
   };
 }
 
-function withoutGroups({ groups: _, ...report }: ClientReport): ClientReport {
+function forPeer({ groups: _groups, findings: _findings, ...report }: ClientReport): ClientReport {
   return report;
 }
 
@@ -216,6 +225,19 @@ function withIntendedWays({ tracks, here, there }: ServiceWatch): ServiceWatch["
   });
   if (intended.length === 0) return tracks;
   return new Map([...tracks, ...intended.map(([key, one]) => [key, { ...one, best: 2 }] as const)]);
+}
+
+/** A fault keeps its start while its form changes, unless no client had met it before. */
+function stateOfFinding(
+  { sinceMsAgo, ...finding }: ClientFinding,
+  before: readonly ProbeState[],
+  now: Instant,
+): ProbeState {
+  const known = before.find(({ subject }) => subjectKey(subject) === subjectKey(finding.subject));
+  const goesOn = known !== undefined && (isMet(known) || known.outcome === finding.outcome);
+  const sinceAt = goesOn ? known.sinceAt : now - sinceMsAgo;
+  const times = { sinceAt, goodAt: null, provenAt: null, heardAt: null };
+  return { ...finding, ...times, certainty: "assumed", wasBetter: false };
 }
 
 /** No client gets through a link that is down, and none has to be seen for that. */
