@@ -18,6 +18,8 @@ export class RefusingBackends {
   /** By backend: the last page that it has refused, and the number of accepted requests. */
   readonly #refused = new Map<string, { readonly key: string; readonly wasOpen: boolean }>();
   readonly #accepted = new Map<string, number>();
+  /** Keys of the pages that this host has requested with its present files, without a refusal. */
+  readonly #tried = new Set<string>();
   /** Keys of the pages that may be requested once more. */
   #retried = new Set<string>();
 
@@ -47,6 +49,7 @@ export class RefusingBackends {
   noteNewFiles(): void {
     this.#retried = new Set([...this.#refused.values()].map(({ key }) => key));
     this.#accepted.clear();
+    this.#tried.clear();
   }
 
   /** A login at one page does not hide what new files do to the pages that have worked. */
@@ -58,7 +61,7 @@ export class RefusingBackends {
 
   /** True if a page fits into the round that has taken so many requests for each backend. */
   #take(page: ProbedPage, taken: Map<string, number>): boolean {
-    if (isExempt(page)) return true;
+    if (isExempt(page) || this.#tried.has(keyOf(page))) return true;
     const backend = backendOf(page);
     const count = taken.get(backend) ?? 0;
     taken.set(backend, count + 1);
@@ -74,7 +77,10 @@ export class RefusingBackends {
       this.#refused.set(backend, { key, wasOpen: this.#openPages.has(key) });
       return;
     }
-    this.#accepted.set(backend, (this.#accepted.get(backend) ?? 0) + 1);
+    // A backend that hangs refuses nothing, and each further round would wait for it again.
+    const more = answer?.outcome === "stalled" ? Number.POSITIVE_INFINITY : 1;
+    this.#accepted.set(backend, (this.#accepted.get(backend) ?? 0) + more);
+    this.#tried.add(key);
     if (status > 0 && status < 500) this.#openPages.add(key);
   }
 }

@@ -878,6 +878,15 @@ suite("what clients get, whatever the cause", () => {
     });
   }
 
+  test("users who give up behind a login are a warning, although all probes pass", () => {
+    const host = Object.assign(new Host(contextOf([{}])), { waiting: 0 });
+    host.part = { proxied: { good: 5, errors: 0, cancelled: 0 } };
+    host.run(20_000, { "/": [5, 0] });
+    Object.assign(host, { waiting: 5, part: { proxied: { good: 0, errors: 0, cancelled: 5 } } });
+    const [finding] = host.run(75_000, { "/": [0, 0] }).prober.report.clients?.findings ?? [];
+    assert.deepEqual([finding?.detail, finding?.impact], ["300/0/60", "some"]);
+  });
+
   test("a server whose clients cancel most requests and complete others is working", () => {
     const host = Object.assign(served(), { part: { abandoned: 9 }, server: { abandoned: 27 } });
     assert.deepEqual(told(host.run(60_000, each([1, 0], [1, 0], [1, 0]))), []);

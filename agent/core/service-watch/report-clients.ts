@@ -3,6 +3,7 @@ import { type Instant, isSameContent } from "../../../base/index.ts";
 import { type ClientFinding, type ClientReport, toCountsDetail } from "../model/index.ts";
 import { isOnDemand } from "./allowed-requests.ts";
 import { measureLoss } from "./client-impact.ts";
+import type { ProxiedHistory } from "./failing-clients.ts";
 import {
   type Erring,
   type FindFacts,
@@ -32,8 +33,15 @@ export function judgeCounts(step: ProberStep, now: Instant): ProberStep {
   const shut = traffic ? listShutOut(traffic, turns.values(), now) : [];
   const reach = shut.length === 0 ? known : { ...known, countUntilAt: now + WINDOW.sparseMs };
   const ofParts = traffic ? listErring(traffic, { failing, before }, factsOf) : [];
+  // An alarm about the server or a large part says more. Its failures must not outlast it.
+  const alarms = ofParts.filter(({ outcome }) => outcome === "failing" || outcome === "noAnswer");
+  const proxied = step.prober.proxied.map((one) =>
+    alarms.some(({ subject }) => subject.resource === one.resource)
+      ? { ...one, intervals: [], warning: null }
+      : one,
+  );
   const erring: readonly Erring[] = [
-    ...listFailingClients(step.prober, ofParts),
+    ...proxied.flatMap(toFailingClients),
     ...ofParts,
     ...reach.unreached.map(({ resource, port }): Erring => {
       const subject = { kind: "answers", resource, name: `port ${port}`, port } as const;
@@ -46,17 +54,13 @@ export function judgeCounts(step: ProberStep, now: Instant): ProberStep {
       return [{ subject, outcome: "refused", detail: "100", impact: "most", sinceAt }];
     }),
   ];
-  return change(step, { failing, reach, erring });
+  return change(step, { failing, proxied, reach, erring });
 }
 
-/** The servers whose clients fail, unless a finding about the server or a large part says more. */
-function listFailingClients({ proxied }: Prober, others: readonly Erring[]): readonly Erring[] {
-  const alarms = others.filter(({ outcome }) => outcome === "failing" || outcome === "noAnswer");
-  return proxied.flatMap(({ resource, warning }) => {
-    if (warning === null || alarms.some(({ subject }) => subject.resource === resource)) return [];
-    const subject = { kind: "answers", resource, name: "", port: 0 } as const;
-    return { subject, outcome: "failing", detail: toCountsDetail(warning), impact: "some" };
-  });
+function toFailingClients({ resource, warning }: ProxiedHistory): readonly Erring[] {
+  if (warning === null) return [];
+  const subject = { kind: "answers", resource, name: "", port: 0 } as const;
+  return [{ subject, outcome: "failing", detail: toCountsDetail(warning), impact: "some" }];
 }
 
 export function openFacts({ context, turns }: Prober): FindFacts {
