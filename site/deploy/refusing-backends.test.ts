@@ -44,7 +44,8 @@ suite("a command's requests to a backend that refuses", () => {
     await play(standby, [api], { "/api/": 401 });
     standby.noteNewFiles();
     assert.deepEqual(await play(standby, pages, { "/api/": 401 }), ["/", "/api/"]);
-    assert.deepEqual(await play(standby, [root, root, root], { "/": 403 }), ["/"]);
+    assert.deepEqual(await play(standby, [root], { "/": 403 }), ["/"]);
+    assert.deepEqual(await play(standby, pages, {}), []);
   });
 
   test("of a thousand accepted pages all are requested", async () => {

@@ -7,7 +7,7 @@
  * - A backend that has refused a request gets one an hour, except for the operator's paths.
  */
 import type { Instant } from "../../../base/index.ts";
-import { lastMinute, type Meter } from "./client-meters.ts";
+import { lastMinute } from "./client-meters.ts";
 import type { Probe } from "./plan-probes.ts";
 import {
   change,
@@ -20,7 +20,7 @@ import {
   toAnswer,
   withTurn,
 } from "./prober-state.ts";
-import { MISSING, REFUSED, TROUBLE } from "./thresholds.ts";
+import { MISSING, REFUSED, SHARE, TROUBLE } from "./thresholds.ts";
 import { find, judge, type Traffic, type Watched } from "./traffic.ts";
 
 /** True if a probe may be sent. Only requests for pages are restricted. */
@@ -116,24 +116,26 @@ function hasTrouble(traffic: Traffic, one: Watched): boolean {
 }
 
 /**
- * Requests that wait are in no log. They show as connections beyond the logged answers, about as
- * many as the silent part used to get. Clients that have gone home open none.
+ * Requests that wait are in no log. They show as connections beyond the logged answers, which keep
+ * coming about as often as the silent part used to be requested. Absent clients open none.
  */
 function areClientsWaiting({ watched }: Traffic, part: Watched): boolean {
   if (judge(part) !== "missing") return false;
   const [kernel, total] = [watched[0]?.meter, find(watched, part.resource, null)?.meter];
-  if (kernel === undefined || total === undefined) return false;
   const { countedAt: now, goodAt, usual } = part.meter;
-  const sinceAt = Math.max(goodAt ?? now, now - TROUBLE.forMs);
-  const countSince = (meter: Meter, fromAt: Instant): number => {
-    const { good, bad } = lastMinute(meter, fromAt);
-    return good + bad;
+  if (kernel === undefined || total === undefined || goodAt === null) return false;
+  // Streams and uploads of the other parts would outweigh a small one.
+  if (100 * usual < SHARE.large * total.usual) return false;
+  const surplusSince = (fromAt: Instant): number => {
+    const logged = lastMinute(total, fromAt);
+    return lastMinute(kernel, fromAt).good - logged.good - logged.bad;
   };
-  const surplusSince = (fromAt: Instant): number =>
-    countSince(kernel, fromAt) - countSince(total, fromAt);
-  const spanMs = now - sinceAt;
+  const halfMs = Math.floor(Math.min(now - goodAt, TROUBLE.forMs) / 2);
   // A backend on this host makes a second connection for each request.
-  const before = surplusSince((goodAt ?? now) - spanMs) - surplusSince(goodAt ?? now);
-  const waiting = surplusSince(sinceAt) - Math.max(0, before);
-  return waiting >= MISSING.answers && 2 * waiting * 1_000_000 >= usual * spanMs;
+  const usualSurplus = Math.max(0, surplusSince(goodAt - halfMs) - surplusSince(goodAt));
+  const late = surplusSince(now - halfMs);
+  return [surplusSince(now - 2 * halfMs) - late, late].every((surplus) => {
+    const waiting = surplus - usualSurplus;
+    return waiting >= MISSING.answers && 2 * waiting * 1_000_000 >= usual * halfMs;
+  });
 }

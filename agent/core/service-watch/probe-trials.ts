@@ -2,6 +2,7 @@
 import type { Instant } from "../../../base/index.ts";
 import { isOnDemand } from "./allowed-requests.ts";
 import { isWaiting } from "./page-timeouts.ts";
+import type { Probe } from "./plan-probes.ts";
 import { groupKeyOf, type Prober, type Turn } from "./prober-state.ts";
 import { isSafeToProbe } from "./safe-probes.ts";
 
@@ -15,8 +16,10 @@ export function hasWorked({ context }: Prober, { probe, goodAt }: Turn): boolean
 
 /** True for a probe that has never worked and is not worth confirming. Its failure is no news. */
 export function isTrial(prober: Prober, turn: Turn): boolean {
-  const { means } = turn.probe;
-  const isDoubtful = means.kind === "folder" || (means.kind === "page" && means.canEject === true);
+  const { means, isMain, lane } = turn.probe;
+  // The root of a further site may be that of a retired one.
+  const isSideRoot = lane === "page" && !isMain;
+  const isDoubtful = means.kind === "folder" || isSideRoot || canEject(turn.probe);
   return isDoubtful && turn.told === null && !turn.hasWaited && !hasWorked(prober, turn);
 }
 
@@ -35,6 +38,7 @@ export function isEjectedByTrial(prober: Prober, turn: Turn, now: Instant): bool
       now - one.failedAt < EJECTED_MS &&
       group !== "" &&
       groupKeyOf(one.probe) === group &&
+      canEject(one.probe) &&
       isTrial(prober, one),
   );
 }
@@ -65,4 +69,8 @@ export function isSafe(prober: Prober, turn: Turn, now: Instant): boolean {
     failures: turn.failures,
     waitedMs: now - turn.askedAt,
   });
+}
+
+function canEject({ means }: Probe): boolean {
+  return means.kind === "page" && means.canEject === true;
 }
