@@ -239,7 +239,7 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeContext):
     return pages.slice(0, PAGES_MAX).map((page, rank) => {
       const site = page.site === "" ? (isSix(ip) ? `[${ip}]` : ip) : page.site;
       const name = `${speaks}://${site}${speaks === "tcp" ? "" : page.path}`;
-      const part = partOf(server, page);
+      const part = partOf(server, findAbove(listener, page) ?? page);
       // Each probe of a limited path takes from what its clients may use.
       const isRoutine = page.isChosen || (page.path === "/" && (rank === 0 || !page.spacingMs));
       const lane = speaks === "tcp" ? "knock" : isRoutine ? "page" : null;
@@ -265,13 +265,20 @@ function choosePages(
     const first = main.path === "/" || main.isChosen ? [main] : [toRoot(main), main];
     return [...first, ...pages.filter((page) => page !== main)].filter(mayRequest);
   }
-  const own = pages.filter(({ site }) => site === main.site);
-  const byLength = own.toSorted((a, b) => b.path.length - a.path.length);
   return paths.map((path) => ({
-    ...(byLength.find((one) => path.startsWith(one.path)) ?? main),
+    ...(findAbove({ pages }, { site: main.site, path }) ?? main),
     path,
     isChosen: true,
   }));
+}
+
+/** The page of the configuration under which the requests for a path are proxied and counted. */
+function findAbove(
+  { pages }: Pick<ServedListener, "pages">,
+  { site, path }: ServedPage,
+): ServedPage | undefined {
+  const above = pages.filter((one) => one.site === site && path.startsWith(one.path));
+  return above.toSorted((a, b) => b.path.length - a.path.length)[0];
 }
 
 /** The root of a site that proxies only other paths. It may still reach backends, by a pattern. */

@@ -219,6 +219,14 @@ suite("the probes of a node", () => {
     assert.deepEqual(new Set(host.pages.map(({ path }) => path)), new Set(["/status"]));
   });
 
+  test("an operator's path stands for the clients of the prefix above it", () => {
+    const context = contextOf([{ pages: [pageOf("/"), pageOf("/api/")] }], {
+      paths: ["/api/ping"],
+    });
+    const page = planProbes(context, []).find(({ subject }) => subject.kind === "page");
+    assert.deepEqual(page?.parts, ["/api/"]);
+  });
+
   test("paths that are set replace those of the files", () => {
     const [page] = listPages(contextOf([{}], { paths: ["/health"] }));
     assert.equal(page?.name, "http://www/health");
