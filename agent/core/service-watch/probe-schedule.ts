@@ -1,6 +1,6 @@
 /** Decides when each probe is sent, and how often the clients are counted. */
 import type { Instant } from "../../../base/index.ts";
-import { isAllowed } from "./allowed-requests.ts";
+import { isAllowed, isOnDemand } from "./allowed-requests.ts";
 import { isToBeCompared, mayWait } from "./page-timeouts.ts";
 import { LANES, type Probe } from "./plan-probes.ts";
 import { measureImpact } from "./probe-replies.ts";
@@ -18,7 +18,7 @@ import {
   withTurn,
 } from "./prober-state.ts";
 import { hasLoss, listUncovered } from "./report-clients.ts";
-import { RUN, STUCK, TIMEOUT } from "./thresholds.ts";
+import { RUN, STUCK, TIMEOUT, TROUBLE } from "./thresholds.ts";
 import { BURST_MS, isMet } from "./tracks.ts";
 import { hasSign, LOOK_MS, listTelling } from "./traffic.ts";
 
@@ -93,6 +93,8 @@ function isDueClosely(prober: Prober, turn: Turn, now: Instant): boolean {
   if ((turn.isHeld || isWantedThere) && isSafe(prober, turn, now)) return true;
   if (!turn.isHeld && isToBeCompared(context, turn, now)) return true;
   if (askedAt === NEVER && prober.troubledPages.includes(probe.key)) return true;
+  // A prefix has no lane, so nothing else might find that it works again.
+  if (isOnDemand(probe) && turn.failures > 0 && now - askedAt >= TROUBLE.forMs) return true;
   // One request at a time is enough for a page that is allowed to be slow.
   if (turn.hasWaited && now - askedAt < 3 * TIMEOUT.pageMs && mayWait(prober, turn)) return false;
   const isSameRequest = turn.hadBody || !wantsBody(prober, probe);

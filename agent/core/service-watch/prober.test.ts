@@ -805,6 +805,17 @@ suite("what clients get, whatever the cause", () => {
     assert.deepEqual(told(skipped.run(20_000, each(GOOD, BAD, GOOD))), []);
   });
 
+  test("a part that is never requested recovers, although spare backends stay down", () => {
+    const usual = contextOf([{ pages: [pageOf("/"), pageOf("/login")] }]);
+    const groups = ["app", "spare"].map((name) => ({ name, members: [] }));
+    const host = new Host({ ...usual, known: usual.known.map((one) => ({ ...one, groups })) });
+    host.run(30_000, { "/": GOOD, "/login": GOOD });
+    host.run(20_000, { "/": GOOD, "/login": BAD }, ({ key }) =>
+      /spare/.test(key) ? "refused" : "ok",
+    );
+    assert.deepEqual([told(host), told(host.run(60_000, { "/": GOOD }))], [["/login"], []]);
+  });
+
   test("a failing part follows the address to a host that has never seen it work", () => {
     const sick = failsAt("/t2/", "serverError");
     const { clients } = served().run(10_000, each(GOOD, BAD, GOOD), sick).prober.report;

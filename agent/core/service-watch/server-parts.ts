@@ -40,6 +40,7 @@ export function describePart(
       subject.resource === resource && parts !== null && (!part || parts.includes(part)),
   );
   const pages = own.filter(({ probe }) => probe.means.kind === "page");
+  const groups = listNamedGroups(context, resource, part);
   const hanging = pages.filter(isHanging);
   const isClosed = own.some(
     ({ probe, told }) => told?.outcome === "maintenance" && (Boolean(part) || probe.isMain),
@@ -49,7 +50,8 @@ export function describePart(
     isWatched: !isClosed && isConfigured(context, resource, part ?? ""),
     isLimited: pages.some(({ probe: { means } }) => means.kind === "page" && means.spacingMs),
     isProbeFailing: own.some(
-      (one) => one.probe.means.kind !== "largePackets" && isTurnedAway(one) && isBehind(one, own),
+      (one) =>
+        one.probe.means.kind !== "largePackets" && isTurnedAway(one) && isBehind(one, groups),
     ),
     probeFailedAt: Math.max(
       ...pages.filter(hasWorked).map((one) => (isTurnedAway(one) ? Infinity : one.failedAt)),
@@ -70,6 +72,7 @@ export function describeErring(
 ): ErringPart {
   const ofServer = all.filter(({ probe }) => probe.subject.resource === resource);
   const own = ofServer.filter(({ probe }) => part === "" || (probe.parts ?? [part]).includes(part));
+  const groups = listNamedGroups(context, resource, part);
   const hasPagePassed = (one: ProbeResults): boolean =>
     one.probe.means.kind === "page" && hasPassed(context, one);
   const mayFail = (one: ProbeResults): boolean =>
@@ -92,20 +95,24 @@ export function describeErring(
     includesRetired: retired.length > 0,
     // Where nothing has ever worked, no probe has a better past.
     isProbeFailing: failing.some(
-      (one) => (isNews(one) && isBehind(one, own)) || !(hasWorked || haveOthersWorked),
+      (one) => (isNews(one) && isBehind(one, groups)) || !(hasWorked || haveOthersWorked),
     ),
   };
 }
 
-/**
- * False for backends that none of a part's pages names: they may get its requests, or none. `own`:
- * the probes of that part.
- */
-function isBehind({ probe: { means } }: ProbeResults, own: readonly ProbeResults[]): boolean {
+/** The group of each page of a part in the configuration. `part` null or "": of all pages. */
+function listNamedGroups(context: ProbeContext | null, resource: ResourceId, part: string | null) {
+  const server = context?.known.find((one) => one.resource === resource);
+  if (server === undefined) return [];
+  return server.listeners
+    .flatMap(({ pages }) => pages)
+    .filter((page) => !part || partOf(server, page) === part)
+    .map(({ group }) => group);
+}
+
+/** False for backends that none of a part's pages names: they may get its requests, or none. */
+function isBehind({ probe: { means } }: ProbeResults, groups: readonly (string | undefined)[]) {
   if (means.kind !== "members") return true;
-  const groups = own.flatMap(({ probe }) =>
-    probe.means.kind === "page" ? [probe.means.group] : [],
-  );
   // A page without a known group, such as `/index.php`, may lead to a local application.
   const mayBeBehind = means.group.isLocal === true && groups.includes(undefined);
   return groups.length === 0 || mayBeBehind || groups.includes(means.group.name);
