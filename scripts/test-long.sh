@@ -4,6 +4,7 @@
 #   sim-watch             20 simulated hours in which hosts only serve badly
 #   sim-rating            200 seeds in which sites also hang and lose packets, with their exceptions
 #   sim-days              1,000 generated days of healthy sites
+#   sim-cures             300 of them with a fault, beside 0.9.0: lists the curing moves that were lost
 #   sim-search            every sequence of up to three events
 #   sim-settings          those of up to two, in every layout, protection and spacing
 #   sim-instant           those of up to two, with the profile instant
@@ -97,7 +98,7 @@ case ${1:-}/$count in
     ;;
 esac
 shopt -s nullglob
-all=(sim sim-watch sim-rating sim-days sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
+all=(sim sim-watch sim-rating sim-days sim-cures sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
   ansible selinux watchdogs init init-el servers documents docs keepalived npm-git node-22 node-packaged fuzz sites alarms reference site-files long-faults incurable draining programs firewalls vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
@@ -124,6 +125,7 @@ for name in "$@"; do
     sim-settings) words=(sim -- --search 2 --every-setting) ;;
     sim-watch) words=(sim -- --seeds 10001-11000 --hours 20 --focus serves-badly) ;;
     sim-days) words=(sim -- --days 7001-8000) ;;
+    sim-cures) words=(sim -- --days 7001-7300 --with-fault --against df674357) ;;
     sim-search) words=(sim -- --search) ;;
     sim-triples) words=(sim -- --search --only 'agent|witness|^crash a$') ;;
     sim-instant) words=(sim -- --search 2 --token 30) ;;

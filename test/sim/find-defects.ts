@@ -33,10 +33,15 @@ export function plant({ name, file, right, wrong }: Defect, text: string): strin
   throw new RangeError(`defect "${name}": "${right}" is ${places} times in ${file}, expected once`);
 }
 
-/** The simulator as one file, with a defect or without. The sources are only read. */
-export async function bundleSimulator(outfile: string, defect: Defect | null): Promise<void> {
+/** The simulator as one file, with a defect or without. The sources in `tree` are only read. */
+export async function bundleSimulator(
+  outfile: string,
+  defect: Defect | null,
+  tree = ".",
+): Promise<void> {
   const { outputFiles } = await build({
-    entryPoints: ["test/sim/worker.ts"],
+    entryPoints: [join(tree, "test/sim/worker.ts")],
+    nodePaths: ["node_modules"],
     bundle: true,
     platform: "node",
     target: "node20",

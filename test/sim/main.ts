@@ -7,7 +7,8 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { PATH_NAMES } from "../../base/index.ts";
 
 import { type BatchResult, type RunOrder, runBatch } from "./batch.ts";
-import { runDay } from "./days/run-day.ts";
+import { playDays } from "./days/play-days.ts";
+import { compareCures, renderBreaches, renderDays } from "./days/render-days.ts";
 import { DEFECTS } from "./defects.ts";
 import { DENSE_SEED_FIRST } from "./faults/protection.ts";
 import { bundleSimulator, type DefectResult, findDefect, SeedRunner } from "./find-defects.ts";
@@ -25,6 +26,9 @@ interface Options {
   readonly seeds?: readonly [number, number];
   readonly days?: readonly [number, number];
   readonly withFault?: boolean;
+  readonly plain?: boolean;
+  readonly commit?: string;
+  readonly against?: string;
   readonly hours?: number;
   readonly token?: number;
   readonly workers: number;
@@ -50,6 +54,14 @@ async function main(): Promise<void> {
     .option("--seeds <a-b>", "run these seeds", seedRange)
     .option("--days <a-b>", "play these generated days of healthy sites", seedRange)
     .option("--with-fault", "with --days: each of them has one real fault")
+    .option("--plain", "with --days: no logins, gateways, ids or requests with effects")
+    .addOption(
+      new Option(
+        "--commit <commit>",
+        "with --days: play them with the product of that commit",
+      ).conflicts("trace"),
+    )
+    .option("--against <commit>", "with --days: play them with that commit too, and compare")
     .option("--hours <n>", "run seeds until so many virtual cluster-hours have passed", wholeNumber)
     .option("--token <ms>", "token timeout of every run (default: from the seed)", wholeNumber)
     .addOption(
@@ -95,39 +107,28 @@ async function main(): Promise<void> {
         .conflicts("seed"),
     );
   const options: Options = program.parse().opts();
-  if (options.days !== undefined) return playDays(options.days, options);
+  if (options.days !== undefined) return runDays(options.days, options);
   if (options.seed !== undefined) return repeat(options.seed, options);
   if (options.search !== undefined || options.cuts !== undefined) return search(options);
   if (options.defects === undefined) await runMany(options);
   else await findAll(options.defects === true ? "" : options.defects, options);
 }
 
-/** Prints the days that break a rule. */
-async function playDays([first, last]: readonly [number, number], options: Options) {
-  const folder = mkdtempSync(join(tmpdir(), "lb-sim-"));
-  const path = join(folder, "worker.cjs");
-  const hasFault = options.withFault === true;
-  let [next, broken] = [first, 0];
-  const work = async (): Promise<void> => {
-    const runner = new SeedRunner(path);
-    for (let seed = next++; seed <= last; seed = next++) {
-      const rule = options.trace
-        ? runDay({ seed, hasFault, onLine: console.log })
-        : await runner.run({ day: { seed, hasFault } });
-      if (rule === null) continue;
-      broken += 1;
-      console.log(`day ${seed}: ${rule}`);
-    }
-    runner.end();
-  };
-  try {
-    await bundleSimulator(path, null);
-    await Promise.all(Array.from({ length: Math.max(1, options.workers) }, work));
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-  console.log(`${last - first + 1} days played, ${broken} broke a rule`);
-  if (broken > 0) process.exitCode = 1;
+/** Prints the days that break a rule, and the counts of all. */
+async function runDays(seeds: readonly [number, number], options: Options): Promise<void> {
+  const { withFault, plain, trace, workers, commit = null, against } = options;
+  const kind = { hasFault: withFault === true, isPlain: plain === true };
+  const run = { seeds, ...kind, workers, onLine: trace ? console.log : null };
+  const reports = await playDays({ ...run, commit }, (day) => {
+    for (const line of renderBreaches(day)) console.log(line);
+  });
+  console.log(renderDays(reports).join("\n"));
+  if (reports.some(({ breaches }) => breaches.length > 0)) process.exitCode = 1;
+  if (against === undefined) return;
+  const others = await playDays({ ...run, commit: against, onLine: null });
+  console.log(
+    [`\nwith ${against}:`, ...renderDays(others), ...compareCures(reports, others)].join("\n"),
+  );
 }
 
 /** Prints the sequences that break a rule, as scenarios. */

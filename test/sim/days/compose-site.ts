@@ -3,6 +3,7 @@
 import type { KnownServer } from "../../../agent/core/service-watch/index.ts";
 import type { ServedPage } from "../../../base/index.ts";
 import type { Dice } from "../dice.ts";
+import { type Application, PLAIN } from "./application.ts";
 import { SERVER_NAMES, type ServerName } from "./server-habits.ts";
 
 export const LOG_FILE = "access.log";
@@ -16,12 +17,16 @@ export type Span = readonly [fromMs: number, untilMs: number];
 
 /** Requests that one group of backends answers in the same way. */
 export interface Route {
-  readonly kind: "pages" | "poll" | "stream" | "reports" | "upload" | "login" | "retired" | "spare";
+  readonly kind:
+    | ("pages" | "poll" | "stream" | "reports" | "upload" | "login" | "retired" | "spare")
+    | "effect";
   readonly site: string;
   readonly path: string;
   readonly group: string;
   /** False: the configuration does not name its path, which lies below that of the main page. */
   readonly isNamed: boolean;
+  /** True if the configuration names this one path, and not all that begin with it. */
+  readonly isExact?: true;
   /** The least and the most time that its backends take. */
   readonly answerMs: Span;
   /** The rate limit for each client. */
@@ -52,8 +57,10 @@ export interface Site {
   readonly logsSite: boolean;
   /** True if the firewalls admit only the visitors' networks, and not even the other host. */
   readonly hasAllowList: boolean;
+  readonly application: Application;
 }
 
+/** A plain site: it has no login, and no request has an effect. */
 export function composeSite(seed: number, dice: Dice): Site {
   const server = SERVER_NAMES[seed % SERVER_NAMES.length] ?? "nginx";
   const visitGapMs = dice.pick(VISIT_GAPS_MS);
@@ -75,6 +82,7 @@ export function composeSite(seed: number, dice: Dice): Site {
     hasPools: dice.happens(500),
     logsSite: dice.happens(400),
     hasAllowList: dice.happens(100),
+    application: PLAIN,
   };
 }
 
@@ -151,10 +159,11 @@ export function describeSite(site: Site): Omit<KnownServer, "resource"> {
   const { server, routes, hasPools, logsSite } = site;
   const pages = routes
     .filter(({ isNamed }) => isNamed)
-    .map(({ site, path, group, limit }): ServedPage => {
+    .map(({ site, path, group, limit, isExact }): ServedPage => {
       const log = server === "haproxy" ? {} : { log: LOG_FILE };
       const canEject = server === "nginx" && hasPools;
-      return { site, path, group, canEject, ...log, ...(limit && { spacingMs: limit.spacingMs }) };
+      const more = { ...(limit && { spacingMs: limit.spacingMs }), ...(isExact && { isExact }) };
+      return { site, path, group, canEject, ...log, ...more };
     });
   const format = [{ field: "path" } as const, ...(logsSite ? [{ field: "site" } as const] : [])];
   return {

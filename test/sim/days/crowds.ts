@@ -27,12 +27,26 @@ const CROWDS: Readonly<Record<string, readonly [permille: number, Crowd, Route["
   scanners: [300, sendScanners],
   "blocked crawlers": [350, sendBlocked],
   "half-open connections": [200, sendHalfOpen],
+  "requests with effects": [1000, sendEffects, "effect"],
 };
+
+const WITH_GATEWAY: typeof CROWDS = {
+  "a gateway": [1000, sendGateway],
+  monitors: [300, sendMonitors],
+};
+
+/** They have no credentials, so they would get a single server locked out as well. */
+const STRANGERS: readonly Crowd[] = [
+  ...[sendGuessers, sendMonitors, sendCrawlers, sendBrokenBot, sendScanners],
+];
 
 /** Plans the day, and returns the names of those who come. */
 export function gatherCrowds(world: SiteWorld, dice: Dice): readonly string[] {
-  return Object.entries(CROWDS).flatMap(([name, [permille, send, kind = "pages"]]) => {
+  const { hasGateway, login } = world.site.application;
+  const crowds = Object.entries(hasGateway ? WITH_GATEWAY : CROWDS);
+  return crowds.flatMap(([name, [permille, send, kind = "pages"]]) => {
     const own = dice.split(name);
+    if (login?.lockedStatus && STRANGERS.includes(send)) return [];
     if (!own.happens(permille) || !world.site.routes.some((one) => one.kind === kind)) return [];
     send(world, own);
     return name;
@@ -45,7 +59,8 @@ function sendVisitors(world: SiteWorld, dice: Dice): void {
   const [keepsAlive, patienceMs] = [dice.happens(500), dice.pick(PATIENCES_MS)];
   const view = (client: string, left: number, isKeptAlive: boolean): void => {
     const route = tenants[dice.below(tenants.length)] ?? routes[0];
-    const path = route.path + (dice.happens(200) ? `item/${dice.below(5000)}` : dice.pick(PAGES));
+    const page = dice.happens(200) ? `item/${dice.below(5000)}` : dice.pick(PAGES);
+    const path = pathOf(world, dice, route, page);
     const request = { client, route, path, weight, patienceMs, isKeptAlive };
     // An impatient click is no failure.
     if (dice.happens(40)) world.send({ ...request, patienceMs: 1 });
@@ -74,9 +89,33 @@ function sendSteadyClient(world: SiteWorld, dice: Dice): void {
   const tenants = world.site.routes.filter(({ kind }) => kind === "pages");
   const request = (): void => {
     const route = tenants[dice.below(tenants.length)] ?? world.site.routes[0];
-    if (!world.isNight) visit(world, { client, route, patienceMs: 3000 });
+    const path = pathOf(world, dice, route, "");
+    if (!world.isNight) visit(world, { client, route, path, patienceMs: 3000 });
   };
   repeat(world, wholeDay(world), () => gapMs, request);
+}
+
+/** The only client of an API. It passes on the requests of many, and keeps its connections open. */
+function sendGateway(world: SiteWorld, dice: Dice): void {
+  const tenants = world.site.routes.filter(({ kind }) => kind === "pages");
+  const [client, patienceMs] = [pick(world, dice), dice.pick(PATIENCES_MS)];
+  const request = (): void => {
+    const route = tenants[dice.below(tenants.length)] ?? world.site.routes[0];
+    const path = pathOf(world, dice, route, dice.pick(["orders", "stock"]));
+    visit(world, { client, route, path, patienceMs, isKeptAlive: dice.happens(900) });
+  };
+  repeat(world, wholeDay(world), () => drawGapMs(dice, world.site.visitGapMs), request);
+}
+
+/** A few people open a private link, or a scheduler starts a task. */
+function sendEffects(world: SiteWorld, dice: Dice): void {
+  for (const route of world.site.routes.filter(({ kind }) => kind === "effect")) {
+    const gapMs = dice.pick([1000, 10_000, 30_000]);
+    const fromMs = dice.below(world.site.lengthMs / 2);
+    const span = [fromMs, fromMs + gapMs * dice.between(3, 12)] as const;
+    const use = () => world.send({ client: pick(world, dice), route, patienceMs: 8000 });
+    repeat(world, span, () => gapMs, use);
+  }
 }
 
 /** A view with slow panels is closed. The last visitors before a night do so too. */
@@ -236,13 +275,13 @@ function sendHalfOpen(world: SiteWorld, dice: Dice): void {
   repeat(world, drawSpan(world, dice, 200_000), () => drawGapMs(dice, gapMs), knock);
 }
 
-const BOT = { patienceMs: 5000 } as const;
+const BOT = { patienceMs: 5000, isAnonymous: true } as const;
 
 /** A request whose outcome the judge gets. */
 function visit(world: SiteWorld, request: Request, then?: (isServed: boolean) => void): void {
   const at = world.clock.nowMs;
   world.send(request, (ok) => {
-    world.outcomes.push({ at, ok });
+    world.outcomes.push({ at, ok, endedAt: world.clock.nowMs });
     then?.(ok);
   });
 }
@@ -267,6 +306,10 @@ function drawSpan({ site }: SiteWorld, dice: Dice, mostMs: number): Span {
 
 function routeOf({ site: { routes } }: SiteWorld, kind: Route["kind"]): Route {
   return routes.find((one) => one.kind === kind) ?? routes[0];
+}
+
+function pathOf({ site }: SiteWorld, dice: Dice, route: Route, page: string): string {
+  return route.path + (site.application.hasIds ? `items/${dice.below(1_000_000)}` : page);
 }
 
 /** The address of a visitor. */

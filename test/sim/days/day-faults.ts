@@ -18,7 +18,10 @@ export interface FaultEffects {
   readonly backends?: "refuse" | "500" | "hang" | "body";
   /** True if only the backends of one tenant have it. */
   readonly isOfTenant?: true;
-  /** True if the paths that the configuration names are spared, as if they were cached. */
+  /**
+   * True for a fault of the database. It spares the public paths that the configuration names, and
+   * the answers to requests without credentials.
+   */
   readonly isBelowPaths?: true;
   readonly isExpired?: true;
   readonly isLossy?: true;
@@ -65,6 +68,15 @@ const OF_ONE: Readonly<Record<string, FaultEffects>> = {
   "loss-here": { isLossy: true },
 };
 
+type DatabaseFault = Pick<DayFault, "name" | "backends">;
+
+const OF_DATABASE: readonly [DatabaseFault, DatabaseFault] = [
+  { name: "database-500", backends: "500" },
+  { name: "database-hangs", backends: "hang" },
+];
+/** Long enough for a client to give up, and for the mail that is due after that. */
+const DATABASE_FAULT_MS = 115_000;
+
 /** One fault, at a random time. The day has two minutes left after it. */
 export function drawFault(site: Site, dice: Dice): DayFault {
   const hasTenant = site.routes.some(({ group }) => group === TENANT);
@@ -77,6 +89,15 @@ export function drawFault(site: Site, dice: Dice): DayFault {
   const fromMs = dice.between(45_000, site.lengthMs - forMs - 120_000);
   const fault = all[dice.below(all.length)] ?? { name: "", isOfBoth: true };
   return { ...fault, span: [fromMs, fromMs + forMs] };
+}
+
+/** In place of a drawn fault, sometimes one of the database. It is likelier where it is total. */
+export function mayStrikeDatabase(site: Site, drawn: DayFault, dice: Dice): DayFault {
+  const { login, hasIds } = site.application;
+  if (!dice.happens(login !== null || hasIds ? 250 : 50)) return drawn;
+  const fromMs = dice.between(45_000, site.lengthMs - DATABASE_FAULT_MS - 120_000);
+  const span = [fromMs, fromMs + DATABASE_FAULT_MS] as const;
+  return { ...dice.pick(OF_DATABASE), isOfBoth: true, isBelowPaths: true, span };
 }
 
 /** The group of backends that fails alone. */

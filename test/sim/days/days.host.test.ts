@@ -44,7 +44,8 @@ suite("generated days", () => {
   });
 
   async function keepRules(seeds: readonly number[], hasFault: boolean): Promise<void> {
-    for (const seed of seeds) assert.equal(await runner.run({ day: { seed, hasFault } }), null);
+    for (const seed of seeds)
+      assert.equal(await runner.run({ day: { seed, hasFault, isPlain: true } }), null);
   }
 
   for (const [name, seeds] of Object.entries(HEALTHY)) {
@@ -58,30 +59,30 @@ suite("generated days", () => {
   // Clients have to give up before a probe knows the page, so this may take longer than 30 s.
   test("pages that hang on both hosts are reported, although the main page works", () => {
     const instead = { name: "", isOfBoth: true, backends: "hang", isBelowPaths: true } as const;
-    const { looks, notices } = playDay({ seed: 9003, hasFault: true, instead });
+    const { looks, notices } = playDay({ seed: 9003, hasFault: true, isPlain: true, instead });
     assert.ok(looks.some(({ claim }) => claim === "warning" || claim === "outage"));
     assert.ok(notices.some(({ kind }) => kind === "mail"));
     assert.ok(notices.every(({ kind }) => kind !== "move"));
   }).timeout(BUSY_MAX_MS);
 
   test("spare backends that no page names are not given as the cause of a failing part", () => {
-    const { looks } = playDay({ seed: 62088, hasFault: true });
+    const { looks } = playDay({ seed: 62088, hasFault: true, isPlain: true });
     const partial = looks.filter(({ codes }) => codes.includes("clients-partly-served"));
     assert.ok(partial.length > 0);
     for (const { line } of partial) assert.doesNotMatch(line, /hosts: no backend of blue/);
   }).timeout(BUSY_MAX_MS);
 
   test("new clients whose handshakes never end are reported without an alarm", () => {
-    const { looks } = playDay({ seed: 41274, hasFault: true });
+    const { looks } = playDay({ seed: 41274, hasFault: true, isPlain: true });
     assert.ok(looks.some(({ codes }) => codes.includes("clients-wait")));
   }).timeout(BUSY_MAX_MS);
 
   test("the judge objects to silence in a fault, and to the same alarm on a healthy day", () => {
-    const day = playDay({ seed: 1002, hasFault: true });
+    const day = playDay({ seed: 1002, hasFault: true, isPlain: true });
     const silent = day.looks.map((look) => ({ ...look, claim: "served" }) as const);
     assert.match(judgeDay({ ...day, looks: silent }).join(), /no outage is reported/);
     assert.match(judgeDay({ ...day, notices: [] }).join(), /no record.*no mail/);
-    const { world } = playDay({ seed: 1002, hasFault: false });
+    const { world } = playDay({ seed: 1002, hasFault: false, isPlain: true });
     assert.match(judgeDay({ ...day, world }).join(), /exit status at .*outage at .*mail at /);
   }).timeout(BUSY_MAX_MS);
 });

@@ -9,6 +9,7 @@ import {
 } from "../../../agent/core/agent/index.ts";
 import { ratePair } from "../../../agent/core/inspection/index.ts";
 import {
+  type Change,
   type Cib,
   type ClusterEvent,
   eventId,
@@ -24,13 +25,13 @@ import { WATCH_ON } from "../faults/service-faults.ts";
 import { ask, FIRST_CHANGES, WARM } from "../faults/workload.ts";
 import { Simulation, TWO_NODE } from "../simulation.ts";
 import type { Host } from "../world/host.ts";
-import { composeSite, isWithin } from "./compose-site.ts";
+import { addApplication } from "./application.ts";
+import { composeSite, isWithin, type Site } from "./compose-site.ts";
 import { gatherCrowds } from "./crowds.ts";
-import { type DayFault, drawFault } from "./day-faults.ts";
+import { type DayFault, drawFault, mayStrikeDatabase } from "./day-faults.ts";
 import { SiteHost } from "./site-host.ts";
-import { SiteWorld } from "./site-world.ts";
+import { SETUP_MS, SiteWorld } from "./site-world.ts";
 
-const MEETING_MS = 6000;
 const LOOK_MS = 1000;
 /** A status is made at least this often. */
 const CALM_LOOK_MS = 60_000;
@@ -67,33 +68,53 @@ export interface DayOrder {
   readonly seed: number;
   /** True: the same day has one real fault. */
   readonly hasFault: boolean;
+  /** True: the site has no application of application.ts, and the fault is none of its database. */
+  readonly isPlain?: boolean;
   /** A fault that takes the place and the time of the one that the seed draws. */
   readonly instead?: Omit<DayFault, "span">;
+  /** See `runDay`. */
+  readonly wantsReport?: boolean;
   readonly onLine?: ((line: string) => void) | null;
 }
 
-export function playDay({ seed, hasFault, instead, onLine = null }: DayOrder): PlayedDay {
+export function playDay(order: DayOrder): PlayedDay {
+  const { seed, onLine = null } = order;
   const dice = new Dice(seed, "day");
-  const site = composeSite(seed, dice.split("site"));
-  const drawn = hasFault ? drawFault(site, dice.split("fault")) : null;
-  const fault = drawn && instead ? { ...instead, span: drawn.span } : drawn;
+  const plain = composeSite(seed, dice.split("site"));
+  const site = order.isPlain ? plain : addApplication(plain, dice.split("application"));
+  const fault = order.hasFault ? chooseFault(site, order, dice) : null;
   const world = new SiteWorld(site, fault, dice.split("world"));
   const crowds = gatherCrowds(world, dice.split("crowds"));
   const options = { tokenTimeoutMs: 5000, isSupervised: true, quorum: TWO_NODE };
   const sim = new Simulation({ seed, ...options, onLine });
   const observer = new Observer(sim, world);
   for (const host of sim.hosts) {
-    host.site = new SiteHost(world, host.side, () => observer.catchUp());
+    const catchUp = () => observer.catchUp();
+    host.site = new SiteHost(world, host.side, {
+      catchUp,
+      trace: (line) => sim.write(host.name, line),
+    });
     sim.startNode(host.side);
   }
-  sim.runMs(MEETING_MS);
-  const changes = [...FIRST_CHANGES, WATCH_ON, ...WARM.changes];
+  sim.runMs(SETUP_MS / 2);
+  const changes = [...FIRST_CHANGES, WATCH_ON, ...setOwnPaths(site), ...WARM.changes];
   ask(sim, 0, { kind: "apply", changes, isDryRun: false, by: "setup", atWallMs: 0 });
-  sim.runMs(MEETING_MS);
+  sim.runMs(SETUP_MS / 2);
   observer.begin();
   // The other judges know nothing of this site, and would take most of the time.
   sim.timeline.runUntil(sim.timeline.nowMs + site.lengthMs, () => false);
   return { seed, world, crowds, looks: observer.looks, notices: observer.notices };
+}
+
+function chooseFault(site: Site, { isPlain, instead }: DayOrder, dice: Dice): DayFault {
+  const drawn = drawFault(site, dice.split("fault"));
+  if (instead !== undefined) return { ...instead, span: drawn.span };
+  return isPlain ? drawn : mayStrikeDatabase(site, drawn, dice.split("database"));
+}
+
+function setOwnPaths({ application: { ownPaths } }: Site): readonly Change[] {
+  if (ownPaths.length === 0) return [];
+  return [{ kind: "setProperties", values: { "service-watch-paths": ownPaths.join(" ") } }];
 }
 
 /** The alerts of one node, and what its last look was based on. */

@@ -13,9 +13,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { type Ending, HABITS, type Habit, SERVER_NAMES, type ServerName } from "./server-habits.ts";
 
-const COLUMNS = ["hrsp_2xx", "hrsp_4xx", "hrsp_5xx", "cli_abrt", "dreq", "ereq"];
+const COLUMNS = ["hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "cli_abrt", "dreq", "ereq"];
 /** A record that is not written within this time after the client has left is deferred, or none. */
 const QUIET_MS = 1000;
+const STATUSES: Readonly<Record<string, number>> = {
+  "/redirected": 302,
+  "/notFound": 404,
+  "/failed": 500,
+};
 const MODULES = "/usr/lib/apache2/modules";
 
 interface Places {
@@ -87,7 +92,7 @@ for (const name of SERVER_NAMES) {
         const timer = setInterval(() => answer.write("data: news\n\n"), 50);
         answer.on("close", () => clearInterval(timer));
       } else if (["/cancelled", "/timedOut", "/cutUpload"].includes(url ?? "")) held.push(answer);
-      else answer.writeHead(url === "/failed" ? 500 : url === "/notFound" ? 404 : 200).end("page");
+      else answer.writeHead(STATUSES[url ?? ""] ?? 200).end("page");
     });
     let places: Places;
     let server: ChildProcess;
@@ -156,7 +161,7 @@ for (const name of SERVER_NAMES) {
     });
 
     const endings = [
-      ...["answered", "notFound", "failed", "refused", "timedOut", "cancelled"],
+      ...["answered", "notFound", "failed", "redirected", "refused", "timedOut", "cancelled"],
       ...["cutUpload", "leftStream", "limited", "denied", "bare"],
     ] as const;
     for (const ending of endings) {

@@ -6,6 +6,7 @@ export type ServerName = (typeof SERVER_NAMES)[number];
 
 /**
  * - `answered`, `notFound`, `failed`: the backend answers 200, 404 or 500.
+ * - `redirected`: it answers 302.
  * - `refused`: no backend accepts the connection. `timedOut`: none answers in time.
  * - `cancelled`: the client leaves before a good answer. `cutUpload`: it leaves while it sends.
  * - `leftStream`: it leaves an event stream.
@@ -13,7 +14,7 @@ export type ServerName = (typeof SERVER_NAMES)[number];
  * - `bare`: it connects, sends nothing, and leaves.
  */
 export type Ending =
-  | ("answered" | "notFound" | "failed" | "refused" | "timedOut")
+  | ("answered" | "notFound" | "failed" | "redirected" | "refused" | "timedOut")
   | ("cancelled" | "cutUpload" | "leftStream" | "limited" | "denied" | "bare");
 
 /** The record of one request. */
@@ -31,6 +32,7 @@ const LOGGED = {
   answered: { status: 200 },
   notFound: { status: 404 },
   failed: { status: 500 },
+  redirected: { status: 302 },
   leftStream: { status: 200 },
   denied: { status: 403 },
   bare: {},
@@ -60,6 +62,7 @@ export const HABITS: Readonly<Record<ServerName, Readonly<Record<Ending, Habit>>
     answered: both("hrsp_2xx"),
     notFound: both("hrsp_4xx"),
     failed: both("hrsp_5xx"),
+    redirected: both("hrsp_3xx"),
     refused: both("hrsp_5xx"),
     timedOut: both("hrsp_5xx"),
     cancelled: { ...both("hrsp_2xx"), isDeferred: true },

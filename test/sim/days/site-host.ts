@@ -14,33 +14,43 @@ import {
 import { ClientCounter, ShutOutClients } from "../../../agent/shell/service-probes/index.ts";
 import { otherSide, type Side } from "../world/network.ts";
 import type { ProbedSite } from "../world/service-probes.ts";
+import { needsLogin } from "./application.ts";
 import { describeSite, LOG_FILE, PORT, type Route } from "./compose-site.ts";
 import { TENANT } from "./day-faults.ts";
+import { HABITS } from "./server-habits.ts";
 import type { SiteWorld } from "./site-world.ts";
 
 /** The server of the layout `warm`. */
 export const SERVER = "copy";
 
 type Answer = readonly [Reply | null, number];
+type PageReply = Reply & { readonly status?: number };
 
 const at = (outcome: Reply["outcome"], detail = ""): Answer => [
   { outcome, detail },
   outcome === "noAnswer" || outcome === "noNeighbour" ? TIMEOUT.connectMs : 2,
 ];
 
+interface SitePorts {
+  /** Brings the clock of the site to that of the simulation. */
+  readonly catchUp: () => void;
+  readonly trace: (line: string) => void;
+}
+
 export class SiteHost implements ProbedSite {
   readonly parts: ProbedSite["parts"];
   readonly #world: SiteWorld;
   readonly #side: Side;
   readonly #catchUp: () => void;
+  readonly #trace: (line: string) => void;
   #counter: ClientCounter;
   readonly #shutOut = new ShutOutClients();
 
-  /** `catchUp` brings the clock of the site to that of the simulation. */
-  constructor(world: SiteWorld, side: Side, catchUp: () => void) {
+  constructor(world: SiteWorld, side: Side, { catchUp, trace }: SitePorts) {
     this.#world = world;
     this.#side = side;
     this.#catchUp = catchUp;
+    this.#trace = trace;
     this.parts = describeSite(world.site);
     this.#counter = this.#openCounter();
   }
@@ -63,7 +73,9 @@ export class SiteHost implements ProbedSite {
       });
       this.#counter.countRows(rows, []);
     }
-    return { kernel: isFirst ? none : kernel, servers: [this.#counter.closeInterval()] };
+    const server = this.#counter.closeInterval();
+    this.#noteLeaks(server);
+    return { kernel: isFirst ? none : kernel, servers: [server] };
   }
 
   count(ip: string, isFirst: boolean): readonly PortCount[] {
@@ -113,29 +125,60 @@ export class SiteHost implements ProbedSite {
     return at("noAnswer");
   }
 
+  /** Every request of the watch goes into the ledger. */
   #answerPage({ means }: Probe, wantsBody: boolean): Answer {
-    const [world, side] = [this.#world, this.#side];
     if (means.kind !== "page") return [null, 2];
+    const { path } = means;
+    const route = this.#findRoute(means.site, path);
+    const [reply, tookMs] = this.#request(route, path, wantsBody);
+    const { nowMs: at, ledger } = this.#world;
+    const status = reply.status ?? null;
+    ledger.watchRequests.push({ at, side: this.#side, path, route, status, tookMs });
+    this.#trace(`requests ${route.site}${path}: ${status ?? "no answer"} after ${tookMs} ms`);
+    return [reply, tookMs];
+  }
+
+  #request(route: Route, path: string, wantsBody: boolean): readonly [PageReply, number] {
+    const [world, side] = [this.#world, this.#side];
     const { backends, isExpired, gateway } = world.effectsOn(side);
-    const route = this.#findRoute(means.site, means.path);
     if (gateway === "noAnswer") return [{ outcome: "stalled" }, TIMEOUT.pageMs];
-    if (route.kind === "poll" && world.site.needsSession && !backends) return at("ok");
-    if (backends === "body" && !world.isStopped(route.group))
-      return wantsBody ? [{ outcome: "stalled", detail: BODY_ONLY }, BODY.ms] : at("ok");
-    const isPanel = means.path.endsWith("/panel");
-    const { ending, tookMs } = world.answer(side, route, means.path, isPanel ? 6000 : undefined);
+    if (route.kind === "poll" && world.site.needsSession && !backends) return [replyTo(400), 2];
+    if (backends === "body" && !world.isStopped(route.group)) {
+      const { login } = world.site.application;
+      if (login && needsLogin(world.site.application, path)) return [replyTo(login.status), 2];
+      return wantsBody ? [{ outcome: "stalled", detail: BODY_ONLY }, BODY.ms] : [replyTo(200), 2];
+    }
+    const panel = path.endsWith("/panel") && { answerMs: 6000 };
+    const answer = world.answer(side, { route, path, isAnonymous: true, ...panel });
+    const { ending, tookMs, status = HABITS.nginx[ending].status ?? 0 } = answer;
     if (tookMs >= TIMEOUT.pageMs) {
       // HAProxy counts the answer to a probe that has left, and nothing tells it from a client's.
       const write = () => world.records[side].write({ client: "", route }, ending);
       if (world.site.server === "haproxy") world.clock.after(tookMs, write);
       return [{ outcome: "stalled" }, TIMEOUT.pageMs];
     }
-    if (ending !== "answered") return at("serverError", ending === "failed" ? "500" : "502");
-    return [isExpired ? { outcome: "expired", detail: "2020-01-01" } : { outcome: "ok" }, tookMs];
+    if (!isExpired || status >= 500) return [replyTo(status), tookMs];
+    return [{ outcome: "expired", detail: "2020-01-01", status }, tookMs];
+  }
+
+  /** Notes the paths in a sample that the configuration does not have. */
+  #noteLeaks(sample: TrafficSample["servers"][number]): void {
+    const { site, ledger } = this.#world;
+    for (const [path] of JSON.stringify(sample).matchAll(/\/[^"]*/g)) {
+      const isNamed = site.routes.some((route) => route.isNamed && route.path === path);
+      if (!isNamed && !site.application.ownPaths.includes(path)) ledger.leakedPaths.add(path);
+    }
   }
 
   #findRoute(site: string, path: string): Route {
     const { routes } = this.#world.site;
     return routes.findLast((one) => one.site === site && path.startsWith(one.path)) ?? routes[0];
   }
+}
+
+/** As `probePage` reads a status. */
+function replyTo(status: number): PageReply {
+  const detail = String(status);
+  if (status >= 500) return { outcome: "serverError", detail, status };
+  return status === 403 ? { outcome: "notFound", detail, status } : { outcome: "ok", status };
 }
