@@ -264,8 +264,15 @@ async function comparePages(
     const isSuspect = differs(at) !== null;
     const isHarmful = canEject([first.served], page) && !isServed(one);
     if (isSuspect && (isHarmful || performance.now() > endsAtMs)) continue;
-    const [ones, others] = isSuspect ? await probe(Array(REPEATS).fill(page)) : [[], []];
-    const difference = findPageDifference([one, ...ones], [other, ...others]);
+    const [ones, others]: [PageAnswer[], PageAnswer[]] = [[one], [other]];
+    // One more request shows a page that is made anew each time, which may be expensive.
+    for (const count of [1, REPEATS - 1]) {
+      if (findPageDifference(ones, others) === null) break;
+      const more = await probe(Array(count).fill(page));
+      ones.push(...more[0]);
+      others.push(...more[1]);
+    }
+    const difference = findPageDifference(ones, others);
     const namesHost = one.namesHost === true && other.namesHost === true;
     compared.push({ page, difference, bodies: [one.body, other.body] as const, namesHost });
   }
