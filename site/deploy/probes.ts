@@ -17,6 +17,7 @@ import {
 } from "../../agent/core/deployment/index.ts";
 import { ask, type Host, type Plan, type Survey } from "./deploy-host.ts";
 import type { PageEvidence } from "./ejecting-pages.ts";
+import { LoginPages } from "./login-pages.ts";
 import { RefusingBackends } from "./refusing-backends.ts";
 
 /** Most probes of a page, so that each backend of a group gets its turn. */
@@ -92,7 +93,10 @@ export function requestPages(
 
 function findRefusing(host: Host, node: string): RefusingBackends {
   const byNode = refusing.get(host) ?? new Map<string, RefusingBackends>();
-  const known = byNode.get(node) ?? new RefusingBackends([...byNode.values()][0]);
+  const [other] = byNode.values();
+  const known =
+    byNode.get(node) ??
+    new RefusingBackends(other, other === undefined ? new LoginPages(host.runFolder) : undefined);
   refusing.set(host, byNode.set(node, known));
   return known;
 }

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { suite, test } from "mocha";
 import type { ProbedPage } from "../../agent/core/deployment/index.ts";
+import { LoginPages } from "./login-pages.ts";
 import { RefusingBackends } from "./refusing-backends.ts";
 
 function pageOf(path: string, more: Partial<ProbedPage> = {}): ProbedPage {
@@ -23,6 +27,17 @@ async function play(
 
 suite("a command's requests to a backend that refuses", () => {
   const [root, api, other] = [pageOf("/"), pageOf("/api/"), pageOf("/other/")];
+
+  test("are not repeated by further commands for an hour after a 401", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "lb-logins-"));
+    const sent: (readonly string[])[] = [];
+    for (const atMs of [0, 60_000, 3_700_000]) {
+      const backends = new RefusingBackends(undefined, new LoginPages(folder, atMs));
+      sent.push(await play(backends, [root, api], { "/": 401 }));
+    }
+    rmSync(folder, { recursive: true });
+    assert.deepEqual(sent, [["/"], [], ["/"]]);
+  });
 
   for (const status of [401, 403, 429]) {
     test(`end with the first ${status}, while other backends get theirs`, async () => {

@@ -5,7 +5,9 @@
  */
 import { keyOf, type PageAnswer, type ProbedPage } from "../../agent/core/deployment/index.ts";
 import { REFUSED } from "../../agent/core/service-watch/index.ts";
+import type { LoginPages } from "./login-pages.ts";
 
+const UNAUTHORIZED = 401;
 /** A backend gets one more request at a time for every so many that it has accepted. */
 const ACCEPTED_PER_REQUEST = 4;
 
@@ -23,15 +25,19 @@ export class RefusingBackends {
   /** Keys of the pages that may be requested once more. */
   #retried = new Set<string>();
 
+  readonly #logins: LoginPages | undefined;
+  #hasNewFiles = false;
+
   /** `other`: the record of the other host in the same command. */
-  constructor(other?: RefusingBackends) {
+  constructor(other?: RefusingBackends, logins = other === undefined ? undefined : other.#logins) {
     this.#openPages = other === undefined ? new Set() : other.#openPages;
+    this.#logins = logins;
   }
 
   /** The answers to these pages; null for those that were skipped. */
   async request(pages: readonly ProbedPage[], send: Send): Promise<readonly PageAnswer[]> {
-    const answers: PageAnswer[] = pages.map(() => null);
-    for (let left = [...pages.entries()]; ; ) {
+    const answers = pages.map((page) => this.#recall(page));
+    for (let left = [...pages.entries()].filter(([at]) => answers[at] === null); ; ) {
       const allowed = left.filter(([, page]) => this.#isAllowed(page));
       const taken = new Map<string, number>();
       const round = new Map(allowed.filter(([, page]) => this.#take(page, taken)));
@@ -48,8 +54,16 @@ export class RefusingBackends {
   /** The host has loaded other files. Each refused page gets one request to show what they do. */
   noteNewFiles(): void {
     this.#retried = new Set([...this.#refused.values()].map(({ key }) => key));
+    this.#hasNewFiles = true;
     this.#accepted.clear();
     this.#tried.clear();
+  }
+
+  /** The answer that an earlier command has got from a login; null: the page has to be requested. */
+  #recall(page: ProbedPage): PageAnswer {
+    if (isExempt(page) || !this.#logins?.has(keyOf(page))) return null;
+    this.#refused.set(backendOf(page), { key: keyOf(page), wasOpen: false });
+    return { outcome: "ok", status: UNAUTHORIZED };
   }
 
   /** A login at one page does not hide what new files do to the pages that have worked. */
@@ -74,14 +88,19 @@ export class RefusingBackends {
     if (isExempt(page)) return;
     const status = answer?.status ?? 0;
     if (REFUSED.statuses.includes(status)) {
-      this.#refused.set(backend, { key, wasOpen: this.#openPages.has(key) });
+      const wasOpen = this.#openPages.has(key);
+      this.#refused.set(backend, { key, wasOpen });
+      const isLogin = status === UNAUTHORIZED && page.group !== undefined && !wasOpen;
+      if (isLogin && !this.#hasNewFiles) this.#logins?.note(key, true);
       return;
     }
     // A backend that hangs refuses nothing, and each further round would wait for it again.
     const more = answer?.outcome === "stalled" ? Number.POSITIVE_INFINITY : 1;
     this.#accepted.set(backend, (this.#accepted.get(backend) ?? 0) + more);
     this.#tried.add(key);
-    if (status > 0 && status < 500) this.#openPages.add(key);
+    if (status === 0 || status >= 500) return;
+    this.#openPages.add(key);
+    this.#logins?.note(key, false);
   }
 }
 
