@@ -324,6 +324,7 @@ export {
   LOSS_TESTED,
   OUTCOME_GRADES,
   type ProbeState,
+  parseCountsDetail,
   parseServiceCause,
   type ServiceAnswer,
   type ServiceCause,

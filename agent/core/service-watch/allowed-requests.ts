@@ -3,15 +3,20 @@
  * application, so there are few, and `plan-probes.ts` takes no path from a log.
  *
  * - `/` and the operator's own paths may always be requested.
- * - A proxied prefix may be requested while clients fail or wait there.
- * - A backend that has refused a request gets one an hour, except for the operator's paths.
+ * - A proxied prefix may be requested while clients fail or wait there. They fail if its own counts
+ *   have errors or cancelled requests. They wait if its own backend owes answers. Counts and
+ *   backends that several paths share do not tell which of them is meant, so they permit nothing.
+ * - A backend that has refused a request gets one an hour, except for the operator's paths. Until
+ *   then a probe of its root ends with the handshake, which shows the certificate.
  */
 import type { Instant } from "../../../base/index.ts";
 import { lastMinute } from "./client-meters.ts";
+import { weighPart } from "./failing-share.ts";
 import type { Probe } from "./plan-probes.ts";
 import {
   change,
   FIRST_TURN,
+  groupKeyOf,
   NEVER,
   type Prober,
   type ProberStep,
@@ -20,13 +25,13 @@ import {
   toAnswer,
   withTurn,
 } from "./prober-state.ts";
-import { MISSING, REFUSED, SHARE, TROUBLE } from "./thresholds.ts";
-import { find, judge, type Traffic, type Watched } from "./traffic.ts";
+import { REFUSED, SHARE, TROUBLE } from "./thresholds.ts";
+import { judge, listParts, type Watched } from "./traffic.ts";
 
 /** True if a probe may be sent. Only requests for pages are restricted. */
 export function isAllowed(prober: Prober, turn: Turn, now: Instant): boolean {
-  if (isRefusing(prober, turn.probe, now)) return false;
-  return !isOnDemand(turn.probe) || isInDemand(prober, turn);
+  if (!isOnDemand(turn.probe)) return true;
+  return isInDemand(prober, turn) && !isRefusing(prober, turn.probe, now);
 }
 
 /** True for a page that is requested only while clients have trouble there. */
@@ -35,18 +40,42 @@ export function isOnDemand({ means, lane }: Probe): boolean {
 }
 
 /** The keys of the pages at which this host's clients fail or wait. */
-export function listTroubledPages({ traffic, turns, failing }: Prober): readonly string[] {
+export function listTroubledPages(prober: Prober): readonly string[] {
+  const { traffic, turns, failing } = prober;
   if (traffic === null) return [];
-  const troubled = [...traffic.watched, ...traffic.pages].filter((one) => hasTrouble(traffic, one));
-  // An alarm outlasts its clients, and ends when the probe passes.
-  const parts = [...troubled, ...failing.filter(({ state }) => state !== "recovered")];
-  if (parts.length === 0) return [];
-  const isAt = ({ probe, bad }: Turn, { resource, part }: (typeof parts)[number]): boolean =>
-    resource === probe.subject.resource &&
-    (part === null ? bad !== null : part !== "" && probe.parts?.includes(part) === true);
+  const isTroubled = ({ probe, bad }: Turn): boolean => {
+    const isAt = ({ resource, part }: Pick<Watched, "resource" | "part">): boolean =>
+      resource === probe.subject.resource && part !== "" && part === probe.parts?.[0];
+    // An alarm outlasts its clients, and ends when the probe passes.
+    const hasAlarm = failing.some(
+      (one) =>
+        one.state !== "recovered" &&
+        (one.part === null ? bad !== null : isAt(one) && (bad !== null || !probe.sharesCounts)),
+    );
+    const hasTrouble = (one: Watched): boolean =>
+      (!probe.sharesCounts && hasFailures(one)) || isAwaited(prober, probe, one);
+    return hasAlarm || [...traffic.watched, ...traffic.pages].filter(isAt).some(hasTrouble);
+  };
   return [...turns.values()]
-    .filter((turn) => isOnDemand(turn.probe) && parts.some((one) => isAt(turn, one)))
+    .filter((turn) => isOnDemand(turn.probe) && isTroubled(turn))
     .map(({ probe }) => probe.key);
+}
+
+/**
+ * The only prefix of a group of backends, if it is large and has stopped answering. Its clients may
+ * wait or have gone home, and only the server's open connections to that group can tell.
+ */
+export function findSilentPrefix({ traffic, turns }: Prober, group: Probe): Watched | undefined {
+  if (traffic === null || group.means.kind !== "members") return undefined;
+  const [part] = [traffic.watched, traffic.pages].flatMap((meters) =>
+    listParts(meters, group).filter(
+      (one) => one.part !== "" && judge(one) === "missing" && weighPart(meters, one) >= SHARE.large,
+    ),
+  );
+  if (part === undefined) return undefined;
+  const isItsPrefix = ({ probe }: Turn): boolean =>
+    isOnDemand(probe) && !probe.sharesBackend && groupKeyOf(probe) === group.key;
+  return [...turns.values()].some(isItsPrefix) ? part : undefined;
 }
 
 /** Withdraws the results of prefixes that may no longer be requested, so that none goes stale. */
@@ -85,7 +114,8 @@ export function findBackend({ context }: Prober, { subject, means }: Probe): str
   return mayBeProxied ? `${subject.resource} ${means.group ?? `site ${means.site}`}` : null;
 }
 
-function isRefusing(prober: Prober, probe: Probe, now: Instant): boolean {
+/** True while the backend of a page must not get a request. */
+export function isRefusing(prober: Prober, probe: Probe, now: Instant): boolean {
   if (prober.refusedAts.size === 0) return false;
   return now - (prober.refusedAts.get(findBackend(prober, probe) ?? "") ?? NEVER) < REFUSED.forMs;
 }
@@ -106,36 +136,16 @@ function withdraw(step: ProberStep, before: Turn): ProberStep {
   return withTurn(change({ ...step, answers }, { open }), turn);
 }
 
-function hasTrouble(traffic: Traffic, one: Watched): boolean {
-  const { part, meter, doubted, gaveUp } = one;
-  if (part === null) return false;
+function hasFailures({ meter, doubted, gaveUp }: Watched): boolean {
   const sinceAt = meter.countedAt - TROUBLE.forMs;
   const hasErrors = lastMinute(meter, sinceAt).bad + lastMinute(doubted, sinceAt).bad > 0;
   const isGivenUp = gaveUp !== null && gaveUp.count >= TROUBLE.gaveUp && gaveUp.lastAt > sinceAt;
-  return hasErrors || isGivenUp || areClientsWaiting(traffic, one);
+  return hasErrors || isGivenUp;
 }
 
-/**
- * Requests that wait are in no log. They show as connections beyond the logged answers, which keep
- * coming about as often as the silent part used to be requested. Absent clients open none.
- */
-function areClientsWaiting({ watched }: Traffic, part: Watched): boolean {
-  if (judge(part) !== "missing") return false;
-  const [kernel, total] = [watched[0]?.meter, find(watched, part.resource, null)?.meter];
-  const { countedAt: now, goodAt, usual } = part.meter;
-  if (kernel === undefined || total === undefined || goodAt === null) return false;
-  // Streams and uploads of the other parts would outweigh a small one.
-  if (100 * usual < SHARE.large * total.usual) return false;
-  const surplusSince = (fromAt: Instant): number => {
-    const logged = lastMinute(total, fromAt);
-    return lastMinute(kernel, fromAt).good - logged.good - logged.bad;
-  };
-  const halfMs = Math.floor(Math.min(now - goodAt, TROUBLE.forMs) / 2);
-  // A backend on this host makes a second connection for each request.
-  const usualSurplus = Math.max(0, surplusSince(goodAt - halfMs) - surplusSince(goodAt));
-  const late = surplusSince(now - halfMs);
-  return [surplusSince(now - 2 * halfMs) - late, late].every((surplus) => {
-    const waiting = surplus - usualSurplus;
-    return waiting >= MISSING.answers && 2 * waiting * 1_000_000 >= usual * halfMs;
-  });
+/** True if the backend of a prefix has lately owed an answer, and none has come since. */
+function isAwaited({ turns }: Prober, probe: Probe, { meter }: Watched): boolean {
+  const awaitedAt = turns.get(groupKeyOf(probe))?.awaitedAt ?? NEVER;
+  const sinceAt = Math.max(meter.goodAt ?? NEVER, meter.countedAt - TROUBLE.forMs);
+  return !probe.sharesBackend && awaitedAt > sinceAt;
 }

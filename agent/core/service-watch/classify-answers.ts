@@ -30,11 +30,12 @@ export function classifyAnswers(prober: Prober, server: TrafficSample["servers"]
     const hung = isHung ? (part.abandoned ?? 0) : 0;
     const errors = part.bad - planned + (planned > 0 ? 0 : (part.unproven ?? 0));
     const verdict = errors === 0 ? "all" : judgeErrors(prober, server.resource, part.name);
-    const proven = { all: errors, counted: part.bad - planned, none: 0 }[verdict];
+    const proven = { all: errors, counted: part.bad - planned, mixed: 0, none: 0 }[verdict];
     good -= lost;
     bad += lost + hung + proven - part.bad;
-    const isExcused = isPlanned || verdict === "none";
-    const proxied = part.proxied && { ...part.proxied, ...(isExcused && { errors: 0 }) };
+    const { errors: all = 0, errorsOfServed = 0 } = part.proxied ?? {};
+    const failed = isPlanned || verdict === "none" ? 0 : verdict === "mixed" ? errorsOfServed : all;
+    const proxied = part.proxied && { ...part.proxied, errors: failed };
     return {
       ...part,
       ...(proxied && { proxied }),

@@ -15,7 +15,7 @@ import {
   percentBad,
   percentGood,
 } from "./client-meters.ts";
-import { isMostOf } from "./failing-parts.ts";
+import { isMostOf, percentFailing, weighPart } from "./failing-share.ts";
 import type { Probe } from "./plan-probes.ts";
 import { HARMLESS, OUTAGE, PEAK, RESENT, RUN, SHARE, UNANSWERED, WINDOW } from "./thresholds.ts";
 import {
@@ -118,28 +118,24 @@ function measureErrors(traffic: Traffic, failed: FailedProbe): "most" | "some" |
   const { probe, hasWorked, isOfSize } = failed;
   const total = find(traffic.watched, probe.subject.resource, null);
   if (total === undefined || (mayBeLoad(failed) && judge(total) === "served")) return null;
-  const parts = listParts(traffic.watched, probe).filter((one) => !isShed(total, probe, one));
-  const failing = parts.filter((one) => fails(one, failed) && hasShare(traffic, one, SHARE.large));
-  if (failing.length === 0) return null;
-  const isBulk =
-    probe.isMain ||
-    (traffic.coverage === "all" && failing.some((one) => hasShare(traffic, one, SHARE.most)));
-  // A page that has always failed says nothing about the errors of clients.
-  const isExplained = isBulk && (hasWorked || probe.subject.kind !== "page");
-  // A response that breaks off may be logged as a success, so its errors are a lower bound.
-  const isMost = fails(total, failed) && (isOfSize || percentGood(total.meter) < SHARE.most);
-  return isExplained && isMost && !isMuchSpared(traffic, total) ? "most" : "some";
-}
-
-/** True if the parts without errors have about half of the traffic, or more. */
-function isMuchSpared({ watched }: Traffic, { resource }: Watched): boolean {
-  const parts = watched.filter((one) => one.resource === resource && one.part !== null);
-  const used = parts.filter((one) => judge(one) !== "quiet");
-  const spared = used.filter((one) => judge(one) === "served" && !hasManyErrors(one.meter));
-  const [all = 0, kept = 0] = [used, spared].map((some) =>
-    some.reduce((sum, { meter }) => sum + meter.usual, 0),
+  const { watched } = traffic;
+  const failing = watched
+    .filter((one) => one.resource === total.resource && one.part !== null && fails(one, failed))
+    .map((one) => {
+      // A response that breaks off may be logged as a success, so its errors are a lower bound.
+      const percent = isOfSize ? 100 : 100 - percentGood(one.meter);
+      return { ...one, percent, usual: one.meter.usual, weight: weighPart(watched, one) };
+    });
+  const own = failing.filter(
+    (one) =>
+      listParts([one], probe).length > 0 && one.weight >= SHARE.large && !isShed(total, probe, one),
   );
-  return kept > 0 && !isMostOf(100 - Math.floor((100 * kept) / all));
+  if (own.length === 0) return null;
+  // A page that has always failed says nothing about the errors of clients.
+  if (!hasWorked && probe.subject.kind === "page") return "some";
+  // A main probe stands for all parts, and another only for its own share of a complete log.
+  const explained = probe.isMain ? failing : traffic.coverage === "all" ? own : [];
+  return isMostOf(percentFailing(watched, explained)) ? "most" : "some";
 }
 
 /** Without counted errors: `none` if clients succeed in spite of the fault, or do not meet it. */
@@ -153,8 +149,8 @@ function measureSuccesses(traffic: Traffic, failed: FailedProbe): Impact {
   // A server that finishes requests is working, however long its queue.
   if (mayBeLoad(failed) && isWorking) return "none";
   if (parts === null || traffic.coverage === "none") return isMain ? "unknown" : "unrecorded";
-  const used = listParts(traffic.watched, probe).filter((one) =>
-    hasShare(traffic, one, SHARE.large),
+  const used = listParts(traffic.watched, probe).filter(
+    (one) => judge(one) !== "quiet" && weighPart(traffic.watched, one) >= SHARE.large,
   );
   // The log has the status 200 also for a body that never arrived.
   if (isOfSize && wasUsed && used.length > 0) return isMain ? "unknown" : "unrecorded";
@@ -216,14 +212,6 @@ function isSteady({ hasWorked, failures }: FailedProbe): boolean {
 
 function mayBeLoad({ probe, outcome, isOfSize }: FailedProbe): boolean {
   return probe.subject.kind === "page" && SLOW.includes(outcome) && !isOfSize;
-}
-
-/** True for a part in use that had this share of the successes, so retries do not enlarge it. */
-function hasShare({ watched }: Traffic, part: Watched, percent: number): boolean {
-  const parts = watched.filter((one) => one.resource === part.resource && one.part !== null);
-  const usualOf = (one: Watched): number => (judge(one) === "quiet" ? 0 : one.meter.usual);
-  const all = parts.reduce((sum, one) => sum + usualOf(one), 0);
-  return judge(part) !== "quiet" && 100 * usualOf(part) >= percent * all;
 }
 
 /** True if the errors of a page come from a rate limit or from load. Both follow the address. */

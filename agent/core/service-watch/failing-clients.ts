@@ -5,7 +5,7 @@
  */
 import type { Instant } from "../../../base/index.ts";
 import type { ResourceId } from "../model/index.ts";
-import { FAILING_CLIENTS } from "./thresholds.ts";
+import { FAILING_CLIENTS, MISSING } from "./thresholds.ts";
 import type { ProxiedRequests, TrafficSample } from "./traffic.ts";
 
 /** The length of the last window, after which an interval is forgotten. */
@@ -55,7 +55,7 @@ export function addProxied(
       good: Math.ceil(good / divisor),
       cancelled: Math.floor(cancelled / divisor),
     });
-    const usuallyFinish = past.good >= FAILING_CLIENTS.failed && past.good > 2 * past.cancelled;
+    const usuallyFinish = past.good >= MISSING.answers && past.good > 2 * past.cancelled;
     return { ...proxied, cancelled: usuallyFinish ? proxied.cancelled : 0 };
   });
   const fresh = sum(counted);
@@ -81,7 +81,7 @@ function findFailure(intervals: ProxiedHistory["intervals"], now: Instant): Fail
 }
 
 function sum(all: readonly ProxiedRequests[]): ProxiedRequests {
-  const total = { ...NONE };
+  const total = { good: 0, errors: 0, cancelled: 0 };
   for (const { good, errors, cancelled } of all) {
     total.good += good;
     total.errors += errors;

@@ -28,7 +28,8 @@ import {
   rateBefore,
   stateOf,
 } from "./client-meters.ts";
-import { DEGRADED, ERRORS, MISSING, MIXED, OUTAGE, PAUSE, SHARE, WINDOW } from "./thresholds.ts";
+import { isMostOf, percentFailing, sumOf, weighPart } from "./failing-share.ts";
+import { DEGRADED, ERRORS, MISSING, MIXED, OUTAGE, SHARE, WINDOW } from "./thresholds.ts";
 import {
   areMostUnlogged,
   areRemnants,
@@ -149,11 +150,6 @@ export function isOfMost({ impact }: Erring): boolean {
   return impact === "most";
 }
 
-/** True if failures outnumber successes by a large share. One tenant of two is not most. */
-export function isMostOf(percentFailing: number): boolean {
-  return percentFailing - (100 - percentFailing) >= SHARE.large;
-}
-
 function findOutage(
   traffic: Traffic,
   resource: ResourceId,
@@ -164,7 +160,8 @@ function findOutage(
   }: { own: readonly FollowedPart[]; wasOutage: boolean; factsOf: FindFacts },
 ): readonly Erring[] {
   const subject = { kind: "answers", resource, name: "", port: 0 } as const;
-  const percent = own.length === 0 ? 0 : percentFailing(traffic, own);
+  const isOfPages = own.some(({ isPages }) => isPages) && find(traffic.pages, resource, null);
+  const percent = percentFailing(isOfPages ? traffic.pages : traffic.watched, own);
   if (wasOutage ? percent > SHARE.most : isMostOf(percent)) {
     const outcome = own.every(({ state }) => state === "hanging") ? "noAnswer" : "failing";
     const sinceAt = Math.max(...own.map((one) => one.sinceAt));
@@ -178,26 +175,6 @@ function findOutage(
   return lastMinute(total.meter, total.meter.clearedAt).bad >= DEGRADED.answers
     ? [{ subject, outcome: "failing", detail: "100", impact: "most" }]
     : [];
-}
-
-/** The lower of two shares: by the traffic at the start, and by that of the other parts now. */
-function percentFailing(traffic: Traffic, own: readonly FollowedPart[]): number {
-  if (own.some(({ part }) => part === null)) return 100;
-  const isOfPages = own.some(
-    ({ isPages, resource }) => isPages && find(traffic.pages, resource, null),
-  );
-  const meters = isOfPages ? traffic.pages : traffic.watched;
-  const working = meters.filter(
-    (one) =>
-      one.part !== null &&
-      own.every(({ resource, part }) => one.resource === resource && one.part !== part) &&
-      judge(one) === "served",
-  );
-  const all = sumOf(own, ({ usual }) => usual) + sumOf(working, ({ meter }) => meter.usual);
-  return Math.min(
-    sumOf(own, ({ weight, percent }) => weight * percent) / 100,
-    sumOf(own, ({ usual, percent }) => usual * percent) / Math.max(1, all),
-  );
 }
 
 function toErring({ resource, part, state, percent, sinceAt }: FollowedPart): readonly Erring[] {
@@ -274,30 +251,8 @@ function findFailure(one: Watched, around: Surroundings) {
   const errors = traffic.coverage === "all" ? findErrors(one, around) : null;
   const found = errors ?? findHang(one, around);
   if (found === null) return null;
-  const used = (isPages ? traffic.pages : traffic.watched).filter(
-    (other) => other.resource === one.resource && other.part !== null && wasUsedBeside(other, one),
-  );
-  const byRate = (100 * meter.usual) / sumOf(used, (other) => other.meter.usual);
-  const weight = Math.round(Math.max(byRate, findFormerShare(one, used)));
+  const weight = weighPart(isPages ? traffic.pages : traffic.watched, one);
   return { ...found, weight, usual: meter.usual };
-}
-
-/** The share of a part until its last success. The rates of the others may have grown since. */
-function findFormerShare({ meter }: Watched, used: readonly Watched[]): number {
-  const untilAt = meter.goodAt ?? 0;
-  const fromAt = Math.max(
-    untilAt - WINDOW.pastMs,
-    ...used.map((one) => one.meter.intervals[0]?.at ?? untilAt),
-  );
-  const goodOf = ({ intervals }: Meter): number =>
-    sumOf(intervals, ({ at, good }) => (at >= fromAt && at <= untilAt ? good : 0));
-  const all = sumOf(used, (one) => goodOf(one.meter));
-  return all < WINDOW.answers ? 0 : (100 * goodOf(meter)) / all;
-}
-
-function wasUsedBeside(other: Watched, one: Watched): boolean {
-  const agoMs = one.meter.countedAt - (other.meter.goodAt ?? Number.NEGATIVE_INFINITY);
-  return other === one || judge(other) !== "quiet" || agoMs < PAUSE.mostMs;
 }
 
 function findErrors(one: Watched, { traffic, facts, former }: Surroundings) {
@@ -508,8 +463,4 @@ function subjectOf(resource: ResourceId, part: string) {
 
 function toTens(percent: number): string {
   return String(Math.min(100, Math.max(DEGRADED.percent, Math.round(percent / 10) * 10)));
-}
-
-function sumOf<One>(all: readonly One[], numberOf: (one: One) => number): number {
-  return all.reduce((sum, one) => sum + numberOf(one), 0);
 }

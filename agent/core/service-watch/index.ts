@@ -47,6 +47,7 @@ export {
   REFUSED,
   SPOOL,
   TIMEOUT,
+  TROUBLE,
   WITNESSES,
   WORKERS,
 } from "./thresholds.ts";

@@ -93,6 +93,9 @@ export interface Probe {
   readonly isMain: boolean;
   /** The parts of its server under which its clients are counted; null: nowhere. */
   readonly parts: readonly string[] | null;
+  /** For a page: true if another site or path is counted under its part, or uses its backends. */
+  readonly sharesCounts?: boolean;
+  readonly sharesBackend?: boolean;
 }
 
 type Speaks = ServedListener["speaks"];
@@ -224,6 +227,7 @@ function listLargePackets({ subject, means, parts }: Probe): readonly Probe[] {
 
 /** The first page of each listener comes before the second of any. */
 function listPages(server: Server, { addresses, paths, skipped }: ProbeContext): readonly Probe[] {
+  const findShared = listSharing(server);
   const ranked = server.listeners.flatMap((listener) => {
     const { host, port, speaks } = listener;
     const served = addresses.filter(({ ip }) => isListening(listener, ip));
@@ -243,7 +247,7 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeContext):
       // Each probe of a limited path takes from what its clients may use.
       const isRoutine = page.isChosen || (page.path === "/" && (rank === 0 || !page.spacingMs));
       const lane = speaks === "tcp" ? "knock" : isRoutine ? "page" : null;
-      const more = { lane, isMain: rank === 0 || page === main } as const;
+      const more = { lane, isMain: rank === 0 || page === main, ...findShared(page) } as const;
       const subject = { kind: "page", resource: server.resource, name, port } as const;
       const { isCached: _, ...plain } = page;
       const means = { kind: "page", ip, speaks, ...plain } as const;
@@ -252,6 +256,27 @@ function listPages(server: Server, { addresses, paths, skipped }: ProbeContext):
     });
   });
   return ranked.sort((a, b) => a.rank - b.rank).map(({ probe }) => probe);
+}
+
+/** Finds out what a page has in common with other sites and paths of its server. */
+function listSharing(server: Server) {
+  const groups = new Map(
+    [...server.groups, ...listLocalGroups(server)].map((one) => [one.name, one]),
+  );
+  const partKeyOf = (page: ServedPage): string => `part ${partOf(server, page)}`;
+  const backendsOf = ({ group = "" }: ServedPage): readonly string[] =>
+    groups.get(group)?.members.map(({ host, port }) => `${host} ${port}`) ?? [];
+  const users = new Map<string, Set<string>>();
+  for (const page of server.listeners.flatMap(({ pages }) => pages)) {
+    for (const key of [partKeyOf(page), ...backendsOf(page)]) {
+      users.set(key, (users.get(key) ?? new Set()).add(page.site + page.path));
+    }
+  }
+  const isShared = (key: string): boolean => (users.get(key)?.size ?? 0) > 1;
+  return (page: ServedPage) => ({
+    sharesCounts: isShared(partKeyOf(page)),
+    sharesBackend: backendsOf(page).some(isShared),
+  });
 }
 
 /** The operator's paths; without any, the root of the first site and then the proxied prefixes. */

@@ -27,7 +27,7 @@ import {
 } from "./prober-state.ts";
 import { LATE, PASSING, PING_RUN, RUN, STUCK, TIMEOUT, WINDOW } from "./thresholds.ts";
 import { isMet } from "./tracks.ts";
-import { forgetUnanswered } from "./traffic.ts";
+import { forgetUnanswered, judge, listParts } from "./traffic.ts";
 
 /** Reports probes that are late, and pages of a server that has stopped finishing anything. */
 export function judgeOpen(step: ProberStep, now: Instant): ProberStep {
@@ -35,6 +35,7 @@ export function judgeOpen(step: ProberStep, now: Instant): ProberStep {
   return open.reduce((next, one) => {
     const turn = next.prober.turns.get(one.key);
     if (turn === undefined || !isTimed(turn.probe) || one.askedAt < stoodStillAt) return next;
+    if (one.isHandshake) return next;
     const { kind, resource } = turn.probe.subject;
     const ageMs = now - one.askedAt;
     if (mayWait(next.prober, turn)) {
@@ -48,7 +49,8 @@ export function judgeOpen(step: ProberStep, now: Instant): ProberStep {
     // A body that is known to hang says more than a probe that is still open.
     const isWaiting =
       isLong && !turn.bad?.isOfSize && traffic !== null && isStuck(traffic, resource);
-    const told = isWaiting ? "waiting" : ageMs >= lateMs(turn, one) ? (one.told ?? "late") : null;
+    const isLate = ageMs >= lateMs(next.prober, turn, one);
+    const told = isWaiting ? "waiting" : isLate ? (one.told ?? "late") : null;
     if (told === null || told === one.told) return next;
     const marked = next.prober.open.map((other) => (other === one ? { ...one, told } : other));
     return tell(change(next, { open: marked }), turn, { ...one, outcome: told }, now);
@@ -66,11 +68,15 @@ export function noteReply(
   const closed = change(step, { open: open.filter((other) => other !== one) });
   if (one === undefined || turn === undefined || reply === null) return closed;
   if (reply.outcome !== "ok" && mayRunElsewhere(step.prober, turn)) return forget(closed, turn);
+  // A good certificate says nothing about the page, and takes back only its own failure.
+  if (one.isHandshake && reply.outcome !== "expired") {
+    return turn.told?.outcome === "expired" ? forget(closed, { ...turn, failures: 0 }) : closed;
+  }
   if (!isRefusal(step.prober, turn.probe, reply))
     return noteResult(closed, { one, turn, reply }, now);
   const refused = noteRefusal(closed, turn.probe, now);
-  // A 403 on one host only is an allow list that lacks it. The other refusals say nothing.
-  if (reply.outcome === "notFound") return noteResult(refused, { one, turn, reply }, now);
+  // A 403 on one host only is an allow list that lacks it. A 401 or 429 says nothing.
+  if (reply.outcome !== "ok") return noteResult(refused, { one, turn, reply }, now);
   return forget(refused, { ...turn, failures: 0, hasWaited: false, usualMs: now - one.askedAt });
 }
 
@@ -106,13 +112,14 @@ function noteResult(
     return step;
   }
   const tookMs = now - one.askedAt;
-  const isLate = outcome === "ok" && isTimed(probe) && tookMs > lateMs(turn, one);
+  const isLate = outcome === "ok" && isTimed(probe) && tookMs > lateMs(step.prober, turn, one);
   const isSlow = isLate && !mayWait(step.prober, turn);
   const streak = Math.max(0, isGood ? turn.streak : -turn.streak) + 1;
   const isTested = outcome === "ok" && probe.means.kind === "gateway" && one.isLossSeen;
   const noted: Turn = {
     ...(isGood ? { ...turn, failures: 0, hasWaited: false } : failed),
     passedAt: isGood && tookMs < PASSING.ms ? one.askedAt : turn.passedAt,
+    awaitedAt: reply.isAwaited ? now : turn.awaitedAt,
     lossTests: isTested ? turn.lossTests + 1 : 0,
     wasFound: turn.wasFound || outcome === "ok",
     usualMs: isGood ? Math.round((3 * (usualMs ?? tookMs) + tookMs) / 4) : usualMs,
@@ -204,9 +211,18 @@ export function tell(
   return { ...next, answers: [...next.answers, answer] };
 }
 
-/** The first answer may take any time, unless something is suspected already. */
-function lateMs({ usualMs }: Turn, { isClose }: OpenProbe): number {
-  return usualMs === null && !isClose
-    ? TIMEOUT.pageMs
-    : Math.max(LATE.ms, LATE.times * (usualMs ?? 0));
+/**
+ * The time after which an answer is late, which starts a series of probes. A page may be slow
+ * because it is expensive, so its lateness counts only while its clients get no answers either.
+ */
+function lateMs({ focus, traffic }: Prober, turn: Turn, { isClose }: OpenProbe): number {
+  const { probe, usualMs } = turn;
+  const ms = Math.max(LATE.ms, LATE.times * (usualMs ?? 0));
+  const isPage = probe.means.kind === "page";
+  // The first answer may take any time, unless it is a connection and something is suspected.
+  if (usualMs === null && (isPage || !isClose)) return TIMEOUT.pageMs;
+  if (!isPage || focus.some(({ key }) => key === probe.key)) return ms;
+  const meters = [...(traffic?.watched ?? []), ...(traffic?.pages ?? [])];
+  const areMissing = listParts(meters, probe).some((one) => judge(one) === "missing");
+  return areMissing ? Math.max(ms, STUCK.ms) : Number.POSITIVE_INFINITY;
 }

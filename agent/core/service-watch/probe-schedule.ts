@@ -1,6 +1,6 @@
 /** Decides when each probe is sent, and how often the clients are counted. */
 import type { Instant } from "../../../base/index.ts";
-import { isAllowed, isOnDemand } from "./allowed-requests.ts";
+import { findSilentPrefix, isAllowed, isOnDemand, isRefusing } from "./allowed-requests.ts";
 import { isToBeCompared, mayWait } from "./page-timeouts.ts";
 import { LANES, type Probe } from "./plan-probes.ts";
 import { measureImpact } from "./probe-replies.ts";
@@ -63,11 +63,13 @@ export function sendDue(step: ProberStep, now: Instant): ProberStep {
     close.filter(({ isHeld }) => !isHeld).map(({ probe }) => groupKeyOf(probe)),
   );
   const isLoss = now - prober.lossAt < LOSS_MS;
-  const beside = all.filter(
-    ({ probe: { key, means }, askedAt }) =>
-      (groups.has(key) || (isLoss && means.kind === "gateway" && close.length > 0)) &&
-      now - askedAt >= 2 * BURST_MS - EARLY_MS,
-  );
+  // A prefix is judged beside the main page, which tells a long poll from a hang of the whole site.
+  const hasPrefix = close.some(({ probe }) => isOnDemand(probe));
+  const beside = all.filter(({ probe: { key, means, lane, isMain }, askedAt }) => {
+    if (lane === "page") return hasPrefix && isMain && now - askedAt >= TIMEOUT.pageMs;
+    const isRelated = groups.has(key) || (isLoss && means.kind === "gateway" && close.length > 0);
+    return isRelated && now - askedAt >= 2 * BURST_MS - EARLY_MS;
+  });
   const { lanes, due } = takeLaneTurns(prober, all, now);
   const sent = [...new Set([...close, ...beside, ...due])].reduce(
     (next, turn) => send(next, turn, !due.includes(turn) || close.includes(turn), now),
@@ -95,6 +97,9 @@ function isDueClosely(prober: Prober, turn: Turn, now: Instant): boolean {
   if (askedAt === NEVER && prober.troubledPages.includes(probe.key)) return true;
   // A prefix has no lane, so nothing else might find that it works again.
   if (isOnDemand(probe) && turn.failures > 0 && now - askedAt >= TROUBLE.forMs) return true;
+  // The longer a prefix is silent, the rarer are the looks at its backends.
+  const silentAt = findSilentPrefix(prober, probe)?.meter.goodAt ?? null;
+  if (silentAt !== null && now - askedAt >= Math.max(FRESH_MS, (now - silentAt) / 3)) return true;
   // One request at a time is enough for a page that is allowed to be slow.
   if (turn.hasWaited && now - askedAt < 3 * TIMEOUT.pageMs && mayWait(prober, turn)) return false;
   const isSameRequest = turn.hadBody || !wantsBody(prober, probe);
@@ -161,7 +166,7 @@ function takeLaneTurns(prober: Prober, all: readonly Turn[], now: Instant) {
   // Where the page must not be requested, a connection to its backends stands in.
   const [next] = uncovered
     .flatMap((one) =>
-      all.includes(one) && isSafe(prober, one, now)
+      !isRefusing(prober, one.probe, now) && isSafe(prober, one, now)
         ? one
         : (prober.turns.get(groupKeyOf(one.probe)) ?? []),
     )
@@ -187,9 +192,14 @@ function hold(step: ProberStep, turn: Turn): ProberStep {
 function send(step: ProberStep, turn: Turn, isClose: boolean, now: Instant): ProberStep {
   const { open, turns, nextId: id, lossAt, context } = step.prober;
   const { probe } = turn;
-  if (!isSafe(step.prober, turn, now)) return hold(step, turn);
-  const own = open.filter(({ key }) => key === probe.key).length;
-  const isFull = own >= (isClose && probe.means.kind !== "largePackets" ? OPEN_MAX.each : 1);
+  const isHandshake = isRefusing(step.prober, probe, now);
+  if (!isHandshake && !isSafe(step.prober, turn, now)) return hold(step, turn);
+  const own = open.filter(({ key }) => key === probe.key);
+  // Requests for a slow page would queue up at its backend, in front of those of clients.
+  const isInTime =
+    probe.means.kind === "page" && turn.failures === 0 && !own.some((one) => one.told);
+  const mayOverlap = isClose && probe.means.kind !== "largePackets" && !isInTime;
+  const isFull = own.length >= (mayOverlap ? OPEN_MAX.each : 1);
   // The paths of a server may share one limit. Probes stay below it.
   const isTooSoon = (other: Turn): boolean =>
     other.probe.subject.resource === probe.subject.resource &&
@@ -199,9 +209,11 @@ function send(step: ProberStep, turn: Turn, isClose: boolean, now: Instant): Pro
   // Both hosts take the same test, and only that test can clear one of a loss.
   const isLossSeen =
     now - lossAt < LOSS_MS || context?.hasPeerLoss === true || hasLoss(step.prober, now);
-  const opened = [...open, { id, key: probe.key, askedAt: now, isClose, isLossSeen, told: null }];
+  const how = { isClose, isLossSeen, isHandshake };
+  const opened = [...open, { id, key: probe.key, askedAt: now, told: null, ...how }];
   const hadBody = wantsBody(step.prober, probe);
-  const orders = [...step.orders, { id, probe, isClose, isLossSeen, wantsBody: hadBody }];
+  const wantsWaiting = findSilentPrefix(step.prober, probe) !== undefined;
+  const orders = [...step.orders, { id, probe, wantsBody: hadBody, wantsWaiting, ...how }];
   const streak =
     now - turn.askedAt > 2 * FRESH_MS ? Math.min(0, Math.sign(turn.streak)) : turn.streak;
   const next = change({ ...step, orders }, { open: opened, nextId: id + 1 });

@@ -28,6 +28,8 @@ export interface Reply {
   readonly detail?: string;
   /** The HTTP status, if one came. */
   readonly status?: number;
+  /** The answer to `wantsWaiting`: true if these backends owe the server an answer. */
+  readonly isAwaited?: boolean;
 }
 
 /** A probe to send. Each ends in one `replied` event. */
@@ -40,6 +42,10 @@ export interface ProbeOrder {
   readonly isLossSeen: boolean;
   /** True: clients fail or hang, so a page is fetched with its body. */
   readonly wantsBody: boolean;
+  /** True for backends whose prefix has fallen silent: do requests wait for them? */
+  readonly wantsWaiting: boolean;
+  /** True for a page that must not be requested. Only its certificate is read. */
+  readonly isHandshake: boolean;
 }
 
 export interface Turn extends ProbeResults {
@@ -64,13 +70,15 @@ export interface Turn extends ProbeResults {
   readonly mostAt: Instant;
   /** Tests for packet loss that it has passed in a row. */
   readonly lossTests: number;
+  /** For backends: the last time at which requests were seen to wait for them. */
+  readonly awaitedAt: Instant;
 }
 
 export const FIRST_TURN = {
   ...{ askedAt: NEVER, usualMs: null, bad: null, streak: 0, told: null },
   ...{ failures: 0, failedAt: NEVER, isUsed: false, isHeld: false, wasFound: false },
   ...{ wasUsed: false, hadBody: false, lossTests: 0, hasWaited: false },
-  ...{ hasServed: false, passedAt: NEVER, mostAt: NEVER },
+  ...{ hasServed: false, passedAt: NEVER, mostAt: NEVER, awaitedAt: NEVER },
 };
 
 export interface OpenProbe {
@@ -79,6 +87,7 @@ export interface OpenProbe {
   readonly askedAt: Instant;
   readonly isClose: boolean;
   readonly isLossSeen: boolean;
+  readonly isHandshake: boolean;
   readonly told: "late" | "waiting" | null;
 }
 

@@ -38,7 +38,8 @@ function contextOf(
   const whole = listeners.map((one): ServedListener => {
     return { host: "*", port: 80, speaks: "http", pages: [pageOf("/")], ...one };
   });
-  const groups = [{ name: "app", members: [] }];
+  const names = whole.flatMap(({ pages }) => pages.flatMap(({ group }) => group ?? []));
+  const groups = [...new Set(["app", ...names])].map((name) => ({ name, members: [] }));
   return {
     servers: [{ resource: "web", runsHere: true, runsThere: true }],
     addresses: [{ ip: "192.0.2.20", nic: "", holder: "here", peerIp: "192.0.2.19" }],
@@ -58,6 +59,8 @@ class Host {
   now = 0;
   /** Connections in each second that get no answer. */
   waiting = 0;
+  /** The groups of backends for which those connections wait. */
+  awaited: readonly string[] = [];
   /** Static files that are served in each second, under the first path. */
   files = 0;
   /** More facts of each sample: about the server, and about each of its parts. */
@@ -149,15 +152,16 @@ class Host {
     this.prober = prober;
     this.answers.push(...answers);
     for (const { impact } of [...answers, ...prober.erring]) this.impacts.add(impact);
-    for (const { id, probe, wantsBody } of orders) {
-      if (probe.means.kind === "page")
+    for (const { id, probe, wantsBody, wantsWaiting, isHandshake } of orders) {
+      if (probe.means.kind === "page" && !isHandshake)
         this.pages.push({ path: probe.means.path, at: this.now, wantsBody });
       const outcome = this.#reply(probe);
+      const isAwaited = wantsWaiting && this.awaited.includes(probe.subject.name);
       if (outcome !== null)
         this.#step({
           kind: "replied",
           id,
-          reply: { outcome, detail: this.detail, status: this.status },
+          reply: { outcome, detail: this.detail, status: this.status, isAwaited },
         });
     }
   }
@@ -241,8 +245,9 @@ suite("the probes of a node", () => {
     const ofServer = probes.flatMap(({ subject }) => (subject.resource ? subject : []));
     assert.deepEqual(
       ofServer.map(({ kind, port }) => `${kind} ${port}`),
-      ["page 80", "wayBack 80", "clients 80"],
+      ["members 0", "page 80", "wayBack 80", "clients 80"],
     );
+    assert.equal(ofServer[0]?.name, "other");
   });
 
   test("thousands of ports reach the limit, and the usual one comes first", () => {
@@ -326,6 +331,14 @@ suite("the probes of a node", () => {
       assert.ok(countOf(["/"], 60_000) > 10);
     });
   }
+
+  test("a certificate that expires is seen, although the backend gets no request", () => {
+    const host = Object.assign(new Host(contextOf([{}])), { status: 401 }).run(5000);
+    host.status = 0;
+    assert.match(host.run(60_000, {}, ofPages("expired")).last("page"), /^expired/);
+    assert.match(host.run(60_000, {}, ofPages("ok")).last("page"), /^gone/);
+    assert.equal(host.pages.length, 1);
+  });
 
   test("a single 403 is confirmed, because no second request follows", () => {
     const host = Object.assign(new Host(contextOf([{}])), { status: 403, detail: "403" });
@@ -862,7 +875,11 @@ suite("what clients get, whatever the cause", () => {
 
   /** The clients of the second tenant keep coming, and get no answer. */
   const hang = (host: Host, ms: number): Host =>
-    Object.assign(host, { waiting: 4 }).run(ms, each(GOOD, NONE, GOOD), failsAt("/t2/", "stalled"));
+    Object.assign(host, { waiting: 4, awaited: ["/t2/"] }).run(
+      ms,
+      each(GOOD, NONE, GOOD),
+      failsAt("/t2/", "stalled"),
+    );
 
   test("a prefix that times out only waits, unless the operator names it", () => {
     const after = (paths: readonly string[]) => {
@@ -880,10 +897,39 @@ suite("what clients get, whatever the cause", () => {
     assert.equal(host.last("page", "/t2/"), "stalled some");
   });
 
-  test("a tenant that falls silent is requested only if its clients keep connecting", () => {
-    const wasRequested = (host: Host) => host.pages.some(({ path }) => path === "/t2/");
-    assert.equal(wasRequested(served().run(60_000, each(GOOD, NONE, GOOD))), false);
+  const wasRequested = (host: Host) => host.pages.some(({ path }) => path === "/t2/");
+
+  test("a tenant that falls silent is requested only if requests wait for its backends", () => {
+    const streaming = Object.assign(served(), { waiting: 4 });
+    assert.equal(wasRequested(streaming.run(60_000, each(GOOD, NONE, GOOD))), false);
     assert.equal(wasRequested(hang(served(), 4000)), true);
+  });
+
+  test("a prefix is not requested for the waits at a backend that it shares", () => {
+    const usual = contextWith();
+    const groups = PATHS.map((name) => ({ name, members: [{ host: "192.0.2.2", port: 80 }] }));
+    const shared = { ...usual, known: usual.known.map((one) => ({ ...one, groups })) };
+    assert.equal(wasRequested(hang(served(shared), 20_000)), false);
+  });
+
+  test("a prefix is not requested for errors that may be those of another site", () => {
+    const after = (sites: readonly string[]) => {
+      const pages = sites.map((site) => pageOf("/t2/", { site }));
+      const host = new Host(contextOf([{ pages }])).run(30_000, { "/t2/": GOOD });
+      return wasRequested(host.run(20_000, { "/t2/": BAD }));
+    };
+    assert.deepEqual([after(["www"]), after(["www", "shop"])], [true, false]);
+  });
+
+  test("a suspect page whose first answer is outstanding gets no second request", () => {
+    const host = new Host(contextOf([{}])).run(2000, {}, ofPages(null)).focus("page", 250);
+    assert.equal(host.run(7000).pages.length, 1);
+  });
+
+  test("a root that is slow while clients are served or absent starts no series", () => {
+    const host = new Host(contextOf([{}])).run(60_000).run(39_000, {}, ofPages(null));
+    assert.ok(host.pages.length > 2);
+    assert.ok(host.answers.every(({ outcome }) => outcome !== "late"));
   });
 
   for (const canEject of [false, true]) {
@@ -891,7 +937,7 @@ suite("what clients get, whatever the cause", () => {
       const keys = PATHS.map((path) => `page web http://www${path} 80`);
       const peerPages = Object.fromEntries(keys.map((key) => [key, "wanted"] as const));
       const host = served(contextWith({ peerPages }, { canEject })).focus("page", 1000);
-      host.waiting = 12;
+      Object.assign(host, { waiting: 12, awaited: PATHS });
       host.run(20_000, {}, ({ key }) => (keys.includes(key) ? "stalled" : "ok"));
       assert.equal(told(host)[0], "all noAnswer");
     });

@@ -15,14 +15,7 @@ import { inheritParts } from "./failing-parts.ts";
 import type { Probe, ProbeContext } from "./plan-probes.ts";
 import { judgeOpen, noteReply, tell } from "./probe-replies.ts";
 import { countMs, sendDue } from "./probe-schedule.ts";
-import {
-  change,
-  type Prober,
-  type ProberStep,
-  type Reply,
-  type Turn,
-  withTurn,
-} from "./prober-state.ts";
+import { change, type Prober, type ProberStep, type Reply, withTurn } from "./prober-state.ts";
 import { plan } from "./replan-probes.ts";
 import { judgeCounts, openFacts, report, reportPages } from "./report-clients.ts";
 import { isConfigured } from "./server-parts.ts";
@@ -101,20 +94,10 @@ function noteSample(step: ProberStep, sample: TrafficSample, now: Instant): Prob
     const own = servers.find(({ resource }) => resource === subject.resource);
     return !isUsed && own?.parts.some((one) => one.isPathServed && parts?.includes(one.name));
   });
-  // A log without the names of the sites does not tell which of them has served a path.
-  const isOnlyPrefix = ({ probe }: Turn): boolean =>
-    isOnDemand(probe) &&
-    all.every(
-      ({ probe: { means, parts } }) =>
-        means.kind !== "page" ||
-        parts?.[0] !== probe.parts?.[0] ||
-        (probe.means.kind === "page" && means.site === probe.means.site),
-    );
-  const noted = used.reduce(
-    (one, turn) =>
-      withTurn(one, { ...turn, isUsed: true, wasUsed: true, hasServed: isOnlyPrefix(turn) }),
-    step,
-  );
+  const noted = used.reduce((one, turn) => {
+    const hasServed = isOnDemand(turn.probe) && !turn.probe.sharesCounts;
+    return withTurn(one, { ...turn, isUsed: true, wasUsed: true, hasServed });
+  }, step);
   const proxied = servers.map((server) => {
     const known = step.prober.proxied.find(({ resource }) => resource === server.resource);
     return addProxied(known, withoutSkipped(step.prober, server), now);

@@ -11,7 +11,7 @@ suite("the errors of a part", () => {
     ["whose probe fails too", { isProbeFailing: true }, "all"],
     ["that has never worked, beside others", { hasWorked: false }, "none"],
     ["of a server that has never worked", { hasWorked: false, haveOthersWorked: false }, "counted"],
-    ["that shares its log with a retired site", { includesRetired: true }, "none"],
+    ["that shares its log with a retired site", { includesRetired: true }, "mixed"],
   ] as const) {
     test(`${name}: ${expected}`, () => {
       const part = { ...working, includesRetired: false, isProbeFailing: false, ...facts };

@@ -66,11 +66,12 @@ export interface ErringPart {
 
 /**
  * Which errors of a part are the server's: `all`, those that `judgeError` has `counted`, or `none`.
+ * `mixed`: only `failing-clients.ts` counts any, and only those of clients that were served before.
  */
-export function judgePart(part: ErringPart): "all" | "counted" | "none" {
+export function judgePart(part: ErringPart): "all" | "counted" | "mixed" | "none" {
   if (part.isProbeFailing) return "all";
   if (!part.hasWorked) return part.haveOthersWorked ? "none" : "counted";
-  return part.includesRetired ? "none" : "counted";
+  return part.includesRetired ? "mixed" : "counted";
 }
 
 // 2. A probe fails. compare-hosts.ts compares its result with the other host's, and with its past.

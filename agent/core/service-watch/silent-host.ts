@@ -8,12 +8,12 @@ import { levelOf } from "./table-inputs.ts";
 import { DIP, TRICKLE, WINDOW } from "./thresholds.ts";
 import { listTelling } from "./traffic.ts";
 
-/** True if no client even connects to a host, and no fault of it explains that. */
+/** True if a host gives no answers, good or bad, and no fault of it explains that. */
 export function isOnlySilent(own: View, other: View): boolean {
-  const states = own.clients?.counts.map(({ state }) => state) ?? [];
+  const states = listTelling(own.clients?.counts ?? []).map(({ state }) => state);
   return (
-    states.includes("missing") &&
-    states.every((state) => state === "missing" || state === "quiet") &&
+    states.length > 0 &&
+    states.every((state) => state === "missing") &&
     listFaults(own, other).every((fault) => levelOf(fault) === "degraded")
   );
 }
@@ -24,10 +24,13 @@ export function haveClientsCome({ clients }: View, forMs: number): boolean {
   return counts.some((one) => TRICKLE.oneIn * one.good > expectedOf(one, forMs));
 }
 
-/** True if none has come, although too many were expected for an ordinary pause. */
+/** True if no client has even connected, although too many were expected for an ordinary pause. */
 export function isUnreached(view: View, forMs: number): boolean {
-  const counts = listTelling(view.clients?.counts ?? []);
-  return counts.some((one) => expectedOf(one, forMs) > DIP.chance) && !haveClientsCome(view, forMs);
+  const all = view.clients?.counts ?? [];
+  // Streams and uploads connect long before they are logged.
+  if (all.some(({ state }) => state === "served")) return false;
+  const wereExpected = listTelling(all).some((one) => expectedOf(one, forMs) > DIP.chance);
+  return wereExpected && !haveClientsCome(view, forMs);
 }
 
 function expectedOf({ usual }: ClientCounts, forMs: number): number {

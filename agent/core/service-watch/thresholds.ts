@@ -143,10 +143,10 @@ export const TIMEOUT = { connectMs: 700, pageMs: 10_000 } as const;
 /** An answer is late after `ms` and this multiple of its usual time. That starts more probes. */
 export const LATE = { ms: 400, times: 3 } as const;
 /**
- * Clients have trouble at a part for `forMs` after an error, or once this many have given up since
- * its last good answer. That is longer than a probe takes.
+ * Clients have trouble at a prefix for `forMs` after an error, once this many have given up since
+ * its last good answer, or if this many requests have waited for its backend for `waitingMs`.
  */
-export const TROUBLE = { forMs: 15_000, gaveUp: 2 } as const;
+export const TROUBLE = { forMs: 15_000, gaveUp: 2, waiting: 3, waitingMs: 1500 } as const;
 /** A backend that has answered with one of these `statuses` gets no request for `forMs`. */
 export const REFUSED: { readonly statuses: readonly number[]; readonly forMs: number } = {
   statuses: [401, 403, 429],

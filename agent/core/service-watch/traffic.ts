@@ -64,8 +64,10 @@ export interface Requests extends Count {
 export interface ProxiedRequests {
   /** Answers 2xx and 304. */
   readonly good: number;
-  /** Answers 5xx to several addresses, or to one that was served before. */
+  /** Answers 5xx, except those to a single address that was never served. */
   readonly errors: number;
+  /** Those among them that went to addresses which were served before. */
+  readonly errorsOfServed?: number;
   /** Requests whose client has given up. */
   readonly cancelled: number;
 }
@@ -392,8 +394,12 @@ function findSuccesses({ watched, coverage }: Traffic, resource: ResourceId): Me
 
 /** True when the clients of a probe's parts have given a sign since `sinceAt`. */
 export function hasSign(traffic: Traffic, probe: Probe, sinceAt: Instant): boolean {
-  const counts = ({ meter, troubleUntilAt }: Watched): boolean =>
-    probe.means.kind !== "largePackets" || meter.countedAt < troubleUntilAt;
+  const counts = ({ meter, doubted, troubleUntilAt }: Watched): boolean => {
+    if (probe.means.kind === "largePackets") return meter.countedAt < troubleUntilAt;
+    // Each meter notices the same silence at its own time, which must not add up to a series.
+    const hasErrors = lastMinute(meter, sinceAt).bad > 0 || doubted.countedAt > sinceAt;
+    return probe.means.kind !== "page" || hasErrors || meter.countedAt - sinceAt >= LOOK_MS;
+  };
   return [traffic.watched, traffic.pages].some((meters) =>
     listParts(meters, probe).some((one) => one.lookedAt > sinceAt && counts(one)),
   );

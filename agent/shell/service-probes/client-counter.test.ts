@@ -97,7 +97,7 @@ test("errors count among the proxied requests if their address was served before
     counter.countLine("log", { client, path, status }, 1);
   }
   const proxied = () => counter.closeInterval().parts.flatMap((one) => one.proxied ?? []);
-  assert.deepEqual(proxied(), [{ good: 1, errors: 1, cancelled: 1 }]);
+  assert.deepEqual(proxied(), [{ good: 1, errors: 1, errorsOfServed: 1, cancelled: 1 }]);
   counter.countLine("log", { client: "bot", path: "/api/5", status: "500" }, 1);
   assert.deepEqual(proxied(), []);
 });

@@ -46,7 +46,7 @@ class Counts {
   unread = 0;
   unproven = 0;
   isPathServed = false;
-  readonly proxied = { good: 0, errors: 0, cancelled: 0 };
+  readonly proxied = { good: 0, errors: 0, errorsOfServed: 0, cancelled: 0 };
 
   add(kind: "good" | "bad", count: number, isCheap: boolean): void {
     this[kind] += count;
@@ -56,8 +56,11 @@ class Counts {
   toRequests(): Requests {
     const { cheap, notFound, abandoned, unread, unproven, isPathServed } = this;
     const whole = (count: number): number => Math.max(0, Math.round(count));
-    const { good, errors, cancelled } = this.proxied;
-    const proxied = { good: whole(good), errors: whole(errors), cancelled: whole(cancelled) };
+    const { good, errors, errorsOfServed, cancelled } = this.proxied;
+    const proxied = {
+      ...{ good: whole(good), errors: whole(errors), cancelled: whole(cancelled) },
+      ...(errorsOfServed > 0 && { errorsOfServed: whole(errorsOfServed) }),
+    };
     return {
       good: whole(this.good),
       bad: whole(this.bad),
@@ -155,6 +158,7 @@ export class ClientCounter {
       const part = partOf(this.#server, page);
       this.#tally.add(part, status, -1);
       if (part !== null && status < 300) this.#tally.partOf(part).proxied.good -= 1;
+      if (part !== null && status >= 500) this.#tally.partOf(part).proxied.errors -= 1;
       this.#probes.noted += 1;
     };
   }
@@ -184,9 +188,10 @@ export class ClientCounter {
     const { proxied } = this.#tally.partOf(part);
     if (isSuccess(status)) proxied.good += weight;
     if (status === CANCELLED) proxied.cancelled += weight;
-    // Without addresses, the errors of one bot look like those of all clients.
-    const isOfClients = client !== "" && (verdict === "counts" || this.#spread.wasServed(client));
-    if (status >= 500 && isOfClients) proxied.errors += weight;
+    if (status < 500) return;
+    const wasServed = client !== "" && this.#spread.wasServed(client);
+    if (wasServed || verdict === "counts") proxied.errors += weight;
+    if (wasServed) proxied.errorsOfServed += weight;
   }
 
   /** Takes the number of finished requests from a status page, which includes its own. */
@@ -226,7 +231,9 @@ export class ClientCounter {
       if (isHttp) part.abandoned += of("cli_abrt", "srv_abrt");
       if (isHttp) part.proxied.good += of("hrsp_2xx");
       part.proxied.cancelled += aborted;
-      if (!held.includes(name)) this.#tally.add(name, 503, bad, isCheap);
+      if (held.includes(name)) continue;
+      this.#tally.add(name, 503, bad, isCheap);
+      if (isHttp) part.proxied.errors += bad;
     }
   }
 

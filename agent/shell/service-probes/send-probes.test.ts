@@ -142,7 +142,15 @@ test("routine probes of eight virtual IPs make the kernel ask for two", async ()
       subject: { kind: "wayIn", resource: "web", name: ip, port: 3306 },
       means: { kind: "way", ip, peerIp: "192.0.2.19", nic: "", speaks: "tcp", mustListen: true },
     };
-    const order = { id: 1, probe, isClose, isLossSeen: false, wantsBody: false };
+    const order = {
+      id: 1,
+      probe,
+      isClose,
+      isLossSeen: false,
+      wantsBody: false,
+      wantsWaiting: false,
+      isHandshake: false,
+    };
     return makeSender(probe, around)(order);
   };
   const ips = Array.from({ length: 8 }, (_, at) => `192.0.2.${at + 1}`);

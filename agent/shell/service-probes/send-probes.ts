@@ -1,9 +1,10 @@
 /** Sends the probes of the service watch, and says what came back. */
+import type { X509Certificate } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { statSync } from "node:fs";
 import { isIP } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { canonicalAddress, groupBy, type ServedGroup } from "../../../base/index.ts";
+import { canonicalAddress, type ServedGroup } from "../../../base/index.ts";
 import { runCommand } from "../../../linux/child-process.ts";
 import { parseArping, readText } from "../../../linux/host-checks/index.ts";
 import { oncePerTurn } from "../../../linux/in-rounds.ts";
@@ -13,6 +14,7 @@ import {
   type FetchOptions,
   fetchPage,
   originOf,
+  readServedCertificate,
 } from "../../../linux/web-checks/index.ts";
 import { takeRoutineRequest } from "../../../resource-agents/index.ts";
 import { ADDRESS_ONLY, BY_NAME, HOST_ONLY } from "../../core/model/index.ts";
@@ -24,6 +26,7 @@ import {
   type Reply,
   TIMEOUT,
 } from "../../core/service-watch/index.ts";
+import { isAwaited, isNearLimit } from "./backend-connections.ts";
 import { BodyProbe, type PageReply } from "./body-probe.ts";
 import { NOT_FOUND } from "./client-counter.ts";
 import { type ClientRecords, findExcuse, readVerdict } from "./client-records.ts";
@@ -143,7 +146,8 @@ function sendToPage(
     return reply;
   };
   const probe = new BodyProbe(request, page.spacingMs ?? 0);
-  return async ({ wantsBody }) => {
+  return async ({ wantsBody, isHandshake }) => {
+    if (isHandshake) return speaks === "https" ? probeCertificate(page, around) : null;
     const reply: PageReply | null = await (speaks === "tcp"
       ? knock(ip, port)
       : probe.send(wantsBody));
@@ -162,17 +166,6 @@ function sendToPage(
     const excuse = await findExcuse(server, group);
     return excuse ? { outcome: excuse } : reply;
   };
-}
-
-/** True if a backend has over half of its connections open. Without `ss` a move finds that out. */
-async function isNearLimit(group: ServedGroup | undefined, limit: number): Promise<boolean> {
-  const ports = [...new Set(group?.members.map(({ port }) => `dport = :${port}`))];
-  if (ports.length === 0) return false;
-  const words = ["-Htn", "state", "established", ports.join(" or ")];
-  const result = await runCommand("ss", words, { timeoutMs: COMMAND_MAX_MS });
-  const lines = result.kind === "exited" ? result.stdout.split("\n").filter(Boolean) : [];
-  const byBackend = groupBy(lines, (line) => line.trim().split(" ").at(-1) ?? "");
-  return [...byBackend.values()].some(({ length }) => 2 * length > limit);
 }
 
 /** Requests a page from this host's server. The reply has the status, if one came. */
@@ -197,22 +190,37 @@ export async function probePage(
   });
   if (page.kind === "failed") return page.cause && { outcome: page.cause };
   const { status, certificate } = page;
-  const endsAtMs = Date.parse(certificate?.validTo ?? "");
   const detail = String(status);
   if (status >= 500 && !NOT_IMPLEMENTED.includes(status)) {
     const isPlanned = status === 503 && page.retryAfter !== undefined;
     return { outcome: "serverError", detail, status, ...(isPlanned && { isPlanned }) };
   }
-  // The chain is not verified: a private authority is as good as a public one here.
-  if (endsAtMs <= Date.now()) {
-    return { outcome: "expired", detail: new Date(endsAtMs).toISOString().slice(0, 10), status };
-  }
+  const expired = findExpiry(certificate);
+  if (expired !== null) return { ...expired, status };
   if (certificate && site !== "" && isIP(site) === 0 && !certificate.checkHost(site)) {
     return { outcome: "wrongName", detail: site, status };
   }
   return NOT_FOUND.includes(status)
     ? { outcome: "notFound", detail, status }
     : { outcome: "ok", status, ...(page.isStream && { isStream: true }) };
+}
+
+/** Reads the certificate of a site, and sends no request. Null: the handshake has failed. */
+async function probeCertificate(
+  { ip, port, site }: Means<"page"> & { readonly port: number },
+  around: SenderPorts,
+): Promise<Reply | null> {
+  const certificate = await readServedCertificate({ host: ip, port }, site, TIMEOUT.pageMs);
+  if (certificate === undefined) return null;
+  around.noteConnection();
+  return findExpiry(certificate) ?? { outcome: "ok" };
+}
+
+/** The chain is not verified: a private authority is as good as a public one here. */
+function findExpiry(certificate: X509Certificate | undefined): Reply | null {
+  const endsAtMs = Date.parse(certificate?.validTo ?? "");
+  if (!(endsAtMs <= Date.now())) return null;
+  return { outcome: "expired", detail: new Date(endsAtMs).toISOString().slice(0, 10) };
 }
 
 /** With a `localPort` it is a knock, and the table of the watch keeps it from being completed. */
@@ -302,7 +310,7 @@ function sendToGroup(
   server: () => KnownServer | undefined,
 ): Sender {
   const sample = new BackendSample(group, how);
-  return async ({ isClose }) => {
+  const probe: Sender = async ({ isClose }) => {
     const known = server();
     const isInBalancer = known !== undefined && !group.name.startsWith("/");
     const verdict = !isInBalancer ? null : await readVerdict(known, group.name);
@@ -313,6 +321,13 @@ function sendToGroup(
     return isFailing
       ? { outcome: "failing", detail: reply.detail ?? String(group.members.length) }
       : reply;
+  };
+  return async (order) => {
+    const [reply, isOwing] = await Promise.all([
+      probe(order),
+      order.wantsWaiting && isAwaited(group),
+    ]);
+    return reply && isOwing ? { ...reply, isAwaited: true } : reply;
   };
 }
 

@@ -169,8 +169,8 @@ export function describeSite(site: Site): Omit<KnownServer, "resource"> {
   return {
     pid: null,
     listeners: [{ host: "*", port: PORT, speaks: "http", pages }],
-    groups: [...new Set(routes.map(({ group }) => group))].map((name) => {
-      return { name, members: [{ host: "198.51.100.1", port: 8080 }] };
+    groups: [...new Set(routes.map(({ group }) => group))].map((name, at) => {
+      return { name, members: [{ host: "198.51.100.1", port: 8080 + at }] };
     }),
     ...(server === "haproxy"
       ? { counters: { kind: "socket", path: "", prefix: "" } }

@@ -30,6 +30,18 @@ const WITH_FAULT: Readonly<Record<string, readonly number[]>> = {
   "whose move is followed by a night": [62096, 62199],
   "that make a slow page of one host quick": [9369],
 };
+/** The same for sites with an application: a login, ids in URLs, a gateway, effects. */
+const HEALTHY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
+  "a prefix that shares its backend with a bot's errors": [30002, 32204, 50678],
+  "a prefix that falls silent beside event streams": [6, 200009, 200011],
+  "a root that is slow now and then": [200001],
+};
+const FAULTY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
+  "a certificate in front of a backend that refuses probes": [1103],
+  "the database behind a gateway, beside retired backends": [1108, 1132],
+  "the database behind a login, on HAProxy and on a quiet site": [1148, 1194],
+  "one host, in a night with streams and uploads": [1192],
+};
 
 /** These tests run at the lowest priority, so they may have to wait for all others. */
 const BUSY_MAX_MS = 7_200_000;
@@ -43,9 +55,19 @@ suite("generated days", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function keepRules(seeds: readonly number[], hasFault: boolean): Promise<void> {
+  async function keepRules(seeds: readonly number[], hasFault: boolean, isPlain = true) {
     for (const seed of seeds)
-      assert.equal(await runner.run({ day: { seed, hasFault, isPlain: true } }), null);
+      assert.equal(await runner.run({ day: { seed, hasFault, isPlain } }), null);
+  }
+
+  for (const [name, seeds] of Object.entries(HEALTHY_APPLICATIONS)) {
+    test(`no needless request for ${name}`, () => keepRules(seeds, false, false)).timeout(
+      BUSY_MAX_MS,
+    );
+  }
+
+  for (const [name, seeds] of Object.entries(FAULTY_APPLICATIONS)) {
+    test(`a fault of ${name} is handled`, () => keepRules(seeds, true, false)).timeout(BUSY_MAX_MS);
   }
 
   for (const [name, seeds] of Object.entries(HEALTHY)) {

@@ -92,10 +92,10 @@ export class SiteHost implements ProbedSite {
     return [{ ip, port: PORT, ...records.packets, ...verdict }];
   }
 
-  answer({ probe, wantsBody }: ProbeOrder): Answer {
+  answer({ probe, wantsBody, wantsWaiting, isHandshake }: ProbeOrder): Answer {
     this.#catchUp();
     const { subject } = probe;
-    const { gateway, syn, backends, isOfTenant } = this.#world.effectsOn(this.#side);
+    const { gateway, syn, backends, isOfTenant, isExpired } = this.#world.effectsOn(this.#side);
     const isCutOff = gateway === "noAnswer";
     if (subject.kind === "gateway") return at(gateway ?? "ok");
     if (subject.kind === "wayIn" || subject.kind === "wayBack")
@@ -104,11 +104,14 @@ export class SiteHost implements ProbedSite {
       if (syn === "unheard" || gateway) return [null, 2];
       return backends === "body" && subject.resource !== "" ? at("dropped", "1500") : at("ok");
     }
+    if (isHandshake) return isExpired ? at("expired", "2020-01-01") : at("ok");
     if (subject.kind === "page") return this.#answerPage(probe, wantsBody);
     if (subject.kind !== "members") return [null, 2];
     const isRefused = backends === "refuse" && (!isOfTenant || subject.name === TENANT);
     if (isCutOff) return at("noAnswer", "1");
-    return isRefused || this.#world.isStopped(subject.name) ? at("refused", "1") : at("ok");
+    if (isRefused || this.#world.isStopped(subject.name)) return at("refused", "1");
+    const isAwaited = wantsWaiting && this.#world.isAwaited(this.#side, subject.name);
+    return isAwaited ? [{ outcome: "ok", isAwaited }, 20] : at("ok");
   }
 
   #openCounter(): ClientCounter {

@@ -22,6 +22,8 @@ const LOSSY_PERMILLE = 700;
 const REFUSALS_MAX = 5;
 /** A client that has no answer after this long waits. One that leaves sooner was impatient. */
 const WAITING_MS = 1000;
+/** As in backend-connections.ts. */
+const AWAITED = { requests: 3, ms: 1500 } as const;
 const FAILURES: readonly Ending[] = ["failed", "refused", "timedOut"];
 /** The pair is set up in this time before the day begins. */
 export const SETUP_MS = 12_000;
@@ -85,6 +87,8 @@ export class SiteWorld {
   readonly #buckets = new Map<string, number>();
   /** By host and group of backends: the requests that were refused for lack of credentials. */
   readonly #refusals = new Map<string, number>();
+  /** The requests for which a host's server has a connection to a backend, and no answer yet. */
+  readonly #open = new Set<{ side: Side; group: string; sentAt: number; weight: number }>();
 
   constructor(site: Site, fault: DayFault | null, dice: Dice) {
     this.site = site;
@@ -130,6 +134,15 @@ export class SiteWorld {
     return heldMs + (isFlowing ? 0 : usualMs) < BACKEND_TIMEOUT_MS
       ? { ending: "answered", tookMs: heldMs + usualMs }
       : { ending: "timedOut", tookMs: BACKEND_TIMEOUT_MS };
+  }
+
+  /** True if the kernel would show several requests that wait for a group of backends. */
+  isAwaited(side: Side, group: string): boolean {
+    const latestAt = this.clock.nowMs - AWAITED.ms;
+    const waiting = [...this.#open].filter(
+      (one) => one.side === side && one.group === group && one.sentAt <= latestAt,
+    );
+    return waiting.reduce((sum, { weight }) => sum + weight, 0) >= AWAITED.requests;
   }
 
   /** True for the backends that have been switched off on purpose. */
@@ -197,7 +210,7 @@ export class SiteWorld {
   }
 
   #serve(side: Side, request: Request, then: (isServed: boolean) => void): void {
-    const { client, patienceMs, ending: own } = request;
+    const { client, patienceMs, weight = 1, ending: own } = request;
     const isLocal = own === "bare" || own === "denied";
     const given: Answer =
       isLocal || this.#isLimited(request)
@@ -209,6 +222,13 @@ export class SiteWorld {
     const records = this.records[side];
     const recorded = given.status === undefined ? request : { ...request, status: given.status };
     this.#noteAnswer(request, { ending, tookMs: given.tookMs });
+    // Only nginx closes the connection to the backend when the client leaves.
+    const openMs = isRecordedAtOnce ? patienceMs : given.tookMs;
+    if (openMs >= AWAITED.ms && ending !== "leftStream") {
+      const open = { side, group: request.route.group, sentAt: this.clock.nowMs, weight };
+      this.#open.add(open);
+      this.clock.after(openMs, () => this.#open.delete(open));
+    }
     this.clock.after(Math.min(given.tookMs, patienceMs), () => {
       records.close(client, this.clock.nowMs);
       if (!hasLeft || isRecordedAtOnce) records.write(recorded, hasLeft ? "cancelled" : ending);

@@ -12,6 +12,7 @@ import {
   lookAtServiceCause,
   type NodeName,
   type ProbeState,
+  parseCountsDetail,
   subjectKey,
   type WatchedGroup,
   type WatchTarget,
@@ -163,14 +164,17 @@ function explainPartial(seen: Seen, first: Fault): Finding {
   const counted = faults.filter(({ probeState }) => probeState.subject.kind === "answers");
   const [part] = counted;
   const isSingle = counted.length === 1 || nameParts(counted).length === 0;
-  const host = counted.every((one) => isOfBoth(seen, one)) ? BOTH : node;
+  // The counts of a whole server point to no backends, and some may have been off all along.
+  const ofParts = counted.filter(({ probeState }) => !parseCountsDetail(probeState.detail));
+  const isShared = ofParts.length === counted.length && ofParts.every((one) => isOfBoth(seen, one));
+  const host = isShared ? BOTH : node;
   const summary =
     part === undefined || first.probeState.outcome === "lossy"
       ? describeFault(seen, first)
       : isSingle
         ? describeServiceCause(part.probeState, host)
         : `${joinSome(nameParts(counted), "parts")} fail on ${host}`;
-  const [cause] = counted.flatMap((one) => listCauses(seen, one.probeState.subject));
+  const [cause] = ofParts.flatMap((one) => listCauses(seen, one.probeState.subject));
   const isDown = counted.some(({ probeState }) => probeState.detail === "100");
   const isNamed = nameParts(counted).length > 0;
   const retired =
