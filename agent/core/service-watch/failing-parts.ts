@@ -51,7 +51,9 @@ export interface PartFacts {
   /** True if a rate limit gives errors there on purpose. */
   readonly isLimited: boolean;
   readonly isProbeFailing: boolean;
-  /** The time of the last failure of a page that had worked. */
+  /** True while a page that had worked gets an error, or no connection. */
+  readonly isPageFailing: boolean;
+  /** The time of the last failure of a page that had worked; infinite while that lasts. */
   readonly probeFailedAt: Instant;
   /** True if its errors are logged with their addresses. */
   readonly hasLog: boolean;
@@ -305,9 +307,9 @@ function calmestPercent({ began }: Traffic, { intervals }: Meter, untilAt: Insta
 function findHang(one: Watched, { traffic, isPages, facts }: Surroundings) {
   const { resource, meter, gaveUp } = one;
   const { countedAt: now, goodAt } = meter;
-  const { hangsSinceAt, probeFailedAt } = facts;
-  const isProbeFailing = one.part !== null && probeFailedAt === Infinity;
-  if (goodAt === null || (hangsSinceAt === null && !isProbeFailing)) return null;
+  const { hangsSinceAt, isPageFailing } = facts;
+  const hasProof = hangsSinceAt !== null || (one.part !== null && isPageFailing);
+  if (goodAt === null || !hasProof) return null;
   const dueAt = Math.max(goodAt + OUTAGE.idleAfterMs, missingAt(meter));
   const wereExpected = (at: Instant): boolean => at < dueAt + MISSING.forMs;
   const isGivenUp =

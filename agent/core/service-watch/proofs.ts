@@ -16,7 +16,8 @@ import { BAN, LIMITED, STEADY, WITNESSES } from "./thresholds.ts";
 
 /**
  * How a logged error counts. `limited`: as the refusal of a rate limit, which is no error.
- * `unproven`: it starts probes, and counts only while one of them fails too.
+ * `unproven`: it starts probes, and counts for its part only while one of them fails too. If its
+ * client was served before, `failing-clients.ts` counts it without a probe.
  */
 export type ErrorVerdict = "counts" | "limited" | "unproven";
 

@@ -53,6 +53,7 @@ export function describePart(
       (one) =>
         one.probe.means.kind !== "largePackets" && isTurnedAway(one) && isBehind(one, groups),
     ),
+    isPageFailing: pages.filter(hasWorked).some(isTurnedAway),
     probeFailedAt: Math.max(
       ...pages.filter(hasWorked).map((one) => (isTurnedAway(one) ? Infinity : one.failedAt)),
     ),
