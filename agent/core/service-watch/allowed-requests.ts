@@ -139,7 +139,9 @@ function withdraw(step: ProberStep, before: Turn): ProberStep {
 function hasFailures({ meter, doubted, gaveUp }: Watched): boolean {
   const sinceAt = meter.countedAt - TROUBLE.forMs;
   const hasErrors = lastMinute(meter, sinceAt).bad + lastMinute(doubted, sinceAt).bad > 0;
-  const isGivenUp = gaveUp !== null && gaveUp.count >= TROUBLE.gaveUp && gaveUp.lastAt > sinceAt;
+  // Impatient clicks also come between two answers of a busy site.
+  const waitedAt = Math.max(sinceAt, (meter.goodAt ?? NEVER) + TROUBLE.waitingMs);
+  const isGivenUp = gaveUp !== null && gaveUp.count >= TROUBLE.gaveUp && gaveUp.lastAt > waitedAt;
   return hasErrors || isGivenUp;
 }
 

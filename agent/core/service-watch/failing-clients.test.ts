@@ -25,12 +25,18 @@ function play(phases: readonly Phase[]): ProxiedHistory["warning"] {
 
 suite("clients as evidence", () => {
   const served: Phase = [20, { good: 5 }];
+  const closedView: readonly Phase[] = [
+    [30, {}],
+    [2, { cancelled: 6 }],
+  ];
   const rows: readonly (readonly [string, boolean, ...Phase[]])[] = [
     ["only errors for half a minute", true, served, [30, { errors: 5 }]],
     ["errors beside a monitor's successes", true, served, [40, { errors: 20, good: 1 }]],
     ["errors beside a tenth of successes", false, served, [90, { errors: 10, good: 1 }]],
     ["one burst of errors on an idle site", false, [2, { errors: 30 }], [20, {}]],
-    ["users give up where requests used to finish", true, served, [10, {}], [36, { cancelled: 5 }]],
+    ["users give up where requests used to finish", true, served, [10, {}], [50, { cancelled: 5 }]],
+    ["they give up during a lull of 45 s", false, served, [45, { cancelled: 1 }]],
+    ["two views with slow panels are closed", false, served, ...closedView, ...closedView],
     ["they go on doing so for ten minutes", true, served, [600, { cancelled: 5 }]],
     ["they give up for half a minute", false, served, [30, { cancelled: 5 }]],
     ["they always cancel many", false, [60, { good: 3, cancelled: 2 }], [90, { cancelled: 2 }]],

@@ -74,7 +74,9 @@ function findFailure(intervals: ProxiedHistory["intervals"], now: Instant): Fail
     const [failed, { good }] = [failedOf(total), total];
     if (failed < FAILING_CLIENTS.failed || FAILING_CLIENTS.timesGood * good >= failed) continue;
     const times = recent.flatMap((one) => (failedOf(one) > 0 ? one.at : []));
-    const isSpread = (times.at(-1) ?? 0) - (times[0] ?? 0) >= FAILING_CLIENTS.overMs;
+    const isSpread =
+      times.length >= FAILING_CLIENTS.moments &&
+      (times.at(-1) ?? 0) - (times[0] ?? 0) >= FAILING_CLIENTS.overMs;
     if (isSpread) return { failed, good, seconds: ms / 1000, countedAt: now };
   }
   return null;

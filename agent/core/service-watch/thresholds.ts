@@ -52,16 +52,17 @@ export const OUTAGE = { afterMs: 5000, idleAfterMs: 15_000, idleGapMs: 10_000 } 
 export const DEGRADED = { answers: 5, percent: 5, forMs: 15_000 } as const;
 /**
  * A server's clients fail if one of the `windows` has this many `failed` proxied requests, and more
- * than `timesGood` times its successes. One page view is a burst, so they have to be spread over
- * `overMs`. Users also cancel slow pages, so cancelled requests need a longer window than errors.
+ * than `timesGood` times its successes. One page view is a burst, so they have to come at this
+ * many `moments`, spread over `overMs`. Users also cancel slow pages, so cancelled requests need a
+ * longer window than errors.
  */
 export const FAILING_CLIENTS = {
   failed: 10,
   timesGood: 10,
+  moments: 5,
   overMs: 15_000,
   windows: [
     { ms: 60_000, hasCancelled: true },
-    { ms: 45_000, hasCancelled: true },
     { ms: 30_000, hasCancelled: false },
   ],
 } as const;
@@ -143,8 +144,8 @@ export const TIMEOUT = { connectMs: 700, pageMs: 10_000 } as const;
 /** An answer is late after `ms` and this multiple of its usual time. That starts more probes. */
 export const LATE = { ms: 400, times: 3 } as const;
 /**
- * Clients have trouble at a prefix for `forMs` after an error, once this many have given up since
- * its last good answer, or if this many requests have waited for its backend for `waitingMs`.
+ * Clients have trouble at a prefix for `forMs` after an error. They also have if it has given no
+ * good answer for `waitingMs`, while this many have given up or have waited for its backend.
  */
 export const TROUBLE = { forMs: 15_000, gaveUp: 2, waiting: 3, waitingMs: 1500 } as const;
 /** A backend that has answered with one of these `statuses` gets no request for `forMs`. */

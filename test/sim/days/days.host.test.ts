@@ -35,6 +35,8 @@ const HEALTHY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "a prefix that shares its backend with a bot's errors": [30002, 32204, 50678],
   "a prefix that falls silent beside event streams": [6, 200009, 200011],
   "a root that is slow now and then": [200001],
+  "impatient clicks on a busy site": [914697],
+  "closed tabs, and polls that are cancelled in a lull": [914241, 914598],
 };
 const FAULTY_APPLICATIONS: Readonly<Record<string, readonly number[]>> = {
   "a certificate in front of a backend that refuses probes": [1103],
@@ -61,7 +63,7 @@ suite("generated days", () => {
   }
 
   for (const [name, seeds] of Object.entries(HEALTHY_APPLICATIONS)) {
-    test(`no needless request for ${name}`, () => keepRules(seeds, false, false)).timeout(
+    test(`no needless request or alarm for ${name}`, () => keepRules(seeds, false, false)).timeout(
       BUSY_MAX_MS,
     );
   }
