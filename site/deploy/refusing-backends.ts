@@ -59,7 +59,7 @@ export class RefusingBackends {
     this.#tried.clear();
   }
 
-  /** The answer that an earlier command has got from a login; null: the page has to be requested. */
+  /** The answer that an earlier command got from a login; null: the page has to be requested. */
   #recall(page: ProbedPage): PageAnswer {
     if (isExempt(page) || !this.#logins?.has(keyOf(page))) return null;
     this.#refused.set(backendOf(page), { key: keyOf(page), wasOpen: false });
