@@ -56,6 +56,7 @@ export {
   NFT_FEATURES,
   type NftFeature,
 } from "./mechanisms.ts";
+export { refuseNewerFormat } from "./newer-format.ts";
 export {
   type CommandError,
   ERRORS_AS_JSON,

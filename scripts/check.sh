@@ -29,7 +29,7 @@ lock_file_names_no_host() {
 # In files of every kind: some scripts have no extension.
 no_open_ends() {
   ! grep -rnIwE 'TO''DO|FIX''ME|XX''X' \
-    agent base bin cockpit ctl examples linux packaging proto resource-agents scripts site test xml .ci Vagrantfile \
+    agent base bin cockpit ctl examples linux migrations packaging proto resource-agents scripts site test xml .ci Vagrantfile \
     website/*.ts website/vitepress
 }
 

@@ -287,7 +287,7 @@ install_npm_packages() {
 }
 
 build_programs() {
-  local sources=(agent base cockpit ctl linux resource-agents proto site xml packaging/pacemaker-tools package-lock.json)
+  local sources=(agent base cockpit ctl linux migrations resource-agents proto site xml packaging/pacemaker-tools package-lock.json)
   sources+=(scripts/build.mjs scripts/load-lazily.ts)
   local newer=missing
   if [ -e dist/lb-agent.cjs ]; then

@@ -1,8 +1,9 @@
 /** Runs `stepBackends` of the core on the sockets of real servers, and stores its orders. */
-import { readFileSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { messageOf } from "../../base/index.ts";
+import { messageOf, parseJson } from "../../base/index.ts";
+import { readText } from "../../linux/host-checks/index.ts";
+import { openBackendOrders } from "../../migrations/index.ts";
 import type {
   ResourceAgent,
   ResourceAgentAction,
@@ -15,7 +16,6 @@ import {
   listBackendNotes,
   listBackendServers,
   NO_BACKENDS,
-  type StoredBackends,
   stepBackends,
 } from "../core/agent/index.ts";
 import { type BackendOrder, mergeOrders } from "../core/deployment/index.ts";
@@ -39,6 +39,8 @@ interface KeeperPorts extends ActionPorts {
 
 export class BackendKeeper {
   readonly #ports: KeeperPorts;
+  /** Why the file must not be written; null: it may. */
+  readonly #refusal: string | null;
   #state = NO_BACKENDS;
   /** Looks follow one another, and so do writes. */
   #looks: Promise<void> = Promise.resolve();
@@ -47,7 +49,13 @@ export class BackendKeeper {
 
   constructor(ports: KeeperPorts) {
     this.#ports = ports;
-    this.#state = { ...NO_BACKENDS, ...readKept(join(ports.stateFolder, FILE)) };
+    const path = join(ports.stateFolder, FILE);
+    const opened = openBackendOrders(path, parseJson(readText(path)));
+    this.#refusal = opened.kind === "newer" ? opened.problem : null;
+    // Without a usable file, the peer has the same orders and sends them.
+    if (opened.kind !== "opened") return;
+    const { orders, seen } = opened.value;
+    this.#state = { ...NO_BACKENDS, orders: mergeOrders(orders, []), seen };
   }
 
   /** Call it after each turn of the core. */
@@ -142,6 +150,7 @@ export class BackendKeeper {
   #store(): void {
     const path = join(this.#ports.stateFolder, FILE);
     const write = async (): Promise<void> => {
+      if (this.#refusal !== null) throw new Error(this.#refusal);
       const { orders, seen } = this.#state;
       await writeFile(`${path}.new`, JSON.stringify({ format: 1, orders, seen }), { flush: true });
       await rename(`${path}.new`, path);
@@ -152,14 +161,5 @@ export class BackendKeeper {
   #complain(error: unknown): void {
     const fields = { resource: "", reason: `maintenance of backends: ${messageOf(error)}` };
     this.#ports.log({ level: "warning", event: "watchRefused", fields });
-  }
-}
-
-function readKept(path: string): StoredBackends {
-  try {
-    const { orders, seen }: StoredBackends = JSON.parse(readFileSync(path, "utf8"));
-    return { orders: mergeOrders(orders, []), seen: { ...seen } };
-  } catch {
-    return { orders: [], seen: {} }; // The peer has the same orders, and sends them.
   }
 }

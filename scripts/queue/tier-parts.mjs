@@ -41,7 +41,7 @@ export function quickParts(words, work) {
   const uses = { cores: 0.3 };
   const tests = Object.entries({
     shell: ["{agent/shell,site}/**/*.test.ts"],
-    agent: ["{agent,base,proto,xml}/**/*.test.ts", ...ignoring("agent/shell/**")],
+    agent: ["{agent,base,migrations,proto,xml}/**/*.test.ts", ...ignoring("agent/shell/**")],
     commands: ["ctl/commands/**/*.test.ts"],
     ctl: ["{cockpit,ctl,linux,resource-agents}/**/*.test.ts", ...ignoring("ctl/commands/**")],
     others: ["test/**/*.test.ts"],

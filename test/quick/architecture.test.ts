@@ -48,6 +48,7 @@ suite("architecture", () => {
     "cockpit",
     "ctl",
     "linux",
+    "migrations",
     "packaging",
     "proto",
     "resource-agents",

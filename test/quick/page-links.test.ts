@@ -32,6 +32,7 @@ const SOURCES = [
   "ctl",
   "examples",
   "linux",
+  "migrations",
   "packaging",
   "resource-agents",
   "site",

@@ -13,7 +13,7 @@ function sourceFiles(folder: string): readonly string[] {
 }
 
 test("every code of refused input is explained, and no other", () => {
-  const used = ["agent", "base", "ctl", "site"]
+  const used = ["agent", "base", "ctl", "migrations", "site"]
     .flatMap(sourceFiles)
     .filter((file) => !OTHER_CODES.some((start) => file.startsWith(start)))
     .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/\bcode: "([a-z]+(?:-[a-z]+)+)"/g)])

@@ -41,7 +41,9 @@ const IMPURE: readonly Ban[] = [
 /** Bans in the core: clocks, chance, the outside, promises, changing module values. */
 export function checkCoreIsPure(files: readonly SourceFile[]): readonly Finding[] {
   return files
-    .filter((file) => /^(?:agent\/core|base|site\/plan)\//.test(file.path) && !isTest(file))
+    .filter(
+      (file) => /^(?:agent\/core|base|migrations|site\/plan)\//.test(file.path) && !isTest(file),
+    )
     .flatMap((file) => [
       ...IMPURE.flatMap(({ pattern, message }) =>
         findInCode(file, pattern, { rule: "core", message }),

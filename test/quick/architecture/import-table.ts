@@ -32,6 +32,7 @@ const SITE_INDEX = "site/index.ts";
 const SITE_PLAN = "site/plan/";
 const DEPLOYMENT = "agent/core/deployment/";
 const XML = "xml/";
+const MIGRATIONS = "migrations/";
 const PAGES = "linux/web-checks/page.ts";
 const OUTSIDE = ["node:", "library:"];
 
@@ -135,6 +136,7 @@ const IMPORT_TABLE: readonly Row[] = [
   // Compares the tables of real kernels.
   { files: "agent/shell/inspector/read-routing.host.test.ts", mayImport: [CORE, "agent/shell/"] },
   { files: CORE, mayImport: [CORE] },
+  { files: MIGRATIONS, mayImport: [MODEL, DEPLOYMENT, "agent/core/configuration/"] },
   { files: PORTS, mayImport: [MODEL] },
   { files: DRIVER, mayImport: [CORE, PORTS, WIRE] },
   { files: WIRE, mayImport: [MODEL, "node:crypto", "node:zlib"] },
@@ -286,8 +288,12 @@ const IMPORT_TABLE: readonly Row[] = [
 /** Imports that a test may have besides those of its row: testing tools and shared helpers. */
 const TESTS_MAY_IMPORT = ["node:", "library:mocha", "library:fast-check", "test/"];
 
+/** Folders that open stores, and so may import `migrations/` besides what their row allows. */
+const OPENS_STORES = /^(?:agent\/(?:node|recording|shell|wire)|ctl|site(?!\/plan\/)|test)\//;
+
 /** Folders whose files other than `index.ts` are private to them. */
-const MODULES = /^(?:agent\/(?:core\/[^/]+|wire|shell|ports|driver|recording)|base|xml)\//;
+const MODULES =
+  /^(?:agent\/(?:core\/[^/]+|wire|shell|ports|driver|recording)|base|migrations|xml)\//;
 
 /** Imports that the table does not allow. Files outside of the table are not looked at. */
 export function checkImportTable(files: readonly SourceFile[]): readonly Finding[] {
@@ -297,7 +303,8 @@ export function checkImportTable(files: readonly SourceFile[]): readonly Finding
     );
     if (row === undefined || row === null) return [];
     const forTests = isTest(file) ? [...TESTS_MAY_IMPORT, ...(row.testsMayImport ?? [])] : [];
-    const allowed = [row.folder, BASE, ...row.mayImport, ...forTests];
+    const migrations = OPENS_STORES.test(file.path) ? [MIGRATIONS] : [];
+    const allowed = [row.folder, BASE, ...row.mayImport, ...migrations, ...forTests];
     return importsOf(file)
       .filter(({ target }) => !allowed.some((prefix) => matches(target, prefix)))
       .map((each) => report(file, each, `${row.folder} may not import ${each.target}`));

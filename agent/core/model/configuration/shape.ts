@@ -10,7 +10,7 @@ export type NameValues = Readonly<Record<string, string>>;
 
 /** The form of a value, as data. */
 export type Form =
-  | { readonly form: "text" | "flag" | "integer" | "count" | "values" }
+  | { readonly form: "text" | "flag" | "integer" | "count" | "number" | "values" }
   /** A number, or an object with the name of a node attribute. */
   | { readonly form: "attributeScore" }
   /** Anything that JSON can hold; messages carry it as a text. */
@@ -18,6 +18,8 @@ export type Form =
   | { readonly form: "choice"; readonly choices: readonly string[] }
   | { readonly form: "nullable"; readonly of: Shape }
   | { readonly form: "list"; readonly of: Shape; readonly lengthMax?: number }
+  | { readonly form: "map"; readonly of: Shape }
+  | { readonly form: "pair"; readonly of: readonly [Shape, Shape] }
   | ObjectForm
   | { readonly form: "union"; readonly kinds: Readonly<Record<string, ObjectForm>> };
 
@@ -78,6 +80,8 @@ export const FLAG: Shape<boolean> = { form: "flag" };
 export const INTEGER: Shape<number> = { form: "integer" };
 /** A whole number from 0. */
 export const COUNT: Shape<number> = { form: "count" };
+/** A number that may have a fraction. */
+export const NUMBER: Shape<number> = { form: "number" };
 /** Names and texts. */
 export const VALUES: Shape<NameValues> = { form: "values" };
 /** A score, or the name of the node attribute that holds it. */
@@ -109,6 +113,16 @@ export function optional<Value>(of: Shape<Value>): Optional<Value> {
 export function list<Value>(of: Shape<Value>, lengthMax = Number.MAX_SAFE_INTEGER) {
   const shape: Shape<readonly Value[]> = { form: "list", of, lengthMax };
   return shape;
+}
+
+/** An object whose members have any names, and all the same shape. */
+export function mapOf<Value>(of: Shape<Value>): Shape<Readonly<Record<string, Value>>> {
+  return { form: "map", of };
+}
+
+/** A list of exactly two entries. */
+export function pair<A, B>(first: Shape<A>, second: Shape<B>): Shape<readonly [A, B]> {
+  return { form: "pair", of: [first, second] };
 }
 
 /** An object without a kind. */
@@ -147,6 +161,41 @@ export function hasShape<Value>(shape: Shape<Value>, value: unknown): value is V
   return listShapeProblems(shape, value, "").length === 0;
 }
 
+/**
+ * Like `hasShape`, but objects may have further members, which a newer release may have added. It
+ * builds no paths, so it is fast enough for lists of all files of a site.
+ */
+export function fitsShape<Value>(shape: Shape<Value>, value: unknown): value is Value {
+  switch (shape.form) {
+    case "text":
+      return typeof value === "string";
+    case "nullable":
+      return value === null || fitsShape(shape.of, value);
+    case "list":
+      return Array.isArray(value) && value.every((each) => fitsShape(shape.of, each));
+    case "map":
+      return isObject(value) && Object.values(value).every((each) => fitsShape(shape.of, each));
+    case "pair":
+      return isPair(value) && shape.of.every((each, index) => fitsShape(each, value[index]));
+    case "union":
+      return Object.values(shape.kinds).some((each) => fitsShape(each, value));
+    case "object":
+      return isObject(value) && fitsMembers(shape, value);
+    default:
+      return hasShape(shape, value);
+  }
+}
+
+function fitsMembers({ kind, members }: ObjectForm, value: Readonly<Record<string, unknown>>) {
+  if (kind !== null && value["kind"] !== kind) return false;
+  for (const name in members) {
+    const [member, found] = [members[name], value[name]];
+    if (member === undefined || (member.isOptional === true && found === undefined)) continue;
+    if (!fitsShape(member, found)) return false;
+  }
+  return true;
+}
+
 /** The first mistakes in a value, with their paths below `path`. */
 export function listShapeProblems(shape: Shape, value: unknown, path: string): readonly Problem[] {
   return check(shape, { value, path, depth: 0 }).slice(0, SHAPE_PROBLEMS_MAX);
@@ -164,6 +213,8 @@ function check(shape: Shape, place: Place): readonly Problem[] {
       return expect(isWhole, place, "a whole number");
     case "count":
       return expect(isWhole && value >= 0, place, "a whole number from 0");
+    case "number":
+      return expect(typeof value === "number", place, "a number");
     case "choice":
       return expect(
         shape.choices.some((each) => each === value),
@@ -177,9 +228,14 @@ function check(shape: Shape, place: Place): readonly Problem[] {
     case "nullable":
       return value === null ? [] : check(shape.of, place);
     case "values":
+      return check(mapOf(TEXT), place);
+    case "map":
       if (!isObject(value)) return expect(false, place, "an object");
-      return Object.keys(value).flatMap((name) =>
-        check({ form: "text" }, memberOf(place, value, name)),
+      return Object.keys(value).flatMap((name) => check(shape.of, memberOf(place, value, name)));
+    case "pair":
+      if (!isPair(value)) return expect(false, place, "a list of two entries");
+      return shape.of.flatMap((each, index) =>
+        check(each, { ...place, value: value[index], path: `${place.path}[${index}]` }),
       );
     case "list":
       return checkList(shape, place);
@@ -250,6 +306,10 @@ function memberOf(place: Place, value: Readonly<Record<string, unknown>>, name: 
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function isPair(value: unknown): value is readonly [unknown, unknown] {
+  return Array.isArray(value) && value.length === 2;
 }
 
 function expect(isRight: boolean, place: Place, what: string): readonly Problem[] {

@@ -1,0 +1,14 @@
+/** `backend-orders.json`: the backends that an operator has put into maintenance. */
+import { COUNT, choice, list, mapOf, object, TEXT } from "../agent/core/model/index.ts";
+import { openChecked } from "./opened.ts";
+
+const MODE = choice(["ready", "drain", "maint"]);
+const BACKENDS = object({
+  orders: list(object({ resource: TEXT, name: TEXT, mode: MODE, count: COUNT, node: TEXT })),
+  seen: mapOf(object({ worker: TEXT, modes: mapOf(MODE) })),
+});
+
+/** The orders, and the last reading of each server. */
+export function openBackendOrders(file: string, stored: unknown) {
+  return openChecked(file, stored, BACKENDS);
+}

@@ -1,0 +1,2 @@
+export { openBackendOrders } from "./backend-states.ts";
+export type { Opened } from "./opened.ts";
