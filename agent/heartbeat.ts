@@ -4,7 +4,7 @@
 //   waiting ──configure──▶ running ──leave, end of input, SIGTERM──▶ leaving ──farewells──▶ gone
 //
 // With addresses that nobody can take, it outlives its agent until the next one's process sends
-// SIGUSR2 (docs/decisions/0007).
+// SIGUSR2 (docs/develop/ownership.md#without-an-agent-the-guard-keeps-the-address).
 
 import { splitLines } from "../linux/helper-process.ts";
 import {

@@ -1,9 +1,10 @@
 /**
- * Every setting of V8 that the programs use. Decision 0015 has the reasons for an idle node, and
- * `v8-settings.test.ts` tries them on the Node.js that runs the tests. `npm run bench -- engine`
- * measures what each gains, by leaving it out in a pair with 61 addresses. These figures are from
- * one run on Node.js 20, on the machine of docs/reference/measurements.md, so a gain below 10 % is
- * uncertain. Percentages are of processor time.
+ * Every setting of V8 that the programs use. docs/develop/processes.md#keeping-an-idle-host-quiet
+ * has the reasons for an idle node, and `v8-settings.test.ts` tries them on the Node.js that runs
+ * the tests. `npm run bench -- engine` measures what each gains, by leaving it out in a pair with
+ * 61 addresses. These figures are from one run on Node.js 20, on the machine of
+ * docs/reference/measurements.md, so a gain below 10 % is uncertain. Percentages are of processor
+ * time.
  *
  *   program       without                         it needs
  *   lb-agent      --max-semi-space-size           12 MiB more

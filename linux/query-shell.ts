@@ -1,7 +1,7 @@
 /**
  * Running shells that start the programs of routine checks. A fork of the agent stops its event
  * loop and costs several times as much as such a program, because it copies the page tables and
- * causes page faults afterwards: docs/decisions/0015.
+ * causes page faults afterwards: docs/develop/processes.md#keeping-an-idle-host-quiet.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";

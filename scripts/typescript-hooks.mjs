@@ -1,5 +1,5 @@
 // Module hooks that remove the types from `.ts` files and change nothing else. They load the
-// sources in half of the time that tsx takes (decision 0001).
+// sources in half of the time that tsx takes (docs/develop/processes.md#toolchain).
 
 import { hash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";

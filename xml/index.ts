@@ -1,4 +1,7 @@
-/** Reads XML into elements. Knows nothing of CIBs or of resource agents (docs/decisions/0008). */
+/**
+ * Reads XML into elements. Knows nothing of CIBs or of resource agents
+ * (docs/develop/scheduler.md#cib-files-of-pacemaker).
+ */
 export {
   attributeOf,
   childOf,

@@ -1,6 +1,7 @@
 /**
  * Reports the ports of this host, and counts the clients of those that the peer lacks. A pair with
- * the same ports on both hosts counts nothing. Source: docs/decisions/0091.
+ * the same ports on both hosts counts nothing. Source:
+ * docs/develop/watch-and-rating.md#ports-of-the-standby.
  */
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";

@@ -1,5 +1,6 @@
 /**
- * Tells exceptions of optional parts from those that must end the agent (docs/decisions/0039). The
+ * Tells exceptions of optional parts from those that must end the agent
+ * (docs/develop/processes.md#an-exception-in-an-optional-part-switches-off-that-part-only). The
  * timers, sockets and promises that a part creates inherit its name, so an uncaught exception can
  * be traced to it.
  */

@@ -121,7 +121,7 @@ export function isEtcdError(name: keyof typeof ETCD_ERRORS, text: string): boole
   return ETCD_ERRORS[name].test(readEtcdRefusal(text));
 }
 
-/** Classifies the text of a refusal (docs/decisions/0073). */
+/** Classifies the text of a refusal (docs/develop/witness-and-fencing.md#the-client-of-etcd). */
 export function findEtcdRemedy(text: string): EtcdRemedy {
   if (isEtcdError("staleToken", text)) return "logIn";
   return isEtcdError("everywhere", text) ? "giveUp" : "askAnother";

@@ -1,4 +1,4 @@
-/** The record of planned moves and drains, and its reconciler: docs/decisions/0042. */
+/** The record of planned moves and drains, and its reconciler: docs/develop/moves.md#the-drain. */
 export {
   type BorrowedSettings,
   type DrainRecord,

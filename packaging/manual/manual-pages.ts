@@ -9,7 +9,7 @@ const WHOLE_FOLDERS = ["docs", "examples"];
 const CODE_FOLDERS = ["resource-agents", "agent", "linux"];
 const FOR_DEVELOPERS = [
   /^CONTRIBUTING\.md$/,
-  /^docs\/(?:architecture\.md$|decisions\/|develop\/)/,
+  /^docs\/(?:architecture\.md$|develop\/)/,
   /^resource-agents\/(?:README\.md$|server-process\/)/,
   /^(?:agent|linux)\//,
 ];

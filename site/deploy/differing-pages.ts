@@ -1,6 +1,7 @@
 /**
  * Keeps the pages that the hosts produce themselves and answer differently, until they are equal.
- * Only the host that compared last has a record. Source: docs/decisions/0066.
+ * Only the host that compared last has a record. Source:
+ * docs/develop/site.md#pages-are-compared-on-request.
  */
 import {
   DIFFERING_PAGES,

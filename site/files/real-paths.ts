@@ -1,7 +1,7 @@
 /**
  * Root's access to paths in folders that other users may own. `openResolver` decides which links
  * are followed. Such a user can turn any name into a link at any time, so a resolved path is then
- * used only through `inFolder`. docs/decisions/0061 has the reasons.
+ * used only through `inFolder`. docs/develop/site.md#one-way-to-read-and-write has the reasons.
  */
 import * as fs from "node:fs";
 import { basename, dirname, join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * The one list of the files that make up a site, with the kind of each. It reads folders, but not
- * the contents of files. docs/decisions/0050 has the reasons.
+ * the contents of files. docs/develop/site.md#one-inventory has the reasons.
  */
 
 import type { Stats } from "node:fs";

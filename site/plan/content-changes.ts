@@ -1,6 +1,7 @@
 /**
  * Content is not made equal to a revision. A deployment carries single changes, found by comparing
- * both hosts with the last state that both had (docs/decisions/0036).
+ * both hosts with the last state that both had
+ * (docs/develop/site.md#a-deployment-is-a-transaction).
  */
 
 import {

@@ -58,14 +58,14 @@ suite("paths of pages", () => {
     );
   });
 
-  test("each decision that a comment cites by its number is in the index of decisions", () => {
-    const index = readFileSync("docs/decisions/README.md", "utf8");
-    const cited = findInSources(/(?<=\b[dD]ecisions?[/ ])\d{4}/g);
+  test("each heading that a comment cites exists", () => {
+    const cited = findInSources(/\bdocs\/[\w/-]+\.md#[\w-]+/g);
     assert.ok(cited.length > 0);
-    assert.deepEqual(
-      cited.filter(({ found }) => !index.includes(`.md#${found})`)),
-      [],
-    );
+    const dead = cited.filter(({ found }) => {
+      const [page = "", anchor = ""] = found.split("#");
+      return !anchorsOf(readFileSync(page, "utf8")).has(anchor);
+    });
+    assert.deepEqual(dead, []);
   });
 
   test("each path that an earlier release had leads to a page", () => {
@@ -85,14 +85,12 @@ suite("paths of pages", () => {
   });
 
   test("the index of the manual, or that for developers, links to every page", () => {
-    const missing = PAGES.filter((page) => /^docs\/(?!decisions\/|README)/.test(page)).filter(
-      (page) => {
-        const isInSecondIndex = /^docs\/(?:architecture|develop\/(?!README))/.test(page);
-        const folder = isInSecondIndex ? "docs/develop" : "docs";
-        const index = readFileSync(join(folder, "README.md"), "utf8");
-        return !index.includes(`](${relative(folder, page)})`);
-      },
-    );
+    const missing = PAGES.filter((page) => /^docs\/(?!README)/.test(page)).filter((page) => {
+      const isInSecondIndex = /^docs\/(?:architecture|develop\/(?!README))/.test(page);
+      const folder = isInSecondIndex ? "docs/develop" : "docs";
+      const index = readFileSync(join(folder, "README.md"), "utf8");
+      return !index.includes(`](${relative(folder, page)})`);
+    });
     assert.deepEqual(missing, []);
   });
 });

@@ -1,4 +1,5 @@
-// Planted defects in the rules for a standby that is cut off or deaf (docs/decisions/0085).
+// Planted defects in the rules for a standby that is cut off or deaf
+// (docs/develop/ownership.md#a-host-that-hears-nobody-is-probably-the-one-that-is-cut-off).
 
 import type { Defect } from "./defect.ts";
 

@@ -28,7 +28,10 @@ const RELEASES = {
 };
 /** The releases roll different dice, so a hang may be noticed one ping later. */
 const CHANCE_MS = 1100;
-/** With a witness, a node outwaits a restart of its peer, and 0.3.0 does not: decision 0028. */
+/**
+ * With a witness, a node outwaits a restart of its peer, and 0.3.0 does not:
+ * docs/develop/witness-and-fencing.md#the-witness.
+ */
 const RESTART_GRACE_MS = 5000;
 
 interface Release {

@@ -140,7 +140,8 @@ const PASSES = [CATCH_UP, ARBITRATE, UPDATE_INPUT, ACT, REPORT, SIGNAL].flat();
 
 /**
  * A pass costs time for each resource, and a move brings a dozen events for each. So with many
- * resources, such events share their passes for a few milliseconds (docs/decisions/0029).
+ * resources, such events share their passes for a few milliseconds
+ * (docs/develop/moves.md#many-addresses-move-together).
  */
 const BURST_MS = 10;
 const BURST_KINDS: readonly AgentEvent["kind"][] = [

@@ -33,7 +33,7 @@ export function isSilentEarly(state: Arbitration, now: Instant): boolean {
 /**
  * True if this node has taken over, or has half of the evidence for it. Its tokens may then claim
  * the takeover, so that a peer that can hear but not send has released its addresses by the time
- * the evidence is complete (docs/decisions/0021).
+ * the evidence is complete (docs/develop/ownership.md#a-link-that-works-in-one-direction).
  */
 export function isClaiming(state: Arbitration): boolean {
   if (state.peerVoice === "deaf") return false;

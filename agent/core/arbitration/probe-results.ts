@@ -67,7 +67,8 @@ export function needsNeighbours({ answers, isLinkProven, peer }: Arbitration): b
 
 /**
  * Counts a probe that no target answered. If no neighbour answered either, this host is probably
- * the one that is cut off, so the probe counts only after `ISOLATED_WAIT_MS` (docs/decisions/0085).
+ * the one that is cut off, so the probe counts only after `ISOLATED_WAIT_MS`
+ * (docs/develop/ownership.md#a-host-that-hears-nobody-is-probably-the-one-that-is-cut-off).
  */
 function extendSilence(
   state: Arbitration,

@@ -1,6 +1,7 @@
 /**
  * How long and how often the peer's addresses are probed. One probe sends several ARP or NDP
- * requests for each address, because single packets get lost (docs/decisions/0022).
+ * requests for each address, because single packets get lost
+ * (docs/develop/ownership.md#one-unanswered-request-proves-nothing).
  */
 
 import { REQUEST_GAP_MIN_MS } from "../model/index.ts";

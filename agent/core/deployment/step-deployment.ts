@@ -1,7 +1,7 @@
 /**
- * One host's part in a deployment (docs/decisions/0036). The leader, where the command was typed,
- * walks a list of steps and orders those of the follower. Each host writes a step down before it
- * does it.
+ * One host's part in a deployment (docs/develop/site.md#a-deployment-is-a-transaction). The leader,
+ * where the command was typed, walks a list of steps and orders those of the follower. Each host
+ * writes a step down before it does it.
  *
  *   none ──begun, ordered──▶ forward ──the follower has committed──▶ committed ──▶ none
  *                               └─a step fails, the peer is lost, a restart─▶ undoing ──▶ none

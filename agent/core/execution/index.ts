@@ -128,7 +128,7 @@ export function isRepairable(order: OperationRequest, found: OperationOutcome): 
 
 /**
  * The repairs of a resource that count, including this one; null: it was repaired so often that the
- * failure has to be reported (docs/decisions/0006).
+ * failure has to be reported (docs/develop/moves.md#a-deleted-address-is-repaired-in-place).
  */
 export function countRepair(
   repairedAt: readonly Instant[],
@@ -170,9 +170,10 @@ export function isSuccess(outcome: OperationOutcome): boolean {
   return outcome.status === OCF_STATUS.ok || outcome.status === OCF_STATUS.promoted;
 }
 
-// Starts that were handed over together, each behind others (docs/decisions/0029). All of them look
-// and ask at the same time; their addresses are added in order, without a wait for each answer, and
-// a start stays only where all before it have succeeded:
+// Starts that were handed over together, each behind others
+// (docs/develop/moves.md#many-addresses-move-together). All of them look and ask at the same time;
+// their addresses are added in order, without a wait for each answer, and a start stays only where
+// all before it have succeeded:
 //
 //   looking ──all before it have asked to hold──▶ holding ──all before it are held──▶ held
 //      └──────────────────one before it has failed──────────┴──▶ held back

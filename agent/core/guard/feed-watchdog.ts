@@ -1,7 +1,7 @@
 /**
  * Feeds the host's watchdog for as long as the agent works and wants it fed. If this process ends
  * without a clean shutdown, the watchdog keeps running. It then resets the host, unless a restarted
- * agent has it fed again in time (docs/decisions/0030).
+ * agent has it fed again in time (docs/develop/witness-and-fencing.md#watchdogs).
  */
 import { type Instant, unchanged } from "../../../base/index.ts";
 import type { WatchdogFeeding } from "../model/index.ts";

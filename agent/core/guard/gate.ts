@@ -1,7 +1,8 @@
 /**
  * The gate is the check that, in a cluster with a witness, comes before every addition or renewal
  * of an address. It is open only while the peer is certain not to take over before the new lifetime
- * ends (docs/decisions/0067, test/host/model/gate.pml). Without a witness it is always open.
+ * ends (docs/develop/witness-and-fencing.md#the-gate, test/host/model/gate.pml). Without a witness
+ * it is always open.
  *
  * That certainty is called a right, and has two sources. The agent sends a grant, for example when
  * it has a witness lease. Or the peer echoes a heartbeat token, and so must wait before a takeover.

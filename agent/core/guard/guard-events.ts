@@ -23,7 +23,7 @@ import type {
 
 /**
  * The request id for an address that the heartbeat process takes over without waiting for the agent
- * (profile `instant`, docs/decisions/0038). The agent's own request ids start at 1.
+ * (profile `instant`, docs/develop/ownership.md#instant). The agent's own request ids start at 1.
  */
 export const AHEAD_REQUEST_ID = 0;
 /** The request id for an address that a guard without an agent restores by itself. */

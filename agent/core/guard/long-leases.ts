@@ -1,6 +1,6 @@
 // A host with many addresses gives them longer lifetimes and renews them less often, because the
 // kernel's cost for each renewal grows with the number of addresses: a round of 200 takes 8 ms
-// (docs/decisions/0015).
+// (docs/develop/processes.md#keeping-an-idle-host-quiet).
 //
 // The extra time is added to `Lease.renewedAt`, as if the lease had been renewed that much later.
 // So the other files need no special case for long leases.

@@ -3,7 +3,8 @@
 //
 // A lease that misses its renewal because this process was paused is overdue. If the kernel still
 // has the address, it has kept answering ARP, and the peer has probably not taken over. So the
-// lease continues if the peer confirms that it claims no takeover (docs/decisions/0086):
+// lease continues if the peer confirms that it claims no takeover
+// (docs/develop/ownership.md#when-an-owner-gives-way):
 //
 //   overdue ──the peer echoes a new token, without a claim──▶ cleared ──address exists──▶ renewed
 //   overdue, cleared ──the address is gone, or `AFTER_PAUSE_MS` has passed──▶ lost

@@ -1,6 +1,6 @@
 /**
  * The one rating of a pair. The headline, `mon -s`, JSON, the metrics, mail and Cockpit all show
- * its result. Source: docs/decisions/0077.
+ * its result. Source: docs/develop/watch-and-rating.md#one-rating.
  */
 import { isSupportAgent } from "../../../base/index.ts";
 import {

@@ -1,4 +1,4 @@
-/** The event that caused a plan (docs/decisions/0060). */
+/** The event that caused a plan (docs/develop/scheduler.md#the-dc-records-why-it-plans). */
 import {
   type ClusterEvent,
   type EventCode,

@@ -29,7 +29,8 @@ export function judgePeer(state: Membership, now: Instant): MembershipStep {
 
 /**
  * After a long pause, this node keeps its resources only if a token soon shows that the peer has
- * taken nothing over. Otherwise it is evicted, and the agent drops them (docs/decisions/0086).
+ * taken nothing over. Otherwise it is evicted, and the agent drops them
+ * (docs/develop/ownership.md#when-an-owner-gives-way).
  */
 function judgeAfterPause(state: Membership, now: Instant): MembershipStep {
   const { resumedAt, lastToken } = state;

@@ -1,5 +1,6 @@
 /**
- * Handles a network that works in one direction only (docs/decisions/0021).
+ * Handles a network that works in one direction only
+ * (docs/develop/ownership.md#a-link-that-works-in-one-direction).
  *
  * A heartbeat token proves two separate things. Its arrival shows that this node hears the peer,
  * and its echo shows that the peer hears this node. A peer whose tokens arrive without an echo is

@@ -1,6 +1,7 @@
 // With the timing profile `instant`, the standby's agent works out in advance which addresses it
 // would take over. The heartbeat process then adds them without waiting for the agent, as soon as
-// the peer's heartbeat tokens and its addresses have both fallen silent (docs/decisions/0038).
+// the peer's heartbeat tokens and its addresses have both fallen silent
+// (docs/develop/ownership.md#instant).
 //
 //   prepared ──the peer answers a test probe in time──▶ proven ──a token is late──▶ probing
 //   probing ──no answer──▶ claiming ──still no answer──▶ taken ──1 s, or a token──▶ ended

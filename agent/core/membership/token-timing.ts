@@ -1,9 +1,10 @@
 /**
  * How often heartbeat tokens are sent, and how long a silence may last before it means something.
- * A healthy pair sends half as many tokens, to save processor time (docs/decisions/0019). An idle
- * node does little else, and each token costs it about 0.6 ms. Each node judges by what it hears,
- * so the two need not use the same rate. The last token may be a fifth of the timeout old, so a
- * crash is noticed after 0.8 to 1 timeouts.
+ * A healthy pair sends half as many tokens, to save processor time
+ * (docs/develop/ownership.md#fewer-tokens-while-all-is-well). An idle node does little else, and
+ * each token costs it about 0.6 ms. Each node judges by what it hears, so the two need not use the
+ * same rate. The last token may be a fifth of the timeout old, so a crash is noticed after 0.8 to 1
+ * timeouts.
  *
  * Both ends speed up at the first missing token. Of 720 simulated pairs (`MembershipWorld`) that
  * lose a share of all tokens for three timeouts, this many split. `membership-faults.test.ts`

@@ -374,7 +374,8 @@ function decodeText(parts: readonly Uint8Array[]): string | null {
 }
 
 // Messages have a port of their own, so that bulk never delays a token. While that port does not
-// answer, they also take a detour over the port of the tokens (docs/decisions/0035).
+// answer, they also take a detour over the port of the tokens
+// (docs/develop/processes.md#when-the-port-for-messages-is-blocked).
 //
 //   answered ──a packet is sent──▶ asked ──100 ms──▶ silent: both ways are used
 //   silent ──answers by the detour alone──▶ blocked; any state ──a direct answer──▶ answered

@@ -11,7 +11,8 @@ export function isAddressAgent({ type }: ResourceAgentName): boolean {
 
 /**
  * True for the built-in ones alone. Only their operations are known to be safe when they overlap
- * (docs/decisions/0029); another provider's script keeps the order of the plan.
+ * (docs/develop/moves.md#many-addresses-move-together); another provider's script keeps the order
+ * of the plan.
  */
 export function isBuiltInAddressAgent(agent: ResourceAgentName): boolean {
   const { standard, provider, type } = agent;

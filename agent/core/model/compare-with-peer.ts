@@ -2,7 +2,8 @@
 
 /**
  * True if the peer is the better host: all that fails there fails here too, and more fails here.
- * With a strict subset the service never trades one fault for another: docs/decisions/0013.
+ * With a strict subset the service never trades one fault for another:
+ * docs/develop/watch-and-rating.md#deep-checks.
  */
 export function isPeerBetter(
   failing: Readonly<Record<"here" | "there", readonly string[]>>,

@@ -1,6 +1,7 @@
 /**
  * The parts of the agent that failover does not need, with their names for people. An exception in
- * one of them switches off that part only (docs/decisions/0039).
+ * one of them switches off that part only
+ * (docs/develop/processes.md#an-exception-in-an-optional-part-switches-off-that-part-only).
  */
 const OPTIONAL_PARTS = {
   watch: "the service watch",

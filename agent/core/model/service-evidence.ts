@@ -1,5 +1,6 @@
 /**
- * The evidence of the service watch: what clients get, and what probes find. docs/decisions/0033.
+ * The evidence of the service watch: what clients get, and what probes find.
+ * docs/develop/watch-and-rating.md#would-a-move-help.
  */
 import type { Instant } from "../../../base/index.ts";
 import type { NodeName, ResourceId } from "./names.ts";

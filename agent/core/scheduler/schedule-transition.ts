@@ -29,7 +29,7 @@ import { parametersOn } from "./values/resource-values.ts";
  * Decides what the cluster does next: where every resource should be and in which role, and the
  * operations, fencing and clean-up that lead there, ordered so that nothing is ever active where
  * it must not be. A pure function of its input. Everything means what it means in Pacemaker, except
- * where docs/decisions/0009 says otherwise.
+ * where docs/develop/scheduler.md#a-configuration-means-what-it-means-in-pacemaker says otherwise.
  */
 export function scheduleTransition(input: SchedulerInput): Transition {
   return planFrom(readPresent(input));

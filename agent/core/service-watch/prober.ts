@@ -2,7 +2,8 @@
  * Decides which probes a node sends and when, and what their results mean. Probes are rare while
  * all is well. A burst follows a sign in the traffic or a suspicion of either node, and ends.
  *
- * This machine runs beside the agent's own, which hears only of changes: docs/decisions/0033.
+ * This machine runs beside the agent's own, which hears only of changes:
+ * docs/develop/watch-and-rating.md#would-a-move-help.
  */
 import { type Instant, isSameContent } from "../../../base/index.ts";
 import type { ClientReport, WatchFocus } from "../model/index.ts";

@@ -132,7 +132,8 @@ function needsSole({ keepsRecords }: Witness, facts: WitnessFacts): boolean {
 }
 
 /**
- * True if a node that has given up its resources may renew its expired lease (docs/decisions/0075).
+ * True if a node that has given up its resources may renew its expired lease
+ * (docs/develop/witness-and-fencing.md#an-owner-resumes-after-a-gap).
  * A takeover replaces this node's record, so the renewal succeeds only if there has been none.
  */
 function mayResume(state: Witness, now: Instant): boolean {

@@ -1,7 +1,7 @@
 /**
  * Detects records that neither node has written. A clone of a host has the name and credentials of
  * the original, so its records differ only in `life`: the random id, or incarnation, of the
- * writer's heartbeat process (docs/decisions/0076).
+ * writer's heartbeat process (docs/develop/ownership.md#a-copy-of-a-host-is-not-the-host).
  */
 import { type Instant, isSameContent } from "../../../base/index.ts";
 import type { WitnessRecord, WitnessRecords } from "../model/index.ts";

@@ -1,7 +1,8 @@
 /**
  * Two rights need no lease: the record `sole`, and the peer's goodbye. Both keep the peer from
  * taking over until this node writes something else to the store, so a restarted agent inherits
- * them (docs/decisions/0075; the model is test/host/model/witness-resume.pml).
+ * them (docs/develop/witness-and-fencing.md#an-owner-resumes-after-a-gap; the model is
+ * test/host/model/witness-resume.pml).
  *
  *   the guard's record lists the right ──new agent──▶ inherited ──an address is found──▶ kept
  *                                                         └──────no address is found───▶ dropped

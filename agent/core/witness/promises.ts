@@ -1,7 +1,8 @@
 /**
  * While the witness answers neither node, the standby promises that it will not use the witness to
  * take over. The owner of the resources then needs no witness lease, and keeps serving even if the
- * standby fails too (docs/decisions/0028; the model is test/host/model/witness-promise.pml).
+ * standby fails too (docs/develop/witness-and-fencing.md#the-witness; the model is
+ * test/host/model/witness-promise.pml).
  *
  *   owner:    requests ───────────────────▶ relies ──▶ stops relying ──stored──▶ releases
  *                 │                           ▲                                     │

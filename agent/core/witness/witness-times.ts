@@ -1,4 +1,4 @@
-/** The timeouts of the witness protocol. docs/decisions/0028 derives them. */
+/** The witness's timeouts. docs/develop/witness-and-fencing.md#the-witness derives them. */
 import { GUEST_MS, isGuest, leaseEndMaxMs, RESTART_GRACE_MS, shortEchoMs } from "../model/index.ts";
 
 /** The clocks of the two hosts may differ in speed by this much. A bad clock is off by 0.02 %. */

@@ -1,5 +1,6 @@
 /**
- * Finds out whether this host hears anybody on the link of an address (docs/decisions/0085). The
+ * Finds out whether this host hears anybody on the link of an address
+ * (docs/develop/ownership.md#a-host-that-hears-nobody-is-probably-the-one-that-is-cut-off). The
  * kernel sends the ARP or NDP requests, so no process is started during a takeover.
  *
  * A router may forward packets while it answers no request. The kernel then keeps its entry for as

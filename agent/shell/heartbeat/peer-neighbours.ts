@@ -20,7 +20,8 @@ interface Neighbour {
 /**
  * Keeps the neighbour entry of a silent peer. The kernel forgets the hardware address of a host
  * that does not answer, and sends it nothing more: then a link that works one way would fall
- * silent, and the peer could no longer hear that this node is there (docs/decisions/0021).
+ * silent, and the peer could no longer hear that this node is there
+ * (docs/develop/ownership.md#a-link-that-works-in-one-direction).
  * As a side effect, other programs that connect to the lost peer time out instead of getting "no
  * route to host". A host that has booted during a cut knows no address, and asks again only at the
  * peer's first token, because switches limit the rate of ARP requests.

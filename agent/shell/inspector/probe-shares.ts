@@ -1,4 +1,7 @@
-/** Finds the network shares with files of a server that do not answer (docs/decisions/0070). */
+/**
+ * Finds the network shares with files of a server that do not answer
+ * (docs/develop/watch-and-rating.md#a-hanging-disk).
+ */
 import { spawn } from "node:child_process";
 import { isWithin, type Obstacle, shellWord } from "../../../base/index.ts";
 import { blocks } from "../../../linux/obstacles.ts";

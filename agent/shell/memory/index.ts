@@ -1,6 +1,7 @@
 /**
  * Keeps the cluster manager in memory. On a host that runs short of it, the kernel would evict the
- * code of Node.js, and the heartbeats would stand still for seconds (docs/decisions/0087).
+ * code of Node.js, and the heartbeats would stand still for seconds
+ * (docs/develop/processes.md#the-manager-stays-in-memory).
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

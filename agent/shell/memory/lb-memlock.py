@@ -1,4 +1,6 @@
-"""lb-memlock: keeps the program code of other processes in memory (docs/decisions/0087).
+"""lb-memlock: keeps the program code of other processes in memory.
+
+The reasons: docs/develop/processes.md#the-manager-stays-in-memory.
 
 Each line of input has process ids. The answer is "locked" once the pages that those processes have
 used so far are locked, or else the reason why some are not. They stay locked until the input ends.

@@ -1,7 +1,7 @@
 /**
  * Drives the prober of the core: gives it the servers' files and the numbers of each interval, and
  * sends what it orders. While all is well it works on the beat that wakes the agent anyway, and the
- * agent hears nothing: docs/decisions/0033.
+ * agent hears nothing: docs/develop/watch-and-rating.md#would-a-move-help.
  */
 
 import { BlockList, isIP, isIPv6 } from "node:net";

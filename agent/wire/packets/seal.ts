@@ -11,7 +11,7 @@ import { asBuffer } from "./byte-fields.ts";
 /**
  * Versions of packets and messages that this release writes and reads. A release that only adds
  * what older ones can ignore raises `newest`, and keeps writing what they read. A release that
- * older ones cannot understand raises `oldest` (docs/decisions/0018).
+ * older ones cannot understand raises `oldest` (docs/develop/processes.md#protocol-versions).
  */
 export const PROTOCOL_VERSIONS: ProtocolVersions = { oldest: 1, newest: 1 };
 

@@ -1,6 +1,8 @@
 /**
  * Makes a `systemd:` resource with the parameter `ports` a server: a unit, the ports that its
- * processes listen on, and its files (docs/decisions/0092). Without it, the unit is a plain one.
+ * processes listen on, and its files
+ * (docs/develop/site.md#any-server-is-a-unit-its-ports-and-its-files). Without it, the unit is a
+ * plain one.
  */
 import { identifyServer, OCF_STATUS } from "../../../base/index.ts";
 import {

@@ -1,9 +1,9 @@
 /*
- * The gate (agent/core/guard/gate.ts, docs/decisions/0067): lease, echo, promise, sole, goodbye,
- * fencing, maintenance and restarts together. Each exchange may fail at any time, which stands for
- * every cut, and so may each write to the standby's disk. The owner may stop renewing at any time,
- * and then only the kernel removes its address. witness-lease.pml and witness-promise.pml have the
- * messages that are late or cross.
+ * The gate (agent/core/guard/gate.ts, docs/develop/witness-and-fencing.md#the-gate): lease, echo,
+ * promise, sole, goodbye, fencing, maintenance and restarts together. Each exchange may fail at any
+ * time, which stands for every cut, and so may each write to the standby's disk. The owner may stop
+ * renewing at any time, and then only the kernel removes its address. witness-lease.pml and
+ * witness-promise.pml have the messages that are late or cross.
  *
  * Each `#ifdef` is a broken variant, which leaves out one condition.
  */

@@ -1,7 +1,8 @@
 /*
- * The lease at the witness (agent/core/witness, docs/decisions/0028). The owner renews its record;
- * the other host takes over by a write that names the record which it has seen unchanged. A tick is
- * 500 ms. Any query and any answer may be late or lost, and the owner may stop renewing.
+ * The lease at the witness (agent/core/witness, docs/develop/witness-and-fencing.md#the-witness).
+ * The owner renews its record; the other host takes over by a write that names the record which it
+ * has seen unchanged. A tick is 500 ms. Any query and any answer may be late or lost, and the owner
+ * may stop renewing.
  *
  * Broken variants: FORGETS_KERNEL, COUNTS_FROM_ANSWER, WRITES_BLINDLY.
  */

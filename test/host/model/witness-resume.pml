@@ -1,7 +1,8 @@
 /*
- * How an owner goes on after a gap (agent/core/witness, docs/decisions/0075): it resumes a lease
- * that has run out, and its next agent inherits `sole` from the guard's record. The hosts are cut
- * off from each other throughout. The store may lose its data, and any step may never come.
+ * How an owner goes on after a gap (agent/core/witness,
+ * docs/develop/witness-and-fencing.md#an-owner-resumes-after-a-gap): it resumes a lease that has
+ * run out, and its next agent inherits `sole` from the guard's record. The hosts are cut off from
+ * each other throughout. The store may lose its data, and any step may never come.
  *
  * Each `#ifdef` is a broken variant, which leaves out one condition.
  */

@@ -96,7 +96,10 @@ export function disturbStandby(sim: Simulation, dice: Dice): void {
   sim.sparedOwner.end();
 }
 
-/** The limits of docs/decisions/0021: only addresses would move, and no gateway is the witness. */
+/**
+ * The limits of docs/develop/ownership.md#a-link-that-works-in-one-direction: only addresses would
+ * move, and no gateway is the witness.
+ */
 function mustIgnoreDeafPeer({ witness }: Simulation, { active }: Host): boolean {
   if (witness !== null) return witness.isStore;
   return [...active.values()].every(({ resource, ip }) => ip !== null || isCloned(resource));

@@ -89,7 +89,8 @@ function loseData(witness: SimulatedWitness, { sim, dice }: FaultContext): () =>
   const wished = dice.pick(["all", "sinceBackup"] as const);
   witness.backUp();
   return () => {
-    // An older copy hides that a node goes on alone: what docs/decisions/0028 does not cover.
+    // An older copy hides that a node goes on alone: what
+    // docs/develop/witness-and-fencing.md#the-witness does not cover.
     const isWon = sim.hosts.some(({ agent }) => agent?.state().witness?.separation?.won === "sole");
     const how = isWon ? "all" : wished;
     witness.lose(how);

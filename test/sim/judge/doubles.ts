@@ -414,7 +414,8 @@ export class Doubles {
     // Off a segment a start does not ask again, so it rests on the last probe of the host.
     const probeAgeMs = network.path.hasArp ? WAKING_MS : PROBE_AGE_MAX_MS;
     if (isPaused || goesForMs <= probeAgeMs) return true;
-    // Longer if its clock stood too, and the witness has not answered since (decision 0028).
+    // Longer if its clock stood too, and the witness has not answered since
+    // (docs/develop/witness-and-fencing.md#the-witness).
     const isCutOff = witness !== null && witness.answeredAtMs[side] <= resumedAtMs;
     const hasLostTime = isCutOff && clockResumedAtMs === resumedAtMs;
     // Off a segment, an open network does not let the peer ask for the address.

@@ -1,4 +1,5 @@
-// The rules of a handover, in which two hosts hold an address on purpose (docs/decisions/0012).
+// The rules of a handover, in which two hosts hold an address on purpose
+// (docs/develop/moves.md#the-handover).
 
 import { isSuccess } from "../../../agent/core/execution/index.ts";
 import type {
@@ -66,7 +67,8 @@ export class Handovers {
     if (handover && meta?.[DRAIN_META]) handover.drainMs = Number(meta[DRAIN_META]);
     if (operation === "migrate_from" && handover?.phase === "offered") handover.phase = "taking";
     if (operation !== "stop") return;
-    // A node drops in the very event in which it loses its peer (docs/decisions/0012).
+    // A node drops in the very event in which it loses its peer
+    // (docs/develop/moves.md#the-handover).
     if (!this.#sim.meetings.isInRingOfTwo(host) && !this.#sim.checks.areMet()) this.disturb();
     if (handover?.source === host && !handover.isDisturbed) this.#checkFollowed(handover, resource);
     for (const [address, { source, target, phase, isDisturbed }] of this.#open) {

@@ -6,9 +6,14 @@ import type { Host } from "../world/host.ts";
 
 /** Two owners of which one hears the other: docs/reference/split-brain-and-outages.md. */
 export const TWO_OWNERS_MAX_MS = 3000;
-/** An address that no guard renews: docs/decisions/0016. */
+/**
+ * An address that no guard renews: docs/develop/processes.md#a-restart-of-the-agent-moves-nothing.
+ */
 export const HELD_FOR_AGENT_MAX_MS = 12_000;
-/** Time that a fence device has before a witness decides in its place: docs/decisions/0026. */
+/**
+ * Time that a fence device has before a witness decides in its place:
+ * docs/develop/witness-and-fencing.md#fencing.
+ */
 export const FENCING_FIRST_MS = 5000;
 /** Longest pause between two attempts to fence: docs/reference/fencing.md. */
 export const FENCING_RETRY_MS = 60_000;
@@ -34,14 +39,20 @@ export function outageMaxMs({ tokenTimeoutMs, witness, fenceDevice, config }: Si
   return waitsMs.reduce((sum, ms) => sum + ms);
 }
 
-/** How long an answer of the witness counts, and how long its lease runs: docs/decisions/0028. */
+/**
+ * How long an answer of the witness counts, and how long its lease runs:
+ * docs/develop/witness-and-fencing.md#the-witness.
+ */
 export function witnessTimes(tokenTimeoutMs: number): Record<"holdMs" | "leaseMs", number> {
   const holdMs = Math.max(1500, 1.5 * tokenTimeoutMs);
   const addressGoneMs = 1000 * Math.ceil(tokenTimeoutMs / 2000) + 1250;
   return { holdMs, leaseMs: 100 * Math.ceil((1.01 * (holdMs + addressGoneMs)) / 100) };
 }
 
-/** Time for a member to fall silent after a device has reported it off: docs/decisions/0026. */
+/**
+ * Time for a member to fall silent after a device has reported it off:
+ * docs/develop/witness-and-fencing.md#fencing.
+ */
 export function fallsSilentMs(tokenTimeoutMs: number): number {
   return 4 * tokenTimeoutMs + 2000;
 }

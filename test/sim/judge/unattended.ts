@@ -1,4 +1,5 @@
-// Two rules for a host whose agent hangs or is dead (docs/decisions/0007). Both are judged by the
+// Two rules for a host whose agent hangs or is dead
+// (docs/develop/ownership.md#without-an-agent-the-guard-keeps-the-address). Both are judged by the
 // simulated world alone: processes, kernels, disks and the network.
 //
 // Rule 9: it gives its addresses to a peer that can take them.

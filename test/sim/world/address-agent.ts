@@ -1,4 +1,5 @@
-// What resource-agents/ipaddr2 does to a host, its handover included (docs/decisions/0012).
+// What resource-agents/ipaddr2 does to a host, its handover included
+// (docs/develop/moves.md#the-handover).
 
 import type { ActionEnd } from "../../../agent/core/execution/index.ts";
 import type { OperationRequest, ResourceId } from "../../../agent/core/model/index.ts";

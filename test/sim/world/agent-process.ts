@@ -235,7 +235,8 @@ export class AgentProcess {
 
   /**
    * The agent is restarted on purpose: what runs stays for the next one, once operations under way
-   * have ended (docs/decisions/0016). `onEnded` is called when the agent may exit.
+   * have ended (docs/develop/processes.md#a-restart-of-the-agent-moves-nothing). `onEnded` is
+   * called when the agent may exit.
    */
   restart(onEnded: () => void, waitedMs = 0): void {
     const isBusy = isWorkUnderWay(this.#driver.state());

@@ -106,7 +106,10 @@ export class HeartbeatProcess {
     this.life.receive(() => this.#driver.receive(token));
   }
 
-  /** The pipe closed: the agent has ended (docs/decisions/0007). */
+  /**
+   * The pipe closed: the agent has ended
+   * (docs/develop/ownership.md#without-an-agent-the-guard-keeps-the-address).
+   */
   noteAgentGone(): void {
     this.isOrphan = true;
     this.life.after(this.#around.dice.below(3), () => this.#driver.end("inputEnded"));

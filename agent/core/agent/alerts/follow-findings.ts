@@ -1,6 +1,7 @@
 /**
  * Turns the findings of the status into one message when a finding has lasted, and one at its end.
- * The table of codes says which are mailed, and how soon. Source: docs/decisions/0089.
+ * The table of codes says which are mailed, and how soon. Source:
+ * docs/develop/watch-and-rating.md#mail.
  *
  *   absent ──it appears──▶ seen ──it lasts──▶ mailed ──it stays away──▶ ended
  *                            ▲                                            │

@@ -1,6 +1,7 @@
 /**
  * Before a failed deep check counts against this node, the peer runs the same check. If it fails
- * there in the same way, this node is not at fault and a move would not help: docs/decisions/0013.
+ * there in the same way, this node is not at fault and a move would not help:
+ * docs/develop/watch-and-rating.md#deep-checks.
  *
  *   reported ──no node could take over──▶ degraded
  *      ├──an older peer──▶ counts as reported

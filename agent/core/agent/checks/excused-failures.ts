@@ -1,7 +1,7 @@
 /**
  * Failed monitors that a restart would only make worse: the server waits for its disk, or this
  * agent lacks the means to look at it. With `auto-recovery` the resource counts as degraded, and is
- * left running (docs/decisions/0070).
+ * left running (docs/develop/watch-and-rating.md#a-hanging-disk).
  */
 
 import type { Instant } from "../../../../base/index.ts";

@@ -1,7 +1,8 @@
 /**
  * A server that runs on one host, and waits for a network share that hangs only there. Unlike a
  * wait for a local disk, SIGKILL ends this one. So the wait is no longer excused: it becomes a
- * failure that bans this node, and the server moves (docs/decisions/0070).
+ * failure that bans this node, and the server moves
+ * (docs/develop/watch-and-rating.md#a-hanging-disk).
  */
 
 import { type Instant, OCF_STATUS } from "../../../../base/index.ts";

@@ -1,6 +1,7 @@
 /**
- * An exception in an optional part switches off that part only (docs/decisions/0039). The state is
- * immutable and effects are data, so a step that throws has changed nothing.
+ * An exception in an optional part switches off that part only
+ * (docs/develop/processes.md#an-exception-in-an-optional-part-switches-off-that-part-only). The
+ * state is immutable and effects are data, so a step that throws has changed nothing.
  *
  *   running ──exception──▶ off ──backoff──▶ restarted ──stable──▶ running
  *                           ▲───exception─────┘

@@ -1,6 +1,7 @@
 /**
  * Feeds the service watch, and acts on it: steers the probes, keeps the peer informed, logs what
- * clients get, and on the DC passes the verdict to the plan. docs/decisions/0033.
+ * clients get, and on the DC passes the verdict to the plan.
+ * docs/develop/watch-and-rating.md#would-a-move-help.
  */
 
 import { earlier, type Instant } from "../../../../base/index.ts";

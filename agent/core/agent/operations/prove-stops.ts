@@ -1,7 +1,7 @@
 /**
  * With `auto-recovery`, a failed stop ends when the resource's agent sees that nothing of it is
- * left (docs/decisions/0069). That is recorded as a stop. The failure still counts, until
- * `retry-failed.ts` forgets it.
+ * left (docs/develop/scheduler.md#a-failed-stop-that-is-proved-later). That is recorded as a stop.
+ * The failure still counts, until `retry-failed.ts` forgets it.
  *
  *   failed ──every 2 s──▶ looking ──it is gone──▶ stopped
  *      ▲──it is still there──┘└──its agent cannot tell──▶ left to a cleanup

@@ -1,6 +1,7 @@
 /**
  * With the property `auto-recovery`, a node forgets the failures that keep a resource off it, as a
- * cleanup would. The scheduler then does what it always does (docs/decisions/0034).
+ * cleanup would. The scheduler then does what it always does
+ * (docs/develop/scheduler.md#failures-are-forgotten-when-their-cause-has-gone).
  *
  *   barred ──the cause has gone, or the wait is over──▶ forgotten ──it fails again──▶ barred
  *

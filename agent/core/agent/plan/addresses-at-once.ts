@@ -1,7 +1,7 @@
 /**
  * Addresses that are started, stopped or handed over do not wait for one another: one after the
  * other, the members of a large group would be silent, or on both hosts, for seconds
- * (docs/decisions/0029).
+ * (docs/develop/moves.md#many-addresses-move-together).
  */
 
 import { TEXT_BYTES_MAX } from "../../messaging/index.ts";

@@ -1,5 +1,6 @@
 /**
- * A handover completes only when the network has followed (docs/decisions/0040).
+ * A handover completes only when the network has followed
+ * (docs/develop/moves.md#a-move-that-the-network-does-not-follow).
  *
  *   migrate_to ──▶ migrate_from ──followed──▶ stop on the source
  *                       └──declined──▶ stop on the target ──▶ start on the source

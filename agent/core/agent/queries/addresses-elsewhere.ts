@@ -126,7 +126,8 @@ export function mayRepairHere(state: AgentState): boolean {
 
 /**
  * True when a repair need not ask the link: the peer is heard, the nodes agree, the peer is without
- * the address, and the guard has let go of none (docs/decisions/0006).
+ * the address, and the guard has let go of none
+ * (docs/develop/moves.md#a-deleted-address-is-repaired-in-place).
  */
 export function isUncontested(state: AgentState, resource: ResourceId): boolean {
   const { arbitration, ownersView, ceded, letGo } = state;

@@ -1,6 +1,7 @@
 /**
  * Decides whether this node claims a takeover in its heartbeat tokens. A peer that can hear but not
- * send sees the claim, and releases its resources before they start here (docs/decisions/0021).
+ * send sees the claim, and releases its resources before they start here
+ * (docs/develop/ownership.md#a-link-that-works-in-one-direction).
  */
 
 import type { Instant } from "../../../../base/index.ts";

@@ -1,4 +1,7 @@
-/** Planned moves that the network did not follow (docs/decisions/0040). */
+/**
+ * Planned moves that the network did not follow
+ * (docs/develop/moves.md#a-move-that-the-network-does-not-follow).
+ */
 import {
   findNamedPath,
   MAY_DECLINE_META,

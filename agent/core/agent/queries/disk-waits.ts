@@ -1,6 +1,6 @@
 /**
  * Servers that are left to wait for their disk, or for file descriptors or memory, and the
- * addresses that go to the other copy meanwhile (docs/decisions/0070).
+ * addresses that go to the other copy meanwhile (docs/develop/watch-and-rating.md#a-hanging-disk).
  */
 
 import { earliest, type Instant } from "../../../../base/index.ts";

@@ -1,6 +1,6 @@
 /**
  * Decides whether a lost peer has to be fenced before a takeover, and whether the witness has a say
- * (docs/decisions/0026). The evidence for a takeover, strongest first:
+ * (docs/develop/witness-and-fencing.md#fencing). The evidence for a takeover, strongest first:
  *
  * 1. The peer said goodbye, was fenced or confirmed to be off, and has not been heard since.
  * 2. Fencing. If it fails, the witness may decide instead: see `isFencingBacked`.

@@ -1,7 +1,7 @@
 /**
  * A host is isolated if it takes over while no machine on the service network answers it. It is
  * probably the one that is cut off, so it must not make a working owner release its addresses
- * (docs/decisions/0085).
+ * (docs/develop/ownership.md#a-host-that-hears-nobody-is-probably-the-one-that-is-cut-off).
  */
 
 import type { Instant } from "../../../../base/index.ts";

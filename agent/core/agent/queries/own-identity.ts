@@ -1,4 +1,7 @@
-/** Whether the addresses of this host can still show that it is a copy (docs/decisions/0076). */
+/**
+ * Whether the addresses of this host can still show that it is a copy
+ * (docs/develop/ownership.md#a-copy-of-a-host-is-not-the-host).
+ */
 import { isAddressAgent } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { findPrimitive } from "./effective-values.ts";

@@ -1,4 +1,7 @@
-/** Names what makes a plan due, and picks one cause among several (docs/decisions/0060). */
+/**
+ * Names what makes a plan due, and picks one cause among several
+ * (docs/develop/scheduler.md#the-dc-records-why-it-plans).
+ */
 
 import { type Instant, shownValue } from "../../../../base/index.ts";
 import { listRuleAttributes, readText, rulesOf } from "../../configuration/index.ts";

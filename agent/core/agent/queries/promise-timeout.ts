@@ -1,4 +1,7 @@
-/** Whether a promise, or the record `sole`, may end by itself (decision 0028). */
+/**
+ * Whether a promise, or the record `sole`, may end by itself
+ * (docs/develop/witness-and-fencing.md#the-witness).
+ */
 import type { Instant } from "../../../../base/index.ts";
 import { isAddressAgent, type Primitive, readProperty } from "../../model/index.ts";
 import type { AgentState } from "../state/agent-state.ts";

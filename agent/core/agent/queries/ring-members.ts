@@ -65,7 +65,10 @@ export function isMeetingStranger({ identity, meeting }: AgentState): boolean {
   return areStrangers(here, { nodeId: identity.peer.id, hello: peerHello });
 }
 
-/** True while its address suggests that this host is a copy of its node (docs/decisions/0076). */
+/**
+ * True while its address suggests that this host is a copy of its node
+ * (docs/develop/ownership.md#a-copy-of-a-host-is-not-the-host).
+ */
 export function mayBeCopy({ hasForeignAddress, wereBothSeen, wasUnblocked }: AgentState): boolean {
   return hasForeignAddress && !wereBothSeen && !wasUnblocked;
 }
@@ -204,7 +207,10 @@ export function explainUnsteadyPeer(state: AgentState): readonly Finding[] {
 /** Above this number of resources, events and messages are handled in bursts and batches. */
 const FEW_RESOURCES_MAX = 24;
 
-/** True when a move brings so many events that they share their work (docs/decisions/0029). */
+/**
+ * True when a move brings so many events that they share their work
+ * (docs/develop/moves.md#many-addresses-move-together).
+ */
 export function hasManyResources({ localHistory }: AgentState): boolean {
   return localHistory.resources.length > FEW_RESOURCES_MAX;
 }

@@ -1,6 +1,7 @@
 /**
  * The short wait (`witness-fast-takeover`): the owner's guard renews addresses only on a recent
- * echo, so their lifetime runs beside the token timeout instead of after it (docs/decisions/0067).
+ * echo, so their lifetime runs beside the token timeout instead of after it
+ * (docs/develop/witness-and-fencing.md#the-gate).
  */
 import type { Instant } from "../../../../base/index.ts";
 import { isAddressAgent, readProperty } from "../../model/index.ts";

@@ -1,7 +1,7 @@
 /**
  * Self-fencing: a host that cannot stop its resources is reset by its watchdog. If that is enabled
  * and there is no fence device, a takeover waits until a lost peer has certainly been reset
- * (docs/decisions/0030).
+ * (docs/develop/witness-and-fencing.md#watchdogs).
  */
 
 import type { Instant } from "../../../../base/index.ts";

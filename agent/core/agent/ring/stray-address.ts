@@ -32,7 +32,8 @@ export interface SeenAddress {
 
 /**
  * Removes the address if it is surely a stray one. The peer is told when the drop has ended, and
- * announces it again. In doubt the address stays: see docs/decisions/0023.
+ * announces it again. In doubt the address stays: see
+ * docs/develop/moves.md#when-another-machine-has-the-address.
  */
 export function acceptAddress(state: AgentState, seen: SeenAddress, now: Instant): AgentStep {
   if (!isStray(state, seen, now)) return withoutEffects(state);

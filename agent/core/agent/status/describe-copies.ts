@@ -1,4 +1,4 @@
-/** Findings about copies of a host (docs/decisions/0076). */
+/** Findings about copies of a host (docs/develop/ownership.md#a-copy-of-a-host-is-not-the-host). */
 import { type Finding, findingOf, inSentences } from "../../model/index.ts";
 import { hasForeignWriter } from "../../witness/index.ts";
 import { hasPeer } from "../queries/ring-members.ts";

@@ -1,6 +1,6 @@
 /**
  * The one definition of "serving": the node that has an address runs the server that clients ask
- * for there. Source: docs/decisions/0065.
+ * for there. Source: docs/develop/watch-and-rating.md#what-serving-means.
  */
 
 import { groupBy, identifyServer, isSameAddress, isSupportAgent } from "../../../../base/index.ts";

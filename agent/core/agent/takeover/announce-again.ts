@@ -2,7 +2,7 @@
  * Repeats the announcements (gratuitous ARP, or its IPv6 equivalent) of this node's addresses.
  * Switches and neighbours follow the last announcement. A lost peer may have taken an address over,
  * announced it and then gone down, and only the node that still holds the address can correct that
- * (docs/decisions/0024).
+ * (docs/develop/ownership.md#during-and-after-a-partition).
  *
  *   together ──the peer is lost──▶ apart, announcing at intervals ──the nodes have met──▶ together
  */

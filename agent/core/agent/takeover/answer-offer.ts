@@ -1,5 +1,6 @@
 /**
- * Answers the peer's guard when the peer's agent is down (docs/decisions/0007). That guard keeps
+ * Answers the peer's guard when the peer's agent is down
+ * (docs/develop/ownership.md#without-an-agent-the-guard-keeps-the-address). That guard keeps
  * serving, and sends one of two things in its heartbeat tokens: an offer to hand its addresses to
  * this node, or a request to restore addresses that no host has. The answer is in `state.offer`.
  */

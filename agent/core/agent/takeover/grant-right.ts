@@ -1,7 +1,8 @@
 /**
  * With a witness, the guard holds an address only while it has a right to: something must keep the
  * peer from taking over, such as a witness lease or a note on the peer's disk
- * (docs/decisions/0067). This file works out that right, and grants it to the guard.
+ * (docs/develop/witness-and-fencing.md#the-gate). This file works out that right, and grants it to
+ * the guard.
  */
 
 import type { Instant } from "../../../../base/index.ts";

@@ -1,8 +1,9 @@
 /**
  * Maintains the peer's exemptions: what it may keep without a witness lease when the nodes lose
- * each other, and what this node therefore must not start (docs/decisions/0067). They are in
- * `state.peerMark`. They follow the configuration only while both agents have the same one, so
- * neither a later change on this host nor a restart lets a resource start twice.
+ * each other, and what this node therefore must not start
+ * (docs/develop/witness-and-fencing.md#the-gate). They are in `state.peerMark`. They follow the
+ * configuration only while both agents have the same one, so neither a later change on this host
+ * nor a restart lets a resource start twice.
  *
  *   changed ──▶ written to disk ──▶ reported to the peer ──▶ the peer relies on them
  */

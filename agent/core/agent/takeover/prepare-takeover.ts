@@ -1,7 +1,7 @@
 /**
  * With the profile `instant`, the heartbeat process adds the addresses of a crashed peer without
- * waiting for this agent (docs/decisions/0038). The agent simulates that crash in advance, and
- * sends the heartbeat process the addresses that a real takeover would start first.
+ * waiting for this agent (docs/develop/ownership.md#instant). The agent simulates that crash in
+ * advance, and sends the heartbeat process the addresses that a real takeover would start first.
  */
 
 import type { Instant } from "../../../../base/index.ts";

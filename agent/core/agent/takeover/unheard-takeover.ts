@@ -1,7 +1,9 @@
 /**
  * A takeover is "unheard" if the gateway has not answered this host, so that the host does not know
- * whether clients reach it (docs/decisions/0085). It may be the one that is cut off, while the peer
- * is still serving. So it loses the tie-break between two owners, and keeps probing its neighbours.
+ * whether clients reach it
+ * (docs/develop/ownership.md#a-host-that-hears-nobody-is-probably-the-one-that-is-cut-off). It may
+ * be the one that is cut off, while the peer is still serving. So it loses the tie-break between
+ * two owners, and keeps probing its neighbours.
  *
  *   isolated ──another neighbour answers for 1 s──▶ unheard
  *   isolated or unheard ──the gateway answers for 1 s──▶ an ordinary takeover

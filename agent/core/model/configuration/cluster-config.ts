@@ -60,7 +60,7 @@ export const PROFILE_TOKEN_MS = {
 /**
  * The other times of the profile `guest`, in milliseconds. It rides out a pause of 1.5 s. A pause
  * may begin just before a token is due, so only four fifths of the token timeout are left for it:
- * 1680 ms. None of these times is one that the peer relies on (docs/decisions/0043).
+ * 1680 ms. None of these times is one that the peer relies on (docs/develop/ownership.md#guest).
  */
 export const GUEST_MS = {
   /** A lease of 2 s has to outlast this age, a timer's slack, the pause, and the margin. */
@@ -91,7 +91,7 @@ export const TOKEN_TIMEOUT_MIN_MS = 100;
 /**
  * True for a token timeout as short as that of the profile `fast`, which also enables the other
  * shortcut: the wait for a lost peer ends as soon as both the peer and its addresses are silent
- * (docs/decisions/0022).
+ * (docs/develop/ownership.md#one-unanswered-request-proves-nothing).
  */
 export function isQuick(tokenTimeoutMs: number): boolean {
   return tokenTimeoutMs <= PROFILE_TOKEN_MS.fast;
@@ -99,7 +99,8 @@ export function isQuick(tokenTimeoutMs: number): boolean {
 
 /**
  * The times of the profile `instant`, in milliseconds. It is `fast` with more tokens, and a shorter
- * wait for a peer that falls silent on a link that has lost nothing (docs/decisions/0038).
+ * wait for a peer that falls silent on a link that has lost nothing
+ * (docs/develop/ownership.md#instant).
  */
 export const INSTANT_MS = {
   /** Between two tokens while all is well; half of it otherwise. */

@@ -475,7 +475,7 @@ export interface OwnerRank {
 /**
  * The one tie-break between two owners: the one that took over last stays, because the network
  * believes its announcement. An unheard takeover ranks lowest, for the same reason. Among equals
- * the lower id stays (docs/decisions/0005).
+ * the lower id stays (docs/develop/ownership.md#during-and-after-a-partition).
  */
 export function staysBefore(a: OwnerRank, b: OwnerRank): boolean {
   if (a.isUnheard !== b.isUnheard) return b.isUnheard;

@@ -1,4 +1,4 @@
-/** The right of a host to hold its addresses (docs/decisions/0067). */
+/** The right of a host to hold its addresses (docs/develop/witness-and-fencing.md#the-gate). */
 import type { Instant } from "../../../../base/index.ts";
 import type { RingId } from "./ring.ts";
 
@@ -32,7 +32,10 @@ export type RightReason =
   | "adopted"
   | "none";
 
-/** The rights that a new agent takes over from the guard's record (docs/decisions/0075). */
+/**
+ * The rights that a new agent takes over from the guard's record
+ * (docs/develop/witness-and-fencing.md#an-owner-resumes-after-a-gap).
+ */
 export type InheritedRight = Extract<RightReason, "sole" | "goodbye">;
 
 /** True for such a right. */

@@ -84,7 +84,10 @@ export type WitnessAnswer =
     }
   | { readonly kind: "failed"; readonly problem: string };
 
-/** Promises not to take over by the witness, as one node stores them (docs/decisions/0028). */
+/**
+ * Promises not to take over by the witness, as one node stores them
+ * (docs/develop/witness-and-fencing.md#the-witness).
+ */
 export interface StoredPromises {
   /** This node has made the promise to its peer. */
   readonly isGiven: boolean;

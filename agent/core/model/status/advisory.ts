@@ -1,4 +1,7 @@
-/** Findings of readiness that are for people alone. Source: docs/decisions/0091. */
+/**
+ * Findings of readiness that are for people alone. Source:
+ * docs/develop/watch-and-rating.md#ports-of-the-standby.
+ */
 import type { Finding } from "./finding.ts";
 import type { ReadinessStatus } from "./status.ts";
 

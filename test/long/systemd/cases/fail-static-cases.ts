@@ -1,4 +1,7 @@
-/** Faults of lb-cluster itself that leave no host with a working agent (docs/decisions/0007). */
+/**
+ * Faults of lb-cluster itself that leave no host with a working agent
+ * (docs/develop/ownership.md#without-an-agent-the-guard-keeps-the-address).
+ */
 import { monotonicMs, pause } from "../../../lab/clock.ts";
 import { complain, stayed } from "../judge.ts";
 import type { Outcome } from "../outcome.ts";

@@ -1,4 +1,7 @@
-/** Bugs in the parts that a failover does not need (docs/decisions/0039). */
+/**
+ * Bugs in the parts that a failover does not need
+ * (docs/develop/processes.md#an-exception-in-an-optional-part-switches-off-that-part-only).
+ */
 import { monotonicMs } from "../../../lab/clock.ts";
 import {
   ALL_FUNCTIONS,

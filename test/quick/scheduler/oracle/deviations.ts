@@ -1,6 +1,6 @@
 // Where the scheduler may differ from crm_simulate 2.1.5. A case to which a rule applies, and which
 // differs at no other level than those of the rule, counts as agreeing. The reasons at length are
-// in docs/decisions/0009.
+// in docs/develop/scheduler.md#a-configuration-means-what-it-means-in-pacemaker.
 
 import { type Answer, baseName, type ClusterState, coreKeyOf, isCore } from "../corpus/answer.ts";
 import { differences } from "../corpus/compare.ts";
