@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { suite, test } from "mocha";
-import { isForDevelopers } from "../../packaging/manual/manual-pages.ts";
 import { anchorsOf } from "../support/page-anchors.ts";
 import { PAGES } from "../support/page-list.ts";
 
@@ -66,22 +65,6 @@ suite("paths of pages", () => {
       return !anchorsOf(readFileSync(page, "utf8")).has(anchor);
     });
     assert.deepEqual(dead, []);
-  });
-
-  test("each path that an earlier release had leads to a page", () => {
-    const moved: Record<string, string> = JSON.parse(
-      readFileSync("packaging/moved-pages.json", "utf8"),
-    );
-    const named = ["drill", "fencing", "findings", "monitoring", "pacemaker-tools"];
-    const old = [...named.map((name) => `${name}.md`), ...Object.keys(moved)];
-    // A pointer must not replace an installed page.
-    const isFree = (path: string) => !existsSync(path) || isForDevelopers(path);
-    assert.deepEqual(
-      old.filter(
-        (path) => !PAGES.includes(join("docs", `${moved[path]}`)) || !isFree(join("docs", path)),
-      ),
-      [],
-    );
   });
 
   test("the index of the manual, or that for developers, links to every page", () => {

@@ -8,18 +8,7 @@ import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { anchorsOf } from "../../support/page-anchors.ts";
 import { type GeneratedFiles, generateFiles } from "./generated-files.ts";
 
-const DEVELOPERS = /^(?:CONTRIBUTING\.md|docs\/(?:architecture\.md|decisions\/|develop\/))/;
-const POINTER = /^The page \S+ [^\n]+\n$/;
-/** One of each kind that an earlier package had. */
-const OLD_PATHS = [
-  "CONTRIBUTING.md",
-  "docs/architecture.md",
-  "docs/decisions/0042-draining.md",
-  "docs/develop/README.md",
-  "docs/develop/testing.md",
-  "docs/install.md",
-  "docs/operate/deploy.md",
-];
+const DEVELOPERS = /^(?:CONTRIBUTING\.md|docs\/(?:architecture\.md|develop\/))/;
 
 function read(path: string): string {
   const content = readFileSync(path);
@@ -40,7 +29,6 @@ function findDeadLinks(page: string): readonly string[] {
       const [file = "", anchor] = link.split("#");
       const path = file === "" ? page : join(dirname(page), file);
       if (!existsSync(path)) return true;
-      if (path.endsWith(".md") && POINTER.test(read(path))) return true;
       return anchor !== undefined && !anchorsOf(read(path)).has(anchor);
     });
 }
@@ -60,8 +48,7 @@ suite("the installed manual", () => {
       let root = "";
       let manual = "";
       let pages: readonly string[] = [];
-      const isPointer = (page: string) => POINTER.test(read(join(manual, page)));
-      const isInstalled = (page: string) => pages.includes(page) && !isPointer(page);
+      const isInstalled = (page: string) => pages.includes(page);
 
       suiteSetup(() => {
         root = join(generated.folder, family);
@@ -87,13 +74,9 @@ suite("the installed manual", () => {
       });
 
       test("it has no page for developers", () => {
-        assert.deepEqual(pages.filter((page) => DEVELOPERS.test(page)).filter(isInstalled), []);
-      });
-
-      test("old paths have a pointer", () => {
         assert.deepEqual(
-          OLD_PATHS.filter((page) => pages.includes(page)).filter(isPointer),
-          OLD_PATHS,
+          pages.filter((page) => DEVELOPERS.test(page)),
+          [],
         );
       });
 

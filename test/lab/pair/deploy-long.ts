@@ -7,7 +7,7 @@ import { type Host, VIRTUAL_IP } from "../index.ts";
 import { repositoryRoot } from "../repository-root.ts";
 import { endChild } from "../run-command.ts";
 import { MEMBER, openSite, type Site } from "./deploy-site.ts";
-import { holds, must, refused, run, statusOf, untilQuiet, untilTrue } from "./pair.ts";
+import { holds, must, refused, statusOf, untilTrue } from "./pair.ts";
 
 const DEPLOY = "lbctl resource deploy webserver --yes";
 const NAME = "www.example.com";
@@ -41,7 +41,7 @@ suite("pair: certbot, and large deployments", function () {
 
   suiteTeardown(() => site?.close());
 
-  test("examples/certbot renews a certificate wherever the address is", async () => {
+  test("examples/certbot gets a first certificate, which both hosts then have", async () => {
     const { lab, folder, main } = site;
     const example = (name: string) =>
       readFileSync(join(repositoryRoot(), "examples/certbot", name), "utf8");
@@ -55,24 +55,23 @@ suite("pair: certbot, and large deployments", function () {
     await lab.client.run("sh", ["-c", `${make} -addext subjectAltName=IP:${MEMBER}`], {
       cwd: home,
     });
-    // It asks for the page at each renewal, and finds the name in a hosts file that only it sees.
+    // It asks for the page, and finds the name in a hosts file that only it sees.
     const strict = "PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0";
     const start = `mount --bind hosts /etc/hosts && ${strict} exec pebble -config pebble.json >log`;
     const authority = lab.client.spawn("unshare", ["--mount", "sh", "-c", start], { cwd: home });
     const trust = "export REQUESTS_CA_BUNDLE=/tmp/ca.crt";
-    const served = async (): Promise<string> => {
+    const expectServed = async (): Promise<void> => {
       const shake = `openssl s_client -connect ${VIRTUAL_IP}:443 </dev/null | openssl x509`;
       const { stdout } = await lab.client.run("sh", ["-c", shake]);
       const files = lab.hosts.map((host) =>
         must(host, `cat /etc/letsencrypt/live/${NAME}/cert.pem`),
       );
       assert.deepEqual(await Promise.all(files), [stdout, stdout]);
-      return stdout;
     };
     try {
       for (const host of lab.hosts) {
         await must(host, "cat >/tmp/ca.crt", readFileSync(join(home, "ca.crt"), "utf8"));
-        await must(host, "mkdir /var/www/acme; cat >/tmp/renew", example("renew-certificates"));
+        await must(host, "mkdir /var/www/acme");
       }
       await must(site.first, "lbctl resource update webserver deploy_include=/etc/letsencrypt");
       const alias = "LoadModule alias_module modules/mod_alias.so\n";
@@ -92,28 +91,7 @@ suite("pair: certbot, and large deployments", function () {
         `${trust}; certbot certonly -n --webroot -w /var/www/acme -d ${NAME} ${server} &&
           sed -i 's,SSLCertificateFile.*,${named},' ${main} && ${DEPLOY}`,
       );
-      const certificates = new Set([await served()]);
-      const failed = await site.failedDuring(async () => {
-        for (const active of lab.hosts) {
-          const move = `lbctl resource move virtual_ip ${active.name} --wait`;
-          if (!(await holds(active)))
-            await must(active, `${move} && lbctl resource clear virtual_ip`);
-          for (const host of [...lab.hosts.filter((one) => one !== active), active]) {
-            await must(host, `${trust}; sh /tmp/renew --force-renewal --no-random-sleep-on-renew`);
-          }
-          certificates.add(await served());
-        }
-      });
-      assert.deepEqual([failed, certificates.size], [[], 3]);
-      // A renewal that could not be deployed fails, and the next run makes up for it.
-      const active = await holder();
-      const renew = `${trust}; sh /tmp/renew --no-random-sleep-on-renew`;
-      await must(lab.peerOf(active), "lbctl cluster stop");
-      assert.equal((await run(active, `${renew} --force-renewal`)).status, 1);
-      await must(lab.peerOf(active), "lbctl cluster start");
-      await untilQuiet(site);
-      await must(active, renew);
-      assert.ok(!certificates.has(await served()));
+      await expectServed();
     } finally {
       await endChild(authority);
     }

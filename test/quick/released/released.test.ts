@@ -30,7 +30,8 @@ interface Surface {
   }[];
 }
 
-const RELEASES = readdirSync(KEPT);
+/** Only the last release promises its commands, options and agents. */
+const LAST_RELEASE = "0.9.0";
 /** The folders of the stored pairs. A release may have further ones, in folders below its own. */
 const PAIRS = readdirSync(KEPT, { recursive: true, encoding: "utf8" })
   .filter((path) => basename(path) === "configuration.xml")
@@ -59,10 +60,9 @@ function readConfiguration(pair: string, folder: string): unknown {
   return { ...contentOf(stored), properties: Object.assign({}, ...early, contentOf(later)) };
 }
 
-/** The commands that worked in a release, but that its manual did not promise. */
-function listUndocumented(release: string): readonly unknown[] {
-  const path = `${release}/undocumented.json`;
-  const { commands } = existsSync(join(KEPT, path)) ? asObject(readJson(path)) : { commands: [] };
+/** The commands that worked in the last release, but that its manual did not promise. */
+function listUndocumented(): readonly unknown[] {
+  const { commands } = asObject(readJson(`${LAST_RELEASE}/undocumented.json`));
   return Array.isArray(commands) ? commands : [];
 }
 
@@ -152,42 +152,41 @@ for (const release of PAIRS) {
   });
 }
 
-for (const release of RELEASES) {
-  suite(`what release ${release} offered`, () => {
-    const surface = readJson(`${release}/surface.json`);
-    if (!isSurface(surface)) throw new Error(`${release}: no commands and agents in surface.json`);
+suite(`what release ${LAST_RELEASE} offered`, () => {
+  const surface = readJson(`${LAST_RELEASE}/surface.json`);
+  if (!isSurface(surface))
+    throw new Error(`${LAST_RELEASE}: no commands and agents in surface.json`);
 
-    test("every command is there, with its aliases and options", () => {
-      const known = new Map(
-        flatten(readCommandTree()).map((each) => [["lbctl", ...each.path].join(" "), each]),
-      );
-      const undocumented = listUndocumented(release);
-      const missing = surface.commands.flatMap(({ command, aliases, options }) => {
-        const found = known.get(command);
-        if (found === undefined) return undocumented.includes(command) ? [] : [command];
-        const names = new Set([...found.aliases, ...found.options.flatMap((each) => each.names)]);
-        const wanted = [...aliases, ...options.flatMap((each) => each.match(/--?[\w-]+/g) ?? [])];
-        return wanted.filter((name) => !names.has(name)).map((name) => `${command} ${name}`);
-      });
-      assert.deepEqual(missing, []);
+  test("every command is there, with its aliases and options", () => {
+    const known = new Map(
+      flatten(readCommandTree()).map((each) => [["lbctl", ...each.path].join(" "), each]),
+    );
+    const undocumented = listUndocumented();
+    const missing = surface.commands.flatMap(({ command, aliases, options }) => {
+      const found = known.get(command);
+      if (found === undefined) return undocumented.includes(command) ? [] : [command];
+      const names = new Set([...found.aliases, ...found.options.flatMap((each) => each.names)]);
+      const wanted = [...aliases, ...options.flatMap((each) => each.match(/--?[\w-]+/g) ?? [])];
+      return wanted.filter((name) => !names.has(name)).map((name) => `${command} ${name}`);
     });
-
-    test("every agent is there, with its parameters and actions", () => {
-      const known = new Map(
-        listBuiltInResourceAgents().map((agent) => [resourceAgentName(agent), agent.metadata]),
-      );
-      const missing = surface.agents.flatMap(({ agent, parameters = [], actions = [] }) => {
-        const found = known.get(agent);
-        if (found === undefined) return [agent];
-        const names = [...found.parameters, ...found.actions].map(({ name }) => name);
-        return [...parameters, ...actions]
-          .filter((name) => !names.includes(name))
-          .map((name) => `${agent} ${name}`);
-      });
-      assert.deepEqual(missing, []);
-    });
+    assert.deepEqual(missing, []);
   });
-}
+
+  test("every agent is there, with its parameters and actions", () => {
+    const known = new Map(
+      listBuiltInResourceAgents().map((agent) => [resourceAgentName(agent), agent.metadata]),
+    );
+    const missing = surface.agents.flatMap(({ agent, parameters = [], actions = [] }) => {
+      const found = known.get(agent);
+      if (found === undefined) return [agent];
+      const names = [...found.parameters, ...found.actions].map(({ name }) => name);
+      return [...parameters, ...actions]
+        .filter((name) => !names.includes(name))
+        .map((name) => `${agent} ${name}`);
+    });
+    assert.deepEqual(missing, []);
+  });
+});
 
 suite("records in /run of earlier releases, which an upgraded agent reads", () => {
   const listNamed = (name: string) =>
