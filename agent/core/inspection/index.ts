@@ -26,6 +26,6 @@ export {
   listSwitchedOff,
   type StatusFacts,
 } from "./list-findings.ts";
-export { mergeCauses, mergeForMonitoring } from "./merge-causes.ts";
+export { mergeCauses } from "./merge-causes.ts";
 export { type ComparedHosts, compareHosts } from "./merge-site-reports.ts";
 export { findLostOwner, RATING_LEVELS, type Rating, ratePair } from "./rate-pair.ts";

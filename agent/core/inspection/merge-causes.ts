@@ -35,32 +35,22 @@ interface Cause {
 /** Finds one cause among the findings that are left; `resource` is "" for those of the pair. */
 type Rule = (status: StatusFacts, resource: string, all: readonly Finding[]) => Cause | null;
 
+const PAIR_RULES: readonly Rule[] = [
+  ...[findStandstill, findRefusedPeer, findWitness],
+  ...[findWatchdog, findDisk, findSelinux],
+];
+const RESOURCE_RULES: readonly Rule[] = [
+  ...[findApart, findBrokenOnBoth, findRepeated, findBroken],
+  ...[findUndeployed, findBarred, findBlocked],
+];
+
 /** The findings as people should read them, in the same order. */
 export function mergeCauses(status: StatusFacts, findings: readonly Finding[]): readonly Finding[] {
-  return mergeBy(status, findings, {
-    pair: [findStandstill, findRefusedPeer, findWitness, findWatchdog, findDisk, findSelinux],
-    resource: [
-      ...[findApart, findBrokenOnBoth, findRepeated, findBroken],
-      ...[findUndeployed, findBarred, findBlocked],
-    ],
-  });
-}
-
-/** The same for the line of `mon -s`. Scripts search it, so it keeps its released words. */
-export function mergeForMonitoring(status: StatusFacts, findings: readonly Finding[]) {
-  return mergeBy(status, findings, { pair: [], resource: [findApart, findBroken, findUndeployed] });
-}
-
-function mergeBy(
-  status: StatusFacts,
-  findings: readonly Finding[],
-  rules: Readonly<Record<"pair" | "resource", readonly Rule[]>>,
-): readonly Finding[] {
   if (findings.length < 2) return findings;
   let left = findings;
   const shown = new Map<Finding, Finding | null>();
   for (const resource of new Set(["", ...findings.map((one) => one.resource)])) {
-    for (const find of resource === "" ? rules.pair : rules.resource) {
+    for (const find of resource === "" ? PAIR_RULES : RESOURCE_RULES) {
       const cause = find(status, resource, left);
       if (cause === null) continue;
       for (const [at, one] of cause.findings.entries())

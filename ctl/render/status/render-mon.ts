@@ -1,11 +1,12 @@
 /** `lbctl mon`, in the form of `crm_mon`. */
 
-import { mergeForMonitoring, ratePair } from "../../../agent/core/inspection/index.ts";
+import { ratePair } from "../../../agent/core/inspection/index.ts";
 import { type ClusterStatus, isAboutClients } from "../../../agent/core/model/index.ts";
 import { counted, joinSections, titled } from "../listing-parts.ts";
 import { isActive, renderResource, renderResourceList } from "../render-resources.ts";
 import { amissSection } from "./render-readiness.ts";
 import {
+  causesOf,
   clusterSummary,
   failedActions,
   findingsOf,
@@ -66,8 +67,7 @@ export function chosenParts(status: ClusterStatus, options: MonOptions) {
  * One line for monitoring systems: `CLUSTER OK: 2 nodes online, 2 resource instances configured`.
  */
 export function renderMonLine(status: ClusterStatus): { line: string; isOk: boolean } {
-  const merged = mergeForMonitoring(status, findingsOf(status));
-  const findings = merged.filter(({ affects }) => affects !== "nothing");
+  const findings = causesOf(status).filter(({ affects }) => affects !== "nothing");
   // Clients come first, and with the time since when they are not served.
   const troubles = [
     ...findings.filter(isAboutClients).map(({ text }) => text),

@@ -14,6 +14,7 @@ import type { Alert, Primitive } from "../../../agent/core/model/index.ts";
 import { CLUSTER_METRICS, renderMetrics } from "../../../ctl/render/render-metrics.ts";
 import { renderMonLine, renderRatedLine } from "../../../ctl/render/status/render-mon.ts";
 import { judgeStatus } from "../../../ctl/render/status/render-verdict.ts";
+import { findingsOf } from "../../../ctl/render/status/status-sections.ts";
 import { ended as endedLine, exampleEvents } from "../../support/agent/example-events.ts";
 import { EXAMPLE_NOW_MS } from "../../support/ctl/example-status.ts";
 import { listStatuses } from "./examples.ts";
@@ -162,9 +163,17 @@ suite("the rating of a pair", () => {
     assert.equal(after, before);
   });
 
-  test("mon -s keeps its released words for what follows from a cause", () => {
-    const status = describeStatus(stateOf(...BOTH_STANDBY), NOW);
-    assert.match(renderMonLine(status).line, /stopped resource: virtual_ip, .*are in standby/);
+  test("mon -s names the cause, and not what follows from it", () => {
+    const { line } = renderMonLine(describeStatus(stateOf(...BOTH_STANDBY), NOW));
+    assert.match(line, /^CLUSTER WARN: .*are in standby/);
+    assert.doesNotMatch(line, /stopped resource/);
+  });
+
+  test("mon -s warns in every situation with a finding that affects anything", () => {
+    for (const [name, status] of listStatuses()) {
+      const isHarmless = findingsOf(status).every(({ affects }) => affects === "nothing");
+      assert.equal(renderMonLine(status).isOk, isHarmless, name);
+    }
   });
 
   test("the headline, mon -s --critical and the metric agree in every situation", () => {

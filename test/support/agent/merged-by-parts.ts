@@ -1,10 +1,6 @@
 /** Shows that the merging of findings does not depend on their words. */
 import assert from "node:assert/strict";
-import {
-  mergeCauses,
-  mergeForMonitoring,
-  type StatusFacts,
-} from "../../../agent/core/inspection/index.ts";
+import { mergeCauses, type StatusFacts } from "../../../agent/core/inspection/index.ts";
 import type { Finding } from "../../../agent/core/model/index.ts";
 
 const WORDS = ["text", "summary", "fix", "lookAt"];
@@ -16,10 +12,14 @@ export function assertMergedByParts(status: StatusFacts, findings: readonly Find
     JSON.parse(JSON.stringify([status, findings]), (name, value) =>
       WORDS.includes(name) ? make() : value,
     );
-  for (const merge of [mergeCauses, mergeForMonitoring]) {
-    const listKept = (facts: StatusFacts, all: readonly Finding[]) =>
-      merge(facts, all).map((one) => [one.code, one.check, one.node, one.resource, one.affects]);
-    for (const make of [() => `noise ${count++}`, () => ""])
-      assert.deepEqual(listKept(...withWords(make)), listKept(status, findings));
-  }
+  const listKept = (facts: StatusFacts, all: readonly Finding[]) =>
+    mergeCauses(facts, all).map((one) => [
+      one.code,
+      one.check,
+      one.node,
+      one.resource,
+      one.affects,
+    ]);
+  for (const make of [() => `noise ${count++}`, () => ""])
+    assert.deepEqual(listKept(...withWords(make)), listKept(status, findings));
 }
