@@ -10,8 +10,8 @@
 #   --release NAME  the hosts' Debian, 11 to 13, testing, or a code name; 13 unless it is said.
 #               With --installed they install our Node.js where theirs is too old; without it they
 #               use that of this machine. `el`: Debian 13 made like Enterprise Linux, with own steps.
-#   --older FILE    with --installed: an older package of ours, which is upgraded and comes back;
-#               may be repeated. --only-older leaves all other steps out.
+#   --upgrade   with --installed: only the rolling upgrade from the last release, which is built from
+#               the history, and the way back. --with-upgrade adds it to the usual steps.
 #   --playbook  with --installed, on Debian 13: examples/ansible sets the hosts up too
 #   --packages DIR  with --installed: the packages of these sources; built there when it is missing,
 #               and kept. They do not follow later changes of the sources.
@@ -23,7 +23,8 @@
 #   --documents runs the commands of the other pages for operators as they are printed
 #   --init      with --installed or --release el: `lbctl init` and `join` instead of the usual steps.
 #               --steps A,B chooses the steps of unit-caddy, unit-traefik and unit-varnish
-#   --idle      with --installed: measures an idle pair for --seconds N, after --warm SECONDS
+#   --idle      with --installed: measures an idle pair for --seconds N, after --warm SECONDS.
+#               --older FILE measures a second pair, of that package, at the same time
 #   --guest     the second host is emulated, with SELinux enforcing and a watchdog device. Its cases:
 #               selinux-alone, selinux, itco, i6300esb; in selinux-join the first host is emulated too
 #   --vagrant   real Vagrant provisions and drills three containers like Enterprise Linux
@@ -33,7 +34,8 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 release=13
-older=()
+older=
+upgrade=no
 packages=systemd,systemd-sysv,dbus,iproute2,iputils-arping,iputils-ping,apache2,procps,nftables
 
 fail() { printf 'systemd-drill: %s\n' "$*" >&2; exit 2; }
@@ -53,7 +55,9 @@ while [ $# -gt 0 ]; do
     --only-build) only_build=yes ;;
     --installed) installed=yes ;;
     --release) release=${2:?--release needs a name}; shift ;;
-    --older) [ -f "${2:?--older needs a file}" ] || fail "$2: not there"; older+=("$2"); shift ;;
+    --older) [ -f "${2:?--older needs a file}" ] || fail "$2: not there"; older=$2; shift ;;
+    --upgrade) upgrade=yes; arguments+=(--only-upgrade) ;;
+    --with-upgrade) upgrade=yes ;;
     --packages) built=$(readlink -m "${2:?--packages needs a folder}"); shift ;;
     --documents) main=test/long/systemd/documents/main.ts ;;
     --init) main=test/long/systemd/init/main.ts ;;
@@ -65,6 +69,11 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+if [ -n "$older" ] && [[ $main != */idle-main.ts ]]; then fail "--older: expected --idle too"; fi
+if [ "$upgrade" = yes ]; then
+  [ "$installed" = yes ] && [ "$release" != el ] || fail "the upgrade needs --installed, on Debian"
+  bash scripts/package-last-release.sh --check
+fi
 [ "$(id -u)" -eq 0 ] || fail "must be run as root"
 command -v apt-get >/dev/null || fail "needs Debian's mmdebstrap and systemd-container"
 
@@ -215,22 +224,7 @@ build_packages() {
   package_as "$((${version%%.*} + 1)).0.0" "$((newest + 1))" "$((newest + 1))"
 }
 
-# Makes nodejs_VERSION_amd64.deb in a folder, for hosts whose own Node.js is too old. People
-# could install the earliest package there only beside a Node.js of somebody else, at /usr/bin/node.
-package_foreign_node() {
-  local tree=$work/nodejs ours
-  ours=$(ls "$work"/packages/lb-cluster-node_*.deb)
-  dpkg-deb --extract "$ours" "$tree.ours"
-  mkdir -p "$tree/DEBIAN" "$tree/usr/bin" "$tree/opt"
-  mv "$tree.ours/usr/libexec/lb-cluster-node" "$tree/opt/node"
-  ln -s /opt/node/node "$tree/usr/bin/node"
-  printf '%s\n' 'Package: nodejs' "Version: $(dpkg-deb --field "$ours" Version)" \
-    'Architecture: amd64' 'Maintainer: nobody <nobody@localhost>' \
-    'Description: Node.js of somebody else' \
-    >"$tree/DEBIAN/control"
-  dpkg-deb --root-owner-group -Znone --build "$tree" "$1/" >/dev/null
-  rm -rf "$tree" "$tree.ours"
-}
+build_last_release() { bash scripts/package-last-release.sh "$built-last-release.new"; }
 
 # Fetches a server without a built-in agent: a static program, or the packages that the tree lacks.
 fetch_server() {
@@ -277,7 +271,10 @@ if [ "$installed" = yes ] && [ "$release" != el ]; then
     agent/wire/packets/seal.ts)
   built=${built:-$work/built}
   # Beside the tree, which waits for the network and the disk.
-  make_once "$built" build_packages &
+  {
+    make_once "$built" build_packages
+    if [ "$upgrade" = yes ]; then make_once "$built-last-release" build_last_release; fi
+  } &
   child=$!
 fi
 make_once "$tree" build_tree
@@ -305,12 +302,9 @@ if [ "$installed" = yes ]; then
     mkdir -p "$work/packages/servers"
     cp -a "$tree-$server" "$work/packages/servers/$server"
   done
-  # Older packages may have the same name, so each has a folder: released/1, released/2.
-  for place in "${!older[@]}"; do
-    folder=$work/packages/released/$((place + 1))
-    install -D -m 644 -t "$folder" "${older[place]}"
-    if ! has_node; then package_foreign_node "$folder"; fi
-  done
+  # An older package may have the same name as ours, so it has a folder of its own.
+  if [ "$upgrade" = yes ]; then cp -a "$built-last-release" "$work/packages/released"; fi
+  if [ -n "$older" ]; then install -D -m 644 -t "$work/packages/released" "$older"; fi
   arguments+=(--packages "$work/packages")
 elif [ "$guest" = no ]; then
   # What the package installs, laid over the base as a layer of its own.

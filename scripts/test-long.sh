@@ -13,8 +13,9 @@
 #   sim-releases          where those releases recover from two events, this one has to as well
 #   sim-defects           each planted defect has to be found
 #   sim-calm              60 seeds with calm times between faults, some with watchdogs
-#   debian-11, debian-12  the package on two hosts of that release, with the upgrades from the
-#                         released packages where ../shared/released has them
+#   upgrade               from the last release, which is built from the history, and back, under
+#                         load and with a crash of each host while the two releases run
+#   debian-11, debian-12  the package on two hosts of that release, with that upgrade
 #   debian-testing        the package on two hosts of Debian testing
 #   el                    the installation page and the doctor on hosts like Enterprise Linux
 #   init, init-el         `lbctl init`, `join` and the whole life of a pair with each server, on
@@ -55,6 +56,7 @@ count=$#
 if [[ ${2:-} == -* ]]; then count=1; fi
 case ${1:-}/$count in
   systemd/*) exec bash scripts/systemd-drill.sh --installed "${@:2}" ;;
+  upgrade/1) exec bash scripts/systemd-drill.sh --installed --upgrade "${@:2}" ;;
   guest/*) exec bash scripts/systemd-drill.sh --guest "${@:2}" ;;
   corpus/* | oracle/* | cib-export/* | cluster-import/* | packets/* | vagrant/1)
     exec bash "scripts/test-$1.sh" "${@:2}"
@@ -98,7 +100,7 @@ case ${1:-}/$count in
     ;;
 esac
 shopt -s nullglob
-all=(sim sim-watch sim-rating sim-days sim-cures sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling debian-11 debian-12 debian-testing el deploy interruptions
+all=(sim sim-watch sim-rating sim-days sim-cures sim-search sim-settings sim-instant sim-triples sim-mixed sim-releases sim-defects sim-calm rolling upgrade debian-11 debian-12 debian-testing el deploy interruptions
   ansible selinux watchdogs init init-el servers documents docs keepalived npm-git node-22 node-packaged fuzz sites alarms reference site-files long-faults incurable draining programs firewalls vagrant vagrant-containers)
 if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for name in "$@"; do
@@ -106,12 +108,6 @@ for name in "$@"; do
     printf 'test-long: part "%s": expected one of %s\n' "$name" "${all[*]}" >&2
     exit 2
   fi
-done
-
-older=()
-version=$(node -p 'require("./package.json").version')
-for file in ../shared/released/{,*/}lb-cluster_*_all.deb; do
-  if [[ $file != */lb-cluster_"$version"-* ]]; then older+=(--older "$file"); fi
 done
 
 results=() failed=0
@@ -138,7 +134,7 @@ for name in "$@"; do
     init-el) words=(test:long -- systemd --release el --init) ;;
     documents) words=(drill -- systemd --documents) ;;
     ansible) words=(test:long -- systemd --playbook) ;;
-    debian-*) words=(test:long -- systemd --release "${name#debian-}" ${older[@]+"${older[@]}"}) ;;
+    debian-*) words=(test:long -- systemd --release "${name#debian-}" --with-upgrade) ;;
     selinux) words=(test:long -- guest selinux-join selinux-alone selinux) ;;
     watchdogs) words=(test:long -- guest itco i6300esb) ;;
     *) words=(test:long -- "$name") ;;

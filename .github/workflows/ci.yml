@@ -26,6 +26,7 @@ jobs:
           - quick
           - setup host-and-lab
           - setup debian-13
+          - setup upgrade
           - setup packets faults
           - setup oracle-A oracle-B
           - sim sim-hours sim-pairs sim-cuts
@@ -34,7 +35,12 @@ jobs:
       image: node:20-bookworm
       options: --privileged --init
     steps:
+      # The part `upgrade` builds the last release from the history.
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      # The checkout belongs to the runner's user, and the job runs as root.
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run ${{ matrix.parts }}
 
   nightly:

@@ -1,6 +1,6 @@
 // Everything that `.ci/run --all` runs. `run-queue.mjs` describes the members of a part.
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { SHARED } from "./run-all.mjs";
 import {
@@ -15,19 +15,9 @@ import {
 const PURPOSES = ["test", "export", "sign", "systemd"];
 const setUp = (...options) => ["bash", "scripts/setup.sh", ...options, ...PURPOSES];
 const CORPUS = join(SHARED, "scheduler-corpus");
-/** The first release is in that folder itself, and each later one in a folder below it. */
-export const RELEASES = [
-  "32dc421",
-  "75a1bef8",
-  "34cac994",
-  "f7565553",
-  "95316526",
-  "b419b3c2",
-  "7c47e93a",
-  "7c312d45",
-  "85cacd08",
-  "df674357",
-].map((commit, index) => ({ commit, folder: join(SHARED, "released", index === 0 ? "" : commit) }));
+const LAST_COMMIT = readFileSync(new URL("../last-release", import.meta.url), "utf8").slice(0, 8);
+/** The commands and outputs of the last release, with the script that checks them. */
+const LAST_SURFACE = join(SHARED, "released", LAST_COMMIT);
 
 /** The stored pairs that need systemd. */
 const STORED_PAIRS = ["caddy-0.8.0", "caddy", "data", "by-hand", "keepalived"].map(
@@ -35,7 +25,7 @@ const STORED_PAIRS = ["caddy-0.8.0", "caddy", "data", "by-hand", "keepalived"].m
 );
 const WITH_OUTPUTS = ["lab/pair/released-databases", "released-pairs"];
 
-/** Leaves room for one other part: the agent of 0.1.0 gives its address up on a crowded machine. */
+/** Leaves room for one other part. */
 const CALM_PAIR = { ...INSTALLING_PAIR, cores: 1.4 };
 
 /** The simulator needs about half the time on the Node.js of lb-cluster-node that it needs on 20. */
@@ -67,9 +57,9 @@ export function ciParts(work) {
     WITH_OUTPUTS.includes(each.name)
       ? { ...each, command: ["env", `LB_OUTPUTS=${outputs}`, ...each.command] }
       : each;
-  const surface = (release) => [
+  const surface = [
     ...["env", `LB_HELP_CACHE=${join(work, "help")}`],
-    ...["node", "scripts/queue/released-surface.mjs", release],
+    ...["node", "scripts/queue/released-surface.mjs", LAST_SURFACE, outputs],
   ];
   const later = [
     // It counts as the longest, because the pairs with systemd wait for it, and keeps their room.
@@ -81,14 +71,8 @@ export function ciParts(work) {
     simulating("sim-calm", 45, "--seeds 2000101-2000110"),
     simulating("sim", 60, "--hours 1 --focus handover"),
     onSystemd("debian-13", 700, "--release 13"),
-    ...RELEASES.map(({ commit, folder }) => {
-      const files = listPackages(folder);
-      const older = files.flatMap((file) => ["--older", file]);
-      // Before the lab files, so that the pairs with systemd do not end the run one by one.
-      const upgrade = onSystemd(`upgrades/${commit}`, 600, "--only-older", ...older);
-      const isFirstVersion = files.some((file) => file.includes("lb-cluster_0.1.0"));
-      return needing(folder, isFirstVersion ? { ...upgrade, uses: CALM_PAIR } : upgrade);
-    }),
+    // Before the lab files, so that the pairs with systemd do not end the run one by one.
+    onSystemd("upgrade", 600, "--upgrade"),
     onSystemd("first-guide", 650, "--release el first-guide unit-agent"),
     onSystemd("life", 290, "--init life-nginx certbot"),
     onSystemd("any-server", 130, "--init unit-caddy table-caddy --steps recipe"),
@@ -102,11 +86,7 @@ export function ciParts(work) {
     part("docs", 120, COMPUTING, long("docs")),
     part("oracle-A", 60, COMPUTING, long("oracle --count 400 --seed 1 --mix A")),
     part("oracle-B", 60, COMPUTING, long("oracle --count 400 --seed 1 --mix B")),
-    ...RELEASES.map(({ folder }, index) => {
-      const each = needing(folder, part(`commands-${index + 1}`, 35, COMPUTING, surface(folder)));
-      const isLast = index === RELEASES.length - 1;
-      return isLast ? { ...each, command: [...each.command, outputs], after: WITH_OUTPUTS } : each;
-    }),
+    needing(LAST_SURFACE, { ...part("commands", 35, COMPUTING, surface), after: WITH_OUTPUTS }),
     ...hostParts([]),
     ...labParts([]),
   ].map(keepingOutputs);
@@ -127,11 +107,4 @@ export function ciParts(work) {
 
 function isSimulation({ name }) {
   return /^(sim.*|host\/sim)$/.test(name);
-}
-
-function listPackages(release) {
-  const files = existsSync(release) ? readdirSync(release) : [];
-  return files
-    .filter((file) => /^lb-cluster_.*\.deb$/.test(file))
-    .map((file) => join(release, file));
 }

@@ -1,6 +1,5 @@
 // The parts that `.ci/run` runs for every commit. They have to fit into 35 minutes on two cores, so
 // a new part displaces another. `.ci/run --all` runs the rest too.
-import { RELEASES } from "./ci-parts.mjs";
 
 const pair = (...names) => names.map((name) => `lab/pair/${name}`);
 
@@ -20,8 +19,7 @@ export const GATE = [
   // Recovery when a fault has passed.
   "lab/long-faults/short",
   // What is released. `quick` opens the stored state of every release.
-  `upgrades/${RELEASES.at(-1).commit}`,
-  `commands-${RELEASES.length}`,
+  ...["upgrade", "commands"],
   ...pair("released-backup", "released-site", "released-pages"),
   ...pair("released-history", "released-gaps", "released-databases"),
 ];

@@ -5,7 +5,6 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite, suiteSetup, suiteTeardown, test } from "mocha";
-import { KEPT } from "./released/stored-state.ts";
 
 const EVERY_TIME = [
   ...["quick", "guide"],
@@ -49,19 +48,32 @@ suite("the gate of continuous integration", () => {
     assert.deepEqual(outsideOfGate(node("--input-type=module", "--eval", PRINT_GATE).lines), []);
   });
 
-  test("it has ownership, the guards, the guide, the last upgrade and all stored states", () => {
-    const lastUpgrade = all.findLast((name) => name.startsWith("upgrades/")) ?? "none";
+  test("it has ownership, the guards, the guide, the upgrade and all stored states", () => {
     const stored = all.filter((name) => name.startsWith(labPair("released-")));
-    assert.deepEqual(outsideOfGate([...EVERY_TIME, lastUpgrade, ...stored]), []);
+    assert.deepEqual(outsideOfGate([...EVERY_TIME, "upgrade", "commands", ...stored]), []);
   });
 
-  test("--all has every file of the lab, and an upgrade from every release", () => {
+  test("--all has every file of the lab", () => {
     const files = readdirSync("test/lab", { recursive: true, encoding: "utf8" })
       .filter((file) => file.endsWith(".test.ts"))
       .map((file) => `lab/${file.replace(".test.ts", "")}`);
     assert.deepEqual(all.filter((name) => name.startsWith("lab/")).toSorted(), files.toSorted());
-    const upgrades = all.filter((name) => name.startsWith("upgrades/"));
-    assert.equal(upgrades.length, readdirSync(KEPT).length);
+  });
+
+  test("a shallow clone is told in one line that the upgrade needs the history", () => {
+    const script = `git init -q full && cd full && mkdir scripts
+      cp "$0"/scripts/{package-last-release.sh,last-release} scripts/ && git add .
+      commit() { git -c user.name=a -c user.email=a@localhost commit -qam "$1"; }
+      commit first && git rev-parse HEAD >scripts/last-release && commit second
+      bash scripts/package-last-release.sh --check
+      git clone -q --depth 1 "file://$PWD" ../shallow
+      bash ../shallow/scripts/package-last-release.sh packages`;
+    const ended = spawnSync("bash", ["-ec", script, process.cwd()], {
+      cwd: folder,
+      encoding: "utf8",
+    });
+    assert.match(ended.stderr, /^package-last-release: .* shallow; run "git fetch --unshallow"\n$/);
+    assert.equal(ended.status, 2);
   });
 
   test("a part that is asked for by name and cannot run fails", () => {

@@ -42,7 +42,7 @@ async function main(): Promise<void> {
   const [warmMs, forMs] = [wholeNumber(values.warm) * 1000, wholeNumber(values.seconds) * 1000];
   await makeNetwork();
   startBackend();
-  const releases = [values.packages, join(values.packages, "released/1")].filter(existsSync);
+  const releases = [values.packages, join(values.packages, "released")].filter(existsSync);
   const pairs = await Promise.all(releases.map(makeIdlePair));
   await pause(warmMs);
   const [ours = [], older = []] = await Promise.all(

@@ -25,10 +25,10 @@ import {
 import { playBoth } from "./playbook.ts";
 import { provisionBoth, useQuickStart } from "./provision.ts";
 import {
+  crashWhileMixed,
   type Installer,
   install,
   moveByStandby,
-  moveIntoSlice,
   type PackageFile,
   replace,
   tryForeign,
@@ -45,6 +45,8 @@ export interface Step {
 }
 
 const OUR_FOLDERS = "/etc/lb-cluster /var/lib/lb-cluster /var/log/lb-cluster";
+/** The folder with the package of the last release, below that of the packages. */
+const RELEASED = "released";
 const MAIN_HTTPD = "ps -o pid= -C apache2 --sort=start_time | head -n 1";
 /** What docs/reference/packages-and-files.md names; each is there after the installation. */
 const VERSIONS =
@@ -72,7 +74,7 @@ export function stepsWith(
     {
       name: "guide",
       promise: "a cluster in five minutes, each unit ready as promised",
-      run: found,
+      run: (pair) => found(pair),
     },
     {
       name: "standby",
@@ -99,15 +101,18 @@ export function stepsWith(
       run: tryServers,
     },
     UNDER_LOAD,
-    ...upgrade("", present, next),
+    ...upgrade(present, next),
     {
       name: "other-protocol",
       promise: `${foreign.release} of another protocol: both say so, the service stays`,
       run: (pair) => tryForeign(pair, { foreign, present }),
     },
     { name: "remove", promise: "a removal is a planned leave; files stay", run: remove },
-    { name: "purge", promise: "nothing is left of the package", run: purge },
-    ...stepsFromReleased(folder),
+    purgeAs("purge"),
+    ...outsideOfUnits(present),
+    ...(existsSync(join(folder, RELEASED))
+      ? [...stepsFromReleased(folder), purgeAs("released-purge")]
+      : []),
     ...(playbook ? byAnsible(folder) : []),
     {
       name: "provision",
@@ -127,18 +132,35 @@ export function stepsWith(
   ];
 }
 
-/** Each older package in a folder below `released` is upgraded to the next one, and comes back. */
+/** A pair of the recommended form is made with the last release, upgraded and brought back. */
 export function stepsFromReleased(folder: string): readonly Step[] {
   const [, next] = packagesIn(folder, "/packages");
-  const older = join(folder, "released");
-  if (next === undefined || !existsSync(older)) return [];
-  return readdirSync(older)
-    .toSorted()
-    .flatMap((name) =>
-      packagesIn(join(older, name), `/packages/released/${name}`).flatMap((file) =>
-        fromReleased(`released-${name}-`, file, next),
-      ),
-    );
+  const [released] = packagesIn(join(folder, RELEASED), `/packages/${RELEASED}`);
+  if (next === undefined || released === undefined) {
+    throw new Error(`${folder}: the packages of the last and the next release expected`);
+  }
+  // Each crash moves the service, so the second one hits the other host.
+  const crashes = [released, next].map(({ release }, index) => ({
+    name: `crash-${index === 0 ? "older" : "newer"}`,
+    promise: `the active host, with ${release}, loses power: one takeover, and it comes back`,
+    run: (pair: Pair) => crashWhileMixed(pair, release),
+  }));
+  const steps: readonly Step[] = [
+    {
+      name: "pair",
+      promise: `${released.release} as it was released: a pair by the guide`,
+      run: async (pair) => {
+        await installFirst(pair, released);
+        return found(pair);
+      },
+    },
+    ...upgrade(released, next, crashes),
+  ];
+  return steps.map(({ name, promise, run }) => ({
+    name: `released-${name}`,
+    promise,
+    run: (pair) => run({ ...pair, form: "warm" }),
+  }));
 }
 
 /** The packages of a folder, oldest first, with the paths that they have below `seenAs`. */
@@ -153,54 +175,39 @@ export function packagesIn(folder: string, seenAs: string): readonly PackageFile
 }
 
 /** The passive node first, both releases together, the other node, and the whole way back. */
-function upgrade(
-  prefix: string,
-  from: PackageFile,
-  to: PackageFile,
-  upgraded: readonly Step[] = [],
-): readonly Step[] {
+function upgrade(from: PackageFile, to: PackageFile, mixed: readonly Step[] = []): readonly Step[] {
   const onto = (file: PackageFile, which: keyof Parts, how: Installer): Step => {
-    const name = `${prefix}${file === to ? "upgrade" : "back"}-${which}`;
+    const name = `${file === to ? "upgrade" : "back"}-${which}`;
     const promise = `${file.release} on the ${which} node: stays, no request fails`;
     return { name, promise, run: (pair) => replace(pair, { file, which, how }) };
   };
   return [
     onto(to, "passive", "apt"),
     {
-      name: `${prefix}two-releases`,
+      name: "two-releases",
       promise: "both releases in either role, changes from both: moves in order",
       run: useTwoReleases,
     },
+    ...mixed,
     onto(to, "active", "apt"),
-    ...upgraded,
     onto(from, "passive", "dpkg"),
     onto(from, "active", "dpkg"),
   ];
 }
 
-/** A pair of the recommended form, made with an older package, upgraded and brought back. */
-function fromReleased(prefix: string, file: PackageFile, next: PackageFile): readonly Step[] {
+function outsideOfUnits(file: PackageFile): readonly Step[] {
+  const run = async (given: Pair): Promise<Outcome> => {
+    const pair: Pair = { ...given, form: "warm" };
+    await installFirst(pair, file);
+    await found(pair, ["lbctl property set server-units=false"]);
+    return moveIntoUnits(pair);
+  };
   const promise = "the command of doctor moves httpd into its unit, no request fails";
-  // Later releases put the servers of a new pair into their units from the start.
-  const intoUnits =
-    file.release === "0.1.0" ? [{ name: `${prefix}use-units`, promise, run: moveIntoUnits }] : [];
-  // The last release whose agent ran in system.slice.
-  const cure = "the command of doctor moves the agent into its slice, no request fails";
-  const intoSlice =
-    file.release === "0.7.0" ? [{ name: `${prefix}slice`, promise: cure, run: moveIntoSlice }] : [];
-  const steps: readonly Step[] = [
-    {
-      name: `${prefix}pair`,
-      promise: `${file.release} as it was released: a pair by the guide`,
-      run: async (pair) => {
-        await installFirst(pair, file);
-        return found(pair);
-      },
-    },
-    ...upgrade(prefix, file, next, [...intoUnits, ...intoSlice]),
-    { name: `${prefix}purge`, promise: "nothing is left of the package", run: purge },
-  ];
-  return steps.map((step) => ({ ...step, run: (pair) => step.run({ ...pair, form: "warm" }) }));
+  return [{ name: "use-units", promise, run }, purgeAs("use-units-purge")];
+}
+
+function purgeAs(name: string): Step {
+  return { name, promise: "nothing is left of the package", run: purge };
 }
 
 function byAnsible(folder: string): readonly Step[] {
@@ -210,7 +217,7 @@ function byAnsible(folder: string): readonly Step[] {
       promise: "examples/ansible makes a pair of bare hosts; again: nothing changes",
       run: (pair) => playBoth(pair, folder),
     },
-    { name: "ansible-purge", promise: "nothing is left of the package", run: purge },
+    purgeAs("ansible-purge"),
   ];
 }
 
@@ -253,7 +260,7 @@ async function installOnBoth(pair: Pair, file: PackageFile): Promise<Outcome> {
 }
 
 /** The guide's procedure, with systemd's own commands in the place of `lbctl cluster start`. */
-async function found(pair: Pair): Promise<Outcome> {
+async function found(pair: Pair, settings: readonly string[] = []): Promise<Outcome> {
   const [first, second] = pair.machines;
   await pair.recorder.unjudged(() => setUpCluster(pair));
   const startAt = monotonicMs();
@@ -265,7 +272,7 @@ async function found(pair: Pair): Promise<Outcome> {
   const joinedMs = Math.round(monotonicMs() - secondAt);
   const joined = await complainOfJoin(second);
   await pair.recorder.unjudged(async () => {
-    for (const line of guideCommands(pair.form)) await show(pair, first, line);
+    for (const line of [...settings, ...guideCommands(pair.form)]) await show(pair, first, line);
   });
   await untilReady(pair);
   const at = monotonicMs();

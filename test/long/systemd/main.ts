@@ -32,8 +32,8 @@ interface Options {
   readonly hasFenceAgent: boolean;
   /** Whether they are also set up by Ansible. */
   readonly playbook: boolean;
-  /** Only the upgrades from older packages. */
-  readonly isOnlyOlder: boolean;
+  /** Only the upgrade from the last release. */
+  readonly isOnlyUpgrade: boolean;
   /** Only the commands of docs/guide, and what the README shows of a running pair. */
   readonly isGuide: boolean;
   /** The hosts are like Enterprise Linux. */
@@ -58,7 +58,7 @@ function readOptions(): Options {
       packages: { type: "string", default: "" },
       "fence-agent": { type: "boolean", default: false },
       playbook: { type: "boolean", default: false },
-      "only-older": { type: "boolean", default: false },
+      "only-upgrade": { type: "boolean", default: false },
       guide: { type: "boolean", default: false },
       el: { type: "boolean", default: false },
       form: { type: "string", default: "ordered" },
@@ -77,7 +77,7 @@ function readOptions(): Options {
   const steps = {
     playbook,
     hasFenceAgent: values["fence-agent"],
-    isOnlyOlder: values["only-older"],
+    isOnlyUpgrade: values["only-upgrade"],
     isGuide: values.guide,
     isEl: values.el,
   };
@@ -132,14 +132,13 @@ function listSteps(options: Options): readonly Step[] {
   const isCmanGuide = GUIDE_STEPS.some(({ name }) => options.names.includes(name));
   if (options.isGuide) return guideSteps(options.isEl ? EL_HOSTS : debianHosts(packages));
   if (options.isEl) return isCmanGuide ? GUIDE_STEPS : EL_STEPS;
-  return options.isOnlyOlder ? stepsFromReleased(packages) : stepsWith(packages, options);
+  return options.isOnlyUpgrade ? stepsFromReleased(packages) : stepsWith(packages, options);
 }
 
 /** One step after the other; what a step has broken would be blamed on the later ones. */
 async function tryPackages(pair: Pair, options: Options): Promise<boolean> {
   const { isVerbose } = options;
   const steps = choose(listSteps(options), options.names);
-  if (steps.length === 0) throw new Error("--only-older: expected --older FILE too");
   const lines: string[] = [];
   let failed = 0;
   for (const { name, promise, run } of steps) {

@@ -1,7 +1,6 @@
 /** One package in the place of another on a running pair: upgrades, the way back, two at once. */
-import { dirname } from "node:path";
 import { monotonicMs, pause } from "../../lab/clock.ts";
-import { complainOfJoin } from "./cases/all-cases.ts";
+import { complainOfJoin, powerOff } from "./cases/all-cases.ts";
 import { AFTERWARDS_MS, complain, complainOfFailures, moved, stayed } from "./judge.ts";
 import type { Machine } from "./machine.ts";
 import type { Outcome } from "./outcome.ts";
@@ -13,7 +12,6 @@ import {
   statusOn,
   until,
   untilAtRest,
-  untilReady,
   WAIT,
 } from "./pair.ts";
 
@@ -36,9 +34,8 @@ export interface Replacement {
   readonly how: Installer;
 }
 
-/** Where Debian's Node.js is too old, one lies beside the package: ours, or somebody else's. */
-const nodeBeside = (path: string) =>
-  `$(ls ${dirname(path)}/lb-cluster-node_*.deb ${dirname(path)}/nodejs_*.deb 2>/dev/null)`;
+/** Where Debian's Node.js is too old, ours is among the packages. */
+const OUR_NODE = "$(ls /packages/lb-cluster-node_*.deb 2>/dev/null)";
 
 /** Installs a package as operators do; what apt says is shown when it fails. */
 export function install(
@@ -46,7 +43,7 @@ export function install(
   { path }: PackageFile,
   how: Installer = "apt",
 ): Promise<string> {
-  const apt = `apt-get -q -y -o Dpkg::Use-Pty=0 install ${path} ${nodeBeside(path)}`;
+  const apt = `apt-get -q -y -o Dpkg::Use-Pty=0 install ${path} ${OUR_NODE}`;
   const line = how === "apt" ? apt : `dpkg -i ${path}`;
   return show(
     pair,
@@ -109,6 +106,22 @@ export async function useTwoReleases(pair: Pair): Promise<Outcome> {
   };
 }
 
+/** The active host, which has to run this release, loses power beside a host of another one. */
+export async function crashWhileMixed(pair: Pair, release: string): Promise<Outcome> {
+  const { active, passive } = await untilAtRest(pair);
+  const [crashed, survivor] = await Promise.all([active, passive].map(releaseOf));
+  const outcome = await powerOff(pair, { active, passive });
+  return {
+    ...outcome,
+    notes: [`${survivor} took over from ${crashed}`],
+    complaints: [
+      ...outcome.complaints,
+      ...complain(crashed !== release, `${active.name} ran ${crashed}, expected ${release}`),
+      ...complain(crashed === survivor, `both ran ${crashed}`),
+    ],
+  };
+}
+
 /** A package that speaks none of the other's protocols, and `present` again after it. */
 export async function tryForeign(
   pair: Pair,
@@ -147,35 +160,6 @@ export async function tryForeign(
       ),
     ],
   };
-}
-
-/** After an upgrade from 0.7.0 each agent is in its slice, or the doctor's command moves it. */
-export async function moveIntoSlice(pair: Pair): Promise<Outcome> {
-  const { active, passive } = await untilAtRest(pair);
-  const at = monotonicMs();
-  const [notes, complaints]: [string[], string[]] = [[], []];
-  for (const machine of [passive, active]) {
-    const look = async () => {
-      const group = await machine.unitProperty("ControlGroup");
-      const { stdout } = await machine.run(["lbctl", "doctor", "--here"]);
-      const fix = /runs in\s+system\.slice[\s\S]*?fix: (.*)/.exec(stdout)?.[1];
-      return { group, isInSlice: group.startsWith("/lbcluster.slice/"), fix };
-    };
-    const before = await look();
-    notes.push(`${machine.name} was in ${before.group}`);
-    const isWrong = before.isInSlice !== (before.fix === undefined);
-    complaints.push(...complain(isWrong, `${machine.name}: doctor is wrong about ${before.group}`));
-    if (before.fix === undefined) continue;
-    await show(pair, machine, before.fix);
-    await untilReady(pair);
-    const { group, isInSlice, fix } = await look();
-    complaints.push(
-      ...complain(!isInSlice, `${machine.name} is still in ${group}`),
-      ...complain(fix !== undefined, `${machine.name}: doctor still names the command`),
-    );
-  }
-  const figures = pair.recorder.figures(at);
-  return { figures, notes, complaints: [...complaints, ...complainOfFailures(figures)] };
 }
 
 async function releaseOf(machine: Machine): Promise<string> {

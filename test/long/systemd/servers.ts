@@ -84,7 +84,7 @@ export async function tryServers(pair: Pair): Promise<Outcome> {
   };
 }
 
-/** The command that `doctor` names brings the servers of an upgraded pair into their units. */
+/** The command that `doctor` names brings servers into their units. */
 export async function moveIntoUnits(pair: Pair): Promise<Outcome> {
   const { active } = await untilAtRest(pair);
   const findFix = async (): Promise<string | undefined> => {

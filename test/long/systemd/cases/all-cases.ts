@@ -441,7 +441,8 @@ async function reboot(pair: Pair, { active, passive }: Parts): Promise<Outcome> 
   return { ...outcome, notes: [`down after ${downMs} ms, back in the cluster before ${backMs}`] };
 }
 
-async function powerOff(pair: Pair, { active, passive }: Parts): Promise<Outcome> {
+/** The active host loses power, and is booted again after the takeover. */
+export async function powerOff(pair: Pair, { active, passive }: Parts): Promise<Outcome> {
   const before = active.initPid ?? 0;
   const at = active.crash();
   await active.untilGone(before);
@@ -450,11 +451,18 @@ async function powerOff(pair: Pair, { active, passive }: Parts): Promise<Outcome
   );
   await pause(AFTERWARDS_MS);
   await active.boot();
-  const outcome = await moved(pair, { at, active, passive });
-  const complaints = outcome.complaints.filter((text) => !text.startsWith("outage"));
+  const parts = await untilReady(pair);
+  await pause(AFTERWARDS_MS);
+  await pair.recorder.untilServed(1000, LIMIT_MS);
+  const figures = pair.recorder.figures(at);
   return {
-    ...outcome,
-    complaints: [...complaints, ...complainOfOutage(outcome.figures, TAKEOVER_MAX_MS)],
+    figures,
+    notes: [],
+    complaints: [
+      ...complainOfOutage(figures, TAKEOVER_MAX_MS),
+      ...complainOfOwners(figures, [active.name, "-", passive.name]),
+      ...complain(parts.active !== passive, `did not move to ${passive.name}`),
+    ],
   };
 }
 
