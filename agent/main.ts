@@ -11,7 +11,7 @@ import type { NodeSettings } from "./node/node-parts.ts";
 import { openEvents, tellJournal } from "./node/open-events.ts";
 import { runNode } from "./node/run-node.ts";
 import { replayFile } from "./replay-file.ts";
-import { type ClusterDisk, openDisk } from "./shell/cluster-disk.ts";
+import { type ClusterDisk, openDisk, refuseNewerFolder } from "./shell/cluster-disk.ts";
 import { nameProcess, startFileThreads, tuneEngine } from "./shell/engine-settings.ts";
 import { type EventLog, openLog } from "./shell/event-log.ts";
 import { FaultBoundary } from "./shell/fault-boundary.ts";
@@ -77,6 +77,8 @@ function main(): void {
       read.problems.map((problem) => `lb-agent: ${renderProblem(problem)}`),
     );
   }
+  const newer = refuseNewerFolder(folders.stateFolder);
+  if (newer !== null) end(EXIT_REFUSED, [`lb-agent: ${newer}`]);
   const { files } = read;
   const journal = new Journal({
     folder: join(folders.stateFolder, "journal"),

@@ -97,8 +97,7 @@ build_rpm() {
   tar --directory "$work/source" --sort=name --owner=0 --group=0 --numeric-owner --format=gnu \
     --create "$source" | gzip -9n >"$work/$source.tar.gz"
   if ! rpmbuild -bb --define "_topdir $work/rpm" --define "_sourcedir $work" \
-    --define "before_upgrade $PWD/packaging/keep-members" packaging/rpm/lb-cluster.spec \
-    >"$log" 2>&1; then
+    packaging/rpm/lb-cluster.spec >"$log" 2>&1; then
     tail -n 20 "$log" >&2
     fail "rpmbuild failed"
   fi
@@ -110,7 +109,6 @@ build_deb() {
   stage deb "$tree"
   mkdir -m 755 "$tree/DEBIAN"
   for name in postinst prerm postrm; do install -m 755 "packaging/deb/$name" "$tree/DEBIAN/"; done
-  install -m 755 packaging/keep-members "$tree/DEBIAN/preinst"
   install -m 644 packaging/deb/conffiles "$tree/DEBIAN/"
   pack_deb "$tree" packaging/deb/control
   install -D -m 755 -t "$tools/usr/sbin" packaging/pacemaker-tools/*

@@ -11,7 +11,7 @@ import {
 import { type FileHandle, link, open, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { asObject, codeOf, messageOf } from "../../base/index.ts";
-import { statOf } from "../../linux/host-checks/read-files.ts";
+import { readText, statOf } from "../../linux/host-checks/read-files.ts";
 import {
   type CibNotes,
   NO_NOTES,
@@ -31,6 +31,7 @@ import {
   openRecord,
   readCibNotes,
   readLost,
+  refuseNewerRecord,
   SET_ASIDE_NAME,
   sealCib,
   sealCopy,
@@ -80,6 +81,15 @@ export function openDisk(ports: DiskPorts): ClusterDisk {
   } catch (error) {
     throw new Error(`folder "${ports.folder}": ${messageOf(error)}`, { cause: error });
   }
+}
+
+/**
+ * The line that refuses a folder whose configuration has a newer format; null: it has none. Such a
+ * file is not damaged, so the folder must not be opened: an older generation would replace it.
+ */
+export function refuseNewerFolder(folder: string): string | null {
+  const path = join(folder, CIB_FILE);
+  return refuseNewerRecord(path, readText(path));
 }
 
 /** The disk port with what was on disk at the start. */

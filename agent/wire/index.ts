@@ -66,6 +66,7 @@ export {
   readCibNotes,
   readCopiedCib,
   readLost,
+  refuseNewerRecord,
   SET_ASIDE_NAME,
   sealCib,
   sealCopy,

@@ -1,6 +1,7 @@
 /** `lbctl property …`: settings of the whole cluster. */
 
 import { type NameValues, PROPERTIES, readPropertyText } from "../../agent/core/model/index.ts";
+import { findFirstRelease } from "../../migrations/index.ts";
 import type { AgentClient } from "../agent-client/connect.ts";
 import { badUsage, refuseAll, refused } from "../ctl-error.ts";
 import { parseValues, someWords } from "../parse/parse-values.ts";
@@ -65,6 +66,7 @@ function describeProperties(call: Call, names: readonly string[]): void {
   const chosen = PROPERTIES.filter(({ name }) => names.length === 0 || names.includes(name));
   const described = chosen.map(({ newClusters, ...row }) => ({
     ...row,
+    since: findFirstRelease(row.name),
     inNewClusters: newClusters?.value ?? row.default,
   }));
   call.show(described, (facts) =>

@@ -8,17 +8,10 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
 import { REVISIONS_FOLDER } from "../../agent/core/deployment/index.ts";
-import {
-  type FixStep,
-  hasShape,
-  list,
-  object,
-  TEXT,
-  VALUES,
-  type ValueOf,
-} from "../../agent/core/model/index.ts";
+import { type FixStep, hasShape, VALUES } from "../../agent/core/model/index.ts";
 import { parseJson, visibleLine } from "../../base/index.ts";
 import { listFolder, readText } from "../../linux/host-checks/index.ts";
+import { type ChangeRecord, openInitRecord } from "../../migrations/index.ts";
 import {
   copyFormer,
   findTops,
@@ -45,50 +38,22 @@ export const BROUGHT = "brought files";
 const LISTING = "listing.json";
 const COMMAND_MAX_MS = 600_000;
 
-const ENTRY = object({
-  key: TEXT,
-  undo: list(list(TEXT)),
-  reload: list(list(TEXT)),
-  files: list(TEXT),
-  /** The digest of the listing of `files` after the step; "": the step has not ended. */
-  after: TEXT,
-});
-
-const RECORD = object({
-  entries: list(ENTRY),
-  /** The units of the servers that ran before the cluster had them, by resource. */
-  running: VALUES,
-  /** Resources that a run has begun to add. */
-  unfinished: list(TEXT),
-});
-
-type Entry = ValueOf<typeof ENTRY>;
-export type ChangeRecord = ValueOf<typeof RECORD>;
-
-/**
- * The version of the record and of its copies of files. It is an entry without an effect, because
- * release 0.3.0 refuses a record with another member.
- */
-const FORMAT: Entry = { key: "format 1", undo: [], reload: [], files: [], after: "" };
+type Entry = ChangeRecord["entries"][number];
 
 /** Null: neither command has run here. */
 export function readRecord(paths: Paths): ChangeRecord | null {
   const path = recordPath(paths);
   if (!existsSync(path)) return null;
-  const record = parseJson(readFileSync(path, "utf8"));
-  if (hasShape(RECORD, record)) {
-    const format = record.entries.find(({ key }) => key.startsWith("format ")) ?? FORMAT;
-    if (format.key !== FORMAT.key)
-      throw failed(`${path} has ${format.key}; expected ${FORMAT.key}`);
-    return { ...record, entries: record.entries.filter((one) => one !== format) };
-  }
-  throw failed(`${path} is damaged; remove it, and undo the preparation of this host by hand`);
+  const opened = openInitRecord(path, parseJson(readFileSync(path, "utf8")));
+  if (opened.kind === "opened") return opened.value;
+  if (opened.kind === "newer") throw failed(opened.problem);
+  throw failed(`${opened.problem}; remove it, and undo the preparation of this host by hand`);
 }
 
 export function changeRecord(paths: Paths, change: (old: ChangeRecord) => Partial<ChangeRecord>) {
   const old = readRecord(paths) ?? { entries: [], running: {}, unfinished: [] };
   const next = { ...old, ...change(old) };
-  const text = `${JSON.stringify({ ...next, entries: [FORMAT, ...next.entries] }, null, 1)}\n`;
+  const text = `${JSON.stringify(next, null, 1)}\n`;
   if (text === readText(recordPath(paths))) return;
   makeSharedFolder(paths.etc);
   replaceFile(recordPath(paths), text, 0o600);

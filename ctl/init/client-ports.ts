@@ -5,6 +5,7 @@
  */
 import { addressFamily } from "../../base/index.ts";
 import { readListening, readUdpSockets } from "../../linux/host-checks/index.ts";
+import type { ChangeRecord } from "../../migrations/index.ts";
 import type { OpenedPort } from "../doctor/check-exposure.ts";
 import { isSubset } from "../firewall/address-sets.ts";
 import type { HostFirewall } from "../firewall/host-firewall.ts";
@@ -22,7 +23,6 @@ import {
   type SiteAccess,
   toUnnamed,
 } from "../firewall/site-access.ts";
-import type { ChangeRecord } from "./change-record.ts";
 import { type InitStep, type Note, planZones, SERVICES, WEB_PORTS } from "./plan-steps.ts";
 
 /** Ends the key of a step that opens ports for clients. Release 0.9.0 had one step for a zone. */

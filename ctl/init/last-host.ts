@@ -2,13 +2,14 @@
  * The last host of a pair keeps the site. On a host that got the site from a join or a backup, a
  * full undo would bring back the welcome page, so the steps that the site needs are not undone.
  */
+import type { ChangeRecord } from "../../migrations/index.ts";
 import type { Call } from "../commands/call.ts";
 import { findInForce } from "../commands/configuration/kept-configurations.ts";
 import { CtlError, orError } from "../ctl-error.ts";
 import { hasCluster } from "../host/cluster-texts.ts";
 import { isHeldOff, listHolds } from "./await-join.ts";
 import { isAlone } from "./carry-out.ts";
-import { BROUGHT, type ChangeRecord, changeRecord, readRecord } from "./change-record.ts";
+import { BROUGHT, changeRecord, readRecord } from "./change-record.ts";
 import { findPid, findStartingUnit } from "./look-at-servers.ts";
 import { listServers, readPair } from "./read-pair.ts";
 

@@ -2,6 +2,7 @@
 
 import { withoutAdvice } from "../../agent/core/model/index.ts";
 import { isAddressHere } from "../../linux/host-checks/index.ts";
+import type { ChangeRecord } from "../../migrations/index.ts";
 import { forgetAwaitedFiles } from "../../resource-agents/external/unit-server/awaited-files.ts";
 import { commandLine } from "../command-line.ts";
 import type { Call } from "../commands/call.ts";
@@ -11,14 +12,7 @@ import { CtlError, failed, orError } from "../ctl-error.ts";
 import { MoveDeclined } from "../forecast/forecasting-agent.ts";
 import { describeReturn, resumeCertbot, returnCertbot } from "./adopt-certbot.ts";
 import { isAlone, isQuiet, STOPPED, untilStatus } from "./carry-out.ts";
-import {
-  type ChangeRecord,
-  readRecord,
-  removeRecord,
-  runStep,
-  tryEach,
-  undoEntry,
-} from "./change-record.ts";
+import { readRecord, removeRecord, runStep, tryEach, undoEntry } from "./change-record.ts";
 import { planLeaving, SITE_KEPT } from "./last-host.ts";
 import { listAdopted } from "./live-address.ts";
 import { packageOf } from "./look-at-servers.ts";

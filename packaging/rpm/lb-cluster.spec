@@ -73,8 +73,6 @@ names, for scripts, exporters and checks that call them. lbctl answers.
 %install
 cp -a . %{buildroot}/
 
-%pre -f %{before_upgrade}
-
 %post
 %{programs}/selinux-module install || :
 systemd-sysusers lb-cluster.conf >/dev/null 2>&1 || :

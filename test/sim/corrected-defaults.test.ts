@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { stepAgent } from "../../agent/core/agent/index.ts";
 import { applyChanges, firstCib } from "../../agent/core/configuration/index.ts";
-import { type Cib, type NameValues, splitProperties } from "../../agent/core/model/index.ts";
+import { type Cib, type NameValues, withoutProperties } from "../../agent/core/model/index.ts";
 import { ask, FIRST_CHANGES, WARM } from "./faults/workload.ts";
 import { Simulation, TWO_NODE } from "./simulation.ts";
 import { otherSide } from "./world/network.ts";
@@ -17,7 +17,7 @@ function storedWith(values: NameValues): Cib {
   const context = { stamp: { by: "admin", atWallMs: 0 }, nodes: NODES };
   const made = applyChanges(firstCib(NODES), [...FIRST_CHANGES, ...WARM.changes], context);
   assert.ok(made.kind === "changed");
-  const { kept } = splitProperties(made.cib, [TIMEOUT, "protect-edits"]);
+  const kept = withoutProperties(made.cib, [TIMEOUT, "protect-edits"]);
   return { ...kept, properties: { ...kept.properties, ...values } };
 }
 

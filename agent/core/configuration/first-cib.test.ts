@@ -11,7 +11,7 @@ suite("the first configuration of a cluster", () => {
     assert.deepEqual(firstCib(NODES).resourceDefaults, { "resource-stickiness": "1" });
   });
 
-  test("it has the newer properties, under the stamp that older releases begin with", () => {
+  test("its properties are valid, and are no part of its stamp", () => {
     const cib = firstCib(NODES);
     assert.equal(cib.properties["auto-recovery"], "true");
     assert.deepEqual(checkCib(cib, NODES), []);

@@ -38,6 +38,7 @@ export {
 export { type NamedKind, RESOURCES, suggestNames } from "./near-names.ts";
 export {
   descendsFrom,
+  describeUnstamped,
   firstCib,
   hasSameContent,
   listAncestors,
@@ -52,7 +53,6 @@ export {
   listResources,
   unknownResource,
 } from "./resource-tree.ts";
-export { listCorrections, withoutOldDefaults } from "./upgrade-configuration.ts";
 export {
   ALERT_META,
   isCloneAttribute,

@@ -10,11 +10,22 @@ import {
   type LastChange,
   LINEAGE_MAX,
   listShapeProblems,
+  type NameValues,
   type NodeName,
+  PROPERTIES,
   type Problem,
   propertiesOfNewCluster,
-  splitNewer,
+  withDescriptions,
+  withoutProperties,
 } from "../model/index.ts";
+
+/**
+ * The properties that the stamp leaves out. Stored lineages and the peer have stamps without them,
+ * so no existing property may enter or leave this list.
+ */
+const UNSTAMPED_PROPERTIES = PROPERTIES.flatMap(({ name, isNotInPacemaker }) =>
+  isNotInPacemaker && name !== "drift-ignore" ? [name] : [],
+);
 
 /** A CIB, or the problems of the document. */
 export type ParsedCib =
@@ -43,19 +54,44 @@ export function parseCib(value: unknown): ParsedCib {
  */
 export function firstCib(nodes: readonly NodeName[]): Cib {
   const resourceDefaults = { "resource-stickiness": "1" };
-  // Up to 0.9.0 its default is false, and a pair may go back to that release.
+  // An upgrade takes an absent `protect-edits` for one that it has yet to correct.
   const properties = { ...propertiesOfNewCluster(), "protect-edits": "true" };
   return { ...emptyCib(nodes), properties, resourceDefaults };
 }
 
 /**
- * The stamp of a CIB: its version and a digest of all its content but the lineage. Two CIBs with
- * the same stamp are the same configuration, changed last by the same person at the same time.
- * Members that the first release lacks are left out, so that it computes the same stamp.
+ * The stamp of a CIB: its version and a digest of its content. Two CIBs with the same stamp were
+ * changed last by the same person at the same time. The digest leaves out the lineage, and what
+ * `describeUnstamped` covers.
  */
 export function stampOf(cib: Cib): CibStamp {
-  const { lineage: _lineage, ...content } = splitNewer(cib).known;
+  const plain = withDescriptions(withoutProperties(cib, UNSTAMPED_PROPERTIES), () => undefined);
+  const { lineage: _lineage, alerts: _alerts, ...content } = plain;
   return { version: cib.version, digest: digestText(canonicalJson(content)) };
+}
+
+/**
+ * The content that the stamp leaves out, as a hello has it. `newer` is a digest of the alerts and
+ * descriptions. In `properties`, "" stands for an unset one.
+ */
+export function describeUnstamped(cib: Cib): {
+  readonly newer: string;
+  readonly properties: NameValues;
+} {
+  const texts = new Map<string, string>();
+  withDescriptions(cib, ({ id, description }) => {
+    if (description !== undefined) texts.set(id, description);
+    return description;
+  });
+  const members = {
+    ...(cib.alerts && { alerts: cib.alerts }),
+    ...(texts.size > 0 && { descriptions: Object.fromEntries(texts) }),
+  };
+  const values = UNSTAMPED_PROPERTIES.map((name) => [name, cib.properties[name] ?? ""] as const);
+  return {
+    newer: digestText(canonicalJson(Object.keys(members).length === 0 ? null : members)),
+    properties: Object.fromEntries(values),
+  };
 }
 
 /**

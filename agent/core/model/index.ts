@@ -31,6 +31,7 @@ export {
   type SetAsideCopy,
   type UnsharedChange,
 } from "./configuration/change.ts";
+export { hasUnchosenTimeout, markChosenTimeout } from "./configuration/chosen-timeout.ts";
 export {
   CIB,
   CIB_NOTES,
@@ -49,6 +50,7 @@ export {
   renderCibVersion,
   type Tag,
   type Unconfirmed,
+  withoutProperties,
 } from "./configuration/cib.ts";
 export {
   type ClusterConfig,
@@ -67,7 +69,6 @@ export {
   type Transport,
 } from "./configuration/cluster-config.ts";
 export {
-  listPropertiesAfter,
   PROPERTIES,
   type PropertyDefinition,
   type PropertyName,
@@ -98,15 +99,9 @@ export {
   SET_ORDERINGS,
   tellOwnConstraint,
 } from "./configuration/constraint.ts";
+export { withDescriptions } from "./configuration/descriptions.ts";
 export { KEPT_BY } from "./configuration/kept-by.ts";
-export {
-  joinNewer,
-  NEWER_PROPERTIES,
-  type NewerMembers,
-  splitNewer,
-  splitProperties,
-} from "./configuration/newer-members.ts";
-export { knowsProperty, readProperty, readPropertyText } from "./configuration/read-property.ts";
+export { readProperty, readPropertyText } from "./configuration/read-property.ts";
 export {
   type Clone,
   type Group,

@@ -134,7 +134,7 @@ export interface Hello {
   readonly deploys?: true;
   /** Digest of alerts and descriptions, which `stamp` leaves out; an older release lacks them. */
   readonly newer?: string;
-  /** The `NEWER_PROPERTIES` that the sender knows, with their values; "": not set. */
+  /** The properties that `stamp` leaves out, with their values; "": not set. */
   readonly properties?: NameValues;
   /** The sender rolls back unconfirmed changes; an older release does not say so. */
   readonly takesBack?: true;

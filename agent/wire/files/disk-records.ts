@@ -1,20 +1,16 @@
 /** The records of the state folder. */
 import { createHash } from "node:crypto";
-import { asObject, canonicalJson, parseJson } from "../../../base/index.ts";
+import { asObject, canonicalJson, parseJson, refuseNewerFormat } from "../../../base/index.ts";
+import { ENCLOSED_PARTS, upgradeConfiguration } from "../../../migrations/index.ts";
 import {
   CHANGE,
+  CIB,
   CIB_NOTES,
   type Cib,
   type CibNotes,
   type ClusterEvent,
   hasShape,
-  joinNewer,
-  listPropertiesAfter,
-  NEWER_PROPERTIES,
-  type NewerMembers,
   NO_NOTES,
-  splitNewer,
-  splitProperties,
   type UnsharedChange,
 } from "../../core/model/index.ts";
 
@@ -26,7 +22,7 @@ type OpenedRecord =
   | { readonly kind: "good"; readonly content: unknown }
   | { readonly kind: "bad"; readonly problem: string };
 
-/** A record inside another one, under the member `name`. An older release skips it. */
+/** A record inside another one, under the member `name`. A reader of the outer one skips it. */
 export interface Enclosed {
   readonly name: string;
   readonly kind: string;
@@ -92,16 +88,7 @@ export const CIB_FILE = "cib.json";
 /** Older contents that are kept, as `cib-1.json` (the newest) to `cib-50.json`. */
 export const GENERATIONS_MAX = 50;
 
-/** Enclosed records. A release that does not know them skips them and reads the rest. */
-const NEWER = { name: "newer", kind: "lb-cluster-newer-members" } as const;
 const NOTES = { name: "notes", kind: "lb-cluster-cib-notes" } as const;
-const LATER = { name: "later", kind: "lb-cluster-later-properties" } as const;
-
-/**
- * The properties that go into `LATER`. Releases 0.2.0 and 0.3.0 load all that they find in `NEWER`.
- * One that they do not know changes their digest, so a downgrade would be reported as a split.
- */
-const LATER_PROPERTIES = listPropertiesAfter("0.3.0");
 
 /** The name of an older generation, 1 being the newest. */
 export function generationName(number: number): string {
@@ -110,38 +97,33 @@ export function generationName(number: number): string {
 
 /** The text of the file. */
 export function sealCib(cib: Cib, notes: CibNotes): string {
-  const { kept, properties } = splitProperties(cib, LATER_PROPERTIES);
-  const { known, newer } = splitNewer(kept);
-  const more = newer === null ? [] : [{ ...NEWER, content: newer }];
-  const later = kept === cib ? [] : [{ ...LATER, content: properties }];
-  return sealRecord(CIB_KIND, known, ...more, ...later, { ...NOTES, content: notes });
+  return sealRecord(CIB_KIND, cib, { ...NOTES, content: notes });
 }
 
-/** Reads the text of the file. The shape of the content is not checked. */
+/**
+ * Reads the text of the file, of a generation or of a copy, in today's form. A content that has not
+ * the shape of a configuration is returned as it is, so that `parseCib` can say what is wrong.
+ */
 export function openCib(text: string): OpenedRecord {
-  const opened = openWithNewer(text);
-  if (opened.kind === "bad" || !Object.hasOwn(JSON.parse(text), LATER.name)) return opened;
-  const later = openEnclosed(LATER, text);
-  if (later.kind === "bad") return later;
-  const cib = opened.content as Cib;
-  // After a downgrade to this release, the record may have properties that it does not know.
-  const known = Object.entries(later.content as Cib["properties"]).filter(([name]) =>
-    NEWER_PROPERTIES.includes(name),
-  );
-  const properties = { ...cib.properties, ...Object.fromEntries(known) };
-  return { kind: "good", content: { ...cib, properties } };
-}
-
-function openWithNewer(text: string): OpenedRecord {
   const opened = openRecord(CIB_KIND, text);
-  if (opened.kind === "bad" || !Object.hasOwn(JSON.parse(text), NEWER.name)) return opened;
-  const newer = openEnclosed(NEWER, text);
-  if (newer.kind === "bad") return newer;
-  // Both were written by `sealCib`, as their checksums say.
-  return { kind: "good", content: joinNewer(opened.content as Cib, newer.content as NewerMembers) };
+  if (opened.kind === "bad" || !hasShape(CIB, opened.content)) return opened;
+  const outer = asObject(parseJson(text));
+  const parts: Record<string, unknown> = {};
+  for (const { name, kind } of ENCLOSED_PARTS.filter((part) => Object.hasOwn(outer, part.name))) {
+    const part = openEnvelope(kind, outer[name]);
+    if (part.kind === "bad") return part;
+    parts[name] = part.content;
+  }
+  // Their checksums say that a release has written the parts.
+  return { kind: "good", content: upgradeConfiguration(opened.content, parts) };
 }
 
-/** The notes beside the configuration; none from a release that did not write any. */
+/** The line that refuses a record in a newer format, which nobody may replace; null: it is none. */
+export function refuseNewerRecord(file: string, text: string): string | null {
+  return refuseNewerFormat(file, asObject(parseJson(text))["formatVersion"], FORMAT_VERSION);
+}
+
+/** The notes beside the configuration; none if they are absent or damaged. */
 export function readCibNotes(text: string): CibNotes {
   const opened = openEnclosed(NOTES, text);
   return opened.kind === "good" && hasShape(CIB_NOTES, opened.content) ? opened.content : NO_NOTES;
@@ -157,7 +139,7 @@ const LOST = { name: "lost", kind: UNSHARED_KIND } as const;
 /** Names of the files in the agent's folder that are such copies. */
 export const SET_ASIDE_NAME = /^cib\.set-aside-.*\.json$/;
 
-/** The text of a copy; older releases read the configuration in it. */
+/** The text of a copy, with the changes that were lost with it. */
 export function sealCopy(cib: Cib, lost: readonly UnsharedChange[]): string {
   return sealRecord(CIB_KIND, cib, ...(lost.length === 0 ? [] : [{ ...LOST, content: lost }]));
 }
@@ -170,7 +152,7 @@ export function readLost(text: string): readonly UnsharedChange[] {
 
 /** The configuration of a copy, unchecked; null where the file is damaged. */
 export function readCopiedCib(text: string): unknown {
-  const opened = openRecord(CIB_KIND, text);
+  const opened = openCib(text);
   return opened.kind === "good" ? opened.content : null;
 }
 

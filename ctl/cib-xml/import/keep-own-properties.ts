@@ -1,6 +1,8 @@
 /** The properties that Pacemaker does not have, in a configuration that is imported. */
-import { editCib, withoutOldDefaults } from "../../../agent/core/configuration/index.ts";
+
+import { editCib } from "../../../agent/core/configuration/index.ts";
 import { type Cib, PROPERTIES } from "../../../agent/core/model/index.ts";
+import { withoutOldDefaults } from "../../../migrations/index.ts";
 import type { ImportLine } from "./plan-import.ts";
 
 interface Imported {
@@ -10,8 +12,8 @@ interface Imported {
 
 /**
  * Adds those properties of the `present` configuration that the file does not set, because no other
- * cluster manager could have written them. An export of an earlier release loses its unsafe
- * defaults first. `present` is null if no agent was asked.
+ * cluster manager could have written them. The file loses its unsafe defaults first.
+ * `present` is null if no agent was asked.
  */
 export function keepOwnProperties(imported: Imported, present: Cib | null): Imported {
   const { cib, removed } = withoutOldDefaults(imported.cib);
@@ -22,8 +24,7 @@ export function keepOwnProperties(imported: Imported, present: Cib | null): Impo
     .filter(([name]) => isMissing(name));
   const change = { kind: "setProperties", values: Object.fromEntries(kept) } as const;
   const nodes = cib.nodes.map(({ name }) => name);
-  const dropped = removed.map(({ name }): ImportLine => {
-    const text = "has the unsafe default of an earlier release";
+  const dropped = removed.map(({ name, text }): ImportLine => {
     return { kind: "dropped", subject: `property ${name}`, text };
   });
   return {

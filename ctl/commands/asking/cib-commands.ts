@@ -8,6 +8,7 @@ import {
 } from "../../../agent/core/configuration/index.ts";
 import type { Cib, NodeName } from "../../../agent/core/model/index.ts";
 import { canonicalJson, HIDDEN, visibleLine } from "../../../base/index.ts";
+import { upgradeConfiguration } from "../../../migrations/index.ts";
 import type { ImportPlan } from "../../cib-xml/index.ts";
 import { refused, refusedBy } from "../../ctl-error.ts";
 import { hasCluster, readClusterConfig, replaceFile } from "../../host/cluster-texts.ts";
@@ -194,7 +195,7 @@ async function readConfiguration({ terminal }: Session, file: string): Promise<C
     if (tooLarge.length > 0) throw refusedIn(file, tooLarge);
     const parsed = parseCib(given);
     if (parsed.kind === "damaged") throw refusedIn(file, parsed.problems);
-    const { cib } = parsed;
+    const cib = upgradeConfiguration(parsed.cib);
     const nodes = cib.nodes.map(({ name }) => name);
     const problems = checkCib(cib, nodes).filter(({ code }) => UNUSABLE.has(code));
     if (problems.length > 0) throw refusedIn(file, problems);

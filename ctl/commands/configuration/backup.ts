@@ -7,7 +7,6 @@ import {
   hasSameContent,
   nextVersion,
   parseCib,
-  withoutOldDefaults,
 } from "../../../agent/core/configuration/index.ts";
 import { type Cib, hasShape, NO_NOTES, object, TEXT } from "../../../agent/core/model/index.ts";
 import {
@@ -16,9 +15,11 @@ import {
   generationName,
   openRecord,
   parseAuthkeys,
+  refuseNewerRecord,
   sealCib,
 } from "../../../agent/wire/index.ts";
 import { shellWord, visibleLine } from "../../../base/index.ts";
+import { upgradeConfiguration, withoutOldDefaults } from "../../../migrations/index.ts";
 import { CtlError, failed, orError, refuseAll, refused, refusedBy } from "../../ctl-error.ts";
 import { hasUnit } from "../../host/agent-process.ts";
 import {
@@ -128,6 +129,8 @@ export async function restoreBackup(session: Call, file: string): Promise<void> 
   if (problems.length > 0) throw refusedBy(problems);
   await refuseWhileRunning(session);
   refuseUnlessRoot(paths.etc);
+  // A configuration in a newer format stops the restore here, before anything is written.
+  findInForce(paths.lib);
   const { checkSavedHost, hasDeployedFiles, startRestored } = await import(
     "../../init/restore-host.ts"
   );
@@ -191,8 +194,11 @@ async function restoreFiles(
 }
 
 function parseBackup(file: string) {
-  const opened = openRecord(KIND, readTextFile(file, undefined, BYTES_MAX));
+  const text = readTextFile(file, undefined, BYTES_MAX);
+  const opened = openRecord(KIND, text);
   if (opened.kind === "bad") {
+    const newer = refuseNewerRecord(nameOf(file), text);
+    if (newer !== null) throw refused(newer);
     throw refused(
       `${nameOf(file)}: ${opened.problem}; expected a file written by "lbctl config backup"`,
     );
@@ -212,7 +218,15 @@ function parseBackup(file: string) {
   if (!hasShape(TEXTS, texts) || parseAuthkeys(texts.authkey) === null) {
     throw refused(`${nameOf(file)}: contains no cluster files`);
   }
-  return { texts, cib: parsed.cib, revisions: String(revisions), host, access, gaps, acls };
+  return {
+    texts,
+    cib: upgradeConfiguration(parsed.cib),
+    revisions: String(revisions),
+    host,
+    access,
+    gaps,
+    acls,
+  };
 }
 
 /** The existing file, even a damaged one, becomes an older generation, so that nothing is lost. */

@@ -1,6 +1,7 @@
 /** `lbctl config history`, `diff`, `restore` and `confirm`: undoing a change. */
-import { withoutOldDefaults } from "../../../agent/core/configuration/index.ts";
+
 import { type Cib, RELEASE } from "../../../agent/core/model/index.ts";
+import { withoutOldDefaults } from "../../../migrations/index.ts";
 import { badUsage, refused } from "../../ctl-error.ts";
 import { readClusterConfig } from "../../host/cluster-texts.ts";
 import { expectWords, optionalWord } from "../../parse/parse-values.ts";

@@ -9,6 +9,7 @@ import {
   generationName,
   openCib,
   readCibNotes,
+  refuseNewerRecord,
 } from "../../../agent/wire/index.ts";
 import { failed, refused, systemCode, unreachable } from "../../ctl-error.ts";
 
@@ -42,8 +43,10 @@ export function readKept(
   return [inForce, ...[...before.values()].toSorted((a, b) => b.number - a.number)];
 }
 
-/** The configuration in force; null if its file is missing or damaged. */
+/** The configuration in force; null if its file is missing or damaged. Throws if it is newer. */
 export function findInForce(folder: string): KeptConfiguration | null {
+  const newer = refuseNewerRecord(join(folder, CIB_FILE), readKeptText(folder, CIB_FILE) ?? "");
+  if (newer !== null) throw refused(newer);
   return readOne(folder, CIB_FILE);
 }
 

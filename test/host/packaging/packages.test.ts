@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { basename } from "node:path";
-import { setup, suite, suiteSetup, suiteTeardown, teardown, test } from "mocha";
+import { suite, suiteSetup, suiteTeardown, test } from "mocha";
 import { RELEASE } from "../../../agent/core/model/index.ts";
 import { TOOLS } from "../../../ctl/pacemaker-tools/index.ts";
 import { BUILD_MAX_MS, type BuiltPackages, sharedPackages } from "./built-packages.ts";
@@ -50,27 +50,6 @@ mkdir -p %{buildroot}/etc/sysconfig %{buildroot}/usr/share/licenses
 %files
 %dir /etc/sysconfig
 %dir /usr/share/licenses
-`;
-/** All of the first release that an upgrade looks at: the groups that it made. */
-const OLD_RULES = "g haclient -\n";
-const OLD_RPM = `Name: lb-cluster
-Version: 0.0.9
-Release: 1
-Summary: A release without the group haadmin
-License: MIT
-BuildArch: noarch
-%description
-%install
-mkdir -p %{buildroot}/usr/lib/sysusers.d
-echo '${OLD_RULES.trim()}' >%{buildroot}/usr/lib/sysusers.d/lb-cluster.conf
-%files
-/usr/lib/sysusers.d/lb-cluster.conf
-`;
-const OLD_DEB = `Package: lb-cluster
-Version: 0.0.9-1
-Architecture: all
-Maintainer: nobody <nobody@localhost>
-Description: a release without the group haadmin
 `;
 const REPLACED = ["daemon-reload", "is-active lb-agent.service", "try-restart lb-agent.service"];
 const CONFIGURATION = ["/etc/lb-cluster", "/etc/lb-cluster/cluster.yaml"];
@@ -277,67 +256,6 @@ END
       assert.deepEqual(leftBy("dpkg -P lb-cluster", host), LAST_COPIES);
     });
   });
-
-  const formats = [
-    {
-      format: "RPM",
-      makeOld: `rpm --initdb; rpm -e --nodeps lb-cluster 2>/dev/null
-        cat >/tmp/old.spec <<'END' && rpmbuild -bb --define '_rpmdir /tmp' /tmp/old.spec
-${OLD_RPM}
-END
-        rpm -i /tmp/noarch/lb-cluster-0.0.9-1.noarch.rpm`,
-      install: () => `rpm -U --nodeps --force /files/${basename(built.rpm)}`,
-      remove: "rpm -e --nodeps lb-cluster",
-    },
-    {
-      format: "Debian package",
-      makeOld: `mkdir -p /tmp/old/DEBIAN /tmp/old/usr/lib/sysusers.d
-        echo '${OLD_RULES.trim()}' >/tmp/old/usr/lib/sysusers.d/lb-cluster.conf
-        cat >/tmp/old/DEBIAN/control <<'END' && dpkg-deb -b /tmp/old /tmp/old.deb
-${OLD_DEB}
-END
-        dpkg -i /tmp/old.deb`,
-      install: () => `dpkg --no-triggers -i /files/${basename(built.deb)}`,
-      remove: "dpkg -P lb-cluster",
-    },
-  ];
-  for (const { format, makeOld, install, remove } of formats) {
-    suite(`who may change the cluster after an upgrade by the ${format}`, () => {
-      let host: Overlay;
-      const members = () => host.must("getent group haadmin | cut -d: -f4").trim();
-
-      setup(() => {
-        host = new Overlay();
-        host.must(`for group in haadmin haclient; do groupdel -f $group 2>/dev/null; done
-          groupadd haclient && useradd -M -G haclient nina && useradd -M -g haclient olga`);
-      });
-
-      teardown(() => host.close());
-
-      test("members of haclient keep that, and whoever joins later only reads", () => {
-        host.must(`{ ${makeOld}; } 2>&1`);
-        const said = host.must(`${install()} 2>&1`, built.folder);
-        assert.match(said, /lb-cluster: members of haclient are in haadmin too .*: nina olga\n/);
-        assert.equal(members(), "nina,olga");
-        host.must("useradd -M -G haclient zoe");
-        assert.doesNotMatch(host.must(`${install()} 2>&1`, built.folder), /haadmin/);
-        assert.equal(members(), "nina,olga");
-      });
-
-      test("a group that is there already stays as it is, and that is said", () => {
-        host.must(`{ ${makeOld}; } 2>&1; groupadd haadmin && gpasswd -a olga haadmin`);
-        const said = host.must(`${install()} 2>&1`, built.folder);
-        assert.match(said, /stays as it is. Members of haclient: nina olga\n/);
-        assert.equal(members(), "olga");
-      });
-
-      test("a new installation gives it to nobody", () => {
-        host.must(`${install()} 2>&1`, built.folder);
-        assert.equal(members(), "");
-        host.must(`${remove} 2>&1`);
-      });
-    });
-  }
 
   test("lb-cluster-cockpit has the page, and Cockpit finds it", () => {
     const query = ["-qlp", built.cockpitRpm];

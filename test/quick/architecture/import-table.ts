@@ -289,7 +289,8 @@ const IMPORT_TABLE: readonly Row[] = [
 const TESTS_MAY_IMPORT = ["node:", "library:mocha", "library:fast-check", "test/"];
 
 /** Folders that open stores, and so may import `migrations/` besides what their row allows. */
-const OPENS_STORES = /^(?:agent\/(?:node|recording|shell|wire)|ctl|site(?!\/plan\/)|test)\//;
+const OPENS_STORES =
+  /^(?:agent\/(?:core\/agent|node|recording|shell|wire)|ctl|site(?!\/plan\/)|test)\//;
 
 /** Folders whose files other than `index.ts` are private to them. */
 const MODULES =

@@ -7,7 +7,7 @@ import { type Finding, findingAt, isTest, type SourceFile } from "./source.ts";
 /** Files that handle all properties in the same way, whatever they mean. */
 const GENERIC = [
   "agent/core/model/configuration/read-property.ts",
-  "agent/core/agent/queries/ring-members.ts",
+  "agent/core/configuration/parse-cib.ts",
 ];
 
 /** Names that only CIB files of Pacemaker have. They cannot be set, so they have no row. */

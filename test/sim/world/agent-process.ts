@@ -28,7 +28,7 @@ import {
   type Cib,
   listPrimitives,
   requestsOfStart,
-  splitProperties,
+  withoutProperties,
 } from "../../../agent/core/model/index.ts";
 import { type Driver, openDriver } from "../../../agent/driver/index.ts";
 import type { Clock } from "../../../agent/ports/index.ts";
@@ -596,5 +596,5 @@ function withoutRecovery(cib: Cib): Cib {
     "service-watch",
     "witness-fast-takeover",
   ];
-  return splitProperties(cib, unset).kept;
+  return withoutProperties(cib, unset);
 }

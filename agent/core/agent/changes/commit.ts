@@ -14,7 +14,6 @@ import {
 } from "../../configuration/index.ts";
 import { CLUSTER, renderSeconds } from "../../journal/index.ts";
 import {
-  type ApiReply,
   type ApiRequest,
   type Change,
   type Cib,
@@ -30,14 +29,11 @@ import type { PeerMessage } from "../../replication/index.ts";
 import { listUnmanaged } from "../queries/ask-scheduler.ts";
 import { warnOfUnusedEntries } from "../queries/inspected.ts";
 import {
-  cibForPeer,
-  cibFromPeer,
   countVotes,
   hasPeer,
   isDcHere,
   isMeetingOver,
   isMeetingStranger,
-  refuseForPeer,
 } from "../queries/ring-members.ts";
 import { CONFIRM, namesOf } from "../queries/unconfirmed.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
@@ -105,7 +101,7 @@ export function noteWrittenHere(
   const written = { ...state, diskProblem: problem, isCibUnwritten: problem !== null, openCommit };
   // Before the meeting is over the peer may have a newer configuration; the hellos decide that.
   const isAlone = !hasPeer(state) || !isMeetingOver(state);
-  const cib = cibForPeer(state, open.next);
+  const { next: cib } = open;
   const message = { kind: "cib", commitId: open.writeId, cib, notes: open.cibNotes } as const;
   if (problem !== null) {
     const isPeerAble = !isAlone && state.meeting.peerHello?.storesOnlyCopy === true;
@@ -256,12 +252,11 @@ export function changesAfterRing({
 /** The DC's configuration has arrived: it is written first, then adopted and acknowledged. */
 export function acceptCib(
   state: AgentState,
-  given: PeerMessage & { readonly kind: "cib" },
+  message: PeerMessage & { readonly kind: "cib" },
   now: Instant,
 ): AgentStep {
-  const message = { ...given, cib: cibFromPeer(state, given.cib) };
   // Versions of two clusters that were set up separately cannot be compared.
-  const isFirstOfStranger = given.commitId === SYNC_COMMIT_ID && isMeetingStranger(state);
+  const isFirstOfStranger = message.commitId === SYNC_COMMIT_ID && isMeetingStranger(state);
   const isOlder =
     !isFirstOfStranger && compareCibVersion(message.cib.version, state.cib.version) < 0;
   if (state.dc !== state.identity.peer.name || isOlder) {
@@ -311,8 +306,6 @@ export function finishAdopting(state: AgentState, problem: string | null, now: I
  */
 function askAgain(state: AgentState, change: UnsharedChange, now: Instant): AgentStep {
   const { changes, by, command, at } = change;
-  // An older peer cannot store alerts, so they were kept here and are not lost.
-  if (refuseForPeer(state, changes) !== null) return withoutEffects(state);
   const request: ApiRequest = {
     kind: "apply",
     changes: changes.map(waitAgain),
@@ -493,15 +486,4 @@ function takeBack(state: AgentState, now: Instant): Commit | undefined {
     asked: { command, at: takesBack.until },
     takesBack,
   };
-}
-
-/** The refusal of changes that the peer could not take back; null: it can, or is not there. */
-export function refuseUnconfirmed(state: AgentState, changes: readonly Change[]): ApiReply | null {
-  const { peerHello } = state.meeting;
-  const isAsked = changes.some(({ kind }) => /^(await|confirm)/.test(kind));
-  if (!isAsked || !hasPeer(state) || peerHello === null || peerHello.takesBack === true)
-    return null;
-  const { name } = state.identity.peer;
-  const text = `${name} runs an older release, which cannot take changes back; update it first`;
-  return { kind: "failed", text };
 }

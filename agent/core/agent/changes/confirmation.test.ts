@@ -3,11 +3,10 @@ import { suite, test } from "mocha";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { exampleCreate } from "../../../../test/support/configuration/example-create.ts";
 import { type Change, renderFinding } from "../../model/index.ts";
-import type { Hello } from "../../replication/index.ts";
 import { explainUnconfirmed } from "../queries/unconfirmed.ts";
 import { type AgentState, initialAgent } from "../state/agent-state.ts";
 import type { Commit } from "../state/changes-part.ts";
-import { applyCommit, refuseUnconfirmed, waitAgain, withNotes } from "./commit.ts";
+import { applyCommit, waitAgain, withNotes } from "./commit.ts";
 
 const AWAIT: Change = { kind: "awaitConfirmation", withinMs: 60_000, until: "10:41" };
 const prioritize = (id: string): Change => ({
@@ -97,26 +96,5 @@ suite("changes that wait for a confirmation", () => {
       const again = initialAgent({ ...EXAMPLE_START, cib, cibNotes }, 0, wallMs);
       assert.equal(again.takeBackAt, takeBackAt);
     }
-  });
-
-  test("they are refused while the other node runs a release that cannot take them back", () => {
-    const rest = { hasPeer: true, reason: "joined", peerIncarnation: null } as const;
-    const ring = { ring: { representative: 1, seq: 1 }, ...rest };
-    const hello: Hello = {
-      kind: "hello",
-      stamp: { version: start.cib.version, digest: "" },
-      memberForMs: 0,
-      wasDc: false,
-      active: [],
-      history: { node: "ip2", resources: [], failcounts: [], attributes: {} },
-      release: "0.1.0",
-    };
-    const state = { ...start, ring, meeting: { ...start.meeting, peerHello: hello } };
-    const told = (one: AgentState) => refuseUnconfirmed(one, [AWAIT]);
-    const text = "ip2 runs an older release, which cannot take changes back; update it first";
-    assert.deepEqual(told(state), { kind: "failed", text });
-    const knowing: Hello = { ...hello, takesBack: true };
-    assert.equal(told({ ...state, meeting: { ...state.meeting, peerHello: knowing } }), null);
-    assert.equal(told(start), null, "a node alone asks nobody");
   });
 });

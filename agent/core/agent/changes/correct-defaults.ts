@@ -1,6 +1,6 @@
-/** The DC corrects the defaults of earlier releases, once both nodes are upgraded. */
+/** The DC makes the corrections of `migrations/`, once both nodes are upgraded. */
 import type { Instant } from "../../../../base/index.ts";
-import { listCorrections } from "../../configuration/index.ts";
+import { describeCorrections, listCorrections } from "../../../../migrations/index.ts";
 import { CLUSTER } from "../../journal/index.ts";
 import { readProperty } from "../../model/index.ts";
 import { hasFencing } from "../queries/fencing-due.ts";
@@ -34,7 +34,7 @@ export function settleCorrections(state: AgentState, now: Instant): AgentStep {
     changes: [{ kind: "setProperties", values }],
     by: CLUSTER,
     atWallMs: now + state.wallAheadMs,
-    asked: { command: `corrects the defaults of an earlier release: ${texts.join("; ")}`, at: "" },
+    asked: { command: describeCorrections(texts), at: "" },
   };
   return withoutEffects({ ...state, commits: [commit], upgradeTriedFor: cib.version });
 }

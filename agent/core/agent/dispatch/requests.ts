@@ -12,7 +12,7 @@ import {
   renderProblem,
 } from "../../model/index.ts";
 import { acceptAsideOrder } from "../aside/settle-asides.ts";
-import { enqueueCommit, refuseUnconfirmed } from "../changes/commit.ts";
+import { enqueueCommit } from "../changes/commit.ts";
 import { forward, isOfNode, planChanges } from "../changes/plan-changes.ts";
 import { beginReload } from "../changes/reload.ts";
 import { beginCheck } from "../checks/check-now.ts";
@@ -37,7 +37,7 @@ import {
 } from "../operations/local-operations.ts";
 import { beginStopping } from "../operations/stopping.ts";
 import { isDraining } from "../queries/drains.ts";
-import { hasPeer, isDcHere, refuseForPeer } from "../queries/ring-members.ts";
+import { hasPeer, isDcHere } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import type { Asker } from "../state/asker.ts";
 import type { Purpose } from "../state/operations-part.ts";
@@ -73,10 +73,7 @@ export function acceptRequest(
   if (request.kind === "getStatus") return answerStatus(state, asker, now);
   if (request.kind === "getCib") return answer(state, asker, { kind: "cib", cib: state.cib }, now);
   if (request.kind === "stepAside") return acceptAsideOrder(state, { requestId, ...request }, now);
-  const unknown =
-    request.kind === "apply"
-      ? (refuseForPeer(state, request.changes) ?? refuseUnconfirmed(state, request.changes))
-      : refuseClusterFile(state, request);
+  const unknown = request.kind === "apply" ? null : refuseClusterFile(state, request);
   if (unknown !== null) return answer(state, asker, unknown, now);
   if (request.kind === "apply" && request.isDryRun) {
     return answer(state, asker, planChanges(state, request, now), now);

@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import { EXAMPLE_ADDRESS } from "../../../../test/support/agent/example-address.ts";
-import { EXAMPLE_HELLO } from "../../../../test/support/agent/example-hello.ts";
 import { EXAMPLE_RECORD } from "../../../../test/support/agent/example-record.ts";
 import { EXAMPLE_START } from "../../../../test/support/agent/example-start.ts";
 import { emptyCib, type NameValues, type NodeHistory } from "../../model/index.ts";
@@ -83,14 +82,5 @@ suite("the duties of a node for an address", () => {
       describeConnectionDuties(stateOf("start", "", properties), 1),
     );
     assert.deepEqual([plain?.holdsFor, held?.holdsFor], [null, []]);
-  });
-
-  test("only a peer that can reset connections gets their list", () => {
-    const state = stateOf("start", "");
-    const isTold = (properties: NameValues): boolean => {
-      const meeting = { ...state.meeting, peerHello: { ...EXAMPLE_HELLO, properties } };
-      return describeConnectionDuties({ ...state, meeting }, 1).tellsPeer;
-    };
-    assert.deepEqual([isTold({}), isTold({ "reset-connections": "boolean" })], [false, true]);
   });
 });

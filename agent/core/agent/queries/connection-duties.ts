@@ -1,6 +1,6 @@
 /** What this node does for the connections of clients: docs/reference/servers.md. */
 
-import { knowsProperty, type ResourceId, readProperty } from "../../model/index.ts";
+import { type ResourceId, readProperty } from "../../model/index.ts";
 import { listPrimitivesFor } from "../../scheduler/index.ts";
 import type { AgentState } from "../state/agent-state.ts";
 import { hasSucceeded, isActive, listActiveIds, newestRecord } from "./active.ts";
@@ -52,7 +52,7 @@ export function describeConnectionDuties(state: AgentState, wallMs: number): Con
     holdsFor: holds ? listActiveIds(localHistory).filter((id) => !ids.has(id)) : null,
     peerAddresses: listPeerAddresses(state),
     resets,
-    tellsPeer: resets && hasPeer(state) && knowsProperty(meeting.peerHello, "reset-connections"),
+    tellsPeer: resets && hasPeer(state) && meeting.peerHello !== null,
   };
 }
 

@@ -5,7 +5,6 @@ import { readBoolean } from "../../configuration/index.ts";
 import type { DeployedServer } from "../../deployment/index.ts";
 import {
   type Change,
-  knowsProperty,
   listClusterMounts,
   type ResourceId,
   readProperty,
@@ -93,11 +92,10 @@ export function belongsInUnit(state: AgentState, id: ResourceId, now: Instant): 
 
 /** In a cluster that has not decided on `server-units`, a new server still runs in its unit. */
 export function withServerDefaults(
-  { cib, meeting: { peerHello } }: AgentState,
+  { cib }: AgentState,
   changes: readonly Change[],
 ): readonly Change[] {
-  const isKnown = peerHello === null || knowsProperty(peerHello, "server-units");
-  if (!isKnown || readPropertyText(cib.properties, "server-units") !== null) return changes;
+  if (readPropertyText(cib.properties, "server-units") !== null) return changes;
   return changes.map((change) =>
     change.kind === "createResource" && identifyServer(change) !== null
       ? { ...change, meta: { "server-unit": "true", ...change.meta } }

@@ -2,7 +2,7 @@
  * A ring of two: its channel, the meeting of its nodes, and the reports of the heartbeat process.
  */
 import { assert, type Instant, isSameContent } from "../../../../base/index.ts";
-import { listAncestors, stampOf } from "../../configuration/index.ts";
+import { describeUnstamped, listAncestors, stampOf } from "../../configuration/index.ts";
 import { openChannel, receivePacket, stepTime } from "../../messaging/index.ts";
 import {
   type AgentEffect,
@@ -26,15 +26,7 @@ import { greetHistory } from "../operations/histories.ts";
 import { decideClaim } from "../queries/claim.ts";
 import { packDrainReport } from "../queries/drains.ts";
 import { listBesideHistory, listContestable, listUnreleasedIds } from "../queries/ownership.ts";
-import {
-  cibForPeer,
-  describeNewer,
-  hasPeer,
-  hasSameNewer,
-  isDcHere,
-  isMeetingOver,
-  isRingOfTwo,
-} from "../queries/ring-members.ts";
+import { hasPeer, isDcHere, isMeetingOver, isRingOfTwo } from "../queries/ring-members.ts";
 import type { AgentState, AgentStep } from "../state/agent-state.ts";
 import { newMeeting, type RingChange, type RingPart, SYNC_COMMIT_ID } from "../state/ring-part.ts";
 import { describeVersions, findPeerVersions } from "../status/describe-configuration.ts";
@@ -69,7 +61,7 @@ export function greet(state: AgentState, now: Instant): AgentStep {
     watchesClients: true,
     knowsPaths: true,
     deploys: true,
-    ...describeNewer(state.cib),
+    ...describeUnstamped(state.cib),
     takesBack: true,
     startsTogether: true,
     takesBursts: true,
@@ -164,9 +156,10 @@ function meet(state: AgentState, now: Instant): AgentStep {
   const keepsHere = ownership.keeper === local.id;
   const keepsThere = ownership.keeper === peer.id;
   const isDc = dc === local.name;
-  // A peer that ran an older release until now may have the configuration without its notes.
+  // A hello says nothing of the notes, so a change that awaits its confirmation is always sent.
   const isSame =
-    hasSameNewer(sentHello, peerHello) &&
+    sentHello.newer === peerHello.newer &&
+    isSameContent(sentHello.properties, peerHello.properties) &&
     state.cibNotes.unconfirmed === null &&
     sentHello.stamp.digest === peerHello.stamp.digest &&
     renderCibVersion(sentHello.stamp.version) === renderCibVersion(peerHello.stamp.version);
@@ -192,9 +185,8 @@ function meet(state: AgentState, now: Instant): AgentStep {
 
 /** Sends the changes that this DC made alone, then its configuration. */
 function shareCib(state: AgentState, now: Instant): AgentStep {
-  const cib = cibForPeer(state, state.cib);
   const wallMs = now + state.wallAheadMs;
-  const { cibNotes: notes } = state;
+  const { cib, cibNotes: notes } = state;
   const made = state.unshared.map(({ changes, atWallMs = wallMs }) => {
     return { changes, agoMs: wallMs - atWallMs };
   });

@@ -12,8 +12,6 @@ import {
   KEPT_BY,
   type LocationRule,
   type OperationRecord,
-  PROFILE_TOKEN_MS,
-  profileOf,
   readProperty,
 } from "../../model/index.ts";
 import { listDeadNics } from "../queries/dead-nics.ts";
@@ -440,10 +438,8 @@ function explainProfile({ identity: { config } }: AgentState): readonly Finding[
   const summary = `profile ${profile} has no effect`;
   const cause = `cluster.yaml sets token_timeout_ms to ${tokenTimeoutMs}`;
   const text = `The ${summary}, because ${cause}`;
-  // Earlier releases wrote both lines. If the timeout is that of a profile, the name was edited.
-  const isEdited =
-    tokenTimeoutMs === PROFILE_TOKEN_MS[profileOf(tokenTimeoutMs)] && profile !== "lan";
-  const option = isEdited ? `--profile ${profile}` : `--token ${tokenTimeoutMs}`;
+  // The timing in force stays: a shorter timeout could make a healthy host count as lost.
+  const option = `--token ${tokenTimeoutMs}`;
   return [
     findingOf("profile-overruled", { summary, text, fix: `lbctl cluster config update ${option}` }),
   ];

@@ -5,7 +5,7 @@
  */
 
 import type { Instant } from "../../../../base/index.ts";
-import { knowsProperty, type PromiseReport, readProperty } from "../../model/index.ts";
+import { type PromiseReport, readProperty } from "../../model/index.ts";
 import {
   exchangePromises,
   isPeerUnleased,
@@ -67,7 +67,7 @@ function exchange(state: AgentState, now: Instant): AgentStep {
   const { state: promises, report } = exchangePromises(witness.promises, {
     isSilent,
     isOwner: isSilent && isOwner(state, witness),
-    isPeerAble: knowsProperty(meeting.peerHello, "witness-fail-static"),
+    isPeerAble: meeting.peerHello !== null,
   });
   const next = withPromises(state, promises);
   return report === null

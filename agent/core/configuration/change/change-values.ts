@@ -11,10 +11,12 @@ import {
   DRAIN_MAX_MS,
   explainDriftEntry,
   type FencingLevel,
+  markChosenTimeout,
   type NameValues,
   type NodeName,
   type Problem,
   readProperty,
+  readPropertyText,
   splitDriftEntries,
   type ValueSet,
 } from "../../model/index.ts";
@@ -28,7 +30,6 @@ import { freeId, idMaker } from "../listed-ids.ts";
 import { assignValues, checkAssignments } from "../named-values.ts";
 import { quote } from "../near-names.ts";
 import { findResource, mapPrimitive } from "../resource-tree.ts";
-import { withChoices } from "../upgrade-configuration.ts";
 import { TABLES } from "../value-tables.ts";
 import { parseInteger, type ValueTable } from "../value-types.ts";
 import { withRuleIds } from "./change-constraints.ts";
@@ -52,10 +53,17 @@ const DEFAULTS_WARNING =
 export function setProperties(cib: Cib, { values }: ChangeOf<"setProperties">): Edit {
   const edit = assign("property", TABLES.property, cib.properties, values);
   const problems = [...edit.problems, ...checkDriftEntries(values)];
-  // Scripts of earlier releases may set a longer time, so it is not refused.
+  // A longer time does no harm, so a script that sets one is not stopped.
   const isTooLong = readProperty(values, "drain-timeout") > DRAIN_MAX_MS;
   const notes = isTooLong ? ["Warning: drain-timeout: a drain ends after 1h at the latest"] : [];
-  return { problems, cib: withChoices({ ...cib, properties: edit.values }, values), notes };
+  // An upgrade takes an absent `protect-edits` for one that it has yet to correct.
+  const isUnset = readPropertyText(values, "protect-edits") === "";
+  const next = {
+    ...cib,
+    properties: { ...edit.values, ...(isUnset && { "protect-edits": "true" }) },
+  };
+  const isChosen = Object.hasOwn(values, "witness-promise-timeout");
+  return { problems, cib: isChosen ? markChosenTimeout(next) : next, notes };
 }
 
 /**

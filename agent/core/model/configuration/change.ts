@@ -264,7 +264,7 @@ export const COMMAND = oneOf(
     isTrial: FLAG,
     // The certificates for the witness's `cafile`, for a node that lacks that file.
     witnessCa: optional(TEXT),
-    // A step of a key rotation, in place of a new file. Release 0.3.0 ignores it.
+    // A step of a key rotation, in place of a new file.
     keyStep: optional(TEXT),
   }),
   // Stop this node's resources (moved to the peer when it can), say goodbye, end the agent.
@@ -335,7 +335,7 @@ export interface UnsharedChange extends LostChange {
   readonly stamp: CibStamp;
   /** Empty: too long to be kept, or written by a newer release. */
   readonly changes: readonly Change[];
-  /** By the clock of the node that took it; left out by older releases. */
+  /** By the clock of the node that took it. Absent: not known. */
   readonly atWallMs?: number;
   /** The change had no effect here, but may have one on the other side. Absent: it had one. */
   readonly isRepeated?: true;

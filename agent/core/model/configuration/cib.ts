@@ -124,6 +124,12 @@ export function emptyCib(nodes: readonly NodeName[]): Cib {
   };
 }
 
+/** The CIB with the named properties unset. */
+export function withoutProperties(cib: Cib, names: readonly string[]): Cib {
+  const left = Object.entries(cib.properties).filter(([name]) => !names.includes(name));
+  return { ...cib, properties: Object.fromEntries(left) };
+}
+
 /**
  * Orders two CIB versions: negative if `a` is older, positive if newer, 0 if they are the same.
  * The same version may hide different content after a split: callers compare the digests too.
@@ -168,7 +174,7 @@ export const CIB_NOTES = object({
   unconfirmed: nullable<Unconfirmed>(UNCONFIRMED),
 });
 
-/** Notes beside a configuration; releases that do not know them ignore them. */
+/** Notes beside a configuration. */
 export interface CibNotes extends ValueOf<typeof CIB_NOTES> {}
 
 /** Empty notes: no known command, and no change that waits for a confirmation. */

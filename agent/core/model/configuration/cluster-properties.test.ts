@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { suite, test } from "mocha";
 import {
-  listPropertiesAfter,
   PROPERTIES,
   PROPERTY_ROWS,
   type PropertyName,
@@ -10,26 +9,6 @@ import {
 import { readProperty } from "./read-property.ts";
 
 suite("the table of cluster properties", () => {
-  // A new row that names a past release would be sent to peers that refuse it, and a changed one
-  // would move to another record of the stored configuration.
-  test("each past release has the properties that it was released with", () => {
-    const namesOf = (release: string) =>
-      PROPERTIES.filter(({ since }) => since === release).map(({ name }) => name);
-    assert.equal(PROPERTIES.length - listPropertiesAfter("0.1.0").length, 46);
-    assert.deepEqual(["0.2.0", "0.3.0", "0.4.0", "0.5.0"].map(namesOf), [
-      [
-        "auto-recovery",
-        "server-units",
-        "service-watch",
-        "service-watch-paths",
-        "witness-backs-fencing",
-      ],
-      ["hold-connections", "reset-connections", "service-watch-skip"],
-      ["drain-timeout", "witness-fail-static"],
-      ["protect-edits", "witness-promise-timeout"],
-    ]);
-  });
-
   test("each row with an effect can be read while it is unset", () => {
     const hasEffect = (name: string): name is PropertyName => Object.hasOwn(PROPERTY_ROWS, name);
     for (const name of Object.keys(PROPERTY_ROWS).filter(hasEffect)) {

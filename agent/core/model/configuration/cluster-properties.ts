@@ -3,15 +3,8 @@ import { compareText } from "../../../../base/index.ts";
 import type { NameValues } from "./shape.ts";
 import type { ValueDefinition, ValueType } from "./value-definition.ts";
 
-/** The releases, oldest first. The last one may be the release that is being written. */
-const RELEASES = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"] as const;
-
-type Release = (typeof RELEASES)[number];
-
 /** One row of the table. Its `default` applies in every cluster that has not set the property. */
 export interface PropertyRow extends Omit<ValueDefinition, "name"> {
-  /** The first release that knows it. It decides how the property is stored and sent. */
-  readonly since: Release;
   /** An import keeps its value, unless the file has one. */
   readonly isNotInPacemaker?: true;
   /** Absent: a new cluster has the default too. */
@@ -43,7 +36,6 @@ export const PROPERTY_ROWS = {
   "auto-recovery": {
     type: BOOLEAN,
     default: "false",
-    since: "0.2.0",
     isNotInPacemaker: true,
     description: "retry after failures, and leave a copy that keeps crashing",
     newClusters: {
@@ -55,13 +47,11 @@ export const PROPERTY_ROWS = {
   "concurrent-fencing": {
     type: BOOLEAN,
     default: "true",
-    since: "0.1.0",
     description: "whether several nodes may be fenced at the same time",
   },
   "drain-timeout": {
     type: DURATION,
     default: "2s",
-    since: "0.4.0",
     isNotInPacemaker: true,
     description: "time for open connections after a planned move, up to 1h",
     newClusters: {
@@ -73,7 +63,6 @@ export const PROPERTY_ROWS = {
   "drift-ignore": {
     type: { kind: "text" },
     default: "",
-    since: "0.1.0",
     isNotInPacemaker: true,
     description:
       "what may differ between the nodes: names, separated by blanks; * matches anything",
@@ -81,19 +70,16 @@ export const PROPERTY_ROWS = {
   "enable-startup-probes": {
     type: BOOLEAN,
     default: "true",
-    since: "0.1.0",
     description: "whether to probe resources when a node starts",
   },
   "have-watchdog": {
     type: BOOLEAN,
     default: "false",
-    since: "0.1.0",
     description: "whether the nodes have a watchdog",
   },
   "hold-connections": {
     type: BOOLEAN,
     default: "false",
-    since: "0.3.0",
     isNotInPacemaker: true,
     description: "new connections wait while a server restarts",
     newClusters: {
@@ -105,87 +91,73 @@ export const PROPERTY_ROWS = {
   "maintenance-mode": {
     type: BOOLEAN,
     default: "false",
-    since: "0.1.0",
     description: "start, stop and monitor nothing on any node",
   },
   "no-quorum-policy": {
     type: choice("stop", "freeze", "ignore", "demote", "fence", "suicide"),
     default: "stop",
-    since: "0.1.0",
     description: "what a node without quorum does with its resources",
   },
   "node-health-base": {
     type: SCORE,
     default: "0",
-    since: "0.1.0",
     description: "base score of every node, before its health is added",
   },
   "node-health-green": {
     type: SCORE,
     default: "0",
-    since: "0.1.0",
     description: "score for a health attribute that is green",
   },
   "node-health-red": {
     type: SCORE,
     default: "-INFINITY",
-    since: "0.1.0",
     description: "score for a health attribute that is red",
   },
   "node-health-strategy": {
     type: choice("none", "migrate-on-red", "only-green", "progressive", "custom"),
     default: "none",
-    since: "0.1.0",
     description: "how node health moves resources",
   },
   "node-health-yellow": {
     type: SCORE,
     default: "0",
-    since: "0.1.0",
     description: "score for a health attribute that is yellow",
   },
   "node-pending-timeout": {
     type: DURATION,
     default: "0",
-    since: "0.1.0",
     description: "how long a node may take to join before it is fenced; 0 means forever",
   },
   "placement-strategy": {
     type: choice("default", "utilization", "minimal", "balanced"),
     default: "default",
-    since: "0.1.0",
     description: "how node capacity decides where resources go",
   },
   "priority-fencing-delay": {
     type: DURATION,
     default: "0",
-    since: "0.1.0",
     description: "head start in fencing for the node with the more important resources",
   },
   "protect-edits": {
     type: BOOLEAN,
     default: "true",
-    since: "0.5.0",
     isNotInPacemaker: true,
     description: "a deployment stops if it would overwrite an edit on the other host",
   },
   "remove-after-stop": {
     type: BOOLEAN,
     default: "false",
-    since: "0.1.0",
     description: "whether to forget a resource once it has stopped; leave it false",
   },
   "reset-connections": {
     type: BOOLEAN,
     default: "true",
-    since: "0.3.0",
     isNotInPacemaker: true,
     description: "after a failover, send idle connections a TCP reset",
   },
   "server-units": {
     type: BOOLEAN,
     default: "false",
-    since: "0.2.0",
     isNotInPacemaker: true,
     description: "start servers in their systemd units",
     newClusters: {
@@ -198,7 +170,6 @@ export const PROPERTY_ROWS = {
   "service-watch": {
     type: choice("move", "warn", "off"),
     default: "warn",
-    since: "0.2.0",
     isNotInPacemaker: true,
     description: "what happens when the other host would serve clients better",
     newClusters: {
@@ -210,107 +181,91 @@ export const PROPERTY_ROWS = {
   "service-watch-paths": {
     type: { kind: "paths" },
     default: "",
-    since: "0.2.0",
     isNotInPacemaker: true,
     description: "paths that the service watch probes; by default the proxied ones",
   },
   "service-watch-skip": {
     type: { kind: "portsAndPaths" },
     default: "",
-    since: "0.3.0",
     isNotInPacemaker: true,
     description: "ports and path prefixes that the service watch ignores",
   },
   "shutdown-lock": {
     type: BOOLEAN,
     default: "false",
-    since: "0.1.0",
     description: "whether resources wait for a node that was stopped cleanly",
   },
   "shutdown-lock-limit": {
     type: DURATION,
     default: "0",
-    since: "0.1.0",
     description: "how long they wait; 0 means forever",
   },
   "start-failure-is-fatal": {
     type: BOOLEAN,
     default: "true",
-    since: "0.1.0",
     description: "whether one failed start keeps the resource off that node",
   },
   "startup-fencing": {
     type: BOOLEAN,
     default: "true",
-    since: "0.1.0",
     description: "whether nodes that were never seen are fenced; leave it true",
   },
   "stonith-action": {
     otherNames: ["fencing-action"],
     type: choice("reboot", "off"),
     default: "reboot",
-    since: "0.1.0",
     description: "what fencing does to a node",
   },
   "stonith-enabled": {
     otherNames: ["fencing-enabled"],
     type: BOOLEAN,
     default: "true",
-    since: "0.1.0",
     description: "whether a lost node must be fenced before its resources move",
   },
   "stonith-max-attempts": {
     otherNames: ["fencing-max-attempts"],
     type: integer(1),
     default: "10",
-    since: "0.1.0",
     description: "failed attempts after which fencing is retried only once a minute",
   },
   "stonith-timeout": {
     otherNames: ["fencing-timeout"],
     type: DURATION,
     default: "60s",
-    since: "0.1.0",
     description: "how long one fencing may take",
   },
   "stonith-watchdog-timeout": {
     otherNames: ["fencing-watchdog-timeout"],
     type: { kind: "durationOrAuto" },
     default: "0",
-    since: "0.1.0",
     description:
       "time after which a lost node has reset itself; 0: no watchdog, -1: as the watchdog says",
   },
   "stop-all-resources": {
     type: BOOLEAN,
     default: "false",
-    since: "0.1.0",
     description: "stop every resource in the cluster",
   },
   "stop-orphan-actions": {
     otherNames: ["stop-removed-actions", "cancel-removed-actions"],
     type: BOOLEAN,
     default: "true",
-    since: "0.1.0",
     description: "whether to cancel monitors that are no longer configured",
   },
   "stop-orphan-resources": {
     otherNames: ["stop-removed-resources"],
     type: BOOLEAN,
     default: "true",
-    since: "0.1.0",
     description: "whether to stop resources that are no longer configured",
   },
   "symmetric-cluster": {
     type: BOOLEAN,
     default: "true",
-    since: "0.1.0",
     description: "whether resources may run where no constraint names them",
   },
   "witness-backs-fencing": {
     type: BOOLEAN,
     default: "false",
-    since: "0.2.0",
     isNotInPacemaker: true,
     description:
       "the witness decides when fencing fails, if only addresses and built-in servers move",
@@ -324,7 +279,6 @@ export const PROPERTY_ROWS = {
   "witness-fail-static": {
     type: BOOLEAN,
     default: "false",
-    since: "0.4.0",
     isNotInPacemaker: true,
     description: "keep serving if the witness and then the standby are lost",
     newClusters: {
@@ -337,7 +291,6 @@ export const PROPERTY_ROWS = {
   "witness-fast-takeover": {
     type: BOOLEAN,
     default: "false",
-    since: "0.6.0",
     isNotInPacemaker: true,
     description: "with etcd, take over sooner after a crash if only addresses move",
     newClusters: {
@@ -350,7 +303,6 @@ export const PROPERTY_ROWS = {
   "witness-promise-timeout": {
     type: DURATION,
     default: "0",
-    since: "0.5.0",
     isNotInPacemaker: true,
     description: "silence after which a peer that needs no lease is taken over; 0: never",
   },
@@ -387,12 +339,6 @@ export const PROPERTIES: readonly PropertyDefinition[] = [
   ...WITHOUT_EFFECT,
 ].sort((a, b) => compareText(a.name, b.name));
 
-/** Names of the properties that `release` does not know, in code-unit order. */
-export function listPropertiesAfter(release: Release): readonly string[] {
-  const isLater = ({ since }: PropertyRow) => RELEASES.indexOf(since) > RELEASES.indexOf(release);
-  return PROPERTIES.filter(isLater).map(({ name }) => name);
-}
-
 /** The properties that the first configuration of a cluster sets. */
 export function propertiesOfNewCluster(): NameValues {
   return Object.fromEntries(
@@ -402,7 +348,7 @@ export function propertiesOfNewCluster(): NameValues {
 
 function withoutEffect(name: string, type: ValueType, usual: string): PropertyDefinition {
   const description = "accepted as with Pacemaker, and has no effect here";
-  return { name, type, default: usual, since: "0.1.0", description };
+  return { name, type, default: usual, description };
 }
 
 function integer(min: number) {

@@ -53,14 +53,6 @@ export function readPropertyText(properties: NameValues, name: PropertyName): st
   return properties[written] ?? null;
 }
 
-/** True when the sender of a hello knows a property that came after the first release. */
-export function knowsProperty(
-  hello: { readonly properties?: NameValues } | null,
-  name: PropertyName,
-): boolean {
-  return hello?.properties?.[name] !== undefined;
-}
-
 /** As lenient as Pacemaker, whose CIB files are read too. Null: not of the type. */
 function parse(type: ValueType, text: string): Value | null {
   switch (type.kind) {
