@@ -1,6 +1,6 @@
 """lb-memlock: keeps the program code of other processes in memory.
 
-The reasons: docs/develop/processes.md#the-manager-stays-in-memory.
+The reasons: docs/develop/processes.md#the-manager-stays-in-memory in the sources.
 
 Each line of input has process ids. The answer is "locked" once the pages that those processes have
 used so far are locked, or else the reason why some are not. They stay locked until the input ends.

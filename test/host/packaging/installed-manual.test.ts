@@ -91,7 +91,7 @@ suite("the installed manual", () => {
         );
       });
 
-      test("programs, units, examples and manual pages name only installed pages", () => {
+      test("programs, units, examples and manual pages name installed pages, or the sources", () => {
         const named = listFiles(root)
           .filter((path) => !path.endsWith(".md") && path !== join(manual, changelog))
           // Roff escapes its hyphens.
@@ -99,7 +99,7 @@ suite("the installed manual", () => {
             (path) =>
               read(path)
                 .replaceAll("\\-", "-")
-                .match(/\bdocs\/[\w/-]+\.md/g) ?? [],
+                .match(/\bdocs\/[\w/-]+\.md(?!#[\w-]+ in the sources)/g) ?? [],
           );
         assert.ok(named.includes("docs/recipes/witness.md"));
         assert.deepEqual(
