@@ -97,7 +97,8 @@ build_rpm() {
   tar --directory "$work/source" --sort=name --owner=0 --group=0 --numeric-owner --format=gnu \
     --create "$source" | gzip -9n >"$work/$source.tar.gz"
   if ! rpmbuild -bb --define "_topdir $work/rpm" --define "_sourcedir $work" \
-    packaging/rpm/lb-cluster.spec >"$log" 2>&1; then
+    --define "before_upgrade $PWD/packaging/refuse-old-node" packaging/rpm/lb-cluster.spec \
+    >"$log" 2>&1; then
     tail -n 20 "$log" >&2
     fail "rpmbuild failed"
   fi
@@ -143,6 +144,7 @@ pack_deb() {
   (cd "$tree" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | sort -z |
     xargs -0 md5sum >DEBIAN/md5sums)
   chmod 644 "$tree"/DEBIAN/{control,md5sums}
+  install -m 755 packaging/refuse-old-node "$tree/DEBIAN/preinst"
   dpkg-deb --root-owner-group -Zxz -z2 --build "$tree" "$output/" >/dev/null
 }
 

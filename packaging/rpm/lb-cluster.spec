@@ -73,6 +73,13 @@ names, for scripts, exporters and checks that call them. lbctl answers.
 %install
 cp -a . %{buildroot}/
 
+# Each package refuses for itself, because rpm goes on with the others.
+%pre -f %{before_upgrade}
+
+%pre cockpit -f %{before_upgrade}
+
+%pre pacemaker-tools -f %{before_upgrade}
+
 %post
 %{programs}/selinux-module install || :
 systemd-sysusers lb-cluster.conf >/dev/null 2>&1 || :
